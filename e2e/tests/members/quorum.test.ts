@@ -1,5 +1,5 @@
 // Minorities and majorities: partitions, lost quorum, a leader that sleeps, two of five members gone.
-import { writeGaps } from '@corral/checker';
+import { findWriteGaps } from '@corral/checker';
 import type { ClusterStatus } from '@corral/cluster';
 import { describe, expect, it } from 'vitest';
 import { World, centralNames } from '../../support/world.js';
@@ -77,7 +77,7 @@ describe('quorum', () => {
     await load.progress(20, 15_000);
 
     // A busy machine, or a second election behind the healing, may make a longer one.
-    const gaps = writeGaps(await load.stop(20_000));
+    const gaps = findWriteGaps(await load.stop(20_000));
     expect(nodes.map(({ state }) => state)).toEqual(nodes.map(() => 'running'));
     expect(refused).toBeInstanceOf(Error);
     expect(during, 'acknowledged without a leader').toBe(0);

@@ -4,7 +4,7 @@ import { connect } from 'node:http2';
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
 import type { RpcName } from '@corral/etcd3';
 import { rpcs } from '@corral/etcd3';
-import { CallFailure, V3Client, exchange, open } from '@corral/etcd-client/testing';
+import { CallFailure, V3Client, sendRawRequest, openRawRequest } from '@corral/etcd-client/testing';
 import type { V3Stream } from '@corral/etcd-client/testing';
 import { readMessage, writeMessage } from './message-text.js';
 
@@ -161,7 +161,7 @@ export class Player implements Disposable {
     const [, path = '', body = ''] = /^(\S+) ?(.*)$/.exec(rest) ?? [];
     const headers = token === undefined ? {} : { authorization: token };
     const asked = { method, path, headers, ...(method === 'GET' ? {} : { body }) };
-    const answer = await exchange(this.#url, asked);
+    const answer = await sendRawRequest(this.#url, asked);
     const told = headerNames.flatMap((name) => {
       const value = answer.headers[name];
       // The length tells how long the ids are.
@@ -173,7 +173,7 @@ export class Player implements Disposable {
   /** The first answers of a stream in JSON, which the client ends then. */
   async #lines(rest: string): Promise<string> {
     const [, count = '', path = '', body = ''] = /^(\d+) (\S+) ?(.*)$/.exec(rest) ?? [];
-    const response = await open(this.#url, { method: 'POST', path, body });
+    const response = await openRawRequest(this.#url, { method: 'POST', path, body });
     let text = '';
     for await (const chunk of response) {
       text += String(chunk);
@@ -185,7 +185,7 @@ export class Player implements Disposable {
 
   /** Those of these names that there are. */
   async #metrics(names: string): Promise<string> {
-    const { body } = await exchange(this.#url, { method: 'GET', path: '/metrics' });
+    const { body } = await sendRawRequest(this.#url, { method: 'GET', path: '/metrics' });
     const found = [...body.matchAll(/^# TYPE (\S+)/gm)].map(([, name = '']) => name);
     return names
       .split(' ')

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { exchange } from '@corral/etcd-client/testing';
+import { sendRawRequest } from '@corral/etcd-client/testing';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 import { DefaultCluster, bins } from '../../support/default-cluster.js';
@@ -50,7 +50,7 @@ async function startCluster(lines: readonly Line[]): Promise<Running> {
 /** Like etcd, it does once all members have been connected for some seconds. A URL that is in use changes nothing. */
 async function acceptsMembers(url: string, peerURLs: readonly string[]): Promise<true | undefined> {
   const request = { method: 'POST', path: '/v3/cluster/member/add' };
-  const { body } = await exchange(url, { ...request, body: JSON.stringify({ peerURLs }) });
+  const { body } = await sendRawRequest(url, { ...request, body: JSON.stringify({ peerURLs }) });
   return body.includes('unhealthy cluster') ? undefined : true;
 }
 
@@ -93,9 +93,9 @@ async function startMember(file: string): Promise<Running> {
 async function isReady(url: string, child: ChildProcess): Promise<true | undefined> {
   if (child.exitCode !== null) throw new Error(`the member ended with ${child.exitCode}`);
   try {
-    const { status } = await exchange(url, { method: 'GET', path: '/health' });
+    const { status } = await sendRawRequest(url, { method: 'GET', path: '/health' });
     // etcd is healthy before it has decided the cluster's version, and until then it refuses a downgrade differently.
-    const { body } = await exchange(url, { method: 'GET', path: '/version' });
+    const { body } = await sendRawRequest(url, { method: 'GET', path: '/version' });
     return status === 200 && /"etcdcluster":"\d/.test(body) ? true : undefined;
   } catch {
     return undefined;

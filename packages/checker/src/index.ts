@@ -6,12 +6,12 @@ export type {
   Change,
   IndexCleared,
   History,
-  LockHold,
-  Mark,
+  LockAttempt,
+  TimelineEvent,
   Operation,
   Outcome,
   Precondition,
-  Version,
+  KeyVersion,
   Watcher,
 } from './history/history.js';
 
@@ -25,7 +25,7 @@ export type {
   Violation,
 } from './checkers/check.js';
 export type { CommitLookup } from './checkers/compile.js';
-export { acknowledgedChanges, lostWrites, writeGaps } from './history/writes.js';
+export { acknowledgedChanges, findLostWrites, findWriteGaps } from './history/writes.js';
 export type { WriteGap } from './history/writes.js';
 export { checkWatch } from './checkers/watch.js';
 export type { WatchOptions, WatchVerdict } from './checkers/watch.js';
@@ -47,7 +47,7 @@ export type {
   /** @deprecated Use `IndexCleared`. */
   IndexCleared as Cleared,
   /** @deprecated Use `LockAttempt`. */
-  LockHold as Hold,
+  LockAttempt as Hold,
   /** @deprecated Use `Precondition`. */
   Precondition as Previous,
 } from './history/history.js';
@@ -63,3 +63,15 @@ export type {
   /** @deprecated Use `CommitLookup`. */
   CommitLookup as Committed,
 } from './checkers/compile.js';
+export type {
+  /** @deprecated Use `TimelineEvent`. */
+  TimelineEvent as Mark,
+  /** @deprecated Use `KeyVersion`. */
+  KeyVersion as Version,
+} from './history/history.js';
+export {
+  /** @deprecated Use `findLostWrites`. */
+  findLostWrites as lostWrites,
+  /** @deprecated Use `findWriteGaps`. */
+  findWriteGaps as writeGaps,
+} from './history/writes.js';

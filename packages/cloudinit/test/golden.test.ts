@@ -8,7 +8,7 @@ import { parseUserData } from '../src/check/parse.js';
 import { planCloudConfig } from '../src/apply/plan.js';
 import type { Step } from '../src/apply/plan.js';
 import { rootTarget } from '../src/apply/root-target.js';
-import { substitute } from '../src/read/substitute.js';
+import { substituteAddresses } from '../src/read/substitute.js';
 import { writeFileIn, temporaryDir, dumpTree } from './support/temporary-dir.js';
 
 const examplesDir = join(import.meta.dirname, '../../../examples/article');
@@ -17,7 +17,7 @@ const addresses = { privateIpv4: '10.9.8.7', publicIpv4: '203.0.113.5' };
 
 function planExample(name: string): Step[] {
   const text = readFileSync(join(examplesDir, `${name}.yaml`), 'utf8');
-  const data = parseUserData(substitute(text, addresses));
+  const data = parseUserData(substituteAddresses(text, addresses));
   expect(data.findings).toEqual([]);
   if (data.kind !== 'cloud-config') throw new Error(`${name} is ${data.kind}`);
   return planCloudConfig(data.config, addresses);

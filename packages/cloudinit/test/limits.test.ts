@@ -2,7 +2,7 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { checkUserData } from '../src/check/check.js';
-import { renderPretty } from '../src/check/findings/findings.js';
+import { formatFindingWithExcerpt } from '../src/check/findings/findings.js';
 import { applyOnMachine, fakeMachine, runProgram } from './support/program.js';
 import { startLocalService } from './support/servers.js';
 import { writeFileIn, temporaryDir } from './support/temporary-dir.js';
@@ -92,7 +92,7 @@ it('shows only an excerpt around a finding in a very long line', () => {
   const text = `#cloud-config\n{hostname: ${padding}, wrong: 1, manage_etc_hosts: ${padding}}\n`;
 
   const [rendered = ''] = checkUserData(text).findings.map((finding) =>
-    renderPretty(finding, text, 'a.yaml'),
+    formatFindingWithExcerpt(finding, text, 'a.yaml'),
   );
 
   const [header, , sourceLine = '', caretLine = ''] = rendered.split('\n');

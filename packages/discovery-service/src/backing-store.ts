@@ -4,7 +4,7 @@
 import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
-import { Connections, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
+import { HttpTransport, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
 import { CodedError, errorMessage, unbracketHost } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
@@ -27,7 +27,7 @@ export class BackingStore {
   readonly #clock: Clock;
   readonly #agent: Agent;
   /** Sends the service's own requests. Forwarded requests use `#agent` instead. */
-  readonly #connections: Connections;
+  readonly #connections: HttpTransport;
 
   /** `ca` returns the PEM certificates to trust if the URL is https. */
   constructor(options: {
@@ -39,7 +39,7 @@ export class BackingStore {
     this.#clock = options.clock;
     const ca = this.#isSecure ? options.ca?.() : undefined;
     const trust = ca === undefined ? {} : { ca: [...ca] };
-    this.#connections = new Connections({ ...trust, dialTimeoutMs: responseTimeoutMs });
+    this.#connections = new HttpTransport({ ...trust, dialTimeoutMs: responseTimeoutMs });
     this.#agent = this.#isSecure
       ? new TlsAgent({ keepAlive: true, ...trust })
       : new Agent({ keepAlive: true });

@@ -9,7 +9,7 @@ import type { BackingStore } from './backing-store.js';
 import { renderTokenPage } from './token-page.js';
 import {
   isMemberId,
-  isRegistration,
+  isValidRegistration,
   isSafePathSegment,
   isToken,
   parseSize,
@@ -17,7 +17,7 @@ import {
 } from './tokens.js';
 import type { Registration } from './tokens.js';
 
-export type ServiceOptions = {
+export type AppOptions = {
   readonly store: BackingStore;
   readonly clock: Clock;
   /** Returns the base of the URLs that /new issues. It is a function because the port may not be known yet. */
@@ -28,7 +28,7 @@ export type ServiceOptions = {
 
 type TokenParams = { Params: { token: string; machine?: string } };
 
-export function createService(options: ServiceOptions): FastifyInstance {
+export function createApp(options: AppOptions): FastifyInstance {
   const { store, strict } = options;
   const counts = new Map<string, number>();
   const countRequest = (route: string, code: number, method: string): void => {
@@ -78,23 +78,27 @@ export function createService(options: ServiceOptions): FastifyInstance {
     if (result.warning !== undefined) reply.header('Warning', `299 - "${result.warning}"`);
     return reply.code(result.code).type('text/plain; charset=utf-8').send(result.text);
   });
-  const onToken = async (
+  const tokenRouteHandler = async (
     request: FastifyRequest<TokenParams>,
     reply: FastifyReply,
   ): Promise<void> => {
-    await handleToken(store, strict, request, reply);
+    await handleTokenRequest(store, strict, request, reply);
     countRequest('token', reply.raw.statusCode, request.method);
   };
   for (const path of ['/:token', '/:token/']) {
-    app.route<TokenParams>({ method: ['GET', 'PUT'], url: path, handler: onToken });
+    app.route<TokenParams>({ method: ['GET', 'PUT'], url: path, handler: tokenRouteHandler });
     rejectMethods(app, path, ['POST', 'HEAD', 'OPTIONS', 'DELETE', 'PATCH']);
   }
-  app.route<TokenParams>({ method: ['GET'], url: '/:token/_config/size', handler: onToken });
+  app.route<TokenParams>({
+    method: ['GET'],
+    url: '/:token/_config/size',
+    handler: tokenRouteHandler,
+  });
   rejectMethods(app, '/:token/_config/size', ['POST', 'HEAD', 'OPTIONS', 'DELETE', 'PATCH', 'PUT']);
   app.route<TokenParams>({
     method: ['GET', 'PUT', 'DELETE'],
     url: '/:token/:machine',
-    handler: onToken,
+    handler: tokenRouteHandler,
   });
   rejectMethods(app, '/:token/:machine', ['POST', 'HEAD', 'OPTIONS', 'PATCH']);
   return app;
@@ -129,7 +133,7 @@ export async function issueNamedToken(
 }
 
 async function createToken(
-  options: ServiceOptions,
+  options: AppOptions,
   request: FastifyRequest,
 ): Promise<{ readonly code: number; readonly text: string; readonly warning?: string }> {
   const { strict, store, host } = options;
@@ -149,7 +153,7 @@ async function createToken(
   return { code: 200, text, warning };
 }
 
-async function handleToken(
+async function handleTokenRequest(
   store: BackingStore,
   strict: boolean,
   request: FastifyRequest<TokenParams>,
@@ -199,7 +203,7 @@ async function handleToken(
   await store.forward({ method, body: forwarded.body }, target, reply.raw);
 }
 
-type WriteCheck =
+type WriteValidation =
   | { readonly ok: true; readonly query: string; readonly body: string | undefined }
   | { readonly ok: false; readonly code: number; readonly body: string };
 
@@ -216,9 +220,9 @@ async function validateWrite(
     readonly machine: string | undefined;
     readonly body: string | undefined;
   },
-): Promise<WriteCheck> {
+): Promise<WriteValidation> {
   const { method, token, machine, body } = write;
-  const reject = (code: number, message: string): WriteCheck => ({
+  const reject = (code: number, message: string): WriteValidation => ({
     ok: false,
     code,
     body: JSON.stringify({ message }),
@@ -234,7 +238,7 @@ async function validateWrite(
   }
   const form = new URLSearchParams(body ?? '');
   const value = form.get('value') ?? '';
-  if (!isMember || !isRegistration(value)) {
+  if (!isMember || !isValidRegistration(value)) {
     return reject(
       400,
       'to register, send PUT /TOKEN/MEMBER-ID with value=NAME=PEER-URL[,NAME=PEER-URL]',

@@ -6,8 +6,8 @@ import type { AddressInfo } from 'node:net';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { startEmbeddedStore } from '@corral/kv-raft';
 import { BackingStore, DiscoveryServiceError } from './backing-store.js';
-import { createService, issueNamedToken } from './routes.js';
-import type { ServiceOptions } from './routes.js';
+import { createApp, issueNamedToken } from './routes.js';
+import type { AppOptions } from './routes.js';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 
 export type DiscoveryServiceOptions = {
@@ -56,7 +56,7 @@ export async function startDiscoveryService(
   const isWildcard = listen.host === '0.0.0.0' || listen.host === '::';
   // Returns the base URL of new tokens. A wildcard listen address is useless to clients, so the
   // request's Host header is used instead.
-  const host = (request: FastifyRequest): string => {
+  const tokenBaseUrl = (request: FastifyRequest): string => {
     const hostHeader = request.headers.host;
     return (
       options.host ?? (isWildcard && hostHeader !== undefined ? `${scheme}://${hostHeader}` : url)
@@ -72,7 +72,7 @@ export async function startDiscoveryService(
     await embedded?.close();
   };
   try {
-    app = createServiceOrThrow({ store, clock, strict, tls, host });
+    app = createAppOrThrow({ store, clock, strict, tls, host: tokenBaseUrl });
     acceptRawRequestLines(app.server);
     // Create the tokens before listening, because a booting node does not retry if its token is
     // unknown.
@@ -137,9 +137,9 @@ function plainServerUrl(server: Server): string {
 }
 
 /** Throws `DiscoveryServiceError` with E_DISCOVERY_FLAGS if the certificate and key do not match. */
-function createServiceOrThrow(options: ServiceOptions): FastifyInstance {
+function createAppOrThrow(options: AppOptions): FastifyInstance {
   try {
-    return createService(options);
+    return createApp(options);
   } catch (error) {
     throw new DiscoveryServiceError(
       'E_DISCOVERY_FLAGS',

@@ -32,7 +32,7 @@ export function isMemberId(text: string): boolean {
 }
 
 /** Whether a value has the form `name=url[,name=url]`, which every member must be able to parse. */
-export function isRegistration(value: string): boolean {
+export function isValidRegistration(value: string): boolean {
   return value.split(',').every((pair) => /^[^=,]+=https?:\/\/[^,/]+:\d+\/?$/.test(pair));
 }
 

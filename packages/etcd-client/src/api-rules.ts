@@ -3,15 +3,15 @@
 // not serve v2 by default.
 import { failures } from '@corral/etcd3';
 import { parseError, parseJson } from './responses.js';
-import type { Exchange, HttpResponse } from './connections.js';
+import type { Transport, HttpResponse } from './connections.js';
 
-export type ApiRules = {
+export type FailoverRules = {
   /**
    * Called when an endpoint responds that it does not know the request path. Returns a message that
    * tells the user how to enable this API, or undefined if a missing API is not the cause.
    */
   readonly explainMissingApi: (
-    connections: Pick<Exchange, 'exchange'>,
+    transport: Pick<Transport, 'exchange'>,
     endpoint: string,
     signal?: AbortSignal,
   ) => Promise<string | undefined>;
@@ -38,7 +38,7 @@ export function isUnknownPath({ status, body }: Pick<HttpResponse, 'status' | 'b
   return /^(404 page not found|not found)$/i.test(text.trim());
 }
 
-export const v2Rules: ApiRules = {
+export const v2Rules: FailoverRules = {
   explainMissingApi: explainMissingV2,
   isSafeToRetry: isSafeToRetryV2,
   isUnsupportedByMember: () => false,
@@ -49,11 +49,11 @@ export const v2Rules: ApiRules = {
  * undefined if the server is not etcd 3 or later.
  */
 export async function explainMissingV2(
-  connections: Pick<Exchange, 'exchange'>,
+  transport: Pick<Transport, 'exchange'>,
   endpoint: string,
   signal?: AbortSignal,
 ): Promise<string | undefined> {
-  const version = await fetchVersion(connections, endpoint, signal);
+  const version = await fetchVersion(transport, endpoint, signal);
   return version === undefined ? undefined : describeMissingV2(version);
 }
 
@@ -88,9 +88,9 @@ function isSafeToRetryV2(response: HttpResponse): boolean {
   return stopped || error.cause === 'etcdserver: no leader';
 }
 
-export const v3Rules: ApiRules = {
-  async explainMissingApi(connections, endpoint, signal) {
-    const version = await fetchVersion(connections, endpoint, signal);
+export const v3Rules: FailoverRules = {
+  async explainMissingApi(transport, endpoint, signal) {
+    const version = await fetchVersion(transport, endpoint, signal);
     return version === undefined || !version.startsWith('2.')
       ? undefined
       : 'it does not serve the v3 API: start it with --enable-v3. For a cluster that ' +
@@ -117,12 +117,12 @@ function isSafeToRetryV3(response: HttpResponse): boolean {
 
 /** Returns the version that `GET /version` reports, or undefined if no etcd responded. */
 async function fetchVersion(
-  connections: Pick<Exchange, 'exchange'>,
+  transport: Pick<Transport, 'exchange'>,
   endpoint: string,
   signal?: AbortSignal,
 ): Promise<string | undefined> {
   const request = { method: 'GET', path: '/version', timeoutMs: versionTimeoutMs, signal } as const;
-  const result = await connections.exchange(endpoint, request);
+  const result = await transport.exchange(endpoint, request);
   const version = result.ok ? parseJson(result.answer.body)?.['etcdserver'] : undefined;
   return typeof version === 'string' ? version : undefined;
 }

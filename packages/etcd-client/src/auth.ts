@@ -2,7 +2,7 @@
 // (etcd 2.3 documentation, auth_api.md).
 import { percentEncodeRawText } from '@corral/kit';
 import { requestJson } from './sender.js';
-import type { CallOptions, EtcdSender } from './sender.js';
+import type { CallOptions, FailoverSender } from './sender.js';
 
 /** Key patterns. A pattern that ends with "*" matches a prefix, and any other matches one key exactly. */
 export type Permissions = { readonly read: readonly string[]; readonly write: readonly string[] };
@@ -17,9 +17,9 @@ export type UserInfo = {
 
 /** Every method throws a `ClientError` with code E_AUTH_REFUSED if the cluster rejects the request. */
 export class AuthApi {
-  readonly #sender: EtcdSender;
+  readonly #sender: FailoverSender;
 
-  constructor(sender: EtcdSender) {
+  constructor(sender: FailoverSender) {
     this.#sender = sender;
   }
 

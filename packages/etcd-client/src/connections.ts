@@ -92,13 +92,13 @@ export type OpenResult =
 
 type OpenAttempt =
   | Extract<OpenResult, { ok: true }>
-  | (Extract<OpenResult, { ok: false }> & Staleness);
+  | (Extract<OpenResult, { ok: false }> & StaleConnectionFlag);
 
 /** `stale` is true if the request failed on a reused connection, which the server may already have closed. */
-type Staleness = { readonly stale: boolean };
+type StaleConnectionFlag = { readonly stale: boolean };
 
 /** The transport that carries requests to an endpoint. */
-export interface Exchange {
+export interface Transport {
   /** Sends a request and reads the complete response. Never rejects, because failures are part of the result. */
   exchange(endpoint: string, request: HttpRequest): Promise<HttpResult>;
   /** Closes the transport. Requests in flight fail. */
@@ -106,7 +106,7 @@ export interface Exchange {
 }
 
 /** The HTTP transport, which pools keep-alive connections for each endpoint. */
-export class Connections implements Exchange {
+export class HttpTransport implements Transport {
   readonly #httpAgent = new Agent({ keepAlive: true, maxFreeSockets: 256 });
   readonly #httpsAgent: TlsAgent;
   readonly #tlsOptions: SecureContextOptions;
@@ -146,7 +146,7 @@ export class Connections implements Exchange {
   async exchange(endpoint: string, request: HttpRequest): Promise<HttpResult> {
     this.#onRequest?.(endpoint, request);
     const isRead = request.method === 'GET' || request.method === 'HEAD';
-    if (!isRead && this.#wasIdle(endpoint)) await detectClosedConnections();
+    if (!isRead && this.#recordWriteAndCheckIdle(endpoint)) await waitForCloseEvents();
     const firstAttempt = await this.#open(endpoint, request, 'pooled');
     const shouldRetry =
       !firstAttempt.ok && firstAttempt.stale && isRead && request.signal?.aborted !== true;
@@ -244,7 +244,7 @@ export class Connections implements Exchange {
     this.#httpsAgent.destroy();
   }
 
-  #wasIdle(endpoint: string): boolean {
+  #recordWriteAndCheckIdle(endpoint: string): boolean {
     const now = systemClock.now();
     const lastWriteAt = this.#lastWriteAt.get(endpoint);
     this.#lastWriteAt.set(endpoint, now);
@@ -295,7 +295,7 @@ const idleThresholdMs = 50;
  * closed while this process was busy. A write sent on such a connection would have an unknown
  * outcome.
  */
-async function detectClosedConnections(): Promise<void> {
+async function waitForCloseEvents(): Promise<void> {
   for (let iteration = 0; iteration < 3; iteration += 1)
     await new Promise((resolve) => setImmediate(resolve));
 }

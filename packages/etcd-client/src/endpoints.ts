@@ -13,7 +13,7 @@ export function parseEndpointList(text: string): readonly string[] {
     .map((url) => (url.includes('://') ? url : `http://${url}`));
 }
 
-export class Endpoints {
+export class EndpointList {
   #urls: string[];
 
   constructor(urls: readonly string[]) {

@@ -1,22 +1,22 @@
 // The client for etcd's v2 API. An application creates one instance per cluster.
 import type { KeyResponse } from './responses.js';
 import { AuthApi } from './auth.js';
-import { EtcdSender } from './sender.js';
+import { FailoverSender } from './sender.js';
 import type { CallOptions, EtcdClientOptions } from './sender.js';
-import { Keys } from './keys.js';
+import { KeysApi } from './keys.js';
 import { MembersApi } from './members.js';
 import { watchKey } from './watch.js';
 import type { WatchOptions } from './watch.js';
 
 export class EtcdClient {
-  readonly keys: Keys;
+  readonly keys: KeysApi;
   readonly members: MembersApi;
   readonly auth: AuthApi;
-  readonly #sender: EtcdSender;
+  readonly #sender: FailoverSender;
 
   constructor(options: EtcdClientOptions) {
-    this.#sender = new EtcdSender(options);
-    this.keys = new Keys(this.#sender);
+    this.#sender = new FailoverSender(options);
+    this.keys = new KeysApi(this.#sender);
     this.members = new MembersApi(this.#sender);
     this.auth = new AuthApi(this.#sender);
   }

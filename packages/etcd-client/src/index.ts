@@ -10,9 +10,9 @@ export type { Permissions, RoleInfo, UserInfo } from './auth.js';
 export { ClientError, EtcdApiError, isEtcdError, isUnmetCondition } from './errors.js';
 export type { ClientErrorCode } from './errors.js';
 export { defaultEndpoints, parseEndpointList } from './endpoints.js';
-export { Connections } from './connections.js';
+export { HttpTransport } from './connections.js';
 export type {
-  Exchange,
+  Transport,
   HttpResponse,
   HttpFailure,
   HttpRequest,
@@ -36,3 +36,9 @@ export {
   /** @deprecated Use `explainMissingV2`. */
   explainMissingV2 as whyWithoutV2,
 } from './api-rules.js';
+export {
+  /** @deprecated Use `HttpTransport`. */
+  HttpTransport as Connections,
+  /** @deprecated Use `Transport`. */
+  type Transport as Exchange,
+} from './connections.js';

@@ -3,7 +3,7 @@ import { percentEncodeRawText } from '@corral/kit';
 import { parseKeyResponse } from './responses.js';
 import type { KeyResponse } from './responses.js';
 import { throwResponseError } from './sender.js';
-import type { CallOptions, EtcdSender } from './sender.js';
+import type { CallOptions, FailoverSender } from './sender.js';
 
 export type GetOptions = CallOptions & {
   readonly recursive?: boolean;
@@ -29,10 +29,10 @@ export type DeleteOptions = CallOptions & {
   readonly prevIndex?: number | undefined;
 };
 
-export class Keys {
-  readonly #sender: EtcdSender;
+export class KeysApi {
+  readonly #sender: FailoverSender;
 
-  constructor(sender: EtcdSender) {
+  constructor(sender: FailoverSender) {
     this.#sender = sender;
   }
 

@@ -1,7 +1,7 @@
 // Client for the v2 members API (etcd 2.3 documentation, members_api.md).
 import { parseJson } from './responses.js';
 import { requestJson } from './sender.js';
-import type { CallOptions, EtcdSender } from './sender.js';
+import type { CallOptions, FailoverSender } from './sender.js';
 
 export type MemberInfo = {
   /** The member ID in hexadecimal. */
@@ -13,9 +13,9 @@ export type MemberInfo = {
 };
 
 export class MembersApi {
-  readonly #sender: EtcdSender;
+  readonly #sender: FailoverSender;
 
-  constructor(sender: EtcdSender) {
+  constructor(sender: FailoverSender) {
     this.#sender = sender;
   }
 

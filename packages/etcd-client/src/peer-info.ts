@@ -2,7 +2,7 @@
 // response are JSON numbers that can exceed 2^53, so they are parsed as strings.
 import type { DialOptions } from '@corral/kit';
 import { ClientError } from './errors.js';
-import { Connections } from './connections.js';
+import { HttpTransport } from './connections.js';
 
 export type RemoteMember = {
   /** The member ID in hexadecimal, without leading zeros. */
@@ -33,17 +33,17 @@ export async function fetchCluster(
 ): Promise<RemoteCluster | undefined> {
   for (const url of peerUrls) {
     if (options.signal?.aborted === true) return undefined;
-    const cluster = await fetchFrom(url, options).catch(() => undefined);
+    const cluster = await fetchClusterFromPeer(url, options).catch(() => undefined);
     if (cluster !== undefined && cluster.members.length > 0) return cluster;
   }
   return undefined;
 }
 
-async function fetchFrom(url: string, options: FetchOptions): Promise<RemoteCluster> {
+async function fetchClusterFromPeer(url: string, options: FetchOptions): Promise<RemoteCluster> {
   const { timeoutMs, signal } = options;
-  const connections = new Connections({ ...options, dialTimeoutMs: timeoutMs });
+  const transport = new HttpTransport({ ...options, dialTimeoutMs: timeoutMs });
   try {
-    const result = await connections.exchange(url, {
+    const result = await transport.exchange(url, {
       method: 'GET',
       path: '/members',
       timeoutMs,
@@ -60,7 +60,7 @@ async function fetchFrom(url: string, options: FetchOptions): Promise<RemoteClus
     }
     return { clusterId, members: parseMembers(body) };
   } finally {
-    connections.close();
+    transport.close();
   }
 }
 

@@ -3,20 +3,20 @@
 // out after it was sent has an unknown outcome.
 import { backoff, errorMessage, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { Endpoints } from './endpoints.js';
+import { EndpointList } from './endpoints.js';
 import { ClientError, EtcdApiError } from './errors.js';
 import type { ClientErrorCode } from './errors.js';
 import { parseError, parseJson } from './responses.js';
-import { Connections } from './connections.js';
+import { HttpTransport } from './connections.js';
 import type {
   ConnectionOptions,
-  Exchange,
+  Transport,
   HttpResponse,
   HttpFailure,
   HttpRequest,
 } from './connections.js';
 import { isUnknownPath, v2Rules } from './api-rules.js';
-import type { ApiRules } from './api-rules.js';
+import type { FailoverRules } from './api-rules.js';
 
 /**
  * In a busy process, a timer may fire up to this much too early. A request that gives up this close
@@ -42,7 +42,7 @@ export type EtcdClientOptions = ConnectionOptions & {
   /** Defaults to the system clock. */
   readonly clock?: Clock | undefined;
   /** A transport to use in place of HTTP connections, for example in a simulation. */
-  readonly exchange?: Exchange | undefined;
+  readonly exchange?: Transport | undefined;
 };
 
 export type CallOptions = {
@@ -52,7 +52,7 @@ export type CallOptions = {
 };
 
 /** An endpoint that did not accept a request, and the cause. */
-export type Attempt = {
+export type FailedAttempt = {
   readonly endpoint: string;
   readonly cause: unknown;
   /** True if the endpoint is an etcd that does not serve this API. */
@@ -83,24 +83,24 @@ export type EndpointResponse = HttpResponse & { readonly endpoint: string };
  * Sends each request to the first endpoint that accepts it. The keys, watch and members modules
  * build on `send`. Applications use `EtcdClient` instead.
  */
-export class EtcdSender {
-  readonly endpoints: Endpoints;
-  readonly connections: Exchange;
+export class FailoverSender {
+  readonly endpoints: EndpointList;
+  readonly transport: Transport;
   readonly clock: Clock;
   /** The default timeout of a request. */
   readonly timeoutMs: number;
   readonly #headerTimeoutMs: number;
-  readonly #rounds: number;
-  readonly #rules: ApiRules;
+  readonly #roundsMax: number;
+  readonly #rules: FailoverRules;
 
-  constructor(options: EtcdClientOptions, rules: ApiRules = v2Rules) {
+  constructor(options: EtcdClientOptions, rules: FailoverRules = v2Rules) {
     this.#rules = rules;
-    this.endpoints = new Endpoints(options.endpoints);
-    this.connections = options.exchange ?? new Connections(options);
+    this.endpoints = new EndpointList(options.endpoints);
+    this.transport = options.exchange ?? new HttpTransport(options);
     this.clock = options.clock ?? systemClock;
     this.timeoutMs = options.timeoutMs ?? 10_000;
     this.#headerTimeoutMs = options.headerTimeoutMs ?? Infinity;
-    this.#rounds = options.rounds ?? Infinity;
+    this.#roundsMax = options.rounds ?? Infinity;
   }
 
   /**
@@ -135,7 +135,7 @@ export class EtcdSender {
       const isRetryFutile = [...failures.values()].every(
         ({ kind }) => kind === 'unusable' || kind === 'unsupported',
       );
-      if (isRetryFutile || round >= this.#rounds || remainingMs <= neededMs) break;
+      if (isRetryFutile || round >= this.#roundsMax || remainingMs <= neededMs) break;
       await this.clock.sleep(delayMs, { signal: request.signal }).catch(() => undefined);
       request.signal?.throwIfAborted();
     }
@@ -143,7 +143,7 @@ export class EtcdSender {
     const shouldReturnRejection = options.idempotent || lastRejection?.kind === 'unsupported';
     if (lastRejection?.response !== undefined && shouldReturnRejection)
       return lastRejection.response;
-    const attempts: Attempt[] = [...failures].map(([endpoint, { cause, lacksApi }]) => ({
+    const attempts: FailedAttempt[] = [...failures].map(([endpoint, { cause, lacksApi }]) => ({
       endpoint,
       cause,
       lacksApi,
@@ -170,19 +170,19 @@ export class EtcdSender {
     const urls = [...this.endpoints.list()];
     // A read splits its remaining time among the endpoints. Those that were unreachable on their
     // last attempt get no share.
-    const needsTime = (url: string): boolean =>
+    const getsTimeShare = (url: string): boolean =>
       !['not-sent', 'unusable'].includes(failures.get(url)?.kind ?? '');
     for (const [i, endpoint] of urls.entries()) {
       const remainingMs = deadline - this.clock.now();
       if (remainingMs <= 0) break;
-      const laterEndpointCount = urls.slice(i + 1).filter(needsTime).length;
+      const laterEndpointCount = urls.slice(i + 1).filter(getsTimeShare).length;
       const shareMs = idempotent ? remainingMs / (1 + laterEndpointCount) : remainingMs;
       const timeoutMs = Math.min(shareMs, this.#headerTimeoutMs);
-      const result = await this.connections.exchange(endpoint, { ...request, timeoutMs });
+      const result = await this.transport.exchange(endpoint, { ...request, timeoutMs });
       if (result.ok) {
         const response = { ...result.answer, endpoint };
         const missingApiReason = isUnknownPath(response)
-          ? await this.#rules.explainMissingApi(this.connections, endpoint, request.signal)
+          ? await this.#rules.explainMissingApi(this.transport, endpoint, request.signal)
           : undefined;
         if (missingApiReason !== undefined) {
           failures.set(endpoint, { kind: 'unusable', cause: missingApiReason, lacksApi: true });
@@ -217,7 +217,7 @@ export class EtcdSender {
   }
 
   close(): void {
-    this.connections.close();
+    this.transport.close();
   }
 }
 
@@ -251,7 +251,7 @@ type Json = Readonly<Record<string, unknown>>;
  * that includes `checkHint`, which tells the user how to verify the change.
  */
 export async function requestJson(
-  sender: EtcdSender,
+  sender: FailoverSender,
   { body, ...target }: Pick<HttpRequest, 'method' | 'path'> & { readonly body?: Json | undefined },
   { signal, timeoutMs }: CallOptions,
   { code, checkHint }: { readonly code: ClientErrorCode; readonly checkHint: string },

@@ -6,7 +6,7 @@ import { parseKeyResponse } from './responses.js';
 import type { KeyResponse } from './responses.js';
 import { ClientError } from './errors.js';
 import { throwResponseError } from './sender.js';
-import type { EndpointResponse, EtcdSender } from './sender.js';
+import type { EndpointResponse, FailoverSender } from './sender.js';
 import { keyPath } from './keys.js';
 
 export type WatchOptions = {
@@ -22,7 +22,7 @@ export type WatchOptions = {
  * aborts. Throws `EtcdApiError` 401 if the requested history has been cleared.
  */
 export async function* watchKey(
-  sender: EtcdSender,
+  sender: FailoverSender,
   key: string,
   options: WatchOptions = {},
 ): AsyncGenerator<KeyResponse, void, undefined> {
@@ -44,7 +44,7 @@ export async function* watchKey(
 }
 
 async function fetchCurrentIndex(
-  sender: EtcdSender,
+  sender: FailoverSender,
   key: string,
   signal: AbortSignal | undefined,
 ): Promise<number> {
@@ -72,7 +72,7 @@ type PollResult =
 
 /** Performs one long poll. */
 async function pollForEvent(
-  sender: EtcdSender,
+  sender: FailoverSender,
   key: string,
   options: WatchOptions & { readonly waitIndex: number },
 ): Promise<PollResult> {
@@ -82,7 +82,7 @@ async function pollForEvent(
   if (endpoint === undefined)
     throw new ClientError('E_NO_ENDPOINT', 'no endpoint is available for the watch');
   const { signal } = options;
-  const result = await sender.connections.exchange(endpoint, { method: 'GET', path, signal });
+  const result = await sender.transport.exchange(endpoint, { method: 'GET', path, signal });
   if (!result.ok) {
     if (!isAborted(signal)) sender.endpoints.failed(endpoint);
     return { event: undefined, scannedIndex: 0 };

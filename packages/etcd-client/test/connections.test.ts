@@ -5,12 +5,12 @@ import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { hasOpenssl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Connections } from '../src/connections.js';
+import { HttpTransport } from '../src/connections.js';
 import type { ConnectionOptions } from '../src/connections.js';
 import { fakeTlsWithNewCa, fakeMember, fakeTcp } from './support/fakes.js';
 
-function createConnections(options: ConnectionOptions = {}): Connections {
-  const pool = new Connections(options);
+function createConnections(options: ConnectionOptions = {}): HttpTransport {
+  const pool = new HttpTransport(options);
   onTestFinished(() => pool.close());
   return pool;
 }

@@ -1,16 +1,16 @@
 // Tests the endpoints' order of preference, and that no endpoint is ever lost.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Endpoints } from '../src/endpoints.js';
+import { EndpointList } from '../src/endpoints.js';
 
 it('drops duplicates and trailing slashes', () => {
-  const endpoints = new Endpoints(['http://a/', 'http://b', 'http://a']);
+  const endpoints = new EndpointList(['http://a/', 'http://b', 'http://a']);
 
   expect(endpoints.list()).toEqual(['http://a', 'http://b']);
 });
 
 it('moves a failed endpoint to the end only if it was the preferred one', () => {
-  const endpoints = new Endpoints(['a', 'b', 'c']);
+  const endpoints = new EndpointList(['a', 'b', 'c']);
 
   endpoints.failed('a');
   endpoints.failed('c');
@@ -19,7 +19,7 @@ it('moves a failed endpoint to the end only if it was the preferred one', () => 
 });
 
 it('moves an endpoint that responded to the front, unless it is not in the list', () => {
-  const endpoints = new Endpoints(['a', 'b', 'c']);
+  const endpoints = new EndpointList(['a', 'b', 'c']);
 
   endpoints.answered('c');
   endpoints.answered('z');
@@ -28,7 +28,7 @@ it('moves an endpoint that responded to the front, unless it is not in the list'
 });
 
 it('replace() keeps the order of existing endpoints and appends new ones', () => {
-  const endpoints = new Endpoints(['a', 'b', 'c']);
+  const endpoints = new EndpointList(['a', 'b', 'c']);
   endpoints.answered('c');
 
   endpoints.replace(['d', 'a/', 'c']);
@@ -45,7 +45,7 @@ it('contains each configured endpoint exactly once after any sequence of operati
   );
   fc.assert(
     fc.property(fc.array(step), (steps) => {
-      const endpoints = new Endpoints(['a', 'b', 'c']);
+      const endpoints = new EndpointList(['a', 'b', 'c']);
       let expected = ['a', 'b', 'c'];
 
       for (const operation of steps) {

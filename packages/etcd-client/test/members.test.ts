@@ -1,5 +1,5 @@
 // Tests the members API client, and the peer port's member list with its 64-bit IDs.
-import { refusingUrl } from '@corral/kit/testing';
+import { connectionRefusedUrl } from '@corral/kit/testing';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fetchCluster, parseMembers, renderMembers } from '../src/peer-info.js';
@@ -118,7 +118,7 @@ describe('the member list on the peer port', () => {
 
   it('queries the peers in order until one returns a cluster', async () => {
     const peers = [
-      await refusingUrl(),
+      await connectionRefusedUrl(),
       (await fakePeer(body, undefined)).url,
       (await fakePeer(body, 'no hex')).url,
       (await fakePeer('[]', 'abc')).url,
@@ -148,7 +148,10 @@ describe('the member list on the peer port', () => {
 
     expect(await pending).toBeUndefined();
     expect(
-      await fetchCluster([await refusingUrl()], { timeoutMs: 500, dialMap: identityDialMap }),
+      await fetchCluster([await connectionRefusedUrl()], {
+        timeoutMs: 500,
+        dialMap: identityDialMap,
+      }),
     ).toBeUndefined();
   });
 });

@@ -1,7 +1,7 @@
 // Tests endpoint selection, and whether a failed write is classified as rejected, never sent, or of
 // unknown outcome.
 import { systemClock } from '@corral/kit';
-import { refusingUrl } from '@corral/kit/testing';
+import { connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { ClientError, EtcdApiError, isEtcdError } from '../src/errors.js';
 import { createClient } from './support/clients.js';
@@ -38,7 +38,7 @@ const truncateResponse: Behavior = (response) => {
 describe('writes', () => {
   it('fail over to the next endpoint when a connection is refused', async () => {
     const member = await healthyMember();
-    const etcd = createClient([await refusingUrl(), member.url]);
+    const etcd = createClient([await connectionRefusedUrl(), member.url]);
 
     const { endpoint } = await etcd.keys.set('/a', '1');
 
@@ -137,7 +137,7 @@ describe('writes', () => {
       if (calls < 3) respondNoLeader(response, request);
       else sendJson(response, 200, setResponse);
     });
-    const etcd = createClient([await refusingUrl(), member.url]);
+    const etcd = createClient([await connectionRefusedUrl(), member.url]);
 
     const { node } = await etcd.keys.set('/a', '1');
 
@@ -159,7 +159,7 @@ describe('writes', () => {
   });
 
   it("fail with every endpoint's error if none accepts them before the timeout", async () => {
-    const first = await refusingUrl();
+    const first = await connectionRefusedUrl();
     const second = await fakeMember(respondNoLeader);
     const etcd = createClient([first, second.url], { timeoutMs: 300 });
 
@@ -207,7 +207,7 @@ describe('reads', () => {
     const slow = await fakeMember((response) => {
       systemClock.setTimer(1_000, () => sendJson(response, 200, setResponse));
     });
-    const deadUrls = await Promise.all(Array.from({ length: 8 }, () => refusingUrl()));
+    const deadUrls = await Promise.all(Array.from({ length: 8 }, () => connectionRefusedUrl()));
     const etcd = createClient([slow.url, ...deadUrls], { timeoutMs: 6_000 });
 
     const { node } = await etcd.keys.get('/a', { quorum: true });
@@ -217,7 +217,7 @@ describe('reads', () => {
 
   it('try each endpoint only once with rounds: 1', async () => {
     const member = await fakeMember((response) => response.writeHead(502).end('Bad Gateway'));
-    const etcd = createClient([member.url, await refusingUrl()], { rounds: 1 });
+    const etcd = createClient([member.url, await connectionRefusedUrl()], { rounds: 1 });
 
     await captureError(etcd.keys.get('/a'));
 
@@ -226,7 +226,7 @@ describe('reads', () => {
 
   it('report the last server error when no endpoint succeeds', async () => {
     const member = await fakeMember(respondNoLeader);
-    const etcd = createClient([await refusingUrl(), member.url], { timeoutMs: 300 });
+    const etcd = createClient([await connectionRefusedUrl(), member.url], { timeoutMs: 300 });
 
     const failure = await captureError(etcd.keys.get('/a', { quorum: true }));
 

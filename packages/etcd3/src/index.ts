@@ -131,7 +131,7 @@ export { writeJsonInParts, writeJsonResultInParts } from './json/chunks.js';
 export { JsonError } from './json/cursor.js';
 export { readJson, readJsonMessages, readJsonResult } from './json/read.js';
 export { JsonValueScanner } from './json/value-scanner.js';
-export type { JsonMessages } from './json/read.js';
+export type { JsonMessageDecoder } from './json/read.js';
 export {
   httpStatusOf,
   writeJson,
@@ -146,10 +146,15 @@ export { DatabaseFile } from './database/write.js';
 export type { DatabaseContent } from './database/write.js';
 export { DatabaseReader, declaredDatabaseSize } from './database/read.js';
 export { RevisionError, hashHistory, summarizeDatabase } from './database/summary.js';
-export type { HistoryHash, Summary } from './database/summary.js';
+export type { HistoryHash, DatabaseSummary } from './database/summary.js';
 export type { DatabaseReaderOptions } from './database/read.js';
 export { formatMemberJson } from './database/records.js';
-export type { Progress, StoredLease, StoredMember, StoredRevision } from './database/records.js';
+export type {
+  DatabaseProgress,
+  StoredLease,
+  StoredMember,
+  StoredRevision,
+} from './database/records.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export {
@@ -173,4 +178,16 @@ export {
 export {
   /** @deprecated Use `formatMemberJson`. */
   formatMemberJson as memberText,
+} from './database/records.js';
+export type {
+  /** @deprecated Use `JsonMessageDecoder`. */
+  JsonMessageDecoder as JsonMessages,
+} from './json/read.js';
+export type {
+  /** @deprecated Use `DatabaseSummary`. */
+  DatabaseSummary as Summary,
+} from './database/summary.js';
+export type {
+  /** @deprecated Use `DatabaseProgress`. */
+  DatabaseProgress as Progress,
 } from './database/records.js';

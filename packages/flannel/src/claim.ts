@@ -3,7 +3,7 @@
 // expired, was deleted or went to another node.
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { FlannelError } from './errors.js';
-import { leaseSeconds } from './lease-registry.js';
+import { leaseTtlSeconds } from './lease-registry.js';
 import type { LeaseRegistry } from './lease-registry.js';
 import { formatLeaseValue } from './lease.js';
 import type { LeaseHolder, Lease } from './lease.js';
@@ -12,7 +12,7 @@ import type { NetworkConfig } from './network-config.js';
 import { formatSubnet, overlap, subnetSize } from './subnet.js';
 import type { Subnet } from './subnet.js';
 
-export type ClaimOptions = {
+export type AcquireSubnetOptions = {
   readonly registry: LeaseRegistry;
   readonly config: NetworkConfig;
   readonly holder: LeaseHolder;
@@ -22,7 +22,7 @@ export type ClaimOptions = {
   readonly signal?: AbortSignal;
 };
 
-export type ClaimResult = {
+export type AcquireSubnetResult = {
   readonly subnet: Subnet;
   /** The leases as they were read before the subnet was acquired. */
   readonly leases: readonly Lease[];
@@ -39,10 +39,13 @@ const livenessTimeoutMs = 5_000;
  * that is free. Throws a `FlannelError` (E_OUT_OF_SUBNETS, E_LOST_RACES or E_ADDRESS_IN_USE), or
  * the store's error.
  */
-export async function claimSubnet(options: ClaimOptions, preferred?: Subnet): Promise<ClaimResult> {
+export async function acquireSubnet(
+  options: AcquireSubnetOptions,
+  preferred?: Subnet,
+): Promise<AcquireSubnetResult> {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     const { leases, index } = await options.registry.read();
-    const subnet = await tryToClaim(options, leases, preferred);
+    const subnet = await tryAcquireSubnet(options, leases, preferred);
     if (subnet !== undefined) return { subnet, leases, index };
   }
   throw new FlannelError('E_LOST_RACES', 'Max retries reached trying to acquire a subnet');
@@ -52,8 +55,8 @@ export async function claimSubnet(options: ClaimOptions, preferred?: Subnet): Pr
  * Makes one attempt to acquire a subnet. Resolves to undefined if the leases have changed and must
  * be read again.
  */
-async function tryToClaim(
-  options: ClaimOptions,
+async function tryAcquireSubnet(
+  options: AcquireSubnetOptions,
   leases: readonly Lease[],
   preferred: Subnet | undefined,
 ): Promise<Subnet | undefined> {
@@ -79,7 +82,7 @@ async function tryToClaim(
   }
   if (current === undefined) return createLease(options, leases, preferred);
   const text = formatLeaseValue(holder);
-  const needsRenewal = current.ttlSeconds !== undefined && current.ttlSeconds < leaseSeconds / 2;
+  const needsRenewal = current.ttlSeconds !== undefined && current.ttlSeconds < leaseTtlSeconds / 2;
   if (current.text === text && !needsRenewal) return current.subnet;
   return (await registry.replace(current, text))?.subnet;
 }
@@ -107,13 +110,13 @@ function selectLease(
 }
 
 async function createLease(
-  { registry, config, holder, prng }: ClaimOptions,
+  { registry, config, holder, prng }: AcquireSubnetOptions,
   leases: readonly Lease[],
   preferred: Subnet | undefined,
 ): Promise<Subnet | undefined> {
   const taken = leases.map(({ subnet }) => subnet);
   const isFree = (subnet: Subnet): boolean => !taken.some((other) => overlap(other, subnet));
-  const free = freeSubnets(config, taken);
+  const free = findFreeSubnets(config, taken);
   const canReusePreferred =
     preferred !== undefined && isAllocatable(config, preferred) && isFree(preferred);
   const subnet = canReusePreferred ? preferred : free[prng.below(free.length)];
@@ -129,7 +132,7 @@ async function createLease(
  * over the lease.
  */
 async function resolveAddressConflict(
-  { registry, holder, clock, logger, signal }: ClaimOptions,
+  { registry, holder, clock, logger, signal }: AcquireSubnetOptions,
   conflictingLease: Lease,
   current: Lease | undefined,
 ): Promise<void> {
@@ -163,7 +166,10 @@ const candidatesMax = 100;
  * Returns the lowest subnets, up to `candidatesMax`, that overlap none of `taken`. The subnets in
  * `taken` may have any prefix length.
  */
-export function freeSubnets(config: NetworkConfig, taken: readonly Subnet[]): readonly Subnet[] {
+export function findFreeSubnets(
+  config: NetworkConfig,
+  taken: readonly Subnet[],
+): readonly Subnet[] {
   const { subnetLength: length, subnetMin, subnetMax } = config;
   const size = subnetSize(length);
   const free: Subnet[] = [];

@@ -15,7 +15,7 @@ export type DockerOptionsFormat = {
 };
 
 /** Returns the lines of a systemd EnvironmentFile. */
-export function dockerOptions(settings: SubnetSettings, format: DockerOptionsFormat): string {
+export function formatDockerOptions(settings: SubnetSettings, format: DockerOptionsFormat): string {
   // Docker must masquerade only if flannel does not.
   const ipMasq = `--ip-masq=${!settings.ipMasq}`;
   const options = [

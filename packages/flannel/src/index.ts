@@ -8,15 +8,15 @@ export type { Subnet } from './subnet.js';
 // Leases
 export { LeaseRegistry, defaultPrefix } from './lease-registry.js';
 export type { LeaseHolder, Lease } from './lease.js';
-export { claimSubnet } from './claim.js';
-export type { ClaimOptions, ClaimResult } from './claim.js';
+export { acquireSubnet } from './claim.js';
+export type { AcquireSubnetOptions, AcquireSubnetResult } from './claim.js';
 export { LeaseManager } from './lease-manager.js';
 export type { LeaseManagerOptions } from './lease-manager.js';
 export type { LeaseChanges } from './lease-changes.js';
 // Settings for containers
-export { parseSubnetFile, subnetFileText } from './subnet-file.js';
+export { parseSubnetFile, formatSubnetFile } from './subnet-file.js';
 export type { SubnetSettings } from './subnet-file.js';
-export { dockerOptions } from './docker-options.js';
+export { formatDockerOptions } from './docker-options.js';
 export type { DockerOptionsFormat } from './docker-options.js';
 // Errors
 export { FlannelError } from './errors.js';
@@ -29,7 +29,7 @@ export type {
 } from './lease.js';
 export type {
   /** @deprecated Use `AcquireSubnetResult`. */
-  ClaimResult as Claimed,
+  AcquireSubnetResult as Claimed,
 } from './claim.js';
 export {
   /** @deprecated Use `LeaseManager`. */
@@ -40,4 +40,18 @@ export {
 export type {
   /** @deprecated Use `DockerOptionsFormat`. */
   DockerOptionsFormat as DockerOptionsForm,
+} from './docker-options.js';
+export {
+  /** @deprecated Use `acquireSubnet`. */
+  acquireSubnet as claimSubnet,
+  /** @deprecated Use `AcquireSubnetOptions`. */
+  type AcquireSubnetOptions as ClaimOptions,
+} from './claim.js';
+export {
+  /** @deprecated Use `formatSubnetFile`. */
+  formatSubnetFile as subnetFileText,
+} from './subnet-file.js';
+export {
+  /** @deprecated Use `formatDockerOptions`. */
+  formatDockerOptions as dockerOptions,
 } from './docker-options.js';

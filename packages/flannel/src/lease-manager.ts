@@ -2,8 +2,8 @@
 // all leases shortly after a change, and once a minute in case a watch hangs on a broken
 // connection.
 import { PeriodicTask, errorMessage, silentLogger } from '@corral/kit';
-import { claimSubnet } from './claim.js';
-import type { ClaimOptions, ClaimResult } from './claim.js';
+import { acquireSubnet } from './claim.js';
+import type { AcquireSubnetOptions, AcquireSubnetResult } from './claim.js';
 import { FlannelError } from './errors.js';
 import { diffLeases } from './lease-changes.js';
 import type { LeaseChanges } from './lease-changes.js';
@@ -11,7 +11,7 @@ import type { Lease } from './lease.js';
 import { formatSubnet, overlap } from './subnet.js';
 import type { Subnet } from './subnet.js';
 
-export type LeaseManagerOptions = Omit<ClaimOptions, 'signal'> & {
+export type LeaseManagerOptions = Omit<AcquireSubnetOptions, 'signal'> & {
   /** The node's subnet from before this start, which it gets again if possible. */
   readonly previous?: Subnet | undefined;
   /** Called when the node acquires a subnet, and whenever that changes. If it throws, it is called again. */
@@ -66,10 +66,10 @@ export class LeaseManager {
     // trigger another attempt.
     this.#watchController.abort();
     try {
-      const claim = await claimSubnet({ ...this.#options, signal }, preferred);
+      const result = await acquireSubnet({ ...this.#options, signal }, preferred);
       if (signal.aborted) return;
-      this.#watch(claim.index + 1);
-      this.#notify(claim);
+      this.#watch(result.index + 1);
+      this.#notify(result);
     } catch (error) {
       if (signal.aborted) return;
       this.#logProblem(error);
@@ -89,7 +89,7 @@ export class LeaseManager {
     this.#lastProblem = problem;
   }
 
-  #notify({ subnet, leases }: ClaimResult): void {
+  #notify({ subnet, leases }: AcquireSubnetResult): void {
     const { logger, onSubnet, onChanges } = this.#options;
     this.#lastProblem = undefined;
     const previousSubnet = this.#subnet;

@@ -9,7 +9,7 @@ import type { Subnet } from './subnet.js';
 export const defaultPrefix = '/coreos.com/network';
 
 /** A lease's TTL is one day, as in flannel. */
-export const leaseSeconds = 24 * 60 * 60;
+export const leaseTtlSeconds = 24 * 60 * 60;
 
 /** etcd's error codes. */
 const keyNotFound = 100;
@@ -59,7 +59,7 @@ export class LeaseRegistry {
 
   /** Resolves to false if the subnet already has a lease. */
   async create(subnet: Subnet, text: string): Promise<boolean> {
-    const options = { prevExist: false, ttl: leaseSeconds };
+    const options = { prevExist: false, ttl: leaseTtlSeconds };
     const write = this.#etcd.keys.set(this.#leaseKey(subnet), text, options);
     return (await ignoreErrorCodes([keyExists], write)) !== undefined;
   }
@@ -68,7 +68,11 @@ export class LeaseRegistry {
    * Replaces the value of a lease and returns the result, or undefined if the lease changed after
    * it was read. A reservation (a lease without a TTL) stays permanent.
    */
-  async replace(lease: Lease, text: string, ttlSeconds = leaseSeconds): Promise<Lease | undefined> {
+  async replace(
+    lease: Lease,
+    text: string,
+    ttlSeconds = leaseTtlSeconds,
+  ): Promise<Lease | undefined> {
     const ttl = lease.ttlSeconds === undefined ? undefined : Math.max(1, ttlSeconds);
     const options = { prevIndex: lease.modifiedIndex, ttl };
     const write = this.#etcd.keys.set(this.#leaseKey(lease.subnet), text, options);

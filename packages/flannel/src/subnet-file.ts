@@ -13,7 +13,7 @@ export type SubnetSettings = {
 
 export const subnetFileBytesMax = 64 * 1024;
 
-export function subnetFileText({ network, subnet, mtu, ipMasq }: SubnetSettings): string {
+export function formatSubnetFile({ network, subnet, mtu, ipMasq }: SubnetSettings): string {
   return `FLANNEL_NETWORK=${formatSubnet(network)}
 FLANNEL_SUBNET=${bridgeAddress(subnet)}
 FLANNEL_MTU=${mtu}

@@ -1,15 +1,15 @@
 import { ClientError } from '@corral/etcd-client';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { claimSubnet } from '../src/claim.js';
-import type { ClaimOptions } from '../src/claim.js';
-import { LeaseRegistry, leaseSeconds } from '../src/lease-registry.js';
+import { acquireSubnet } from '../src/claim.js';
+import type { AcquireSubnetOptions } from '../src/claim.js';
+import { LeaseRegistry, leaseTtlSeconds } from '../src/lease-registry.js';
 import { formatSubnet, parseSubnet } from '../src/subnet.js';
 import { TestNetwork, limitConcurrency, withInterceptor, useStore } from './support/network.js';
 
 const store = useStore();
 
-const claim = async (node: ClaimOptions, preferred?: string): Promise<string> =>
-  formatSubnet((await claimSubnet(node, parseSubnet(preferred ?? ''))).subnet);
+const claim = async (node: AcquireSubnetOptions, preferred?: string): Promise<string> =>
+  formatSubnet((await acquireSubnet(node, parseSubnet(preferred ?? ''))).subnet);
 
 let network: TestNetwork;
 beforeEach(() => {
@@ -38,15 +38,15 @@ describe('claimSubnet', () => {
 
   it("keeps a node's existing lease, and renews it if less than half of its TTL remains", async () => {
     await network.write('10.1.7.0-24', '{"PublicIP":"10.0.0.1","BackendType":"udp"}', 100);
-    await network.write('10.1.8.0-24', '{"PublicIP":"10.0.0.2"}', leaseSeconds / 2 + 100);
+    await network.write('10.1.8.0-24', '{"PublicIP":"10.0.0.2"}', leaseTtlSeconds / 2 + 100);
 
     expect(await claim(network.node('10.0.0.1'))).toBe('10.1.7.0/24');
     expect(await claim(network.node('10.0.0.2'))).toBe('10.1.8.0/24');
 
     expect((await network.values())['10.1.7.0-24']).toBe('{"PublicIP":"10.0.0.1"}');
-    expect(await network.ttlOf('10.1.7.0-24')).toBeGreaterThan(leaseSeconds - 100);
+    expect(await network.ttlOf('10.1.7.0-24')).toBeGreaterThan(leaseTtlSeconds - 100);
     // More than half of this lease's TTL remains, so it is not renewed.
-    expect(await network.ttlOf('10.1.8.0-24')).toBeLessThanOrEqual(leaseSeconds / 2 + 100);
+    expect(await network.ttlOf('10.1.8.0-24')).toBeLessThanOrEqual(leaseTtlSeconds / 2 + 100);
   });
 
   it("uses the node's permanent reservation without adding a TTL to it", async () => {

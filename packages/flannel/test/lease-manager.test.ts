@@ -1,7 +1,7 @@
 import type { EtcdClient } from '@corral/etcd-client';
 import { ClientError, EtcdApiError } from '@corral/etcd-client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { LeaseRegistry, leaseSeconds } from '../src/lease-registry.js';
+import { LeaseRegistry, leaseTtlSeconds } from '../src/lease-registry.js';
 import { parseSubnet } from '../src/subnet.js';
 import { TestNetwork, withInterceptor, useStore } from './support/network.js';
 
@@ -33,10 +33,10 @@ describe('keeping a subnet', () => {
     const { subnets } = network.start(network.node('10.0.0.1'), prefersSubnet1);
     await network.advanceUntil(() => expect(subnets).toHaveLength(1));
 
-    await network.write('10.1.1.0-24', '{"PublicIP":"10.0.0.1"}', leaseSeconds / 2 - 1);
+    await network.write('10.1.1.0-24', '{"PublicIP":"10.0.0.1"}', leaseTtlSeconds / 2 - 1);
 
     await network.advanceUntil(async () => {
-      expect(await network.ttlOf('10.1.1.0-24')).toBeGreaterThan(leaseSeconds / 2);
+      expect(await network.ttlOf('10.1.1.0-24')).toBeGreaterThan(leaseTtlSeconds / 2);
     });
   });
 

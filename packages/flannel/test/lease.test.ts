@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { freeSubnets } from '../src/claim.js';
+import { findFreeSubnets } from '../src/claim.js';
 import { diffLeases } from '../src/lease-changes.js';
 import { leaseName, formatLeaseValue, parseLease } from '../src/lease.js';
 import type { Lease } from '../src/lease.js';
@@ -77,7 +77,9 @@ it('finds added, removed and changed leases between two reads', () => {
 
 describe('freeSubnets', () => {
   const findFree = (config: object, ...taken: readonly string[]): readonly string[] =>
-    freeSubnets(parseNetworkConfig(JSON.stringify(config)), taken.map(toSubnet)).map(formatSubnet);
+    findFreeSubnets(parseNetworkConfig(JSON.stringify(config)), taken.map(toSubnet)).map(
+      formatSubnet,
+    );
 
   it('skips subnets that overlap a lease, whatever its prefix length', () => {
     const config = { Network: '10.1.0.0/21', SubnetMax: '10.1.6.0' };
@@ -97,14 +99,14 @@ describe('freeSubnets', () => {
 
   it('agrees with a brute-force search', () => {
     const config = parseNetworkConfig('{"Network":"10.1.0.0/24","SubnetLen":28}');
-    const allSubnets = freeSubnets(config, []);
+    const allSubnets = findFreeSubnets(config, []);
     for (let first = 0; first < 256; first += 4) {
       for (const length of [25, 26, 28, 30]) {
         const taken = [toSubnet(`10.1.0.${first}/${length}`), toSubnet('10.1.0.96/27')];
         const expected = allSubnets.filter(
           (subnet) => !taken.some((other) => overlap(subnet, other)),
         );
-        expect(freeSubnets(config, taken)).toEqual(expected);
+        expect(findFreeSubnets(config, taken)).toEqual(expected);
       }
     }
   });

@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { dockerOptions } from '../src/docker-options.js';
+import { formatDockerOptions } from '../src/docker-options.js';
 import { runMkDockerOpts } from '../src/mk-docker-opts/run.js';
-import { parseSubnetFile, subnetFileText } from '../src/subnet-file.js';
+import { parseSubnetFile, formatSubnetFile } from '../src/subnet-file.js';
 
 const text = `FLANNEL_NETWORK=10.210.0.0/16
 FLANNEL_SUBNET=10.210.44.1/24
@@ -19,8 +19,8 @@ it("writes the subnet file in flannel's format, and leaves no other file behind"
   const dir = mkdtempSync(join(tmpdir(), 'corral-flannel-'));
   const path = join(dir, 'run/subnet.env');
 
-  replaceFile(path, subnetFileText(settings));
-  replaceFile(path, subnetFileText(settings));
+  replaceFile(path, formatSubnetFile(settings));
+  replaceFile(path, formatSubnetFile(settings));
 
   expect(readFileSync(path, 'utf8')).toBe(text);
   expect(readdirSync(join(dir, 'run'))).toEqual(['subnet.env']);
@@ -43,7 +43,7 @@ it('rejects a subnet file with an invalid value, and names the variable', () => 
 
 it('generates the same Docker options as flannel', () => {
   const combined = { name: 'DOCKER_OPTS', before: '' };
-  expect(dockerOptions(settings, { single: true, combined, withIpMasq: true }))
+  expect(formatDockerOptions(settings, { single: true, combined, withIpMasq: true }))
     .toBe(`DOCKER_OPT_BIP="--bip=10.210.44.1/24"
 DOCKER_OPT_IPMASQ="--ip-masq=true"
 DOCKER_OPT_MTU="--mtu=1450"
@@ -53,11 +53,11 @@ DOCKER_OPTS=" --bip=10.210.44.1/24 --ip-masq=true --mtu=1450"
 
 it("disables Docker's masquerading when flannel masquerades, and keeps existing options", () => {
   const masquerading = { ...settings, ipMasq: true };
-  expect(dockerOptions(masquerading, { single: true, withIpMasq: true })).toContain(
+  expect(formatDockerOptions(masquerading, { single: true, withIpMasq: true })).toContain(
     'DOCKER_OPT_IPMASQ="--ip-masq=false"\n',
   );
   const combined = { name: 'MORE', before: '--label "a b"' };
-  expect(dockerOptions(masquerading, { single: false, combined, withIpMasq: false })).toBe(
+  expect(formatDockerOptions(masquerading, { single: false, combined, withIpMasq: false })).toBe(
     'MORE="--label \\"a b\\"  --bip=10.210.44.1/24 --mtu=1450"\n',
   );
 });

@@ -1,7 +1,7 @@
 // The package's public API.
 
 // Units
-export { isTemplate, splitUnitName, unitNameProblem } from './model/unit-name.js';
+export { isTemplate, splitUnitName, validateUnitName } from './model/unit-name.js';
 export type { UnitName } from './model/unit-name.js';
 export { parseUnitText, unitFile } from './model/unit-text.js';
 export type { UnitFile, UnitOption } from './model/unit-text.js';
@@ -9,7 +9,7 @@ export { readRequirements, unknownRequirements } from './model/requirements.js';
 export type { Requirements } from './model/requirements.js';
 export { parsePattern } from './model/pattern.js';
 export type { Pattern } from './model/pattern.js';
-export { unitProblem } from './model/validation.js';
+export { validateUnit } from './model/validation.js';
 export { FleetError } from './model/errors.js';
 export type { FleetErrorCode } from './model/errors.js';
 
@@ -17,10 +17,10 @@ export type { FleetErrorCode } from './model/errors.js';
 export { Registry, defaultKeyPrefix } from './registry/registry.js';
 export type { NewUnit, RegistryOptions } from './registry/registry.js';
 export { Placements } from './registry/placements.js';
-export { Presence } from './registry/presence.js';
+export { AgentRegistry } from './registry/presence.js';
 export { currentState, targetStates } from './model/snapshot.js';
 export type {
-  Assignments,
+  SchedulingState,
   Job,
   Lease,
   Machine,
@@ -48,3 +48,19 @@ export type {
   /** @deprecated Use `UnitLocation`. */
   UnitLocation as UnitPlace,
 } from './api/extensions.js';
+export {
+  /** @deprecated Use `validateUnitName`. */
+  validateUnitName as unitNameProblem,
+} from './model/unit-name.js';
+export {
+  /** @deprecated Use `validateUnit`. */
+  validateUnit as unitProblem,
+} from './model/validation.js';
+export {
+  /** @deprecated Use `AgentRegistry`. */
+  AgentRegistry as Presence,
+} from './registry/presence.js';
+export type {
+  /** @deprecated Use `SchedulingState`. */
+  SchedulingState as Assignments,
+} from './model/snapshot.js';

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { readMachineId } from '../src/fleetd/machine.js';
 import { readSettings } from '../src/fleetd/settings.js';
 import { parseUnitText } from '../src/model/unit-text.js';
-import { unitProblem } from '../src/model/validation.js';
+import { validateUnit } from '../src/model/validation.js';
 import { FleetctlFixture } from './support/fleetctl-fixture.js';
 import { createTempDir } from './support/temp-dir.js';
 import { useStore } from './support/store.js';
@@ -66,7 +66,7 @@ it('parses a unit with 300,000 options', () => {
 
 it('allows at most 1,000 unit references in [X-Fleet]', () => {
   const validateConflicts = (count: number): string | undefined =>
-    unitProblem('a.service', parseUnitText(`[X-Fleet]\n${'Conflicts=b.service\n'.repeat(count)}`));
+    validateUnit('a.service', parseUnitText(`[X-Fleet]\n${'Conflicts=b.service\n'.repeat(count)}`));
 
   expect(validateConflicts(1_000)).toBeUndefined();
   expect(validateConflicts(1_001)).toContain('have 1001 entries, more than the limit of 1000');

@@ -18,11 +18,11 @@ import {
   windowMax,
   stripPadding,
 } from './framing/frames.js';
-import { HeaderBlocks, headerListBytesMax } from './header-blocks.js';
+import { HeaderBlockReader, headerListBytesMax } from './header-blocks.js';
 import type { GrpcOptions } from './api/options.js';
 import { PingPolicy } from './guards/ping-policy.js';
-import { Sender } from './streams/sender.js';
-import { Streams, connectionWindow, streamWindow } from './streams/streams.js';
+import { FrameSender } from './streams/sender.js';
+import { StreamManager, connectionWindow, streamWindow } from './streams/streams.js';
 
 /**
  * The connection is closed if the client leaves more output than this unread. Otherwise, replies to
@@ -40,10 +40,10 @@ export class Connection {
   /** Called once, when the connection has nothing more to send. */
   readonly #onFinished: () => void;
   readonly #reader: FrameReader;
-  readonly #sender: Sender;
-  readonly #headers: HeaderBlocks;
-  readonly #guard: FloodGuard;
-  readonly #streams: Streams;
+  readonly #sender: FrameSender;
+  readonly #headerReader: HeaderBlockReader;
+  readonly #floodGuard: FloodGuard;
+  readonly #streams: StreamManager;
   readonly #pingPolicy: PingPolicy | undefined;
   /**
    * The value of `Sender.streamFrames` when the last PING arrived. Used to tell whether any stream
@@ -60,12 +60,12 @@ export class Connection {
       () => this.#sendServerPreface(),
       (type, flags, id, bytes, start, end) => this.#handleFrame(type, flags, id, bytes, start, end),
     );
-    this.#sender = new Sender(socket);
-    this.#headers = new HeaderBlocks(options.services);
-    this.#guard = new FloodGuard(options.clock);
+    this.#sender = new FrameSender(socket);
+    this.#headerReader = new HeaderBlockReader(options.services);
+    this.#floodGuard = new FloodGuard(options.clock);
     const { pingIntervalMinMs = 0 } = options;
     this.#pingPolicy = pingIntervalMinMs === 0 ? undefined : new PingPolicy(pingIntervalMinMs);
-    this.#streams = new Streams(socket, this.#sender, options, this.#guard, () =>
+    this.#streams = new StreamManager(socket, this.#sender, options, this.#floodGuard, () =>
       this.#finishIfDrained(),
     );
   }
@@ -117,12 +117,12 @@ export class Connection {
   }
 
   #sendServerPreface(): void {
-    const { countMax } = this.#streams;
+    const { streamsMax } = this.#streams;
     this.#sender.sendControlFrame(
       settingsFrame([
         // The setting is omitted when there is no limit.
-        ...(countMax < unlimitedStreams
-          ? [[settingId.maxConcurrentStreams, countMax] as const]
+        ...(streamsMax < unlimitedStreams
+          ? [[settingId.maxConcurrentStreams, streamsMax] as const]
           : []),
         [settingId.initialWindowSize, streamWindow],
         [settingId.maxHeaderListSize, headerListBytesMax],
@@ -141,7 +141,7 @@ export class Connection {
     end: number,
   ): void {
     if (this.#isClosed) return;
-    if (this.#headers.partialStreamId !== undefined) {
+    if (this.#headerReader.partialStreamId !== undefined) {
       this.#handleContinuation(type, flags, id, bytes.subarray(start, end));
       return;
     }
@@ -183,15 +183,15 @@ export class Connection {
     if ((flags & frameFlag.endHeaders) !== 0) {
       this.#handleHeaderBlock(id, endsStream, bytes, block.begin, block.end);
     } else {
-      this.#headers.start(id, endsStream, bytes.subarray(block.begin, block.end));
+      this.#headerReader.start(id, endsStream, bytes.subarray(block.begin, block.end));
     }
   }
 
   #handleContinuation(type: number, flags: number, id: number, fragment: Buffer): void {
-    if (type !== frameType.continuation || id !== this.#headers.partialStreamId) {
+    if (type !== frameType.continuation || id !== this.#headerReader.partialStreamId) {
       throw protocolError('another frame in the middle of a header block');
     }
-    const complete = this.#headers.append(fragment, (flags & frameFlag.endHeaders) !== 0);
+    const complete = this.#headerReader.append(fragment, (flags & frameFlag.endHeaders) !== 0);
     if (complete === undefined) return;
     this.#handleHeaderBlock(id, complete.endsStream, complete.block, 0, complete.block.length);
   }
@@ -203,7 +203,7 @@ export class Connection {
     start: number,
     end: number,
   ): void {
-    const head = this.#headers.read(bytes, start, end);
+    const head = this.#headerReader.read(bytes, start, end);
     if (id > this.#streams.lastId) this.#streams.open(id, endsStream, head);
     else this.#streams.handleTrailers(id, endsStream);
   }
@@ -227,7 +227,7 @@ export class Connection {
       throw new ConnectionError(http2Error.frameSize, 'SETTINGS with an invalid size');
     }
     if (isAck) return;
-    this.#guard.count('SETTINGS', 10);
+    this.#floodGuard.count('SETTINGS', 10);
     let window: number | undefined;
     for (let offset = start; offset < end; offset += 6) {
       const name = bytes.readUInt16BE(offset);
@@ -256,7 +256,7 @@ export class Connection {
     // Go clients send a PING whenever they receive data, to estimate bandwidth. A PING therefore
     // counts toward the flood limit only if no stream has sent anything since the last one.
     const hasSentToStream = this.#streamFramesAtLastPing !== this.#sender.streamFrames;
-    if (!hasSentToStream) this.#guard.count('PING');
+    if (!hasSentToStream) this.#floodGuard.count('PING');
     this.#streamFramesAtLastPing = this.#sender.streamFrames;
     this.#sender.sendControlFrame(buildFrame(frameType.ping, frameFlag.ack, 0, payload));
     const now = this.#options.clock.now();

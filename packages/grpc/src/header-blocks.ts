@@ -3,7 +3,7 @@
 // is unchanged.
 import { ConnectionError, http2Error } from './framing/frames.js';
 import { HpackDecoder, HpackError } from './hpack/decoder.js';
-import type { Services } from './api/methods.js';
+import type { MethodsByPath } from './api/methods.js';
 import { RequestHead } from './streams/request-head.js';
 
 /**
@@ -32,8 +32,8 @@ type PartialBlock = {
   bytes: number;
 };
 
-export class HeaderBlocks {
-  readonly #services: Services;
+export class HeaderBlockReader {
+  readonly #services: MethodsByPath;
   readonly #decoder = new HpackDecoder({ tableBytesMax, listBytesMax: headerListBytesMax });
   readonly #cache = new Map<string, RequestHead>();
   /**
@@ -43,7 +43,7 @@ export class HeaderBlocks {
   #cacheVersion = 0;
   #partial: PartialBlock | undefined;
 
-  constructor(services: Services) {
+  constructor(services: MethodsByPath) {
     this.#services = services;
   }
 

@@ -4,10 +4,10 @@ export { checkSendLength } from './api/send-limit.js';
 export { serveGrpc } from './serve.js';
 export type {
   Call,
-  LongMessage,
+  LazyMessage,
   Metadata,
   Method,
-  Services,
+  MethodsByPath,
   StreamCall,
   StreamMethod,
   UnaryMethod,
@@ -30,3 +30,9 @@ export type {
   /** @deprecated Use `HttpResponse`. */
   HttpResponse as HttpAnswer,
 } from './api/options.js';
+export type {
+  /** @deprecated Use `LazyMessage`. */
+  LazyMessage as LongMessage,
+  /** @deprecated Use `MethodsByPath`. */
+  MethodsByPath as Services,
+} from './api/methods.js';

@@ -2,7 +2,7 @@
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { GrpcError, grpcStatus } from '../src/index.js';
-import type { Call, LongMessage } from '../src/index.js';
+import type { Call, LazyMessage } from '../src/index.js';
 import { RawClient, dataFrame, numericFrame, headersFrame } from './support/raw-client.js';
 import { sendGrpcCall, withPrefix, connectNodeClient, startServer } from './support/server.js';
 
@@ -10,7 +10,7 @@ import { sendGrpcCall, withPrefix, connectNodeClient, startServer } from './supp
  * Returns a `LazyMessage` that repeats the alphabet in chunks of `chunkLength`. The pattern makes
  * misplaced bytes visible.
  */
-function alphabetMessage(length: number, chunkLength: number): LongMessage {
+function alphabetMessage(length: number, chunkLength: number): LazyMessage {
   const buffer = Buffer.alloc(chunkLength);
   let offset = 0;
   return {
@@ -68,7 +68,7 @@ it.each([
  */
 function createEndlessMethod(chunkLength = 10_000) {
   const counters = { chunks: 0, cancelled: 0 };
-  const unary = (_: Buffer, context: Call): LongMessage => {
+  const unary = (_: Buffer, context: Call): LazyMessage => {
     context.onCancel = () => (counters.cancelled += 1);
     const next = (): Buffer => ((counters.chunks += 1), Buffer.alloc(chunkLength));
     return { length: 2 ** 31 - 1, next };
@@ -118,7 +118,7 @@ it('yields to the event loop between writes when several connections send long m
     iteration += 1;
     immediate = setImmediate(tick);
   });
-  const unary = (): LongMessage => {
+  const unary = (): LazyMessage => {
     const { length, next } = alphabetMessage(20 * 65_536, 65_536);
     const countingNext = (): Uint8Array => (
       chunksPerIteration.set(iteration, (chunksPerIteration.get(iteration) ?? 0) + 1),

@@ -37,7 +37,7 @@ export type { Duration } from './text/duration.js';
 // time, randomness and logging, which tests replace with fakes
 export {
   everyUsingTimer,
-  setAwakeTimer,
+  setPauseAwareTimer,
   sleepUsingTimer,
   systemClock,
   uptimeMs,
@@ -78,21 +78,21 @@ export {
 } from './machine/programs.js';
 export { readRawEnv, readRawArgs, toSpawnableArgs } from './machine/raw-args.js';
 export { isSetByCorral, withMarkerVariables } from './machine/etcdctl-variables.js';
-export { HeldPipeError, heldPipeVariable, connectToOwner } from './machine/held-pipe.js';
-export type { Readiness } from './machine/held-pipe.js';
+export { HeldPipeError, ownerPipeVariable, connectToOwner } from './machine/held-pipe.js';
+export type { ReadinessReporter } from './machine/held-pipe.js';
 export {
   Counter,
   DurationHistogram,
-  descriptorsMax,
+  fileDescriptorsMax,
   exponentialBuckets,
   collectProcessMetrics,
-  renderFamily,
+  renderMetricFamily,
 } from './machine/metrics.js';
 export type { Labels } from './machine/metrics.js';
 // listening and dialing
 export { waitForDrain } from './net/wait-for-drain.js';
 export {
-  externalClientNumber,
+  externalClientOctet,
   createDialMap,
   dialVariable,
   parseNodeAddress,
@@ -107,7 +107,7 @@ export {
   serverIdentityOptions,
   unbracketHost,
 } from './net/hosts.js';
-export { blockPortsMax, claimPortBlock } from './net/port-block.js';
+export { blockPortsMax, reservePortBlock } from './net/port-block.js';
 export { Listener, localhostAddresses } from './net/listener.js';
 export type { ListenAddress } from './net/listener.js';
 export { resetConnection } from './net/reset.js';
@@ -116,7 +116,7 @@ export type { OriginHeaders } from './net/origin-check.js';
 export { ConnectionTracker, reservedDescriptors } from './net/connection-tracker.js';
 export { memberProbePath, parseMemberProbe } from './net/member-probe.js';
 export type { MemberProbe } from './net/member-probe.js';
-export { memoryConnection } from './net/memory-connection.js';
+export { createMemoryConnection } from './net/memory-connection.js';
 export { ProtocolDetector } from './net/protocol-detector.js';
 export type { Http2Handler } from './net/protocol-detector.js';
 export { isWebSocketRequest, hijackConnection } from './net/hijack-connection.js';
@@ -146,7 +146,7 @@ export type { Certificate } from './tls/issue-certificates.js';
 export { trustedCertificates } from './tls/trust.js';
 export {
   certificateBlocks,
-  isWeaklySigned,
+  hasSha1Signature,
   legacyCipherOptions,
   checkKeyPair,
   readPemFile,
@@ -154,13 +154,13 @@ export {
 export { readClientTls } from './tls/client-tls.js';
 export type { ClientTls } from './tls/client-tls.js';
 export { TlsFiles, TlsFilesError, tlsReloadMs } from './tls/tls-files.js';
-export type { TlsFileNames, TlsProtocol, TlsFilesOptions } from './tls/tls-files.js';
+export type { TlsFileNames, TlsProtocolOptions, TlsFilesOptions } from './tls/tls-files.js';
 // flags and value formats that are compatible with Go programs
 export { goFlagsMessage, parseGoBoolean, parseGoFlags } from './go/flags.js';
 export type { GoFlags, GoFlagsProblem } from './go/flags.js';
 export {
   formatGoDuration,
-  goJson,
+  stringifyGoJson,
   parseGoDuration,
   parseGoInteger,
   parseGoUnsigned,
@@ -280,7 +280,7 @@ export {
 } from './net/wait-for-drain.js';
 export {
   /** @deprecated Use `externalClientOctet`. */
-  externalClientNumber as clientNumber,
+  externalClientOctet as clientNumber,
   /** @deprecated Use `createDialMap`. */
   createDialMap as dialMapFrom,
   /** @deprecated Use `parseNodeAddress`. */
@@ -374,3 +374,39 @@ export {
   /** @deprecated Use `ReloadStrategy`. */
   type ReloadStrategy as Renewal,
 } from './bundle/own-programs.js';
+export {
+  /** @deprecated Use `setPauseAwareTimer`. */
+  setPauseAwareTimer as setAwakeTimer,
+} from './seams/clock.js';
+export {
+  /** @deprecated Use `ownerPipeVariable`. */
+  ownerPipeVariable as heldPipeVariable,
+  /** @deprecated Use `ReadinessReporter`. */
+  type ReadinessReporter as Readiness,
+} from './machine/held-pipe.js';
+export {
+  /** @deprecated Use `fileDescriptorsMax`. */
+  fileDescriptorsMax as descriptorsMax,
+  /** @deprecated Use `renderMetricFamily`. */
+  renderMetricFamily as renderFamily,
+} from './machine/metrics.js';
+export {
+  /** @deprecated Use `reservePortBlock`. */
+  reservePortBlock as claimPortBlock,
+} from './net/port-block.js';
+export {
+  /** @deprecated Use `createMemoryConnection`. */
+  createMemoryConnection as memoryConnection,
+} from './net/memory-connection.js';
+export {
+  /** @deprecated Use `hasSha1Signature`. */
+  hasSha1Signature as isWeaklySigned,
+} from './tls/pem.js';
+export type {
+  /** @deprecated Use `TlsProtocolOptions`. */
+  TlsProtocolOptions as TlsProtocol,
+} from './tls/tls-files.js';
+export {
+  /** @deprecated Use `stringifyGoJson`. */
+  stringifyGoJson as goJson,
+} from './go/values.js';

@@ -1,7 +1,7 @@
 // Entry point for backups, and for importing and exporting etcd data. It is separate so that
 // callers can load it on demand.
 export { backUpNewest } from './backup/backup.js';
-export { writeEtcdDataDir, writeForEtcd } from './etcd-data/export-to-etcd.js';
+export { writeEtcdDataDir, exportForEtcd } from './etcd-data/export-to-etcd.js';
 export type { EtcdFiles } from './etcd-data/export-to-etcd.js';
 export { importData } from './etcd-data/import-data.js';
 export type { ImportedData, ImportSummary } from './etcd-data/import-data.js';
@@ -26,3 +26,7 @@ export type {
   /** @deprecated Use `NewEtcdMember`. */
   NewEtcdMember as NewEtcd,
 } from './etcd-data/write-member.js';
+export {
+  /** @deprecated Use `exportForEtcd`. */
+  exportForEtcd as writeForEtcd,
+} from './etcd-data/export-to-etcd.js';

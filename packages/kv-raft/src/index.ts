@@ -5,7 +5,7 @@ export { startMember } from './server.js';
 export type { ProxyFallback, RunningMember } from './server.js';
 export type { StartOptions } from './bootstrap/start-options.js';
 export { readConfig } from './config/config.js';
-export type { Failover } from './config/failover.js';
+export type { FailoverMode } from './config/failover.js';
 export type { ConfigResult, ServerConfig } from './config/config.js';
 
 // Deprecated aliases for names that earlier releases exported.
@@ -13,3 +13,7 @@ export type {
   /** @deprecated Use `ProxyFallback`. */
   ProxyFallback as BecomesProxy,
 } from './server.js';
+export type {
+  /** @deprecated Use `FailoverMode`. */
+  FailoverMode as Failover,
+} from './config/failover.js';

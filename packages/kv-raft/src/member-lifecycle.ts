@@ -1,8 +1,8 @@
 // A member's startup and graceful shutdown. The clock, disk and network are injected: server.ts
 // passes real ones, and the simulation fake ones.
-import { setAwakeTimer } from '@corral/kit';
+import { setPauseAwareTimer } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import type { Failover } from './config/failover.js';
+import type { FailoverMode } from './config/failover.js';
 import { EtcdServer } from './member/etcd-server.js';
 import type { EtcdServerOptions } from './member/etcd-server-options.js';
 import { requestTimeoutMs } from './member/common/limits.js';
@@ -33,7 +33,7 @@ const shutdownLingerMs = 100;
 const pollIntervalMs = 5;
 
 /** Returns how long in-flight requests may take after a member is told to stop. */
-export function stopGraceMs(failover: Failover, electionTimeoutMs: number): number {
+export function stopGraceMs(failover: FailoverMode, electionTimeoutMs: number): number {
   return failover === 'quick' ? quickGraceMs : requestTimeoutMs(electionTimeoutMs);
 }
 
@@ -193,7 +193,7 @@ export class MemberLifecycle {
     do {
       rejectedBefore = this.app.turnedAway;
       const tailMs = Math.min(quietPeriodMs, Math.max(0, deadline - clock.now()));
-      await new Promise<void>((resolve) => setAwakeTimer(clock, tailMs, resolve));
+      await new Promise<void>((resolve) => setPauseAwareTimer(clock, tailMs, resolve));
     } while (this.app.turnedAway > rejectedBefore && clock.now() < deadline);
   }
 }

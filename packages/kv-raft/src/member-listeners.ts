@@ -4,7 +4,7 @@ import type { RequestListener } from 'node:http';
 import type { Server, Socket } from 'node:net';
 import {
   CodedError,
-  descriptorsMax,
+  fileDescriptorsMax,
   errorMessage,
   reservedDescriptors,
   systemErrorCode,
@@ -151,7 +151,7 @@ async function bindClients(
   const isForHttp = flag === 'listen-client-http-urls';
   const urls = isForHttp ? config.listenClientHttpUrls : config.listenClientUrls;
   const { connectionsPerAddress, headBytes } = config.limits;
-  const descriptors = descriptorsMax();
+  const descriptors = fileDescriptorsMax();
   if (descriptors <= reservedDescriptors) {
     throw new ServerError(
       'E_DESCRIPTORS',

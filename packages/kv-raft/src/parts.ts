@@ -19,7 +19,7 @@ export type {
 } from './member/common/backend.js';
 export { createApp } from './api/v2/app.js';
 export type { App } from './api/v2/app.js';
-export { prepareV3 } from './api/v3/v3-api.js';
+export { createV3Components } from './api/v3/v3-api.js';
 export { BcryptHasher } from './auth/hasher.js';
 export { readV3Settings } from './config/v3-settings.js';
 export type { V3Machine } from './api/v3/machine/v3-machine.js';
@@ -39,7 +39,7 @@ export {
   encodeHostMessage,
   encodeMessage,
 } from './peer/codec.js';
-export type { Encoded } from './peer/codec.js';
+export type { EncodedFrame } from './peer/codec.js';
 export type {
   HostMessage,
   PeerAddress,
@@ -73,3 +73,11 @@ export type {
   /** @deprecated Use `SnapshotFiles`. */
   SnapshotFiles as SnapshotBytes,
 } from './peer/transport.js';
+export {
+  /** @deprecated Use `createV3Components`. */
+  createV3Components as prepareV3,
+} from './api/v3/v3-api.js';
+export type {
+  /** @deprecated Use `EncodedFrame`. */
+  EncodedFrame as Encoded,
+} from './peer/codec.js';

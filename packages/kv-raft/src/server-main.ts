@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { systemClock } from '@corral/kit';
 import { initServerProcess, configOrExit } from '@corral/server-kit';
-import type { ConfigFile, Program } from '@corral/server-kit';
+import type { ConfigFile, ProgramSpec } from '@corral/server-kit';
 import { readConfig } from './config/config.js';
 import { isEtcdData } from './etcd-data/detect.js';
 import { tuneHeapGrowth } from './heap-growth.js';
@@ -16,7 +16,7 @@ import type { MemberDirs } from './disk/data-dir.js';
 const removedGraceMs = 1_000;
 
 /** Starts the server process. If `file` is given, the settings come from that configuration file. */
-export async function runServer(program: Program, file?: ConfigFile): Promise<void> {
+export async function runServer(program: ProgramSpec, file?: ConfigFile): Promise<void> {
   const config = configOrExit(readConfig(process.argv.slice(2), process.env, program, file));
   const { server, context } = initServerProcess(config);
   const graceMs = stopGraceMs(config.failover, config.electionMs);

@@ -10,15 +10,15 @@ import { peerHttpHandler } from './api/v2/admin/peer-routes.js';
 import { BcryptHasher } from './auth/hasher.js';
 import { forceNewCluster } from './bootstrap/force-new-cluster.js';
 import type { BootstrapMember } from './bootstrap/plan.js';
-import { DiscoveryState, resolveBootstrap } from './bootstrap/resolve.js';
-import type { StartOptions, Stop } from './bootstrap/start-options.js';
+import { discoveryHelpers, resolveBootstrap } from './bootstrap/resolve.js';
+import type { StartOptions, StopMember } from './bootstrap/start-options.js';
 import { formatSettingsForLog } from './config/config.js';
 import type { ServerConfig } from './config/config.js';
 import { v3ServerVersion } from './config/version.js';
 import { inspectDataDir, openMember } from './disk/data-dir.js';
 import type { DataDirOptions } from './disk/data-dir.js';
-import { supportedLevel } from './disk/entry-level.js';
-import { acquireDataDir } from './disk/acquire-data-dir.js';
+import { supportedFormatLevel } from './disk/entry-level.js';
+import { acquireDataDirLock } from './disk/acquire-data-dir.js';
 import type { RecoveredState, Storage } from './disk/storage.js';
 import { ServerError, bindListeners } from './member-listeners.js';
 import type { CleanupSteps, MemberListeners } from './member-listeners.js';
@@ -28,7 +28,7 @@ import { MemberLifecycle } from './member-lifecycle.js';
 import type { Backend } from './member/common/backend.js';
 import type { EtcdServerOptions } from './member/etcd-server-options.js';
 import { peerSilenceTimeoutMs } from './member/requests/failover.js';
-import type { Machine } from './member/state/machine.js';
+import type { StateMachine } from './member/state/machine.js';
 import { MemberMetrics } from './member/common/member-metrics.js';
 import { withMemberNames } from './member/common/member-names.js';
 import { boundAddress } from './peer/peer-listeners.js';
@@ -47,7 +47,7 @@ export type RunningMember = {
   readonly peerUrls: readonly string[];
   readonly memberId: string;
   readonly clusterId: string;
-  readonly stop: Stop;
+  readonly stop: StopMember;
 };
 
 /** The result of `startMember` if the data directory or discovery says that this process must run as a proxy. */
@@ -78,10 +78,10 @@ export async function startMember(
   }
   if (content === 'proxy') {
     logger.info('the server is already initialized as proxy before, starting as etcd proxy...');
-    return { kind: 'proxy', peerUrls: await DiscoveryState.findProxyPeers(options) };
+    return { kind: 'proxy', peerUrls: await discoveryHelpers.findProxyPeers(options) };
   }
   if (content === 'empty' && config.proxy !== 'off') {
-    return { kind: 'proxy', peerUrls: await DiscoveryState.findProxyPeers(options) };
+    return { kind: 'proxy', peerUrls: await discoveryHelpers.findProxyPeers(options) };
   }
   if (content === 'member' && config.proxy !== 'off') {
     logger.info('the server is already initialized as member before, starting as etcd member...');
@@ -120,7 +120,7 @@ async function startLifecycle(
   for (const line of formatSettingsForLog(config)) logger.info(line);
   const metrics = new MemberMetrics();
   const dataDirOptions = toDataDirOptions(options, metrics);
-  const lock = await acquireDataDir(dataDirOptions, options.onFatal);
+  const lock = await acquireDataDirLock(dataDirOptions, options.onFatal);
   cleanup.push(() => lock.release());
   const listeners = await bindListeners(options, cleanup);
   if (isRestart) warnAboutIgnoredSettings(options);
@@ -134,9 +134,9 @@ async function startLifecycle(
   await listeners.bindPeers();
   if (plan !== undefined) {
     await initializeMember(dataDirOptions, plan, config);
-    await DiscoveryState.removeStateFile(config);
+    await discoveryHelpers.removeStateFile(config);
   }
-  const lockedOptions = { ...dataDirOptions, confirmHeld: () => lock.confirm() };
+  const lockedOptions = { ...dataDirOptions, confirmHeld: () => lock.assertHeld() };
   const { storage, recovered: stored } = await openMember(lockedOptions, () => lock.release());
   cleanup.push(() => storage.close());
   const recovered =
@@ -161,7 +161,7 @@ async function startLifecycle(
   });
   options.onLoaded?.();
   await lifecycle.start();
-  const stop: Stop = ({ graceMs }) => {
+  const stop: StopMember = ({ graceMs }) => {
     cleanup.length = 0;
     return lifecycle.stop(graceMs);
   };
@@ -219,7 +219,7 @@ function toDataDirOptions(options: ResolvedOptions, metrics: MemberMetrics): Dat
 
 /** Logs the bootstrap settings that are ignored on a restart. */
 function warnAboutIgnoredSettings({ config, logger }: StartOptions): void {
-  DiscoveryState.warnIfIgnored(config, logger);
+  discoveryHelpers.warnIfIgnored(config, logger);
   if (config.initialData !== undefined) {
     logger.info('-initial-data is ignored: this member already has data');
   }
@@ -250,7 +250,7 @@ async function createLifecycle(components: MemberComponents): Promise<MemberLife
   };
   // Loaded on demand, so that members without the v3 API start faster.
   const v3 = config.enableV3
-    ? (await import('./api/v3/v3-api.js')).prepareV3(v3Options)
+    ? (await import('./api/v3/v3-api.js')).createV3Components(v3Options)
     : undefined;
   // Do not await anything between here and the creation of the transport, or a peer that connects
   // in between would get no response.
@@ -277,7 +277,7 @@ async function createLifecycle(components: MemberComponents): Promise<MemberLife
 
 function serverOptions(
   components: MemberComponents,
-  v3: Machine | undefined,
+  v3: StateMachine | undefined,
   backend: () => Backend,
 ): EtcdServerOptions {
   const { options, listeners, seeds, recovered, storage, metrics } = components;
@@ -310,7 +310,7 @@ function serverOptions(
         dialOptions: listeners.dialOptions,
         electionTimeoutMs: config.electionMs,
         silenceMs: peerSilenceTimeoutMs(config.failover, config.electionMs),
-        level: supportedLevel(v3),
+        level: supportedFormatLevel(v3),
         metrics,
       }),
     raft: {

@@ -13,7 +13,7 @@ import { readConfig } from './config/config.js';
 import { changedFeatures, featureNames } from './config/features.js';
 import { etcd, etcd2, etcd2WithV3 } from './config/flags.js';
 
-export type SettingVerdict =
+export type SettingCheckResult =
   // The setting is valid and takes effect.
   | { readonly kind: 'counts' }
   /** The value is invalid. `wanted` describes the expected format. */
@@ -56,7 +56,7 @@ export function resolveSettingName(text: string): string {
 
 export { flagToEnvVar };
 
-export function checkSetting(name: string, value: string, store: StoreKind): SettingVerdict {
+export function checkSetting(name: string, value: string, store: StoreKind): SettingCheckResult {
   // Do not check the flags of older etcd versions here. The store itself reports how it handles them.
   if (legacyFlagNames.has(name)) return { kind: 'own' };
   const flag = flags.get(name);
@@ -156,7 +156,7 @@ export {
   /** @deprecated Use `findContradiction`. */
   findContradiction as contradictionIn,
   /** @deprecated Use `SettingCheckResult`. */
-  type SettingVerdict as Judgement,
+  type SettingCheckResult as Judgement,
   /** @deprecated Use `flagToEnvVar`. */
   flagToEnvVar as variableOf,
 };

@@ -7,7 +7,7 @@ import { randomPrng, seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { Store } from '@corral/store';
 import { describe, expect, it } from 'vitest';
-import { parseBasic } from '../src/auth/basic.js';
+import { parseBasicAuth } from '../src/auth/basic.js';
 import { toFileContent } from '../src/disk/disk-fs.js';
 import type { DiskFile, DiskFs, FileContent } from '../src/disk/disk-fs.js';
 import { readRecord, recordTrailerBytes } from '../src/disk/record.js';
@@ -281,7 +281,7 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
 
     expect(await fuzz(forms, readForm)).toEqual([]);
     expect(await fuzz(types, (bytes) => parseMediaType(bytes.toString('latin1')))).toEqual([]);
-    expect(await fuzz(basic, (bytes) => parseBasic(bytes.toString('latin1')))).toEqual([]);
+    expect(await fuzz(basic, (bytes) => parseBasicAuth(bytes.toString('latin1')))).toEqual([]);
     expect(await fuzz(bodies, (bytes) => parseUserBody(bytes.toString('utf8')))).toEqual([]);
     expect(await fuzz(bodies, (bytes) => parseRoleBody(bytes.toString('utf8')))).toEqual([]);
     expect(await fuzz(bodies, (bytes) => goJsonError(bytes.toString('utf8')))).toEqual([]);

@@ -13,12 +13,12 @@ import { startEmbeddedStore } from '../src/embedded.js';
 import { startMember } from '../src/server.js';
 import { createMemberConfigs } from './support/etcd2.js';
 import {
-  exchange,
+  sendRawRequest,
   readResponse,
   sendForm,
   get,
   listMembers,
-  open,
+  openRawRequest,
   parseV2Response,
 } from './support/exchange.js';
 import {
@@ -170,7 +170,10 @@ describe('stopping a member with quick failover', () => {
     await Promise.all([once(unfinished, 'continue'), Promise.race(inFlight)]);
 
     const stopping = member.stop({ graceMs: 5_000 });
-    const lateResponse = await exchange(url, { method: 'PUT', path: '/v2/keys/late?value=1' });
+    const lateResponse = await sendRawRequest(url, {
+      method: 'PUT',
+      path: '/v2/keys/late?value=1',
+    });
     unfinished.end('value=1');
     const [response] = (await once(unfinished, 'response')) as [IncomingMessage];
     response.resume();
@@ -187,7 +190,7 @@ describe('stopping a member with quick failover', () => {
   it('closes its watches and releases its ports', async () => {
     await using directory = await temporaryDirectory();
     const member = await startFromArgs([...singleMemberArgs(directory.path), '--failover=quick']);
-    const watch = await open(member.clientUrls[0]!, {
+    const watch = await openRawRequest(member.clientUrls[0]!, {
       method: 'GET',
       path: '/v2/keys/x?wait=true',
     });
@@ -208,8 +211,8 @@ it('fails in-flight requests and closes watches when a member stops in etcd fail
   const args = [...singleMemberArgs(directory.path), '--name=alone', clusterFlag];
   const member = await startFromArgs([...args, '--failover=etcd']);
   const url = member.clientUrls[0]!;
-  const watch = await open(url, { method: 'GET', path: '/v2/keys/x?wait=true' });
-  const pendingWrite = exchange(url, { method: 'PUT', path: '/v2/keys/a?value=1' });
+  const watch = await openRawRequest(url, { method: 'GET', path: '/v2/keys/x?wait=true' });
+  const pendingWrite = sendRawRequest(url, { method: 'PUT', path: '/v2/keys/a?value=1' });
   const isWaiting = async (): Promise<true | undefined> =>
     (await get(url, '/metrics')).body.includes('etcd_server_proposals_pending 1') || undefined;
   await poll(isWaiting, { what: 'the write', timeoutMs: 15_000, clock: systemClock });

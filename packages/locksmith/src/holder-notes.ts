@@ -5,7 +5,7 @@ import { EtcdApiError } from '@corral/etcd-client';
 import type { CallOptions, EtcdClient } from '@corral/etcd-client';
 import { escapeKeySegment } from './lock-keys.js';
 
-export type HolderNote = {
+export type LockHolderMetadata = {
   /** When the lock was acquired, in milliseconds since the Unix epoch. */
   readonly since: number;
   readonly reason: string;
@@ -16,7 +16,7 @@ export type HolderNote = {
   readonly releasedBy?: string;
 };
 
-export class HolderNotes {
+export class HolderMetadataStore {
   readonly #keys: EtcdClient['keys'];
   readonly #dir: string;
 
@@ -32,7 +32,7 @@ export class HolderNotes {
   async read(
     ids: readonly string[],
     options: CallOptions,
-  ): Promise<readonly (HolderNote | undefined)[]> {
+  ): Promise<readonly (LockHolderMetadata | undefined)[]> {
     const nodes = await this.#keys.get(this.#dir, { ...options, quorum: true }).then(
       ({ node }) => node.nodes,
       (error: unknown) => {
@@ -41,27 +41,27 @@ export class HolderNotes {
       },
     );
     return ids.map((id) => {
-      const noteNode = nodes.find(({ key }) => key === this.#noteKey(id));
-      return parseNote(noteNode?.value ?? '');
+      const metadataNode = nodes.find(({ key }) => key === this.#metadataKey(id));
+      return parseMetadata(metadataNode?.value ?? '');
     });
   }
 
   /** Saves a machine's metadata. Errors are ignored, because the lock is valid without it. */
-  async write(id: string, { since, ...note }: HolderNote): Promise<void> {
-    const value = JSON.stringify({ since: new Date(since).toISOString(), ...note });
-    await this.#keys.set(this.#noteKey(id), value).catch(() => undefined);
+  async write(id: string, { since, ...metadata }: LockHolderMetadata): Promise<void> {
+    const value = JSON.stringify({ since: new Date(since).toISOString(), ...metadata });
+    await this.#keys.set(this.#metadataKey(id), value).catch(() => undefined);
   }
 
   async remove(id: string): Promise<void> {
-    await this.#keys.delete(this.#noteKey(id)).catch(() => undefined);
+    await this.#keys.delete(this.#metadataKey(id)).catch(() => undefined);
   }
 
-  #noteKey(id: string): string {
+  #metadataKey(id: string): string {
     return `${this.#dir}/${escapeKeySegment(id)}`;
   }
 }
 
-function parseNote(text: string): HolderNote | undefined {
+function parseMetadata(text: string): LockHolderMetadata | undefined {
   try {
     const { since, reason, releasedBy } = JSON.parse(text) as Readonly<Record<string, unknown>>;
     const time = Date.parse(String(since));

@@ -1,13 +1,13 @@
 // The public API of the locksmith package.
-export { lockGroups } from './lock-groups.js';
+export { listLockGroups } from './lock-groups.js';
 export { RebootLock } from './reboot-lock.js';
 export type { LockStatus, LockResult, RebootLockOptions } from './reboot-lock.js';
-export type { HolderNote } from './holder-notes.js';
+export type { LockHolderMetadata } from './holder-notes.js';
 export { currentOrNextPeriod, parseWindow } from './windows.js';
 export type { Period, RebootWindow } from './windows.js';
 export {
-  idleUpdate,
-  readUpdateStatus,
+  idleUpdateStatus,
+  parseUpdateStatus,
   updateOperations,
   updateStatusFile,
   formatUpdateStatus,
@@ -28,4 +28,18 @@ export {
 export {
   /** @deprecated Use `formatUpdateStatus`. */
   formatUpdateStatus as updateStatusForm,
+} from './update-status.js';
+export {
+  /** @deprecated Use `listLockGroups`. */
+  listLockGroups as lockGroups,
+} from './lock-groups.js';
+export type {
+  /** @deprecated Use `LockHolderMetadata`. */
+  LockHolderMetadata as HolderNote,
+} from './holder-notes.js';
+export {
+  /** @deprecated Use `idleUpdateStatus`. */
+  idleUpdateStatus as idleUpdate,
+  /** @deprecated Use `parseUpdateStatus`. */
+  parseUpdateStatus as readUpdateStatus,
 } from './update-status.js';

@@ -4,7 +4,7 @@ import type { CallOptions, EtcdClient } from '@corral/etcd-client';
 import { parseGroupName, groupsDir } from './lock-keys.js';
 
 /** Returns the group names in sorted order, starting with '' for the default group. */
-export async function lockGroups(
+export async function listLockGroups(
   { keys }: Pick<EtcdClient, 'keys'>,
   options: CallOptions = {},
 ): Promise<readonly string[]> {

@@ -5,8 +5,8 @@ import type { CallOptions, EtcdClient } from '@corral/etcd-client';
 import { backoff, shellQuote } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import { LocksmithError } from './errors.js';
-import { HolderNotes } from './holder-notes.js';
-import type { HolderNote } from './holder-notes.js';
+import { HolderMetadataStore } from './holder-notes.js';
+import type { LockHolderMetadata } from './holder-notes.js';
 import { lockDirForGroup } from './lock-keys.js';
 import {
   isConsistent,
@@ -36,23 +36,26 @@ export type LockStatus = {
    * The machines that hold the lock. `note` is the holder's metadata. It is undefined if another
    * program, such as the original locksmith, acquired the lock.
    */
-  readonly holders: readonly { readonly id: string; readonly note: HolderNote | undefined }[];
+  readonly holders: readonly {
+    readonly id: string;
+    readonly note: LockHolderMetadata | undefined;
+  }[];
   /** If the lock is inconsistent and cannot be changed, explains why and how to repair it. */
   readonly problem: string | undefined;
 };
 
 export type LockResult =
   /** `taken` means newly acquired. `held` means that the machine already held the lock. */
-  { readonly kind: 'taken' | 'held' } | LockFull;
+  { readonly kind: 'taken' | 'held' } | LockFullResult;
 
 /** The result of a lock attempt when no slot was free. `etcdIndex` is the etcd index at that time. */
-export type LockFull = {
+export type LockFullResult = {
   readonly kind: 'full';
   readonly available: number;
   readonly etcdIndex: number;
 };
 
-export type LockOptions = CallOptions & Pick<HolderNote, 'releasedBy'>;
+export type LockOptions = CallOptions & Pick<LockHolderMetadata, 'releasedBy'>;
 
 type LockSnapshot = {
   readonly current: Semaphore;
@@ -74,7 +77,7 @@ const attemptsMax = 20;
 export class RebootLock {
   readonly #etcd: RebootLockOptions['etcd'];
   readonly #key: string;
-  readonly #notes: HolderNotes;
+  readonly #metadataStore: HolderMetadataStore;
   readonly #clock: Clock;
   readonly #prng: Prng;
 
@@ -83,7 +86,7 @@ export class RebootLock {
     const dir = lockDirForGroup(group);
     this.#etcd = etcd;
     this.#key = `${dir}/semaphore`;
-    this.#notes = new HolderNotes(etcd, dir);
+    this.#metadataStore = new HolderMetadataStore(etcd, dir);
     this.#clock = clock;
     this.#prng = prng;
   }
@@ -95,11 +98,11 @@ export class RebootLock {
   async status(options: CallOptions = {}): Promise<LockStatus> {
     const { current, text } = await this.#read(options);
     const ids = current.holders ?? [];
-    const notes = ids.length === 0 ? [] : await this.#notes.read(ids, options);
+    const metadataList = ids.length === 0 ? [] : await this.#metadataStore.read(ids, options);
     return {
       available: current.semaphore,
       max: current.max,
-      holders: ids.map((id, i) => ({ id, note: notes[i] })),
+      holders: ids.map((id, i) => ({ id, note: metadataList[i] })),
       problem: isConsistent(current) ? undefined : this.#describeInconsistency(current, text),
     };
   }
@@ -122,14 +125,17 @@ export class RebootLock {
     if (kind === 'rejected') return { kind: 'full', available: before.semaphore, etcdIndex };
     const isHeld = kind === 'unchanged';
     if (isHeld && releasedBy === undefined) return { kind: 'held' };
-    const note = { since: this.#clock.wallTime(), reason };
-    await this.#notes.write(id, releasedBy === undefined ? note : { ...note, releasedBy });
+    const metadata = { since: this.#clock.wallTime(), reason };
+    await this.#metadataStore.write(
+      id,
+      releasedBy === undefined ? metadata : { ...metadata, releasedBy },
+    );
     return { kind: isHeld ? 'held' : 'taken' };
   }
 
   /** Waits until the lock changes after the given failed attempt, or until the signal aborts. */
   async changed(
-    { etcdIndex }: LockFull,
+    { etcdIndex }: LockFullResult,
     { signal }: { readonly signal: AbortSignal },
   ): Promise<void> {
     await this.#etcd.watch(this.#key, { waitIndex: etcdIndex + 1, signal }).next();
@@ -141,7 +147,7 @@ export class RebootLock {
       (current) => (hasHolder(current, id) ? withoutHolder(current, id) : current),
       options,
     );
-    if (kind === 'written') await this.#notes.remove(id);
+    if (kind === 'written') await this.#metadataStore.remove(id);
     return kind === 'written';
   }
 
@@ -163,7 +169,7 @@ export class RebootLock {
     options: CallOptions,
   ): Promise<UpdateResult> {
     const retryDelays = backoff({ firstMs: 4, maxMs: 500, jitter: 1, prng: this.#prng });
-    let unconfirmed: UpdateResult | undefined;
+    let uncertainWrite: UpdateResult | undefined;
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const { current: before, index, etcdIndex, text } = await this.#read(options);
       if (!isConsistent(before))
@@ -172,13 +178,13 @@ export class RebootLock {
       if (after === undefined) return { kind: 'rejected', before, etcdIndex };
       // Nothing is left to do. If an earlier attempt's write had an unknown outcome, assume that it
       // succeeded and report it as written.
-      if (after === before) return unconfirmed ?? { kind: 'unchanged', before, etcdIndex };
+      if (after === before) return uncertainWrite ?? { kind: 'unchanged', before, etcdIndex };
       try {
         const condition = index === undefined ? { prevExist: false } : { prevIndex: index };
         await this.#etcd.keys.set(this.#key, formatSemaphore(after), condition);
         return { kind: 'written', before, etcdIndex };
       } catch (error) {
-        if (isUnknownOutcome(error)) unconfirmed = { kind: 'written', before, etcdIndex };
+        if (isUnknownOutcome(error)) uncertainWrite = { kind: 'written', before, etcdIndex };
         else if (!isUnmetCondition(error)) throw error;
       }
       await this.#clock.sleep(retryDelays.next(), { signal: options.signal });

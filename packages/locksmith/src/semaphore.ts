@@ -1,6 +1,6 @@
 // The semaphore that is stored as the reboot lock's value. Its JSON encoding matches the original
 // locksmith byte for byte. No I/O.
-import { goJson } from '@corral/kit';
+import { stringifyGoJson } from '@corral/kit';
 
 export type Semaphore = {
   /** The number of free slots. Negative if there are more holders than `max`. */
@@ -32,7 +32,7 @@ export function parseSemaphore(text: string): Semaphore | undefined {
 }
 
 export function formatSemaphore({ semaphore, max, holders }: Semaphore): string {
-  return goJson({ semaphore, max, holders });
+  return stringifyGoJson({ semaphore, max, holders });
 }
 
 export function hasHolder({ holders }: Semaphore, id: string): boolean {

@@ -1,7 +1,7 @@
 // Reads and writes this node's update status file.
 import { TooLargeError, readLimitedSync, replaceFile, systemErrorCode } from '@corral/kit';
 import { LocksmithError } from './errors.js';
-import { idleUpdate, readUpdateStatus, formatUpdateStatus } from './update-status.js';
+import { idleUpdateStatus, parseUpdateStatus, formatUpdateStatus } from './update-status.js';
 import type { UpdateStatus } from './update-status.js';
 
 const fileBytesMax = 64 * 1024;
@@ -12,9 +12,9 @@ const fileBytesMax = 64 * 1024;
  */
 export function loadStatus(path: string): UpdateStatus {
   try {
-    return readUpdateStatus(readLimitedSync(path, fileBytesMax).toString());
+    return parseUpdateStatus(readLimitedSync(path, fileBytesMax).toString());
   } catch (error) {
-    if (systemErrorCode(error) === 'ENOENT') return idleUpdate;
+    if (systemErrorCode(error) === 'ENOENT') return idleUpdateStatus;
     if (!(error instanceof TooLargeError)) throw error;
     throw new LocksmithError('E_UPDATE_STATUS', `${path}: ${error.message}`, { cause: error });
   }

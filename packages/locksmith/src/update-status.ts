@@ -33,7 +33,7 @@ export type UpdateStatus = {
   readonly newSize: number;
 };
 
-export const idleUpdate: UpdateStatus = {
+export const idleUpdateStatus: UpdateStatus = {
   operation: 'UPDATE_STATUS_IDLE',
   checkedAt: 0,
   progress: 0,
@@ -56,7 +56,7 @@ NEW_SIZE=${newSize}
  * Parses the text of a status file. Missing fields get their values from `idleUpdateStatus`. Throws
  * LocksmithError (E_UPDATE_STATUS).
  */
-export function readUpdateStatus(text: string): UpdateStatus {
+export function parseUpdateStatus(text: string): UpdateStatus {
   const fields = new Map(
     text.split('\n').map((line) => {
       const separator = line.indexOf('=');
@@ -69,7 +69,7 @@ export function readUpdateStatus(text: string): UpdateStatus {
     if (/^\d+(\.\d+)?$/.test(value)) return Number(value);
     throw invalidFieldError(name, value, 'a number');
   };
-  const operation = fields.get('CURRENT_OP') ?? idleUpdate.operation;
+  const operation = fields.get('CURRENT_OP') ?? idleUpdateStatus.operation;
   const knownOperation = updateOperations.find((candidate) => candidate === operation);
   if (knownOperation === undefined) {
     throw invalidFieldError('CURRENT_OP', operation, `one of ${updateOperations.join(', ')}`);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { EtcdClient } from '@corral/etcd-client';
 import { systemClock } from '@corral/kit';
-import { ManualClock, refusingUrl } from '@corral/kit/testing';
+import { ManualClock, connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Io } from '../src/locksmithctl/context.js';
 import { locksmithctl } from './support/locksmithctl.js';
@@ -245,7 +245,7 @@ describe('options', () => {
   it('prefers flags over environment variables, and accepts several endpoints', async () => {
     const [url = ''] = cluster().urls;
     const environment = { LOCKSMITHCTL_ENDPOINT: 'http://[bad', LOCKSMITHCTL_GROUP: 'a' };
-    const deadUrl = await refusingUrl();
+    const deadUrl = await connectionRefusedUrl();
     const endpointArgs = ['-endpoint', deadUrl, '--endpoint', url.replace('http://', '')];
 
     await locksmithctl([...endpointArgs, 'lock', 'm1'], { environment });
@@ -281,7 +281,7 @@ describe('options', () => {
 
 describe('connection errors', () => {
   it('lists the endpoints that failed, with the reasons', async () => {
-    const url = await refusingUrl();
+    const url = await connectionRefusedUrl();
     // Speed up the clock, so that the request times out quickly.
     const clock = { ...systemClock, now: () => systemClock.now() * 50 };
 
@@ -309,7 +309,7 @@ describe('connection errors', () => {
   it('exits with 130 on Ctrl-C', async () => {
     const interruptController = new AbortController();
     const clock = new ManualClock();
-    const url = await refusingUrl();
+    const url = await connectionRefusedUrl();
 
     const resultPromise = locksmithctl(['-endpoint', url, 'status'], {
       clock,

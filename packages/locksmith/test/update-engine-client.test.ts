@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { idleUpdate, formatUpdateStatus } from '@corral/locksmith';
+import { idleUpdateStatus, formatUpdateStatus } from '@corral/locksmith';
 import { saveStatus } from '../src/status-file.js';
 import { runUpdateEngineClient } from '../src/update-engine-client/run.js';
 
@@ -29,18 +29,18 @@ function run(...args: readonly string[]): readonly [code: number, stdout: string
 
 it('prints and resets the status', () => {
   const downloading = {
-    ...idleUpdate,
+    ...idleUpdateStatus,
     operation: 'UPDATE_STATUS_DOWNLOADING',
     progress: 0.5,
   } as const;
-  expect(run('-status')).toEqual([0, formatUpdateStatus(idleUpdate), '']);
+  expect(run('-status')).toEqual([0, formatUpdateStatus(idleUpdateStatus), '']);
   expect(existsSync(statusFile)).toBe(false);
   saveStatus(statusFile, downloading);
   expect(run('--status')).toEqual([0, formatUpdateStatus(downloading), '']);
 
   expect(run('-reset_status')).toEqual([0, '', '']);
 
-  expect(readFileSync(statusFile, 'utf8')).toBe(formatUpdateStatus(idleUpdate));
+  expect(readFileSync(statusFile, 'utf8')).toBe(formatUpdateStatus(idleUpdateStatus));
 });
 
 it.each([
@@ -48,7 +48,7 @@ it.each([
   ['False', 0],
   ['no', 2],
 ])('keeps the status with -reset_status=%s, and exits with code %d', (value, code) => {
-  const downloading = { ...idleUpdate, operation: 'UPDATE_STATUS_DOWNLOADING' } as const;
+  const downloading = { ...idleUpdateStatus, operation: 'UPDATE_STATUS_DOWNLOADING' } as const;
   saveStatus(statusFile, downloading);
 
   expect(run(`-reset_status=${value}`)[0]).toBe(code);

@@ -1,6 +1,6 @@
 // Tests the text format of the update status, which matches the output of update_engine_client.
 import { describe, expect, it } from 'vitest';
-import { idleUpdate, readUpdateStatus, formatUpdateStatus } from '@corral/locksmith';
+import { idleUpdateStatus, parseUpdateStatus, formatUpdateStatus } from '@corral/locksmith';
 import type { UpdateStatus } from '@corral/locksmith';
 
 const downloading: UpdateStatus = {
@@ -19,26 +19,26 @@ describe('update status format', () => {
       'LAST_CHECKED_TIME=1420571353\nPROGRESS=0.250000\nCURRENT_OP=UPDATE_STATUS_DOWNLOADING\n' +
         'NEW_VERSION=1185.5.0\nNEW_SIZE=204800\n',
     );
-    expect(readUpdateStatus(text)).toEqual(downloading);
+    expect(parseUpdateStatus(text)).toEqual(downloading);
   });
 
   it('accepts a byte order mark', () => {
     const text = '\ufeffCURRENT_OP=UPDATE_STATUS_UPDATED_NEED_REBOOT\r\n';
 
-    expect(readUpdateStatus(text).operation).toBe('UPDATE_STATUS_UPDATED_NEED_REBOOT');
+    expect(parseUpdateStatus(text).operation).toBe('UPDATE_STATUS_UPDATED_NEED_REBOOT');
   });
 
   it('escapes newlines, so that a value cannot inject another line', () => {
     const newVersion = 'a\nCURRENT_OP=UPDATE_STATUS_UPDATED_NEED_REBOOT';
 
-    const text = formatUpdateStatus({ ...idleUpdate, newVersion });
+    const text = formatUpdateStatus({ ...idleUpdateStatus, newVersion });
 
-    expect(readUpdateStatus(text).operation).toBe('UPDATE_STATUS_IDLE');
+    expect(parseUpdateStatus(text).operation).toBe('UPDATE_STATUS_IDLE');
   });
 
   it('uses idle defaults for missing lines', () => {
-    expect(readUpdateStatus('')).toEqual(idleUpdate);
-    expect(readUpdateStatus('NEW_VERSION=2\n')).toEqual({ ...idleUpdate, newVersion: '2' });
+    expect(parseUpdateStatus('')).toEqual(idleUpdateStatus);
+    expect(parseUpdateStatus('NEW_VERSION=2\n')).toEqual({ ...idleUpdateStatus, newVersion: '2' });
   });
 
   it.each([
@@ -46,7 +46,7 @@ describe('update status format', () => {
     ['PROGRESS=half', 'the update status has PROGRESS="half", which is not a number'],
     ['NEW_SIZE=', 'the update status has NEW_SIZE="", which is not a number'],
   ])('rejects %s', (text, message) => {
-    const read = (): unknown => readUpdateStatus(text);
+    const read = (): unknown => parseUpdateStatus(text);
 
     expect(read).toThrow(expect.objectContaining({ code: 'E_UPDATE_STATUS' }));
     expect(read).toThrow(message);

@@ -3,7 +3,13 @@
 // undefined.
 import type { MvccError } from './requests/errors.js';
 import type { KeyRange } from './requests/key-range.js';
-import { isEmptyRange, isInUnion, keyRange, openEnd, unionRanges } from './requests/key-range.js';
+import {
+  isEmptyRange,
+  isInUnion,
+  keyRange,
+  unboundedRangeEnd,
+  unionRanges,
+} from './requests/key-range.js';
 import type {
   Bytes,
   DeleteRangeRequest,
@@ -67,7 +73,7 @@ function checkOverlaps(branch: readonly RequestOp[]): MvccError | undefined {
   for (const { requestRange, requestTxn } of branch) {
     if (requestRange === undefined) changes += requestTxn === undefined ? 1 : 2;
   }
-  return changes < 2 ? undefined : collectChanges(branch).error;
+  return changes < 2 ? undefined : collectWrites(branch).error;
 }
 
 function checkOperations(request: TxnRequest, maxOps: number): MvccError | undefined {
@@ -93,7 +99,7 @@ function checkOperation(operation: RequestOp, maxOps: number): MvccError | undef
   return 'keyNotFound';
 }
 
-type Changes = {
+type BranchWrites = {
   readonly puts: ReadonlySet<Bytes>;
   readonly deleted: readonly KeyRange[];
   readonly error?: MvccError;
@@ -105,10 +111,11 @@ type Changes = {
  * - a put inside a deleted range that has no end;
  * - a put in one nested transaction, and a deletion in a later one.
  */
-function collectChanges(branch: readonly RequestOp[]): Changes {
+function collectWrites(branch: readonly RequestOp[]): BranchWrites {
   const directRanges: KeyRange[] = [];
   for (const { requestDeleteRange } of branch) {
-    if (requestDeleteRange === undefined || requestDeleteRange.rangeEnd === openEnd) continue;
+    if (requestDeleteRange === undefined || requestDeleteRange.rangeEnd === unboundedRangeEnd)
+      continue;
     const range = keyRange(requestDeleteRange.key, requestDeleteRange.rangeEnd);
     if (!isEmptyRange(range)) directRanges.push(range);
   }
@@ -123,9 +130,9 @@ function collectChanges(branch: readonly RequestOp[]): Changes {
   };
   for (const { requestTxn } of branch) {
     if (requestTxn === undefined) continue;
-    const success = collectChanges(requestTxn.success);
+    const success = collectWrites(requestTxn.success);
     if (success.error !== undefined) return success;
-    const failure = collectChanges(requestTxn.failure);
+    const failure = collectWrites(requestTxn.failure);
     if (failure.error !== undefined) return failure;
     // Only one of the two branches runs, so both may put the same key.
     if (!addPuts(new Set([...success.puts, ...failure.puts]))) return duplicateKeyResult;
@@ -137,4 +144,4 @@ function collectChanges(branch: readonly RequestOp[]): Changes {
   return { puts, deleted };
 }
 
-const duplicateKeyResult: Changes = { puts: new Set(), deleted: [], error: 'duplicateKey' };
+const duplicateKeyResult: BranchWrites = { puts: new Set(), deleted: [], error: 'duplicateKey' };

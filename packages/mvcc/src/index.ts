@@ -38,7 +38,7 @@ export type {
 } from './requests/requests.js';
 
 // Users and roles
-export { Access } from './auth/access.js';
+export { PermissionChecker } from './auth/access.js';
 export { AuthStore, rootName } from './auth/auth-store.js';
 export { anonymous } from './auth/records.js';
 export type {
@@ -91,3 +91,7 @@ export {
   /** @deprecated Use `ErrorResult`. */
   type ErrorResult as Refused,
 } from './requests/errors.js';
+export {
+  /** @deprecated Use `PermissionChecker`. */
+  PermissionChecker as Access,
+} from './auth/access.js';

@@ -98,7 +98,7 @@ export class MvccStore {
   put(request: PutRequest): Result<PutResponse> {
     const error = validatePut(this.#keyspace, request);
     if (error !== undefined) return errorResult(error);
-    return this.#publish(putKey(this.#keyspace, request, this.revision + 1));
+    return this.#notifyAndSucceed(putKey(this.#keyspace, request, this.revision + 1));
   }
 
   deleteRange(request: DeleteRangeRequest): Result<DeleteRangeResponse> {
@@ -119,7 +119,7 @@ export class MvccStore {
     const response = yield* this.#writeIsolated({ work, stepsMax }, (keyspace, partStepsMax) =>
       deleteKeys(keyspace, request, { revision, stepsMax: partStepsMax }),
     );
-    return this.#publish(response);
+    return this.#notifyAndSucceed(response);
   }
 
   txn(request: TxnRequest): Result<TxnResponse> {
@@ -133,7 +133,7 @@ export class MvccStore {
   shortTxn(request: TxnRequest): Result<TxnResponse> | undefined {
     if (!isShortTxn(request)) return undefined;
     const response = runShortTxn(this.#keyspace, request);
-    return typeof response === 'string' ? errorResult(response) : this.#publish(response);
+    return typeof response === 'string' ? errorResult(response) : this.#notifyAndSucceed(response);
   }
 
   /**
@@ -156,7 +156,7 @@ export class MvccStore {
     const response = yield* this.#writeIsolated({ work, stepsMax }, (copy, partStepsMax) =>
       runPlanInParts(copy, plan, { revision, stepsMax: partStepsMax }),
     );
-    return this.#publish(response);
+    return this.#notifyAndSucceed(response);
   }
 
   /**
@@ -167,7 +167,7 @@ export class MvccStore {
     if (revision <= this.compactRevision) return errorResult('compacted');
     if (revision > this.revision) return errorResult('futureRevision');
     this.#keyspace.compact(revision);
-    return this.#publish(this.#header());
+    return this.#notifyAndSucceed(this.#header());
   }
 
   /**
@@ -201,7 +201,7 @@ export class MvccStore {
     if (id === 0n) return errorResult('leaseNotFound');
     if (leases.get(id) !== undefined) return errorResult('leaseExists');
     leases.add(id, ttl, 0);
-    return this.#publish({ ...this.#header(), id, ttl });
+    return this.#notifyAndSucceed({ ...this.#header(), id, ttl });
   }
 
   /**
@@ -230,13 +230,13 @@ export class MvccStore {
       );
       this.#hub.notify();
     }
-    return this.#publish(this.#header());
+    return this.#notifyAndSucceed(this.#header());
   }
 
   /** Records that a lease was renewed. `logIndex` is the index of the renewal in the server's Raft log. */
   renew(id: bigint, logIndex: number): Result<HeaderResponse> {
     if (!this.#keyspace.leases.renew(id, logIndex)) return errorResult('leaseNotFound');
-    return this.#publish(this.#header());
+    return this.#notifyAndSucceed(this.#header());
   }
 
   /** Returns all leases in the order in which they were granted. */
@@ -399,7 +399,7 @@ export class MvccStore {
     }
   }
 
-  #publish<Response>(response: Response): Result<Response> {
+  #notifyAndSucceed<Response>(response: Response): Result<Response> {
     this.#hub.notify();
     return { ok: true, response };
   }

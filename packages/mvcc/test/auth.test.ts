@@ -1,7 +1,7 @@
 // Tests permission checks, and changes to users and roles. Range permissions are compared with a
 // model that checks one key at a time.
 import type { Requester, Permission } from '@corral/mvcc';
-import { Access, AuthStore, MvccStore } from '@corral/mvcc';
+import { PermissionChecker, AuthStore, MvccStore } from '@corral/mvcc';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { key, rangeEnd } from './support/arbitraries.js';
@@ -46,7 +46,7 @@ describe('range permissions', () => {
       fc.property(cases, ([permissions, from, end]) => {
         fc.pre(end === '' || end === '\0' || end > from);
         const auth = createAuthStore(permissions);
-        const access = new Access(auth, () => undefined);
+        const access = new PermissionChecker(auth, () => undefined);
         const readPermissions = permissions.filter(
           (granted) => isValidRange(granted) && granted.permType !== writePermType,
         );
@@ -80,7 +80,7 @@ describe('Access', () => {
   const store = new MvccStore();
   store.grant(7n, 60);
   store.put(put('other', '1', { lease: 7n }));
-  const access = new Access(auth, (id) => store.lease(id));
+  const access = new PermissionChecker(auth, (id) => store.lease(id));
   const ann = requesterFor('ann', auth);
   const denied = 'permissionDenied';
 

@@ -72,7 +72,7 @@ function toRawHeaders(lines: string): string[] {
   });
 }
 
-export type FastPathService = {
+export type FastPathContext = {
   readonly clients: ConnectionTracker;
   /** Whether the proxy is read-only. Write requests then go to Node's server, whose handler rejects them. */
   readonly isReadonly: boolean;
@@ -91,7 +91,7 @@ export class FastPathClient implements Client {
   readonly address: string;
   isDisconnected = false;
   onDisconnect: (() => void) | undefined;
-  readonly #service: FastPathService;
+  readonly #context: FastPathContext;
   readonly #socket: Socket;
   readonly #toNodeServer: (socket: Socket) => void;
   #isRequestPending = false;
@@ -103,13 +103,13 @@ export class FastPathClient implements Client {
    * fast path cannot handle, passes the socket to `toNodeServer`.
    */
   constructor(
-    service: FastPathService,
+    context: FastPathContext,
     socket: Socket,
     toNodeServer: (socket: Socket) => void,
     firstBytes: Buffer,
   ) {
     this.address = socket.remoteAddress ?? '';
-    this.#service = service;
+    this.#context = context;
     this.#socket = socket;
     this.#toNodeServer = toNodeServer;
     socket.on('data', this.#onData);
@@ -126,7 +126,7 @@ export class FastPathClient implements Client {
       socket.unshift(bytes);
       return;
     }
-    const { isReadonly, clients, handleRequest } = this.#service;
+    const { isReadonly, clients, handleRequest } = this.#context;
     const request = fastPathParser.read(bytes, socket);
     const isRejected = isReadonly && request?.method !== 'GET';
     if (request === undefined || request.length < bytes.length || isRejected) {
@@ -153,7 +153,7 @@ export class FastPathClient implements Client {
   }
 
   #formatHead({ status, lines, length }: ResponseHead): string {
-    this.#isLastResponse = this.#service.isClosing;
+    this.#isLastResponse = this.#context.isClosing;
     this.#isChunked = length === undefined && status !== 204 && status !== 304;
     let text = `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}\r\n${lines}`;
     if (this.#isChunked) text += 'Transfer-Encoding: chunked\r\n';
@@ -180,7 +180,7 @@ export class FastPathClient implements Client {
   }
 
   readonly #onFlushed = (): void => {
-    this.#service.clients.answered(this.#socket);
+    this.#context.clients.answered(this.#socket);
     this.#socket.resume();
   };
 

@@ -7,9 +7,9 @@ import {
   readDataDir,
   readFlags,
   readInitialCluster,
-  readListening,
-  readLogging,
-  createSettings,
+  readListenConfig,
+  readLogConfig,
+  createFlagReader,
 } from '@corral/server-kit';
 import type {
   CollectedFlags,
@@ -17,14 +17,14 @@ import type {
   Flag,
   FlagKind,
   FlagsResult,
-  Program,
+  ProgramSpec,
 } from '@corral/server-kit';
 import { peersFile } from './member-directory.js';
 import { proxyFlags, readProxySettings } from './flags.js';
 
-type Row = readonly [name: string, kind: FlagKind, fallback: string, help: string];
+type FlagRow = readonly [name: string, kind: FlagKind, fallback: string, help: string];
 
-function flagGroup(title: string, rows: readonly Row[]): readonly Flag[] {
+function flagGroup(title: string, rows: readonly FlagRow[]): readonly Flag[] {
   return rows.map(([name, kind, fallback, help]) => ({ name, kind, fallback, help, group: title }));
 }
 
@@ -54,7 +54,7 @@ const memberFlags = (
   idle: 'only members use it',
 }));
 
-export const etcdProxyProgram: Program = {
+export const etcdProxyProgram: ProgramSpec = {
   name: 'etcd-proxy',
   version: '2.3.8',
   defaults: '2.3',
@@ -134,14 +134,14 @@ export function readProxyConfig(
 }
 
 function toProxyConfig(collected: CollectedFlags) {
-  const settings = createSettings(collected);
+  const settings = createFlagReader(collected);
   const { text, optional } = settings;
   const warnings = [...collected.warnings];
   return {
     name: text('name'),
     dataDir: readDataDir(settings, warnings),
-    ...readLogging(settings, warnings),
-    ...readListening(settings, etcdProxyProgram, warnings),
+    ...readLogConfig(settings, warnings),
+    ...readListenConfig(settings, etcdProxyProgram, warnings),
     ...readProxySettings(settings),
     initialCluster: readInitialCluster(text('initial-cluster')),
     initialAdvertisePeerUrls: [],

@@ -4,7 +4,7 @@
 
 type Endpoint = { readonly url: string; unavailableUntil: number };
 
-export class Endpoints {
+export class EndpointBalancer {
   readonly #failureWaitMs: number;
   #list: Endpoint[] = [];
   #rotation = 0;

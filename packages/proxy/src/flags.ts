@@ -1,5 +1,5 @@
 // The `--proxy*` flags. Every etcd2 process loads this file, so it imports none of the proxy's code.
-import type { Flag, Settings } from '@corral/server-kit';
+import type { Flag, FlagReader } from '@corral/server-kit';
 
 function millisecondsFlag(name: string, fallback: string, help: string): Flag {
   return { name, kind: 'number', fallback, help, group: 'proxy' };
@@ -35,7 +35,7 @@ export const proxyFlags: readonly Flag[] = [
 
 export type ProxySettings = ReturnType<typeof readProxySettings>;
 
-export function readProxySettings({ text, number }: Settings) {
+export function readProxySettings({ text, number }: FlagReader) {
   const mode = text('proxy');
   return {
     proxy: mode === 'on' || mode === 'readonly' ? mode : 'off',

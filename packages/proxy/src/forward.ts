@@ -8,17 +8,17 @@ import type { Clock, Logger } from '@corral/kit';
 import { hopByHopHeaders, mayBeUnknownPath, parseConnectionHeader } from './response-parser.js';
 import type { ResponseChunk } from './response-parser.js';
 import type { Client, BufferedRequest } from './client.js';
-import type { Endpoints } from './endpoints.js';
+import type { EndpointBalancer } from './endpoints.js';
 import type { ResponseListener, MemberConnection, ConnectionPool } from './connection-pool.js';
 import type { MemberProber } from './member-prober.js';
 import type { ProxyMetrics, RequestLine } from './proxy-metrics.js';
 
 export type ForwardOptions = {
-  readonly endpoints: Endpoints;
+  readonly endpoints: EndpointBalancer;
   /** Called when an endpoint has failed. */
   readonly onFailure: () => void;
   /** Called when a response suggests that an endpoint lacks the v2 API. */
-  readonly onMissingPath: (url: string) => void;
+  readonly onPathNotFound: (url: string) => void;
   readonly metrics: ProxyMetrics;
   readonly pool: ConnectionPool;
   readonly prober: Pick<MemberProber, 'areAllServing' | 'sortServingFirst'>;
@@ -80,11 +80,11 @@ export async function forward(
   let triedCount = 0;
   for (const url of urls) {
     triedCount += 1;
-    const exchange = { options, url, request, client, wireRequest, startedAt };
+    const context = { options, url, request, client, wireRequest, startedAt };
     const connection = isPipelined ? pool.acquirePipelined(url) : pool.acquire(url, true);
-    let attempt = await tryEndpoint(exchange, connection);
+    let attempt = await tryEndpoint(context, connection);
     if (attempt.kind === 'failed' && attempt.stale && isSafeToRetry && !client.isDisconnected) {
-      attempt = await tryEndpoint(exchange, pool.acquire(url, false));
+      attempt = await tryEndpoint(context, pool.acquire(url, false));
     }
     if (attempt.kind === 'responded') return;
     if (client.isDisconnected) {
@@ -124,7 +124,7 @@ const errorMessages = {
     `${errorMessages.noResponse(triedCount)}: the outcome of this write is unknown, so it was not retried`,
 };
 
-type Exchange = {
+type ForwardContext = {
   readonly options: ForwardOptions;
   readonly url: string;
   readonly request: BufferedRequest;
@@ -134,7 +134,7 @@ type Exchange = {
   readonly startedAt: number;
 };
 
-type Attempt =
+type AttemptResult =
   | { readonly kind: 'responded' }
   | {
       readonly kind: 'failed';
@@ -145,9 +145,12 @@ type Attempt =
       readonly reason: string;
     };
 
-function tryEndpoint(exchange: Exchange, connection: MemberConnection): Promise<Attempt> {
-  const { options, url, request, client, wireRequest, startedAt } = exchange;
-  const { metrics, clock, onMissingPath } = options;
+function tryEndpoint(
+  context: ForwardContext,
+  connection: MemberConnection,
+): Promise<AttemptResult> {
+  const { options, url, request, client, wireRequest, startedAt } = context;
+  const { metrics, clock, onPathNotFound } = options;
   return new Promise((resolve) => {
     const timeoutMs = responseTimeoutMs(request);
     const timer =
@@ -168,7 +171,7 @@ function tryEndpoint(exchange: Exchange, connection: MemberConnection): Promise<
         hasResponseStarted = true;
         timer?.cancel();
         metrics.recordHandled(request, head.status, clock.now() - startedAt);
-        if (mayBeUnknownPath(head)) onMissingPath(url);
+        if (mayBeUnknownPath(head)) onPathNotFound(url);
       }
       if (!client.write(chunk, resume) && !isLast) connection.pause();
       // Resolve as soon as a watch has started, so that shutdown does not wait for it to end.

@@ -13,8 +13,8 @@ import {
 import { join } from 'node:path';
 import { CodedError, decodeText, errorMessage, readLimitedSync } from '@corral/kit';
 import type { Clock, DialOptions, Logger, Timer } from '@corral/kit';
-import { Connections, fetchCluster, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
-import type { Endpoints } from './endpoints.js';
+import { HttpTransport, fetchCluster, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
+import type { EndpointBalancer } from './endpoints.js';
 
 const fileBytesMax = 1024 * 1024;
 
@@ -34,7 +34,7 @@ export type MemberDirectoryOptions = {
   /** The peer URLs from flags or discovery. Those saved in the data directory take precedence. */
   readonly peerUrls: readonly string[];
   readonly refreshIntervalMs: number;
-  readonly endpoints: Endpoints;
+  readonly endpoints: EndpointBalancer;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly dialling: DialOptions;
@@ -135,7 +135,7 @@ export class MemberDirectory {
     if (this.#diagnosedUrls.has(url)) return;
     this.#diagnosedUrls.add(url);
     const { dialling: dialOptions, logger } = this.#options;
-    const connections = new Connections(dialOptions);
+    const connections = new HttpTransport(dialOptions);
     const { signal } = this.#closing;
     const request = { method: 'GET', path: '/v2/members', timeoutMs: fetchTimeoutMs } as const;
     const result = await connections.exchange(url, { ...request, signal });

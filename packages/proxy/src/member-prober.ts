@@ -26,12 +26,12 @@ type ProbeResult =
 
 export class MemberProber {
   /** Probes use their own pool, because a forwarded request's connection is closed when its client disconnects. */
-  readonly #connections: ConnectionPool;
+  readonly #pool: ConnectionPool;
   readonly #results = new Map<string, ProbeResult>();
   readonly #pending = new Map<string, Promise<void>>();
 
   constructor(options: ConnectionPoolOptions) {
-    this.#connections = new ConnectionPool(options);
+    this.#pool = new ConnectionPool(options);
   }
 
   /**
@@ -48,7 +48,7 @@ export class MemberProber {
    * in the background.
    */
   async sortServingFirst(urls: readonly string[]): Promise<readonly string[]> {
-    const now = this.#connections.options.clock.now();
+    const now = this.#pool.options.clock.now();
     const probes: Promise<void>[] = [];
     for (const url of urls) {
       const result = this.#results.get(url);
@@ -62,7 +62,7 @@ export class MemberProber {
   }
 
   close(): void {
-    this.#connections.close();
+    this.#pool.close();
   }
 
   #isServing(url: string): boolean {
@@ -83,8 +83,8 @@ export class MemberProber {
   }
 
   #sendProbe(url: string): Promise<ProbeResult> {
-    const { clock } = this.#connections.options;
-    const connection = this.#connections.acquire(url, true);
+    const { clock } = this.#pool.options;
+    const connection = this.#pool.acquire(url, true);
     return new Promise((resolve) => {
       const timeout = clock.setTimer(probeTimeoutMs, () => {
         resolve({ kind: 'holding', probedAt: clock.now() });

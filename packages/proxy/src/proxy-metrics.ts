@@ -4,7 +4,7 @@ import {
   DurationHistogram,
   exponentialBuckets,
   collectProcessMetrics,
-  renderFamily,
+  renderMetricFamily,
 } from '@corral/kit';
 
 export type DropReason = 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response';
@@ -41,7 +41,7 @@ export class ProxyMetrics {
 
   async render(): Promise<string> {
     const processLines = [...(await collectProcessMetrics())].flatMap(([name, value]) => {
-      return renderFamily(name, name.endsWith('_total') ? 'counter' : 'gauge', [['', value]]);
+      return renderMetricFamily(name, name.endsWith('_total') ? 'counter' : 'gauge', [['', value]]);
     });
     const metrics = [this.#received, this.#handled, this.#dropped, this.#durations];
     return `${[...processLines, ...metrics.flatMap((metric) => metric.render())].join('\n')}\n`;

@@ -21,9 +21,9 @@ import {
 import type { Clock, DialOptions, Logger, Prng, TlsFiles } from '@corral/kit';
 import { parseListenAddress, readBody } from '@corral/server-kit';
 import { NodeClient, FastPathClient } from './client.js';
-import type { Client, FastPathService } from './client.js';
+import type { Client, FastPathContext } from './client.js';
 import { MemberDirectory, ProxyError } from './member-directory.js';
-import { Endpoints } from './endpoints.js';
+import { EndpointBalancer } from './endpoints.js';
 import { forward, sendError } from './forward.js';
 import type { ForwardOptions } from './forward.js';
 import { ConnectionPool } from './connection-pool.js';
@@ -59,7 +59,7 @@ export type RunningProxy = {
   close(): Promise<void>;
 };
 
-const drainMs = 2_000;
+const drainTimeoutMs = 2_000;
 const headBytesMax = 1024 * 1024;
 /** Only these paths support WebSockets. Others ignore the Upgrade header. */
 const gatewayPathPattern = /^\/v3[a-z]*\//;
@@ -70,7 +70,7 @@ const bodyBytesMax = 11 * 1024 * 1024;
 export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   const { clock, logger } = options;
   const servers: Server[] = [];
-  const endpoints = new Endpoints(options.failureWaitMs);
+  const endpoints = new EndpointBalancer(options.failureWaitMs);
   const isSelf = (url: string): boolean => servers.some((server) => pointsToServer(url, server));
   const directory = new MemberDirectory({ ...options, endpoints, isSelf });
   const clients = new ConnectionTracker({ most: options.clientsMax, mostPerAddress: 0 });
@@ -127,7 +127,7 @@ function attachConnectionHandlers(
 
 type Dependencies = {
   readonly directory: MemberDirectory;
-  readonly endpoints: Endpoints;
+  readonly endpoints: EndpointBalancer;
   readonly clients: ConnectionTracker;
   readonly pool: ConnectionPool;
   readonly prober: MemberProber;
@@ -139,7 +139,7 @@ class RequestHandler {
   readonly #dependencies: Dependencies;
   readonly #metrics = new ProxyMetrics();
   readonly #forwardOptions: ForwardOptions;
-  readonly fastPath: FastPathService;
+  readonly fastPath: FastPathContext;
   readonly protocolDetector: ProtocolDetector;
   #inFlightCount = 0;
 
@@ -153,7 +153,7 @@ class RequestHandler {
       metrics: this.#metrics,
       viaToken: `corral-proxy-${randomHexId(options.prng)}`,
       onFailure: () => directory.refreshSoon(),
-      onMissingPath: (url) => void directory.diagnoseMissingV2(url),
+      onPathNotFound: (url) => void directory.diagnoseMissingV2(url),
     };
     this.fastPath = {
       clients: dependencies.clients,
@@ -246,7 +246,7 @@ class RequestHandler {
   /** Resolves when all forwarded requests have their responses, or after `drainTimeoutMs`. */
   async drain(): Promise<void> {
     const { clock } = this.#options;
-    const deadline = clock.now() + drainMs;
+    const deadline = clock.now() + drainTimeoutMs;
     while (this.#inFlightCount > 0 && clock.now() < deadline) await clock.sleep(10);
   }
 }

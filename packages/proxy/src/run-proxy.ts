@@ -1,6 +1,6 @@
 // Starts a proxy from its configuration.
 import { existsSync } from 'node:fs';
-import { descriptorsMax, reservedDescriptors } from '@corral/kit';
+import { fileDescriptorsMax, reservedDescriptors } from '@corral/kit';
 import {
   discoveryOptions,
   lookUpInitialCluster,
@@ -63,7 +63,10 @@ export async function runProxy(
       readTimeoutMs: config.proxyReadTimeoutMs,
       // Each client may need two descriptors. If the limit is very low, still start with a few
       // clients, as etcd's proxy does.
-      clientsMax: Math.max(clientsMin, Math.floor((descriptorsMax() - reservedDescriptors) / 2)),
+      clientsMax: Math.max(
+        clientsMin,
+        Math.floor((fileDescriptorsMax() - reservedDescriptors) / 2),
+      ),
       clock,
       prng,
       logger,

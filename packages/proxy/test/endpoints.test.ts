@@ -1,10 +1,10 @@
 // Tests how the member for a request is chosen.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Endpoints } from '../src/endpoints.js';
+import { EndpointBalancer } from '../src/endpoints.js';
 
-function createEndpoints(...urls: string[]): Endpoints {
-  const endpoints = new Endpoints(5_000);
+function createEndpoints(...urls: string[]): EndpointBalancer {
+  const endpoints = new EndpointBalancer(5_000);
   endpoints.refresh(urls);
   return endpoints;
 }

@@ -1,7 +1,7 @@
 // Tests of forwarding: what the member receives, what the client gets back, and what happens when
 // either fails midway.
 import { connect } from 'node:net';
-import { refusingUrl } from '@corral/kit/testing';
+import { connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import {
   sendRequest,
@@ -243,7 +243,11 @@ describe('forwarding a response', () => {
 describe('write failover', () => {
   it('tries the next member when a dial fails', async () => {
     const healthy = await startNamedMember('good');
-    const { url } = await startProxyFor([await refusingUrl(), await refusingUrl(), healthy.url]);
+    const { url } = await startProxyFor([
+      await connectionRefusedUrl(),
+      await connectionRefusedUrl(),
+      healthy.url,
+    ]);
 
     const bodies = [];
     for (let i = 0; i < 3; i += 1) {
@@ -328,7 +332,10 @@ describe('read failover', () => {
   });
 
   it('returns 502 with the number of members tried when all of them fail', async () => {
-    const { url } = await startProxyFor([await refusingUrl(), await refusingUrl()]);
+    const { url } = await startProxyFor([
+      await connectionRefusedUrl(),
+      await connectionRefusedUrl(),
+    ]);
 
     const result = await sendRequest(url, '/a');
 

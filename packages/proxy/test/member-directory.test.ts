@@ -1,11 +1,11 @@
 // Tests how the proxy fetches the member list from peer ports, and saves it in etcd's file format.
 import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ManualClock, RecordingLog, refusingUrl } from '@corral/kit/testing';
+import { ManualClock, RecordingLog, connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { MemberDirectory, ProxyError } from '../src/member-directory.js';
 import type { MemberDirectoryOptions } from '../src/member-directory.js';
-import { Endpoints } from '../src/endpoints.js';
+import { EndpointBalancer } from '../src/endpoints.js';
 import {
   toMemberInfo,
   startMember,
@@ -17,14 +17,14 @@ import {
 
 type Fixture = {
   readonly directory: MemberDirectory;
-  readonly endpoints: Endpoints;
+  readonly endpoints: EndpointBalancer;
   readonly clock: ManualClock;
   readonly log: RecordingLog;
   readonly file: string;
 };
 
 function createFixture(options: Partial<MemberDirectoryOptions>): Fixture {
-  const endpoints = new Endpoints(5_000);
+  const endpoints = new EndpointBalancer(5_000);
   const clock = new ManualClock();
   const log = new RecordingLog();
   const dataDir = options.dataDir ?? makeTestDir();
@@ -128,7 +128,7 @@ describe('refreshing the member list', () => {
     const emptyPeer = await startPeer(() => []);
     const goodPeer = await startPeer(() => [toMemberInfo('http://c')]);
     const { directory, endpoints } = createFixture({
-      peerUrls: [await refusingUrl(), emptyPeer.url, goodPeer.url],
+      peerUrls: [await connectionRefusedUrl(), emptyPeer.url, goodPeer.url],
     });
 
     await directory.refresh();

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { silentLogger, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Client } from '../src/client.js';
-import { Endpoints } from '../src/endpoints.js';
+import { EndpointBalancer } from '../src/endpoints.js';
 import { forward } from '../src/forward.js';
 import { ConnectionPool } from '../src/connection-pool.js';
 import { ProxyMetrics } from '../src/proxy-metrics.js';
@@ -13,7 +13,7 @@ import { startRawMember, waitUntil } from './support/fixture.js';
 /** Sends a request for each path within one event-loop iteration. */
 function sendBatch(url: string, paths: readonly string[], method = 'GET', headers = {}) {
   const clock = systemClock;
-  const endpoints = new Endpoints(5_000);
+  const endpoints = new EndpointBalancer(5_000);
   endpoints.refresh([url, 'http://127.0.0.1:1']);
   // Advance the rotation so that `url` comes next.
   endpoints.available(0);
@@ -31,7 +31,7 @@ function sendBatch(url: string, paths: readonly string[], method = 'GET', header
     metrics: new ProxyMetrics(),
     viaToken: 'test',
   };
-  const callbacks = { onFailure: () => undefined, onMissingPath: () => undefined };
+  const callbacks = { onFailure: () => undefined, onPathNotFound: () => undefined };
   const bodies = paths.map(() => '');
   const clients = paths.map((path, i) => {
     const client: Client & { isDisconnected: boolean } = {

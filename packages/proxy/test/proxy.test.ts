@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
-import { ManualClock, RecordingLog, refusingUrl } from '@corral/kit/testing';
+import { ManualClock, RecordingLog, connectionRefusedUrl } from '@corral/kit/testing';
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ProxyError } from '../src/member-directory.js';
@@ -89,7 +89,7 @@ describe('local paths', () => {
   });
 
   it('counts dropped requests by reason in /metrics', async () => {
-    const { url } = await startProxyFor([await refusingUrl()]);
+    const { url } = await startProxyFor([await connectionRefusedUrl()]);
     await sendRequest(url, '/a');
     await sendRequest(url, '/a');
 
@@ -256,7 +256,7 @@ describe('member selection', () => {
   });
 
   it("skips members that advertise the proxy's own address, by IP or as localhost", async () => {
-    const unusedUrl = await refusingUrl();
+    const unusedUrl = await connectionRefusedUrl();
     const { port } = new URL(unusedUrl);
     const healthy = await startNamedMember('good');
     const selfUrls = [unusedUrl, `http://localhost:${port}`];
@@ -269,7 +269,7 @@ describe('member selection', () => {
   });
 
   it("skips all local addresses with the proxy's port when it listens on 0.0.0.0", async () => {
-    const { port } = new URL(await refusingUrl());
+    const { port } = new URL(await connectionRefusedUrl());
     const healthy = await startNamedMember('good');
     const selfUrls = ['127.0.0.1', '127.9.0.1', 'localhost', '0.0.0.0'].map(
       (host) => `http://${host}:${port}`,
@@ -341,7 +341,7 @@ describe('read and write timeouts', () => {
 
 describe('lifecycle', () => {
   it('starts without members, and returns 503 until it finds one', async () => {
-    const { port } = new URL(await refusingUrl());
+    const { port } = new URL(await connectionRefusedUrl());
     const upstream = await startNamedMember('here');
     const { url, proxy } = await startTestProxy({ peerUrls: [`http://127.0.0.1:${port}`] });
 
@@ -361,7 +361,7 @@ describe('lifecycle', () => {
 
   it('fails to start if a port is in use, and closes its other listeners', async () => {
     const occupant = await startNamedMember('other');
-    const unusedUrl = await refusingUrl();
+    const unusedUrl = await connectionRefusedUrl();
 
     const failure = await startTestProxy({ listenClientUrls: [unusedUrl, occupant.url] }).catch(
       (error: unknown) => error,

@@ -6,7 +6,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock, poll } from '@corral/kit';
-import { refusingUrl } from '@corral/kit/testing';
+import { connectionRefusedUrl } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sendRequest, openRequest } from './support/fixture.js';
 
@@ -71,14 +71,14 @@ describe.runIf(missing.length === 0)('proxy in front of a real etcd', () => {
     const args = ['--name', 'p', '--proxy', mode, '--data-dir', dir];
     args.push('--initial-cluster', `m1=${peerUrl}`);
     if (program === realEtcd) args.push('--enable-v2');
-    const instance = await startProcess(program, await refusingUrl(), args);
+    const instance = await startProcess(program, await connectionRefusedUrl(), args);
     running.push(instance);
     return instance;
   }
 
   beforeAll(async () => {
     dataDir.path = mkdtempSync(join(tmpdir(), 'corral-proxy-'));
-    [memberUrl, peerUrl] = [await refusingUrl(), await refusingUrl()];
+    [memberUrl, peerUrl] = [await connectionRefusedUrl(), await connectionRefusedUrl()];
     const args = ['--name', 'm1', '--enable-v2', '--data-dir', join(dataDir.path, 'm1')];
     args.push('--advertise-client-urls', memberUrl, '--listen-peer-urls', peerUrl);
     args.push('--initial-advertise-peer-urls', peerUrl, '--initial-cluster', `m1=${peerUrl}`);

@@ -5,7 +5,7 @@ import type { ClientHttp2Session } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import { TlsFiles, silentLogger, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { createTestAuthority, hasOpenssl, refusingUrl } from '@corral/kit/testing';
+import { createTestAuthority, hasOpenssl, connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { RawClient } from './support/raw-client.js';
 import {
@@ -38,9 +38,9 @@ describe('HTTP/2 tunnel', () => {
   it('connects the client to a reachable member', async () => {
     const member = await startEchoMember('member');
     const { url, proxy } = await startProxyFor([
-      await refusingUrl(),
+      await connectionRefusedUrl(),
       member.url,
-      await refusingUrl(),
+      await connectionRefusedUrl(),
     ]);
 
     for (let i = 0; i < 3; i += 1) {
@@ -212,7 +212,7 @@ describe('WebSocket tunnel', () => {
 
   it('passes the handshake to a member unchanged, then tunnels frames', async () => {
     const member = await startEchoMember('member');
-    const { url } = await startProxyFor([await refusingUrl(), member.url]);
+    const { url } = await startProxyFor([await connectionRefusedUrl(), member.url]);
     const client = requestWebSocket(url, '/v3/watch');
 
     expect(await client.readUntil('\r\n\r\n')).toBe(

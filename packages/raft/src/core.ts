@@ -63,7 +63,7 @@ export class Core {
    */
   soloElectionTerm: Term | undefined = undefined;
   /** True if this follower has replied to an append. Reset on every tick and on every new connection. */
-  hasReplied = false;
+  hasRepliedToAppend = false;
 
   // Leader-only state.
   heartbeatElapsed = 0;
@@ -75,11 +75,11 @@ export class Core {
   transferee: NodeId | undefined = undefined;
   transferElapsed = 0;
   /** True once this leader's own removal is committed. The leader notifies the other members, then steps down. */
-  leaving = false;
+  isRemovalCommitted = false;
   /** The heartbeat round that announces this leader's removal. */
-  leavingRound: number | undefined = undefined;
+  removalRound: number | undefined = undefined;
   /** Ticks since this leader's removal was committed. */
-  leavingElapsed = 0;
+  removalElapsed = 0;
   /**
    * Maps each removed member that has not been notified yet to the index of its committed removal.
    * The member is notified once it has that entry.
@@ -205,8 +205,8 @@ export class Core {
     this.leader = this.id;
     this.fastElection = undefined;
     this.resetElectionTimer();
-    this.leavingRound = undefined;
-    this.leavingElapsed = 0;
+    this.removalRound = undefined;
+    this.removalElapsed = 0;
     this.delayedCommitIndex = undefined;
     this.uncommittedBytes = 0;
     for (let i = this.applied + 1; i <= this.log.lastIndex; i += 1) {
@@ -309,7 +309,7 @@ export class Core {
       this.progress.clear();
       this.transferee = undefined;
       this.pendingChange = undefined;
-      this.leaving = false;
+      this.isRemovalCommitted = false;
     }
     this.votes = new Map();
   }
@@ -328,7 +328,7 @@ export class Core {
       this.announceRemoval(node, this.progress.get(node)?.match ?? 0);
       this.progress.delete(node);
       if (node === this.transferee) this.transferee = undefined;
-      if (node === this.id) this.leaving = true;
+      if (node === this.id) this.isRemovalCommitted = true;
     }
   }
 }

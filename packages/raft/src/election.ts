@@ -26,7 +26,7 @@ export function campaign(core: Core, transfer = false): void {
 
 /** Advances the election timer of a member that is not the leader. */
 export function tickElection(core: Core): void {
-  core.hasReplied = false;
+  core.hasRepliedToAppend = false;
   core.electionElapsed += 1;
   if (core.electionElapsed < core.electionTimeout || !core.isVoter) return;
   core.resetElectionTimer();

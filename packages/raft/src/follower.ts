@@ -50,7 +50,7 @@ export function onHeartbeat(core: Core, message: Heartbeat): void {
   // member is alive.
   const isCommitOnly = message.commit > core.commit && message.readRound === 0;
   core.advanceCommit(message.commit);
-  if (isCommitOnly && core.hasReplied && core.config.commitDelayMs > 0) return;
+  if (isCommitOnly && core.hasRepliedToAppend && core.config.commitDelayMs > 0) return;
   core.sendAfterSave({
     kind: 'heartbeatReply',
     from: core.id,
@@ -90,6 +90,6 @@ function sendAppendReply(
   to: AppendReply['to'],
   fields: Pick<AppendReply, 'accepted' | 'index' | 'hintIndex' | 'hintTerm'>,
 ): void {
-  core.hasReplied = true;
+  core.hasRepliedToAppend = true;
   core.sendAfterSave({ kind: 'appendReply', from: core.id, to, term: core.term, ...fields });
 }

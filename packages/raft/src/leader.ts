@@ -57,7 +57,7 @@ export function requestRead(
   id: number,
   requester?: NodeId,
 ): { readonly ok: true } | Rejection {
-  if (core.role !== 'leader' || core.leaving) return reject(core, 'not-leader');
+  if (core.role !== 'leader' || core.isRemovalCommitted) return reject(core, 'not-leader');
   // The commit index may be stale until an entry of the current term is committed (6.4).
   if (core.log.term(core.commit) !== core.term) core.reads.postpone(id);
   else if (isConfirmedByRequester(core, requester))
@@ -103,9 +103,9 @@ export function tickLeader(core: Core): void {
       return;
     }
   }
-  if (core.leaving) {
-    core.leavingElapsed += 1;
-    if (core.leavingElapsed >= config.electionTicks) {
+  if (core.isRemovalCommitted) {
+    core.removalElapsed += 1;
+    if (core.removalElapsed >= config.electionTicks) {
       core.becomeFollower(core.term, undefined);
       return;
     }
@@ -163,8 +163,8 @@ export function onHeartbeatReply(core: Core, message: HeartbeatReply): void {
   core.confirmedReads.push(...confirmed);
   // Step down once a majority of the remaining voters has confirmed this leader's removal. They can
   // now elect a leader on their own.
-  const { leavingRound } = core;
-  if (leavingRound !== undefined && core.reads.confirmedRound >= leavingRound) {
+  const { removalRound } = core;
+  if (removalRound !== undefined && core.reads.confirmedRound >= removalRound) {
     core.becomeFollower(core.term, undefined);
   }
 }
@@ -190,9 +190,10 @@ export function broadcast(core: Core): void {
   core.broadcastDue = false;
   // If the last other voter was just removed, no member is left to confirm the outstanding read rounds.
   if (isSoleVoter(core)) core.confirmedReads.push(...core.reads.confirmAll(core.commit));
-  else if (core.reads.hasWaiting) openReadRound(core);
+  else if (core.reads.hasWaiting) startReadRound(core);
   for (const [to, progress] of core.progress) replicate(core, to, progress);
-  if (core.leaving && core.leavingRound === undefined) core.leavingRound = openReadRound(core);
+  if (core.isRemovalCommitted && core.removalRound === undefined)
+    core.removalRound = startReadRound(core);
 }
 
 function replicate(core: Core, to: NodeId, progress: Progress): void {
@@ -290,11 +291,11 @@ function sendHeartbeat(core: Core, to: NodeId, progress: Progress): void {
   const commit = Math.min(core.commit, progress.match);
   progress.commitSent = Math.max(progress.commitSent, commit);
   const { id: from, term } = core;
-  const readRound = core.reads.openRound;
+  const readRound = core.reads.pendingRound;
   core.send({ kind: 'heartbeat', from, to, term, commit, readRound });
 }
 
-function openReadRound(core: Core): number {
+function startReadRound(core: Core): number {
   const round = core.reads.startRound(core.commit, core.id);
   for (const [to, progress] of core.progress) sendHeartbeat(core, to, progress);
   return round;
@@ -311,7 +312,7 @@ function markClientWaiting(core: Core, node: NodeId, index: Index): void {
 }
 
 function checkProposal(core: Core, bytes: number): Rejection['reason'] | undefined {
-  if (core.role !== 'leader' || core.leaving) return 'not-leader';
+  if (core.role !== 'leader' || core.isRemovalCommitted) return 'not-leader';
   if (core.transferee !== undefined || isBeingRemoved(core)) return 'transferring';
   const { maxUncommittedBytes } = core.config;
   // A single proposal of any size is accepted if nothing is uncommitted. Otherwise it could never

@@ -173,7 +173,7 @@ export class RaftNode {
   reportReachable(node: NodeId): void {
     // The leader sends a heartbeat on each new connection and needs the reply to resume
     // replication. Clear the flag so that the reply is not skipped.
-    this.#core.hasReplied = false;
+    this.#core.hasRepliedToAppend = false;
     if (this.#core.role === 'leader') leadership.onReachable(this.#core, node);
     else election.onReachable(this.#core, node);
   }

@@ -21,7 +21,7 @@ export class ReadIndex {
   #confirmedRound = 0;
 
   /** The latest outstanding round, or 0 if there is none. */
-  get openRound(): number {
+  get pendingRound(): number {
     return this.#rounds.at(-1)?.number ?? 0;
   }
 

@@ -5,7 +5,7 @@ import type { IncomingMessage } from 'node:http';
  * How many bytes past the limit are read before an oversized body is rejected. Many clients read
  * the response only after they have sent the whole request.
  */
-const surplusBytesMax = 64 * 1024 * 1024;
+const discardBytesMax = 64 * 1024 * 1024;
 
 /**
  * Returns the body, or undefined if it is larger than `bytesMax`. Up to `discardBytesMax` of the
@@ -19,7 +19,7 @@ export function readBody(request: IncomingMessage, bytesMax: number): Promise<Bu
       bytes += chunk.length;
       if (bytes <= bytesMax) chunks.push(chunk);
       else chunks.length = 0;
-      if (bytes <= bytesMax + surplusBytesMax) return;
+      if (bytes <= bytesMax + discardBytesMax) return;
       request.pause();
       resolve(undefined);
     });

@@ -12,7 +12,7 @@ import {
   parseGoUnsigned,
 } from '@corral/kit';
 import { helpText, usageText, flagToEnvVar } from './program.js';
-import type { Flag, Program } from './program.js';
+import type { Flag, ProgramSpec } from './program.js';
 import { parseUrls } from './urls.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -57,7 +57,7 @@ export function flagVerificationError(message: string, suffix = ''): Refused {
 }
 
 /** The error for an unknown flag or an invalid value, with exit code 2. */
-function usageError(program: Program, message: string, hint = ''): Refused {
+function usageError(program: ProgramSpec, message: string, hint = ''): Refused {
   return new Refused(2, `${message}${hint}\n${usageText(program)}`);
 }
 
@@ -66,7 +66,7 @@ function usageError(program: Program, message: string, hint = ''): Refused {
  * environment are ignored. Throws `Refused`.
  */
 export function collectFlags(
-  program: Program,
+  program: ProgramSpec,
   args: readonly string[],
   environment: Environment,
   file?: ConfigFile,
@@ -119,7 +119,7 @@ export function collectFlags(
 }
 
 /** Maps each flag's former name to its current name. */
-function mapFormerNames({ flags }: Program): ReadonlyMap<string, string> {
+function mapFormerNames({ flags }: ProgramSpec): ReadonlyMap<string, string> {
   return new Map(
     flags.flatMap(({ name, formerly }) => (formerly === undefined ? [] : [[formerly, name]])),
   );
@@ -127,7 +127,7 @@ function mapFormerNames({ flags }: Program): ReadonlyMap<string, string> {
 
 /** Returns the configuration file named on the command line or in the environment, unless `--version` is given. */
 export function findConfigFile(
-  program: Program,
+  program: ProgramSpec,
   args: readonly string[],
   environment: Environment,
 ): string | undefined {
@@ -141,7 +141,7 @@ export function findConfigFile(
  */
 export function peekFlag(
   name: string,
-  program: Program,
+  program: ProgramSpec,
   args: readonly string[],
   environment: Environment,
 ): string | undefined {
@@ -150,7 +150,7 @@ export function peekFlag(
   return parsed.flags.values.get(name) ?? environment[flagToEnvVar(name)];
 }
 
-function declaredFlags(program: Program): ReadonlyMap<string, { readonly boolean: boolean }> {
+function declaredFlags(program: ProgramSpec): ReadonlyMap<string, { readonly boolean: boolean }> {
   const declared = new Map<string, { boolean: boolean }>();
   for (const { name, formerly, kind } of program.flags) {
     declared.set(name, { boolean: kind === 'boolean' });
@@ -166,7 +166,7 @@ function declaredFlags(program: Program): ReadonlyMap<string, { readonly boolean
 }
 
 function parseCommandLine(
-  program: Program,
+  program: ProgramSpec,
   args: readonly string[],
   warnings: string[],
 ): Map<string, FlagValue> {
@@ -210,7 +210,7 @@ const secretFlags = ['discovery', 'discovery-proxy'];
  * the notices to log, in etcd's wording.
  */
 function addEnvironment(
-  program: Program,
+  program: ProgramSpec,
   environment: Environment,
   rawValues: Map<string, FlagValue>,
   warnings: string[],
@@ -226,7 +226,7 @@ function addEnvironment(
   const removedVariables = new Set(removedFlags.map(flagToEnvVar));
   const ignoredVariables = new Set(ignoredFlags.map(flagToEnvVar));
   const commandLineFlags = new Set(rawValues.keys());
-  if (program.name === 'etcd') checkShadowed(commandLineFlags, environment);
+  if (program.name === 'etcd') rejectShadowedVariables(commandLineFlags, environment);
   const variables = Object.keys(environment).filter((name) => name.startsWith('ETCD_'));
   for (const variable of variables.sort()) {
     const value = environment[variable];
@@ -258,7 +258,10 @@ function addEnvironment(
  * Throws if a command-line flag is also set as an environment variable, even an empty one. etcd
  * treats that as a conflict instead of preferring one of them.
  */
-function checkShadowed(commandLineFlags: ReadonlySet<string>, environment: Environment): void {
+function rejectShadowedVariables(
+  commandLineFlags: ReadonlySet<string>,
+  environment: Environment,
+): void {
   const shadowed = [...commandLineFlags].find(
     (name) => environment[flagToEnvVar(name)] !== undefined,
   );
@@ -282,7 +285,7 @@ function legacyScheme(name: string, rawValues: ReadonlyMap<string, unknown>): 'h
 }
 
 /** Checks that the value of a legacy address flag has the form ip:port (etcd 2.3, pkg/flags/ipaddressport.go). */
-function checkLegacyAddress(program: Program, { value, where: source }: FlagValue): void {
+function checkLegacyAddress(program: ProgramSpec, { value, where: source }: FlagValue): void {
   const [, ip, port] = /^([^:]*):(.*)$/.exec(value) ?? [];
   const reason =
     ip === undefined || port === undefined
@@ -297,7 +300,7 @@ function checkLegacyAddress(program: Program, { value, where: source }: FlagValu
 }
 
 function invalidValueError(
-  program: Program,
+  program: ProgramSpec,
   { value, where: source }: FlagValue,
   reason: string,
 ): Refused {
@@ -329,7 +332,7 @@ function deriveLegacyListenUrls(
   }
 }
 
-function checkValue(program: Program, flag: Flag, entry: FlagValue): void {
+function checkValue(program: ProgramSpec, flag: Flag, entry: FlagValue): void {
   const { value } = entry;
   const invalid = (reason: string): Refused => invalidValueError(program, entry, reason);
   switch (flag.kind) {

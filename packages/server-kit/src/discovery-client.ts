@@ -45,7 +45,7 @@ type Registration = {
   readonly value: string;
   readonly createdIndex: bigint;
 };
-type Listing = {
+type TokenListing = {
   readonly size: number;
   readonly registrations: readonly Registration[];
   readonly etcdIndex: number;
@@ -56,7 +56,7 @@ const requestTimeoutMs = 5_000;
  * The timeout for a watch request. Discovery services end a watch after a few minutes, so a service
  * that stays silent for longer is considered down.
  */
-const waitTimeoutMs = 6 * 60_000;
+const watchTimeoutMs = 6 * 60_000;
 
 /** Registers the member `id` and waits until the cluster is complete. Throws BootstrapError. */
 export async function joinDiscovery(
@@ -69,11 +69,11 @@ export async function joinDiscovery(
     .sort()
     .join(',');
   const initialListing = await client.list();
-  if (isFullWithout(initialListing, id)) return clusterFullResult(options, initialListing);
+  if (isFullWithoutMember(initialListing, id)) return clusterFullResult(options, initialListing);
   await client.register(id, value);
   for (;;) {
     const listing = await client.list();
-    if (isFullWithout(listing, id)) {
+    if (isFullWithoutMember(listing, id)) {
       await client.unregister(id);
       return clusterFullResult(options, listing);
     }
@@ -110,7 +110,7 @@ class DiscoveryClient {
   }
 
   /** Fetches the cluster size and the registrations, in order of creation. */
-  async list(): Promise<Listing> {
+  async list(): Promise<TokenListing> {
     const query = 'quorum=false&recursive=false&sorted=false';
     const sizeResponse = await this.#sendWithRetry({
       method: 'GET',
@@ -174,13 +174,13 @@ class DiscoveryClient {
   }
 
   /** Returns when a key under the token changes, or after an error and a backoff delay. */
-  async waitForMore({ registrations, size, etcdIndex }: Listing): Promise<void> {
+  async waitForMore({ registrations, size, etcdIndex }: TokenListing): Promise<void> {
     const missing = size - registrations.length;
     const progress = `found ${registrations.length} peer(s)`;
     this.#options.logger.info(`${progress}, waiting for ${missing} more`);
     const url = this.#url(`?recursive=true&wait=true&waitIndex=${etcdIndex + 1}`);
     try {
-      const response = await this.#send({ method: 'GET', url, timeoutMs: waitTimeoutMs });
+      const response = await this.#send({ method: 'GET', url, timeoutMs: watchTimeoutMs });
       // Treat an unexpected response as an error, so that the client backs off. Otherwise it would
       // list the members again at once, and flood the service.
       if (response.status !== 200)
@@ -310,12 +310,12 @@ function parseSize(response: EtcdResponse): number {
   );
 }
 
-function isFullWithout(listing: Listing, id: string): boolean {
+function isFullWithoutMember(listing: TokenListing, id: string): boolean {
   const members = listing.registrations.slice(0, listing.size);
   return members.length >= listing.size && !members.some((registration) => registration.key === id);
 }
 
-function clusterFullResult(options: DiscoveryOptions, listing: Listing): DiscoveryResult {
+function clusterFullResult(options: DiscoveryOptions, listing: TokenListing): DiscoveryResult {
   const cluster = buildCluster(options, listing.registrations.slice(0, listing.size));
   return { kind: 'full', cluster };
 }

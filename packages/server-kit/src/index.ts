@@ -14,7 +14,7 @@ export {
 export type { BootstrapConfig } from './find-cluster.js';
 export type { LogPackage } from './log-levels.js';
 export { flagToEnvVar } from './program.js';
-export type { Flag, FlagKind, Program } from './program.js';
+export type { Flag, FlagKind, ProgramSpec } from './program.js';
 export { readFlags } from './read-flags.js';
 export type { FlagsResult } from './read-flags.js';
 export { initServerProcess, configOrExit } from './server-main.js';
@@ -22,11 +22,11 @@ export {
   checkBootstrapFlags,
   readDataDir,
   readInitialCluster,
-  readListening,
-  readLogging,
-  createSettings,
+  readListenConfig,
+  readLogConfig,
+  createFlagReader,
 } from './settings.js';
-export type { ListenConfig, Settings } from './settings.js';
+export type { ListenConfig, FlagReader } from './settings.js';
 export { openClientTls, openPeerTls, ensureAutoTlsCertificate } from './tls.js';
 export {
   parseListenAddress,
@@ -66,7 +66,7 @@ export {
 } from './server-main.js';
 export {
   /** @deprecated Use `createFlagReader`. */
-  createSettings as settingsIn,
+  createFlagReader as settingsIn,
 } from './settings.js';
 export {
   /** @deprecated Use `ensureAutoTlsCertificate`. */
@@ -80,3 +80,15 @@ export {
   /** @deprecated Use `BaseUrl`. */
   type BaseUrl as PlainUrl,
 } from './urls.js';
+export type {
+  /** @deprecated Use `ProgramSpec`. */
+  ProgramSpec as Program,
+} from './program.js';
+export {
+  /** @deprecated Use `readListenConfig`. */
+  readListenConfig as readListening,
+  /** @deprecated Use `readLogConfig`. */
+  readLogConfig as readLogging,
+  /** @deprecated Use `FlagReader`. */
+  type FlagReader as Settings,
+} from './settings.js';

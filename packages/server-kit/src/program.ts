@@ -35,7 +35,7 @@ export type Flag = {
   readonly idle?: string;
 };
 
-export type Program = {
+export type ProgramSpec = {
   readonly name: 'etcd' | 'etcd2' | 'etcd-proxy';
   /** The version of the etcd server that the program imitates. */
   readonly version: string;
@@ -56,7 +56,7 @@ export function flagToEnvVar(name: string): string {
 }
 
 /** The usage text that follows an error about a flag. */
-export function usageText({ name }: Program): string {
+export function usageText({ name }: ProgramSpec): string {
   return `usage: ${name} [flags]
        start an etcd ${name === 'etcd-proxy' ? 'proxy' : 'server'}
 
@@ -68,7 +68,7 @@ export function usageText({ name }: Program): string {
 }
 
 /** The help text, which lists every flag with its default and description. */
-export function helpText(program: Program): string {
+export function helpText(program: ProgramSpec): string {
   const lines = [usageText(program), ''];
   let group = '';
   for (const flag of program.flags) {

@@ -4,16 +4,16 @@ import { parseGoBoolean } from '@corral/kit';
 import { Refused, collectFlags } from './collect-flags.js';
 import type { CollectedFlags, ConfigFile, Environment } from './collect-flags.js';
 import { flagToEnvVar } from './program.js';
-import type { Program } from './program.js';
+import type { ProgramSpec } from './program.js';
 
-type Exit = {
+type ExitResult = {
   readonly kind: 'exit';
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
 };
 
-export type FlagsResult<Config> = { readonly kind: 'config'; readonly config: Config } | Exit;
+export type FlagsResult<Config> = { readonly kind: 'config'; readonly config: Config } | ExitResult;
 
 /**
  * Parses the flags and builds the configuration with `convert`, which may throw `Refused`. Returns
@@ -21,7 +21,7 @@ export type FlagsResult<Config> = { readonly kind: 'config'; readonly config: Co
  */
 export function readFlags<Config>(
   input: {
-    readonly program: Program;
+    readonly program: ProgramSpec;
     readonly words: readonly string[];
     readonly environment: Environment;
     readonly file?: ConfigFile | undefined;
@@ -48,11 +48,11 @@ export function readFlags<Config>(
   }
 }
 
-function exitResult(code: number, stdout: string, stderr = ''): Exit {
+function exitResult(code: number, stdout: string, stderr = ''): ExitResult {
   return { kind: 'exit', code, stdout, stderr: stderr === '' ? '' : `${stderr}\n` };
 }
 
-function versionText({ version: serverVersion }: Program): string {
+function versionText({ version: serverVersion }: ProgramSpec): string {
   const { arch, platform, version } = process;
   return (
     `etcd Version: ${serverVersion}\nGit SHA: corral\n` +
@@ -62,7 +62,7 @@ function versionText({ version: serverVersion }: Program): string {
 
 /** Returns warnings about flags that have no effect. Throws `Refused` for unsupported flags. */
 function checkUnsupportedFlags(
-  { flags }: Program,
+  { flags }: ProgramSpec,
   values: ReadonlyMap<string, string>,
 ): readonly string[] {
   return flags.flatMap(

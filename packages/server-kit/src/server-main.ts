@@ -56,14 +56,14 @@ export function initServerProcess(
   };
 }
 
-type Stop = () => Promise<void>;
+type StopFunction = () => Promise<void>;
 
 /** Shuts the process down on a signal, when its owner (a supervisor) exits, or when the server cannot continue. */
 export class ServerProcess {
   readonly #logger: Logger;
   readonly #stopping = new AbortController();
   readonly #owner: ReturnType<typeof connectToOwner>;
-  #stop: Stop = () => Promise.resolve();
+  #stop: StopFunction = () => Promise.resolve();
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -79,12 +79,12 @@ export class ServerProcess {
   }
 
   /** Registers the function that stops the server gracefully. */
-  runs(stop: Stop): void {
+  runs(stop: StopFunction): void {
     this.#stop = stop;
   }
 
   /** Registers `stop` and reports readiness to the owner. */
-  started(stop: Stop): void {
+  started(stop: StopFunction): void {
     this.runs(stop);
     this.#owner.ready();
   }

@@ -5,24 +5,24 @@ import type { LogLevel } from '@corral/kit';
 import { Refused, flagVerificationError } from './collect-flags.js';
 import type { CollectedFlags } from './collect-flags.js';
 import { parsePackageLevels } from './log-levels.js';
-import type { Program } from './program.js';
+import type { ProgramSpec } from './program.js';
 import {
   checkListenUrls,
   checkMetricsUrls,
   checkHttp2CipherSuites,
   readTls,
-  warnAboutPublicCas,
+  publicCaWarnings,
 } from './tls-config.js';
 import { isBindable, parseInitialCluster, parseUrls } from './urls.js';
 import type { BaseUrl } from './urls.js';
 
-export type LogConfig = ReturnType<typeof readLogging>;
-export type ListenConfig = ReturnType<typeof readListening>;
+export type LogConfig = ReturnType<typeof readLogConfig>;
+export type ListenConfig = ReturnType<typeof readListenConfig>;
 
 /** Typed accessors for flag values by name. */
-export type Settings = ReturnType<typeof createSettings>;
+export type FlagReader = ReturnType<typeof createFlagReader>;
 
-export function createSettings({ values, given }: CollectedFlags) {
+export function createFlagReader({ values, given }: CollectedFlags) {
   const text = (name: string): string => values.get(name) ?? '';
   return {
     text,
@@ -34,7 +34,7 @@ export function createSettings({ values, given }: CollectedFlags) {
   };
 }
 
-export function readDataDir({ text, optional }: Settings, warnings: string[]): string {
+export function readDataDir({ text, optional }: FlagReader, warnings: string[]): string {
   const defaultDir = `${text('name')}.etcd`;
   const dataDir = optional('data-dir');
   if (dataDir === undefined) {
@@ -43,7 +43,7 @@ export function readDataDir({ text, optional }: Settings, warnings: string[]): s
   return dataDir ?? defaultDir;
 }
 
-export function readLogging({ text, isOn }: Settings, warnings: string[]) {
+export function readLogConfig({ text, isOn }: FlagReader, warnings: string[]) {
   const { levels, warning } = parsePackageLevels(text('log-package-levels'));
   if (warning !== undefined) warnings.push(warning);
   return {
@@ -55,9 +55,9 @@ export function readLogging({ text, isOn }: Settings, warnings: string[]) {
   } as const;
 }
 
-export function readListening(
-  { text, number, isOn, urls }: Settings,
-  program: Program,
+export function readListenConfig(
+  { text, number, isOn, urls }: FlagReader,
+  program: ProgramSpec,
   warnings: string[],
 ) {
   const clientTls = readTls('client', text);
@@ -73,8 +73,8 @@ export function readListening(
   };
   warnings.push(
     ...checkListenUrls('client', clientUrls, clientTls, autoTls.client),
-    ...warnAboutPublicCas('client', clientTls),
-    ...warnAboutPublicCas('peer', peerTls),
+    ...publicCaWarnings('client', clientTls),
+    ...publicCaWarnings('peer', peerTls),
   );
   if (text('proxy') === 'off') {
     warnings.push(...checkListenUrls('peer', listenPeerUrls, peerTls, autoTls.peer));

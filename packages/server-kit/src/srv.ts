@@ -41,7 +41,7 @@ const services = [
 export async function discoverClusterBySrv(options: SrvOptions): Promise<Map<string, BaseUrl[]>> {
   const { domain, suffix, name, peerUrls, names: dns, logger } = options;
   const localPeerUrls = new Map<string, BaseUrl>();
-  for (const url of peerUrls) localPeerUrls.set(await resolveLocalAddress(url, dns), url);
+  for (const url of peerUrls) localPeerUrls.set(await resolveAdvertisedAddress(url, dns), url);
   const cluster = new Map<string, BaseUrl[]>();
   const failures: string[] = [];
   let unnamedCount = 0;
@@ -105,7 +105,7 @@ export async function resolveToSameAddresses(
   return (await resolve(a)) === (await resolve(b));
 }
 
-async function resolveLocalAddress(url: BaseUrl, dns: DnsResolver): Promise<string> {
+async function resolveAdvertisedAddress(url: BaseUrl, dns: DnsResolver): Promise<string> {
   const { host, port } = splitUrl(url);
   try {
     return `${bracketHost(await dns.address(host))}:${port}`;

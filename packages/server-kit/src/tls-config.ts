@@ -1,7 +1,7 @@
 // Reads and validates the TLS flags for client and peer traffic. Messages about URLs that conflict
 // with these flags match etcd 2.3.8's (etcd 2.3 documentation, security.md; etcdmain/etcd.go).
 import { parseGoBoolean } from '@corral/kit';
-import type { TlsFileNames, TlsProtocol } from '@corral/kit';
+import type { TlsFileNames, TlsProtocolOptions } from '@corral/kit';
 import { Refused } from './collect-flags.js';
 
 export type TlsSide = 'client' | 'peer';
@@ -30,7 +30,7 @@ export function readTls(side: TlsSide, text: (flag: string) => string): TlsFileN
   const caFiles = [legacyCaFile, optional('trusted-ca-file')].filter((file) => file !== undefined);
   const isCertRequired = parseGoBoolean(text(`${prefix}client-cert-auth`)) === true;
   const clientCertAuth = isCertRequired || legacyCaFile !== undefined;
-  return { certFile, keyFile, caFiles, clientCertAuth, protocol: readProtocol(text) };
+  return { certFile, keyFile, caFiles, clientCertAuth, protocol: readTlsProtocolOptions(text) };
 }
 
 /** As in Go, the TLS 1.3 cipher suites are enabled without being listed. */
@@ -46,7 +46,7 @@ const tls12SuitePattern =
  * Reads the TLS version and cipher flags, which apply to both client and peer traffic. Returns
  * undefined if none is set.
  */
-function readProtocol(text: (flag: string) => string): TlsProtocol | undefined {
+function readTlsProtocolOptions(text: (flag: string) => string): TlsProtocolOptions | undefined {
   const [suites, minVersion, maxVersion] = [
     'cipher-suites',
     'tls-min-version',
@@ -116,7 +116,7 @@ export function checkMetricsUrls(
  * Returns a warning if client certificates are required but no CA file is given. Any certificate
  * from a public CA would then be accepted.
  */
-export function warnAboutPublicCas(side: TlsSide, files: TlsFileNames): string[] {
+export function publicCaWarnings(side: TlsSide, files: TlsFileNames): string[] {
   if (!files.clientCertAuth || files.caFiles.length > 0 || files.certFile === undefined) return [];
   const prefix = side === 'peer' ? 'peer-' : '';
   return [

@@ -14,7 +14,7 @@ const retainedCapacityMax = 4 * 1024 * 1024;
  * A Node Buffer, whose `latin1Write` is faster than a loop for long strings. Buffer may be
  * unavailable, because this package also runs outside Node.
  */
-type WithLatin1Write = Uint8Array & {
+type Latin1WritableBuffer = Uint8Array & {
   latin1Write(text: string, start: number, length: number): number;
 };
 const { Buffer: nodeBuffer } = globalThis as {
@@ -81,7 +81,7 @@ export class ByteWriter {
     const start = this.#length;
     const bytes = this.#bytes;
     if (text.length > shortLengthMax && 'latin1Write' in bytes) {
-      (bytes as WithLatin1Write).latin1Write(text, start, text.length);
+      (bytes as Latin1WritableBuffer).latin1Write(text, start, text.length);
     } else for (let i = 0; i < text.length; i += 1) bytes[start + i] = text.charCodeAt(i);
     this.#length += text.length;
   }

@@ -15,19 +15,19 @@ export const frameHeaderBytes = 8;
 
 export const recordTag = { head: 1, event: 2, move: 3, node: 4, end: 5 } as const;
 
-export type HeadRecord = { readonly index: number; readonly counters: Counters };
+export type HeaderRecord = { readonly index: number; readonly counters: Counters };
 export type EndRecord = { readonly nodes: number; readonly events: number };
 export type NodeRecord = { readonly name: string; readonly content: NodeContent };
 
-export function writeHead(writer: ByteWriter, head: HeadRecord): void {
+export function writeHeader(writer: ByteWriter, header: HeaderRecord): void {
   writer.byte(recordTag.head);
-  writer.integer(head.index);
+  writer.integer(header.index);
   writer.integer(counterNames.length);
-  for (const name of counterNames) writer.integer(head.counters[name]);
+  for (const name of counterNames) writer.integer(header.counters[name]);
 }
 
 /** Reads the head record. Counters that this version does not know are skipped, and missing ones are zero. */
-export function readHead(reader: ByteReader): HeadRecord {
+export function readHeader(reader: ByteReader): HeaderRecord {
   const index = reader.integer();
   const counters = newCounters();
   const count = reader.integer();

@@ -8,13 +8,13 @@ import { StoreSnapshotError } from './commands/errors.js';
 import type { HistoryRecord } from './watch/event-history.js';
 import { EventHistory } from './watch/event-history.js';
 import type { TreeNode } from './tree/node.js';
-import type { DirectoryMove, HeadRecord } from './snapshot-format.js';
+import type { DirectoryMove, HeaderRecord } from './snapshot-format.js';
 import {
   frameHeaderBytes,
   preamble,
   readEnd,
   readEvent,
-  readHead,
+  readHeader,
   readMove,
   readNode,
   recordTag,
@@ -70,7 +70,7 @@ export function* readSnapshot(
 class ContentBuilder {
   readonly #tree: Tree;
   readonly #history: EventHistory;
-  #head: HeadRecord | undefined;
+  #header: HeaderRecord | undefined;
   #directory: TreeNode;
   /**
    * Directories that were created early because a child's record came first. Each is removed from
@@ -95,12 +95,12 @@ class ContentBuilder {
   read(reader: ByteReader): void {
     const tag = reader.byte();
     if (this.#isComplete) return throwDamaged('there is a record after its end');
-    if ((tag === recordTag.head) !== (this.#head === undefined)) {
+    if ((tag === recordTag.head) !== (this.#header === undefined)) {
       return throwDamaged('its header is misplaced');
     }
     switch (tag) {
       case recordTag.head:
-        this.#head = readHead(reader);
+        this.#header = readHeader(reader);
         return;
       case recordTag.event:
         this.#addEvent(readEvent(reader));
@@ -120,8 +120,8 @@ class ContentBuilder {
   }
 
   content(): StoreContent {
-    if (this.#head === undefined) return throwDamaged('its header is missing');
-    const { index, counters } = this.#head;
+    if (this.#header === undefined) return throwDamaged('its header is missing');
+    const { index, counters } = this.#header;
     return { index, counters, tree: this.#tree, history: this.#history };
   }
 
@@ -181,7 +181,7 @@ class ContentBuilder {
     if (nodes !== this.#nodes || events !== this.#events)
       return throwDamaged('its counts are wrong');
     if (this.#placeholders.size > 0) return throwDamaged('directories are missing');
-    if (this.#history.lastIndex !== this.#head?.index) {
+    if (this.#history.lastIndex !== this.#header?.index) {
       return throwDamaged('its history does not end at its index');
     }
     this.#isComplete = true;

@@ -6,13 +6,13 @@ import { crc32 } from './encoding/crc32.js';
 import type { HistoryRecord } from './watch/event-history.js';
 import type { TreeNode } from './tree/node.js';
 import { depthOf } from './tree/node.js';
-import type { DirectoryMove, HeadRecord } from './snapshot-format.js';
+import type { DirectoryMove, HeaderRecord } from './snapshot-format.js';
 import {
   frameHeaderBytes,
   preamble,
   writeEnd,
   writeEvent,
-  writeHead,
+  writeHeader,
   writeMove,
   writeNode,
 } from './snapshot-format.js';
@@ -41,13 +41,13 @@ export class SnapshotWriter {
   #started = false;
   #finished = false;
 
-  constructor(tree: Tree, head: HeadRecord, events: readonly HistoryRecord[]) {
+  constructor(tree: Tree, head: HeaderRecord, events: readonly HistoryRecord[]) {
     this.#tree = tree;
     this.#readView = tree.readViews.open();
     this.#events = events;
     this.#directory = tree.root;
-    this.#enter(tree.root);
-    writeHead(this.#writer, head);
+    this.#enterDirectory(tree.root);
+    writeHeader(this.#writer, head);
   }
 
   get isFinished(): boolean {
@@ -96,16 +96,16 @@ export class SnapshotWriter {
     return true;
   }
 
-  #enter(directory: TreeNode): void {
+  #enterDirectory(directory: TreeNode): void {
     this.#stack.push({ nodes: this.#readView.childrenOf(directory), next: 0 });
   }
 
   #write(node: TreeNode): void {
     const content = this.#readView.contentOf(node);
-    if (content.value === undefined) this.#enter(node);
+    if (content.value === undefined) this.#enterDirectory(node);
     if (this.#tree.isReadOnly(node)) return;
     if (node.parent !== undefined && node.parent !== this.#directory) {
-      writeMove(this.#writer, moveBetween(this.#directory, node.parent));
+      writeMove(this.#writer, relativeMove(this.#directory, node.parent));
       this.#directory = node.parent;
     }
     writeNode(this.#writer, node.name, content);
@@ -132,7 +132,7 @@ export class SnapshotWriter {
  * Computes the relative path between two directories. Also works for removed directories, which
  * keep their `parent`.
  */
-function moveBetween(from: TreeNode, to: TreeNode): DirectoryMove {
+function relativeMove(from: TreeNode, to: TreeNode): DirectoryMove {
   const names: string[] = [];
   let source: TreeNode | undefined = from;
   let target: TreeNode | undefined = to;

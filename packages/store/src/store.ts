@@ -53,13 +53,13 @@ export interface Watcher {
   close(): void;
 }
 
-type Rejected = { readonly ok: false; readonly error: StoreError };
-export type WatchRejected = Rejected;
+type ErrorResult = { readonly ok: false; readonly error: StoreError };
+export type WatchRejected = ErrorResult;
 export type WatchResult = { readonly ok: true; readonly watcher: Watcher } | WatchRejected;
 export type ListResult =
   | { readonly ok: true; readonly file: NodeView }
   | { readonly ok: true; readonly listing: Listing }
-  | Rejected;
+  | ErrorResult;
 
 /** A snapshot being written. Call `next` until it returns undefined. Each call does about `maxBytes` of work. */
 export interface SnapshotInProgress {
@@ -97,7 +97,7 @@ export class Store {
    * removed directory still count until `tidy` has cleaned them up.
    */
   get expiringNodes(): number {
-    return this.#tree.expiring.size;
+    return this.#tree.ttlHeap.size;
   }
 
   /** Applies one command and notifies watchers before returning. A rejected command changes nothing. */
@@ -134,7 +134,7 @@ export class Store {
    * this cleanup. Returns true if no work is left.
    */
   tidy(): boolean {
-    return this.#tree.tidy();
+    return this.#tree.cleanUpStep();
   }
 
   /** Reads a file, or a directory with its visible children. */
@@ -257,15 +257,15 @@ export class Store {
     return node;
   }
 
-  #rejectMissing(key: string): Rejected {
+  #rejectMissing(key: string): ErrorResult {
     const { code, cause } = this.#tree.explainMissing(key);
     return this.#reject(code, cause);
   }
 
-  #commit({ event, detached, removedNames }: Change): void {
+  #commit({ event, removedDirectory, removedNames }: Change): void {
     this.#index = event.storeIndex;
     this.#history.add({ event, removedNames });
-    this.#hub.notify(event, detached);
+    this.#hub.notify(event, removedDirectory);
   }
 
   #contentOptions(): ContentOptions {
@@ -303,7 +303,7 @@ export class Store {
     this.#replay(watcher, Math.max(fromIndex, this.#history.oldestIndex));
   }
 
-  #reject(code: StoreErrorCode, cause: string): Rejected {
+  #reject(code: StoreErrorCode, cause: string): ErrorResult {
     return { ok: false, error: { code, cause, index: this.#index } };
   }
 }

@@ -13,6 +13,12 @@ export { linksAmong, linksBetween } from './faults.js';
 export { readFault } from './read-fault.js';
 export type { Fault, FaultKind, FaultRecord, FaultSpec, LinkName } from './faults.js';
 export { Timeline, describeFault } from './timeline.js';
-export type { Mark } from '@corral/checker';
+export type { TimelineEvent } from '@corral/checker';
 export { Waits } from './waits.js';
 export { quickerWay } from './store/short-limits.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export type {
+  /** @deprecated Use `TimelineEvent`. */
+  TimelineEvent as Mark,
+} from '@corral/checker';

@@ -1,25 +1,25 @@
 // The past of a cluster: faults, their ends, elections. It is what pictures of a history show behind the
 // clients, and what tells after which fault they had to wait.
-import type { Mark } from '@corral/checker';
+import type { TimelineEvent } from '@corral/checker';
 import { sidesOf, wholeFaultOf } from './faults.js';
 import type { Fault } from './faults.js';
 
 export class Timeline {
-  readonly #notes: Mark[] = [];
-  #learned: readonly Mark[] = [];
+  readonly #notes: TimelineEvent[] = [];
+  #learned: readonly TimelineEvent[] = [];
 
   /** By their beginning, in the milliseconds of the system clock's `now`. */
-  get marks(): readonly Mark[] {
+  get marks(): readonly TimelineEvent[] {
     return [...this.#learned, ...this.#notes].sort((a, b) => a.at - b.at);
   }
 
   /** Something that the cluster's keeper does not know of, and that is over at once. */
-  note(at: number, text: string, kind: Mark['kind'] = 'note'): void {
+  note(at: number, text: string, kind: TimelineEvent['kind'] = 'note'): void {
     this.#notes.push({ at, kind, text });
   }
 
   /** All that the keeper knows by now, in place of what it knew before. */
-  learn(marks: readonly Mark[]): void {
+  learn(marks: readonly TimelineEvent[]): void {
     this.#learned = marks;
   }
 }

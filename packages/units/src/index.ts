@@ -13,29 +13,33 @@ export type {
   UnitStatus,
 } from './manager/unit-manager.js';
 export { systemctlUnitManager } from './manager/systemctl.js';
-export { controlSocket, controlVariable, localUnitManager } from './control/open-control.js';
+export {
+  defaultControlSocketPath,
+  controlSocketEnvVar,
+  localUnitManager,
+} from './control/open-control.js';
 export { openUnitFiles } from './files/unit-file-commands.js';
 export { openUnitLogs } from './control/unit-logs.js';
 export { serveControl } from './control/serve-control.js';
 export { lastLine, runProgram } from './processes/run-program.js';
 export type { ProgramResult, ProgramRunner } from './processes/run-program.js';
 export type { UnitState } from './services/service-state.js';
-export type { InsideMapping, ProcessMapping } from './services/command-builder.js';
+export type { ChrootMapping, HostMapping } from './services/command-builder.js';
 export type { ExecLine } from './options/command-line.js';
 export type { Account } from './processes/accounts.js';
 export { findInSameNamespace } from './processes/process-table.js';
-export type { ListedProcess, ProgramIds } from './processes/process-table.js';
+export type { ProcessInfo, NamespacedPid } from './processes/process-table.js';
 export type { NotifySocket } from './processes/notify-socket.js';
-export { exitExec, machineProcesses, startProcess } from './processes/processes.js';
+export { execFailedExitCode, hostProcessManager, startProcess } from './processes/processes.js';
 export type {
   ProcessExit,
   ProcessRequest,
-  Processes,
+  ProcessManager,
   StartedProcess,
 } from './processes/processes.js';
 export { Unit, UnitError, parseBoolean, parseTimeSpan, parseUnitFile } from './files/unit-file.js';
 export type { Assignment, UnitErrorCode } from './files/unit-file.js';
-export { loadUnit, writeUnit } from './files/load.js';
+export { loadUnit, writeVendorUnit } from './files/load.js';
 export { enableUnit } from './files/enable.js';
 export type { EnableResult } from './files/enable.js';
 export { isFileName, pathExists, resolveInRoot } from './files/root-paths.js';
@@ -46,11 +50,11 @@ export type { UnitProblem } from './options/check-text.js';
 export { readService } from './options/service.js';
 export type { Service } from './options/service.js';
 export {
-  expandWords,
+  expandVariables,
   parseEnvironment,
   parseEnvironmentFile,
   parseExecLine,
-  splitWords,
+  splitQuotedWords,
 } from './options/command-line.js';
 
 // Deprecated aliases for names that earlier releases exported.
@@ -68,9 +72,9 @@ export {
   /** @deprecated Use `localUnitManager`. */
   localUnitManager as unitsOfThisNode,
   /** @deprecated Use `defaultControlSocketPath`. */
-  controlSocket as doorInside,
+  defaultControlSocketPath as doorInside,
   /** @deprecated Use `controlSocketEnvVar`. */
-  controlVariable as doorVariable,
+  controlSocketEnvVar as doorVariable,
 } from './control/open-control.js';
 export {
   /** @deprecated Use `serveControl`. */
@@ -112,3 +116,39 @@ export type {
   /** @deprecated Use `UnitProblem`. */
   UnitProblem as UnitFlaw,
 } from './options/check-text.js';
+export {
+  /** @deprecated Use `defaultControlSocketPath`. */
+  defaultControlSocketPath as controlSocket,
+  /** @deprecated Use `controlSocketEnvVar`. */
+  controlSocketEnvVar as controlVariable,
+} from './control/open-control.js';
+export type {
+  /** @deprecated Use `ChrootMapping`. */
+  ChrootMapping as InsideMapping,
+  /** @deprecated Use `HostMapping`. */
+  HostMapping as ProcessMapping,
+} from './services/command-builder.js';
+export type {
+  /** @deprecated Use `ProcessInfo`. */
+  ProcessInfo as ListedProcess,
+  /** @deprecated Use `NamespacedPid`. */
+  NamespacedPid as ProgramIds,
+} from './processes/process-table.js';
+export {
+  /** @deprecated Use `execFailedExitCode`. */
+  execFailedExitCode as exitExec,
+  /** @deprecated Use `hostProcessManager`. */
+  hostProcessManager as machineProcesses,
+  /** @deprecated Use `ProcessManager`. */
+  type ProcessManager as Processes,
+} from './processes/processes.js';
+export {
+  /** @deprecated Use `writeVendorUnit`. */
+  writeVendorUnit as writeUnit,
+} from './files/load.js';
+export {
+  /** @deprecated Use `expandVariables`. */
+  expandVariables as expandWords,
+  /** @deprecated Use `splitQuotedWords`. */
+  splitQuotedWords as splitWords,
+} from './options/command-line.js';

@@ -1,11 +1,11 @@
 // An in-memory `ProcessManager` that records starts and signals in order. Tests make a process exit
 // explicitly, or script its exit in advance.
 import type { NotifySocket } from '../src/processes/notify-socket.js';
-import type { ListedProcess } from '../src/processes/process-table.js';
+import type { ProcessInfo } from '../src/processes/process-table.js';
 import type {
   ProcessExit,
   ProcessRequest,
-  Processes,
+  ProcessManager,
   StartedProcess,
 } from '../src/processes/processes.js';
 
@@ -15,7 +15,7 @@ type FakeProcess = {
   alive: boolean;
 };
 
-export class FakeProcesses implements Processes {
+export class FakeProcesses implements ProcessManager {
   /** "start PATH ARGS" and "SIGNAL PATH" events, in order. */
   readonly events: string[] = [];
   readonly #processes = new Map<number, FakeProcess>();
@@ -96,7 +96,7 @@ export class FakeProcesses implements Processes {
     return this.isGroupAlive(pid);
   }
 
-  processesOf(invocation: string): readonly ListedProcess[] {
+  processesOf(invocation: string): readonly ProcessInfo[] {
     return [...this.#processes]
       .filter(
         ([, { alive, request }]) => alive && request.environment['INVOCATION_ID'] === invocation,

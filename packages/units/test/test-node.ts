@@ -8,8 +8,8 @@ import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { openUnitLogs } from '../src/control/unit-logs.js';
 import type { NodeControl } from '../src/control/node-control.js';
 import { openUnitFiles } from '../src/files/unit-file-commands.js';
-import type { Processes } from '../src/processes/processes.js';
-import type { ProcessMapping } from '../src/services/command-builder.js';
+import type { ProcessManager } from '../src/processes/processes.js';
+import type { HostMapping } from '../src/services/command-builder.js';
 import { Supervisor } from '../src/supervisor/supervisor.js';
 import { FakePower } from '../src/testing/fake-power.js';
 import { FakeProcesses } from './fake-processes.js';
@@ -35,7 +35,7 @@ export type TestNode = AsyncDisposable & {
   subStateOf(name: string): Promise<string>;
 };
 
-export const identityMapping: ProcessMapping = {
+export const identityMapping: HostMapping = {
   specifiers: { hostname: 'n1.example', machineId: 'machine', bootId: 'boot' },
   baseEnvironment: { PATH: '/usr/bin:/bin' },
   mapEnvironment: (environment) => ({ ...environment }),
@@ -45,7 +45,7 @@ export const identityMapping: ProcessMapping = {
 };
 
 export function createTestNode(
-  options: { clock?: Clock; processes?: Processes; mapping?: ProcessMapping } = {},
+  options: { clock?: Clock; processes?: ProcessManager; mapping?: HostMapping } = {},
 ): TestNode {
   const path = mkdtempSync(join(tmpdir(), 'corral-units-'));
   const log = new RecordingLog();

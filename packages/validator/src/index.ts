@@ -4,7 +4,7 @@ export { startValidator, defaultPort } from './server.js';
 export type { RunningValidator, ValidatorOptions } from './server.js';
 export { validatorRoutes } from './routes.js';
 export type { ValidatorRoutesOptions } from './routes.js';
-export { commonHeaders, pagePolicy } from './page-headers.js';
+export { securityHeaders, buildContentSecurityPolicy } from './page-headers.js';
 export { checkHostAndOrigin } from '@corral/kit';
 export type { OriginHeaders } from '@corral/kit';
 
@@ -21,3 +21,9 @@ export {
   /** @deprecated Use `checkHostAndOrigin`. */
   checkHostAndOrigin as refusalOf,
 } from '@corral/kit';
+export {
+  /** @deprecated Use `securityHeaders`. */
+  securityHeaders as commonHeaders,
+  /** @deprecated Use `buildContentSecurityPolicy`. */
+  buildContentSecurityPolicy as pagePolicy,
+} from './page-headers.js';

@@ -1,7 +1,7 @@
 // Security headers for a self-contained page. The page loads no other resources, and other origins
 // cannot read its responses.
 
-export const commonHeaders = {
+export const securityHeaders = {
   'Cache-Control': 'no-store',
   'Cross-Origin-Resource-Policy': 'same-origin',
   'Referrer-Policy': 'no-referrer',
@@ -9,7 +9,7 @@ export const commonHeaders = {
 };
 
 /** Returns the Content-Security-Policy for a page built by tools/bundle-page.js. */
-export function pagePolicy(
+export function buildContentSecurityPolicy(
   page: { readonly scriptSource: string; readonly styleSource: string },
   extraDirectives: readonly string[] = [],
 ): string {

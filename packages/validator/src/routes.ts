@@ -4,20 +4,20 @@
 import type { FastifyError, FastifyInstance, FastifyReply } from 'fastify';
 import {
   CloudinitError,
-  checkParsed,
-  checkReport,
+  checkParsedUserData,
+  buildCheckReport,
   explainPlan,
   parseUserData,
   readUserData,
-  referenceEntries,
+  toLegacyReport,
   userDataText,
 } from '@corral/cloudinit';
-import type { ReferenceEntry } from '@corral/cloudinit';
+import type { LegacyReportEntry } from '@corral/cloudinit';
 import { TextEncodingError, checkHostAndOrigin } from '@corral/kit';
 import { page } from '#page';
 import type { CheckResponse } from './check-response.js';
 import { textBytesMax, tooLargeMessage } from './limits.js';
-import { commonHeaders, pagePolicy } from './page-headers.js';
+import { securityHeaders, buildContentSecurityPolicy } from './page-headers.js';
 import { runWithTimeout } from './time-limit.js';
 
 export type ValidatorRoutesOptions = {
@@ -31,11 +31,11 @@ export type ValidatorRoutesOptions = {
 const checkTimeoutMs = 5_000;
 const timeoutMessage = `validation timed out after ${checkTimeoutMs / 1_000} s`;
 
-const policy = pagePolicy(page);
+const contentSecurityPolicy = buildContentSecurityPolicy(page);
 
 export function validatorRoutes(
   app: FastifyInstance,
-  { names }: ValidatorRoutesOptions,
+  { names: allowedHosts }: ValidatorRoutesOptions,
   done: () => void,
 ): void {
   app.removeAllContentTypeParsers();
@@ -43,19 +43,19 @@ export function validatorRoutes(
     callback(null, body),
   );
   app.addHook('onRequest', async (request, reply) => {
-    reply.headers(commonHeaders);
-    const rejection = names && checkHostAndOrigin(request.headers, names);
+    reply.headers(securityHeaders);
+    const rejection = allowedHosts && checkHostAndOrigin(request.headers, allowedHosts);
     if (rejection !== undefined) await sendError(reply, 403, rejection);
   });
   app.setErrorHandler((error: FastifyError, _request, reply) => {
-    const code = isUnreadable(error) ? 400 : (error.statusCode ?? 500);
+    const code = isDecodingError(error) ? 400 : (error.statusCode ?? 500);
     return sendError(reply, code, code === 413 ? tooLargeMessage : error.message);
   });
 
   app.get('/', { prefixTrailingSlash: 'slash' }, (_request, reply) =>
     reply
       .type('text/html; charset=utf-8')
-      .header('Content-Security-Policy', policy)
+      .header('Content-Security-Policy', contentSecurityPolicy)
       .send(page.html),
   );
   app.get('/health', () => ({ result: null }));
@@ -65,7 +65,7 @@ export function validatorRoutes(
   });
   app.put('/validate', { bodyLimit: textBytesMax }, (request, reply) => {
     const response = runWithTimeout(checkTimeoutMs, () => ({
-      result: referenceResult(bodyToBuffer(request.body)),
+      result: validateInLegacyFormat(bodyToBuffer(request.body)),
     }));
     return response ?? sendError(reply, 422, timeoutMessage);
   });
@@ -80,7 +80,7 @@ function sendError(reply: FastifyReply, code: number, message: string): FastifyR
   return reply.code(code).send({ message, result: [{ kind: 'error', line: 0, message }] });
 }
 
-function isUnreadable(error: Error): boolean {
+function isDecodingError(error: Error): boolean {
   return error instanceof CloudinitError || error instanceof TextEncodingError;
 }
 
@@ -101,7 +101,7 @@ function checkText(bytes: Buffer) {
   const { text, notes } = readUserData(bytes);
   const data = parseUserData(text, { notes });
   return {
-    ...checkReport([{ file: reportFileName, check: checkParsed(data, text) }]),
+    ...buildCheckReport([{ file: reportFileName, check: checkParsedUserData(data, text) }]),
     plan: data.kind === 'cloud-config' ? explainPlan(data.config, noAddresses) : [],
   } satisfies CheckResponse;
 }
@@ -111,7 +111,7 @@ function checkText(bytes: Buffer) {
  * Throws a CloudinitError or TextEncodingError if the bytes cannot be decoded as text.
  * (coreos/container-linux-userdata-validator, validate.go)
  */
-function referenceResult(bytes: Buffer): readonly ReferenceEntry[] | null {
-  const entries = referenceEntries(parseUserData(userDataText(bytes)));
+function validateInLegacyFormat(bytes: Buffer): readonly LegacyReportEntry[] | null {
+  const entries = toLegacyReport(parseUserData(userDataText(bytes)));
   return entries.length === 0 ? null : entries;
 }

@@ -29,7 +29,7 @@ export const defaultPort = 8088;
 
 /** Starts the HTTP server. Rejects with a ClusterError (E_PORT_TAKEN or E_FAILED) if it cannot listen. */
 export async function startValidator(options: ValidatorOptions): Promise<RunningValidator> {
-  const { host, port = defaultPort, names, requestTimeoutMs = 10_000 } = options;
+  const { host, port = defaultPort, names: allowedHosts, requestTimeoutMs = 10_000 } = options;
   const app = fastify({
     schemaController: noSchemaController,
     forceCloseConnections: true,
@@ -42,7 +42,7 @@ export async function startValidator(options: ValidatorOptions): Promise<Running
     },
   }) as unknown as FastifyInstance;
   app.setNotFoundHandler((_request, reply) => reply.code(404).send({ message: 'not found' }));
-  app.register(validatorRoutes, { names: [...names, host] });
+  app.register(validatorRoutes, { names: [...allowedHosts, host] });
   try {
     await listen(app, host, port);
   } catch (error) {

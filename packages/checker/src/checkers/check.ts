@@ -1,11 +1,21 @@
 // Checks a history for linearizability. Each key is checked separately, and the order of the
 // store's indexes is checked across all keys.
-import type { History, Operation, Version } from '../history/history.js';
+import type { History, Operation, KeyVersion } from '../history/history.js';
 import { versionAfter } from '../history/describe.js';
-import { compile, type CommitLookup, type CompileOptions, type Contradiction } from './compile.js';
-import { sortByInvocation, explain, describeStaleIndex, stateToVersion } from './explain.js';
+import {
+  buildSearchProblem,
+  type CommitLookup,
+  type SearchProblemOptions,
+  type Contradiction,
+} from './compile.js';
+import {
+  sortByInvocation,
+  explainViolation,
+  describeStaleIndex,
+  stateToVersion,
+} from './explain.js';
 import { findOutOfOrder } from './index-order.js';
-import { computeReadFloors, checkNonQuorumRead } from './non-quorum-reads.js';
+import { computeMinReadIndexes, checkNonQuorumRead } from './non-quorum-reads.js';
 import { search } from './search.js';
 
 export type CheckOptions = {
@@ -17,7 +27,7 @@ export type CheckOptions = {
    */
   readonly committed?: CommitLookup;
   /** The keys that existed before the first operation. All other keys start out absent. */
-  readonly initial?: ReadonlyMap<string, Version>;
+  readonly initial?: ReadonlyMap<string, KeyVersion>;
   /** The maximum number of search steps per key before the check gives up. Default: 20,000,000. */
   readonly stepsMax?: number;
 };
@@ -52,7 +62,7 @@ export type Violation = {
    * The key's version at the end of `order`, just before the impossible operation. Undefined if the
    * key is absent.
    */
-  readonly before: Version | undefined;
+  readonly before: KeyVersion | undefined;
 };
 
 /** The verdict if the search hit its step limit. Linearizability was not proven, so the run counts as failed. */
@@ -75,10 +85,10 @@ export function checkHistory(history: History, options: CheckOptions = {}): Verd
     return createViolation(describeStaleIndex(stale, earlier), [earlier, stale], stale);
   }
   const operationsByKey = groupByKey(operations);
-  const floors = computeReadFloors(operations);
+  const minReadIndexes = computeMinReadIndexes(operations);
   let steps = 0;
   for (const [key, keyOperations] of operationsByKey) {
-    const verdict = checkKey(key, keyOperations, floors, options);
+    const verdict = checkKey(key, keyOperations, minReadIndexes, options);
     if (typeof verdict !== 'number') return verdict;
     steps += verdict;
   }
@@ -102,18 +112,22 @@ export function checkHistory(history: History, options: CheckOptions = {}): Verd
 function checkKey(
   key: string,
   operations: readonly Operation[],
-  floors: ReadonlyMap<Operation, number>,
+  minReadIndexes: ReadonlyMap<Operation, number>,
   { committed, initial, stepsMax = 20_000_000 }: CheckOptions,
 ): number | Violation | Undecided {
   const options = { committed, initial: initial?.get(key) };
-  const problem = compile(operations, options);
+  const problem = buildSearchProblem(operations, options);
   if (problem.kind === 'contradiction') {
     return explainContradiction(problem, operations, options);
   }
   const result = search(problem, stepsMax);
   if (result.kind === 'unknown') return { kind: 'unknown', key, steps: result.steps };
   if (result.kind === 'none') {
-    const { reason, operations: subset, impossible } = explain(operations, result, options);
+    const {
+      reason,
+      operations: subset,
+      impossible,
+    } = explainViolation(operations, result, options);
     const order = result.order.map((step) => step.operation);
     return {
       ...createViolation(reason, subset, impossible),
@@ -121,10 +135,11 @@ function checkKey(
       before: stateToVersion(result.state),
     };
   }
-  if (floors.size === 0) return result.steps;
+  if (minReadIndexes.size === 0) return result.steps;
   for (const read of operations) {
-    const floor = floors.get(read);
-    const reason = floor === undefined ? undefined : checkNonQuorumRead(read, floor, problem);
+    const minReadIndex = minReadIndexes.get(read);
+    const reason =
+      minReadIndex === undefined ? undefined : checkNonQuorumRead(read, minReadIndex, problem);
     if (reason !== undefined) return createViolation(reason, [read], read);
   }
   return result.steps;
@@ -137,11 +152,11 @@ function checkKey(
 function explainContradiction(
   { reason, operations: subset }: Contradiction,
   operations: readonly Operation[],
-  options: CompileOptions,
+  options: SearchProblemOptions,
 ): Violation {
   const impossible = subset.at(-1) as Operation;
   const violation = createViolation(reason, subset, impossible);
-  const problemWithoutImpossible = compile(
+  const problemWithoutImpossible = buildSearchProblem(
     operations.filter((operation) => operation !== impossible),
     options,
   );
@@ -154,8 +169,8 @@ function explainContradiction(
   return { ...violation, order, before: lastVersion(order) };
 }
 
-function lastVersion(order: readonly Operation[]): Version | undefined {
-  return order.reduce<Version | undefined>(
+function lastVersion(order: readonly Operation[]): KeyVersion | undefined {
+  return order.reduce<KeyVersion | undefined>(
     (before, operation) => versionAfter(operation, before),
     undefined,
   );

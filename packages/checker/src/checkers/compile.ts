@@ -1,7 +1,7 @@
 // Converts the operations on one key into the input of the linearizability search: one step per
 // operation, the versions of the key that clients observed, and the write that created each
 // version. The store's indexes already determine most of the order, which leaves little to search.
-import type { Action, Operation, Outcome, Version } from '../history/history.js';
+import type { Action, Operation, Outcome, KeyVersion } from '../history/history.js';
 import { Step, type WriteGroup, type ObservedVersion } from './step.js';
 import { groupEquivalentWrites, assignWritersByValue } from './unindexed-writes.js';
 
@@ -11,10 +11,10 @@ import { groupEquivalentWrites, assignWritersByValue } from './unindexed-writes.
  */
 export type CommitLookup = (operation: Operation) => number | 'never' | undefined;
 
-export type CompileOptions = {
+export type SearchProblemOptions = {
   readonly committed?: CommitLookup | undefined;
   /** The key's version before the first operation. */
-  readonly initial?: Version | undefined;
+  readonly initial?: KeyVersion | undefined;
   /**
    * If set, only these operations are checked. Any other read is ignored, and any other write may
    * take effect at any time.
@@ -41,7 +41,7 @@ export type SearchProblem = {
    * at any time after its invocation, or never.
    */
   readonly unknownWriteGroups: readonly WriteGroup[];
-  readonly initial: Version | undefined;
+  readonly initial: KeyVersion | undefined;
 };
 
 /** Operations that contradict each other in every order. */
@@ -55,23 +55,23 @@ export type Contradiction = {
  * Builds the search input, or returns a contradiction that is evident without a search.
  * `operations` must all be on one key, in invocation order.
  */
-export function compile(
+export function buildSearchProblem(
   operations: readonly Operation[],
-  options: CompileOptions = {},
+  options: SearchProblemOptions = {},
 ): SearchProblem | Contradiction {
-  const compiler = new Compiler(options);
-  for (const operation of operations) compiler.add(operation);
-  return compiler.finish();
+  const builder = new SearchProblemBuilder(options);
+  for (const operation of operations) builder.add(operation);
+  return builder.finish();
 }
 
-class Compiler {
-  readonly #options: CompileOptions;
+class SearchProblemBuilder {
+  readonly #options: SearchProblemOptions;
   readonly #versions = new Map<number, ObservedVersion>();
   readonly #steps: Step[] = [];
   readonly #unindexedWrites: Step[] = [];
   #contradiction: Contradiction | undefined;
 
-  constructor(options: CompileOptions) {
+  constructor(options: SearchProblemOptions) {
     this.#options = options;
     const { initial } = options;
     if (initial !== undefined) this.#observe(initial, undefined);
@@ -79,21 +79,21 @@ class Compiler {
 
   add(operation: Operation): void {
     const { outcome, action } = operation;
-    const isAssumed = this.#options.checkedOperations?.has(operation) === false;
+    const isUnchecked = this.#options.checkedOperations?.has(operation) === false;
     if (outcome.kind === 'not-taken') return;
     if (outcome.kind === 'unknown') {
-      if (action.kind !== 'get') this.#addUnknownWrite(operation, action, isAssumed);
+      if (action.kind !== 'get') this.#addUnknownWrite(operation, action, isUnchecked);
       return;
     }
     const isRead = action.kind === 'get' || outcome.kind === 'refused';
-    if (isRead && isAssumed) return;
+    if (isRead && isUnchecked) return;
     // A non-quorum read that returned no version is checked in `non-quorum-reads.ts` instead.
     const hasIndex = outcome.kind === 'ok' && (outcome.node?.modifiedIndex ?? 0) > 0;
     if (action.kind === 'get' && !action.quorum && !hasIndex) return;
     const step = new Step(operation, operation.invokedAt, operation.returnedAt ?? Number.MAX_VALUE);
     if (outcome.kind === 'refused') constrainByRejection(step, action, outcome);
     else if (action.kind === 'get') this.#constrainRead(step, action.quorum, outcome);
-    else if (this.#constrainWrite(step, action, outcome, isAssumed)) return;
+    else if (this.#constrainWrite(step, action, outcome, isUnchecked)) return;
     this.#steps.push(step);
   }
 
@@ -105,8 +105,9 @@ class Compiler {
     if (initial !== undefined && versions[0]?.index === initial.modifiedIndex) versions.shift();
     if (this.#options.isSubset === true) return createSubsetProblem(this.#steps, versions);
     const unindexedWrites = assignWritersByValue(this.#unindexedWrites, versions);
-    if (!Array.isArray(unindexedWrites)) return unwrittenVersionContradiction(unindexedWrites);
-    const steps = assignPositions(this.#steps);
+    if (!Array.isArray(unindexedWrites))
+      return createUnwrittenVersionContradiction(unindexedWrites);
+    const steps = numberSteps(this.#steps);
     return {
       kind: 'problem',
       steps,
@@ -117,14 +118,14 @@ class Compiler {
     };
   }
 
-  #addUnknownWrite(operation: Operation, action: Write, isAssumed: boolean): void {
+  #addUnknownWrite(operation: Operation, action: Write, isUnchecked: boolean): void {
     const committed = this.#options.committed?.(operation);
     if (committed === 'never') return;
-    const step = new Step(operation, isAssumed ? -Infinity : operation.invokedAt, Infinity);
+    const step = new Step(operation, isUnchecked ? -Infinity : operation.invokedAt, Infinity);
     setEffect(step, action);
-    if (!isAssumed) constrainByAction(step, action);
+    if (!isUnchecked) constrainByAction(step, action);
     if (committed === undefined) this.#unindexedWrites.push(step);
-    else this.#recordWrite(step, committed, 0, isAssumed);
+    else this.#recordWrite(step, committed, 0, isUnchecked);
   }
 
   #constrainRead(step: Step, quorum: boolean, outcome: OkOutcome): void {
@@ -146,7 +147,7 @@ class Compiler {
    * Fills in the step for a successful write. Returns true if the write is not in
    * `checkedOperations`, in which case the search does not need the step.
    */
-  #constrainWrite(step: Step, action: Write, outcome: OkOutcome, isAssumed: boolean): boolean {
+  #constrainWrite(step: Step, action: Write, outcome: OkOutcome, isUnchecked: boolean): boolean {
     const { node, previous } = outcome;
     setEffect(step, action);
     if (node !== undefined && node.value !== step.newValue) {
@@ -158,7 +159,7 @@ class Compiler {
         [step.operation],
       );
     }
-    if (isAssumed) {
+    if (isUnchecked) {
       step.start = -Infinity;
       step.end = Infinity;
     } else {
@@ -175,11 +176,11 @@ class Compiler {
     }
     const index = (node?.modifiedIndex ?? 0) || (outcome.index ?? 0);
     if (index === 0) this.#unindexedWrites.push(step);
-    else this.#recordWrite(step, index, node?.createdIndex ?? 0, isAssumed);
-    return isAssumed;
+    else this.#recordWrite(step, index, node?.createdIndex ?? 0, isUnchecked);
+    return isUnchecked;
   }
 
-  #constrainPrevious(step: Step, previous: Version): void {
+  #constrainPrevious(step: Step, previous: KeyVersion): void {
     step.expectedPresence = 'present';
     if (previous.modifiedIndex === 0) {
       step.expectedValue ??= previous.value;
@@ -197,7 +198,7 @@ class Compiler {
   }
 
   /** Records that `step` wrote the version with this `index`. */
-  #recordWrite(step: Step, index: number, createdIndex: number, isAssumed: boolean): void {
+  #recordWrite(step: Step, index: number, createdIndex: number, isUnchecked: boolean): void {
     const effectiveCreatedIndex =
       createdIndex === 0 && step.effect === 'renew' ? index : createdIndex;
     const isDeletion = step.effect === 'remove';
@@ -221,7 +222,7 @@ class Compiler {
         [step.operation],
       );
     }
-    if (version.writer !== undefined || version.isAssumed) {
+    if (version.writer !== undefined || version.isUnchecked) {
       const otherWrite = version.writer?.operation ?? version.observer;
       this.#reportContradiction(`two writes both returned index ${index}`, [
         ...(otherWrite === undefined ? [] : [otherWrite]),
@@ -229,7 +230,7 @@ class Compiler {
       ]);
     }
     step.isIndexed = true;
-    if (isAssumed) version.isAssumed = true;
+    if (isUnchecked) version.isUnchecked = true;
     else version.writer = step;
   }
 
@@ -312,7 +313,7 @@ class Compiler {
 
 type Write = Exclude<Action, { kind: 'get' }>;
 type OkOutcome = Extract<Outcome, { kind: 'ok' }>;
-type Observation = Omit<Version, 'value'> & { readonly value: string | undefined };
+type Observation = Omit<KeyVersion, 'value'> & { readonly value: string | undefined };
 type RejectedOutcome = Extract<Outcome, { kind: 'refused' }>;
 
 function createVersion(
@@ -327,7 +328,7 @@ function createVersion(
     value,
     isDeletion: false,
     writer: undefined,
-    isAssumed: false,
+    isUnchecked: false,
     observer,
   };
 }
@@ -374,7 +375,7 @@ function constrainByRejection(step: Step, action: Action, outcome: RejectedOutco
     step.failedCompare = action.previous;
 }
 
-function assignPositions(steps: Step[]): Step[] {
+function numberSteps(steps: Step[]): Step[] {
   steps.forEach((step, position) => (step.position = position));
   return steps;
 }
@@ -394,10 +395,10 @@ function createSubsetProblem(
     step.expectedValue = undefined;
     step.failedCompare = undefined;
   }
-  for (const version of versions) version.isAssumed = version.writer === undefined;
+  for (const version of versions) version.isUnchecked = version.writer === undefined;
   return {
     kind: 'problem',
-    steps: assignPositions(steps),
+    steps: numberSteps(steps),
     versions,
     hasUnindexedWrites: false,
     unknownWriteGroups: [],
@@ -405,7 +406,7 @@ function createSubsetProblem(
   };
 }
 
-function unwrittenVersionContradiction(version: ObservedVersion): Contradiction {
+function createUnwrittenVersionContradiction(version: ObservedVersion): Contradiction {
   const value = version.value === undefined ? 'something' : JSON.stringify(version.value);
   return {
     kind: 'contradiction',

@@ -1,16 +1,16 @@
 // Explains a violation with a minimal set of contradicting operations and a one-sentence reason. To
 // test a candidate set, reads outside the set are ignored, and writes outside the set may take
 // effect at any time.
-import type { Operation, Version } from '../history/history.js';
+import type { Operation, KeyVersion } from '../history/history.js';
 import {
   describeOperation,
   describeVersion,
   writtenIndex,
   observedIndex,
 } from '../history/describe.js';
-import { compile, type CompileOptions, type SearchProblem } from './compile.js';
+import { buildSearchProblem, type SearchProblemOptions, type SearchProblem } from './compile.js';
 import { search, type SearchResult } from './search.js';
-import type { State } from './step.js';
+import type { KeyState } from './step.js';
 
 export type Explanation = {
   readonly reason: string;
@@ -24,10 +24,10 @@ export type Explanation = {
  * Explains why no valid order exists. `result` is the failed search over `operations`, which are
  * all the operations on one key.
  */
-export function explain(
+export function explainViolation(
   operations: readonly Operation[],
   result: SearchResult,
-  options: CompileOptions,
+  options: SearchProblemOptions,
 ): Explanation {
   const order = result.order.map((step) => step.operation);
   const linearized = new Set(order);
@@ -41,16 +41,16 @@ export function explain(
     return operation.invokedAt <= blockedEnd || isObservedWrite(operation);
   });
   const remaining = invoked.filter((operation) => !linearized.has(operation));
-  const compileSubset = (subset: readonly Operation[]): SearchProblem | undefined =>
-    asProblem(compile(sortByInvocation(subset), { isSubset: true }));
+  const buildIsolatedProblem = (subset: readonly Operation[]): SearchProblem | undefined =>
+    asProblem(buildSearchProblem(sortByInvocation(subset), { isSubset: true }));
   for (let size = 16; ; size *= 16) {
     const nearby = [...order.slice(-size), ...remaining];
-    if (!isLinearizable(compileSubset(nearby)))
-      return buildExplanation(minimize(nearby, compileSubset), compileSubset, result);
+    if (!mayBeLinearizable(buildIsolatedProblem(nearby)))
+      return buildExplanation(minimize(nearby, buildIsolatedProblem), buildIsolatedProblem, result);
     if (size > order.length) break;
   }
-  const compileInContext = (subset: readonly Operation[]): SearchProblem | undefined =>
-    asProblem(compile(invoked, { ...options, checkedOperations: new Set(subset) }));
+  const buildProblemInContext = (subset: readonly Operation[]): SearchProblem | undefined =>
+    asProblem(buildSearchProblem(invoked, { ...options, checkedOperations: new Set(subset) }));
   // Leave out operations that returned after the blocked one. Their responses may depend on later
   // operations, which are not included.
   const candidates = invoked.filter((operation) => {
@@ -58,13 +58,13 @@ export function explain(
     return outcome.kind === 'unknown' || returnedAt <= blockedEnd || isObservedWrite(operation);
   });
   return buildExplanation(
-    candidates.length > 2_000 ? candidates : minimize(candidates, compileInContext),
-    compileInContext,
+    candidates.length > 2_000 ? candidates : minimize(candidates, buildProblemInContext),
+    buildProblemInContext,
     result,
   );
 }
 
-type CompileSubset = (subset: readonly Operation[]) => SearchProblem | undefined;
+type BuildSubsetProblem = (subset: readonly Operation[]) => SearchProblem | undefined;
 
 /**
  * Shrinks a non-linearizable set of operations. Tries removing halves, then quarters and so on, and
@@ -72,14 +72,14 @@ type CompileSubset = (subset: readonly Operation[]) => SearchProblem | undefined
  */
 function minimize(
   operations: readonly Operation[],
-  compileCandidate: CompileSubset,
+  buildProblem: BuildSubsetProblem,
 ): readonly Operation[] {
   let current = operations;
   for (let size = Math.ceil(current.length / 2); size >= 1;) {
     const previousLength = current.length;
     for (let start = 0; start < current.length;) {
       const reduced = [...current.slice(0, start), ...current.slice(start + size)];
-      if (reduced.length > 0 && !isLinearizable(compileCandidate(reduced))) current = reduced;
+      if (reduced.length > 0 && !mayBeLinearizable(buildProblem(reduced))) current = reduced;
       else start += size;
     }
     if (size === 1 && current.length === previousLength) break;
@@ -93,20 +93,20 @@ function minimize(
  * contradict each other, or the search finds no valid order. Returns true if the search hits its
  * step limit.
  */
-function isLinearizable(problem: SearchProblem | undefined): boolean {
+function mayBeLinearizable(problem: SearchProblem | undefined): boolean {
   return problem !== undefined && search(problem, 100_000).kind !== 'none';
 }
 
-function asProblem(compiled: ReturnType<typeof compile>): SearchProblem | undefined {
-  return compiled.kind === 'problem' ? compiled : undefined;
+function asProblem(result: ReturnType<typeof buildSearchProblem>): SearchProblem | undefined {
+  return result.kind === 'problem' ? result : undefined;
 }
 
 function buildExplanation(
   subset: readonly Operation[],
-  compileCandidate: CompileSubset,
+  buildProblem: BuildSubsetProblem,
   fullResult: SearchResult,
 ): Explanation {
-  const problem = compileCandidate(sortByInvocation(subset));
+  const problem = buildProblem(sortByInvocation(subset));
   const subsetResult = problem === undefined ? fullResult : search(problem, 100_000);
   const result = subsetResult.kind === 'none' ? subsetResult : fullResult;
   const impossible = result.blockedStep.operation;
@@ -121,7 +121,7 @@ function buildExplanation(
 function formatReason(
   operations: readonly Operation[],
   impossible: Operation,
-  state: State,
+  state: KeyState,
 ): string {
   const [first, second] = operations;
   if (operations.length === 2 && first !== undefined && second !== undefined) {
@@ -158,7 +158,7 @@ export function describeStaleIndex(stale: Operation, earlier: Operation): string
 }
 
 /** Converts a search state to a `KeyVersion` for display. */
-export function stateToVersion(state: State): Version | undefined {
+export function stateToVersion(state: KeyState): KeyVersion | undefined {
   if (!state.present) return undefined;
   const { value = '?', index, createdIndex } = state;
   return {

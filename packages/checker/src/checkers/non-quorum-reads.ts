@@ -11,19 +11,19 @@ import type { ObservedVersion, Step } from './step.js';
  * Returns the minimum store index that each non-quorum read must reflect. This is the highest index
  * that the same member had already reported to the same client.
  */
-export function computeReadFloors(
+export function computeMinReadIndexes(
   operations: readonly Operation[],
 ): ReadonlyMap<Operation, number> {
-  const floors = new Map<Operation, number>();
-  if (!operations.some(isNonQuorumRead)) return floors;
+  const minReadIndexes = new Map<Operation, number>();
+  if (!operations.some(isNonQuorumRead)) return minReadIndexes;
   const highestIndexByConnection = new Map<string, number>();
   for (const operation of [...operations].sort((a, b) => a.invokedAt - b.invokedAt)) {
     const connection = `${operation.client} ${operation.node ?? ''}`;
-    const floor = highestIndexByConnection.get(connection) ?? 0;
-    if (isNonQuorumRead(operation)) floors.set(operation, floor);
-    highestIndexByConnection.set(connection, Math.max(floor, observedIndex(operation)));
+    const minReadIndex = highestIndexByConnection.get(connection) ?? 0;
+    if (isNonQuorumRead(operation)) minReadIndexes.set(operation, minReadIndex);
+    highestIndexByConnection.set(connection, Math.max(minReadIndex, observedIndex(operation)));
   }
-  return floors;
+  return minReadIndexes;
 }
 
 /**
@@ -33,23 +33,25 @@ export function computeReadFloors(
  */
 export function checkNonQuorumRead(
   read: Operation,
-  floor: number,
+  minReadIndex: number,
   problem: SearchProblem,
 ): string | undefined {
   const { outcome } = read;
   const { versions } = problem;
   if (outcome.kind !== 'ok' && outcome.kind !== 'refused') return undefined;
   const { index = 0 } = outcome;
-  if (index > 0 && index < floor) {
-    return `${describeOperation(read)}, although the same member had already returned index ${floor} to this client`;
+  if (index > 0 && index < minReadIndex) {
+    return `${describeOperation(read)}, although the same member had already returned index ${minReadIndex} to this client`;
   }
   const returnedIndex = outcome.kind === 'ok' ? (outcome.node?.modifiedIndex ?? 0) : 0;
-  if (returnedIndex === 0) return checkAbsence(read, Math.max(floor, index), index > 0, problem);
-  const nextVersion = versions[countUpTo(versions, returnedIndex)];
-  if (nextVersion === undefined || nextVersion.index > Math.max(floor, index)) return undefined;
+  if (returnedIndex === 0)
+    return checkAbsence(read, Math.max(minReadIndex, index), index > 0, problem);
+  const nextVersion = versions[countVersionsUpTo(versions, returnedIndex)];
+  if (nextVersion === undefined || nextVersion.index > Math.max(minReadIndex, index))
+    return undefined;
   return (
     `${describeOperation(read)}, which index ${nextVersion.index} had overwritten, ` +
-    `although the same member had returned index ${Math.max(floor, index)} to this client`
+    `although the same member had returned index ${Math.max(minReadIndex, index)} to this client`
   );
 }
 
@@ -63,7 +65,7 @@ function checkAbsence(
   isExact: boolean,
   { versions, steps, unknownWriteGroups }: SearchProblem,
 ): string | undefined {
-  const newest = versions[countUpTo(versions, memberIndex) - 1];
+  const newest = versions[countVersionsUpTo(versions, memberIndex) - 1];
   if (newest === undefined || newest.isDeletion) return undefined;
   if (!isExact && versions.some((version) => version.index > memberIndex && version.isDeletion))
     return undefined;
@@ -86,7 +88,7 @@ function checkAbsence(
  * Counts the versions whose index is at most `index`. It uses binary search, because it runs for
  * every non-quorum read.
  */
-function countUpTo(versions: readonly ObservedVersion[], index: number): number {
+function countVersionsUpTo(versions: readonly ObservedVersion[], index: number): number {
   let [low, high] = [0, versions.length];
   while (low < high) {
     const middle = (low + high) >> 1;

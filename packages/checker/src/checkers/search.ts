@@ -11,12 +11,12 @@
 import type { SearchProblem } from './compile.js';
 import {
   canApply,
-  isTooLate,
+  isObservedVersionOverwritten,
   Step,
   unobservedIndex,
   type WriteGroup,
   type ObservedVersion,
-  type State,
+  type KeyState,
 } from './step.js';
 import { canWriteVersion } from './unindexed-writes.js';
 
@@ -30,7 +30,7 @@ export type SearchResult = {
    */
   readonly order: readonly Step[];
   /** The key's state after `order`. */
-  readonly state: State;
+  readonly state: KeyState;
   /** If no order exists, the step that had to come next but could not. */
   readonly blockedStep: Step;
 };
@@ -47,15 +47,15 @@ type Move = { readonly step: Step | undefined; readonly version: ObservedVersion
 
 /** A point at which the search had several moves, and to which it can backtrack. */
 type ChoicePoint = {
-  readonly takenCount: number;
-  readonly state: State;
+  readonly linearizedCount: number;
+  readonly state: KeyState;
   moves: readonly Move[];
   nextMoveIndex: number;
   /**
    * Whether the speculative moves have been added or ruled out. They are tried after all other
    * moves. A speculative move is a write that may never have taken effect.
    */
-  hasGuessed: boolean;
+  hasSpeculated: boolean;
   /** Whether this point has been added to `#visited`. */
   isVisited: boolean;
 };
@@ -65,7 +65,7 @@ class Search {
   readonly #stepsMax: number;
   /** The sentinel at the head of the linked list of pending steps, which are in invocation order. */
   readonly #head: Step;
-  readonly #taken: Step[] = [];
+  readonly #linearized: Step[] = [];
   readonly #choicePoints: ChoicePoint[] = [];
   /**
    * The search states visited since the first dead end, keyed by `#memoKey`. For each visit, it
@@ -77,20 +77,20 @@ class Search {
   readonly #usedGroups: WriteGroup[] = [];
   /** Whether any unknown-outcome write has a precondition. If so, one unknown-outcome write may enable another. */
   readonly #hasDependentWrites: boolean;
-  #state: State;
+  #state: KeyState;
   #steps = 0;
   /** The number of steps in `#linearized` that belong to completed operations. */
   #completedCount = 0;
   /** The earliest end time of any pending step. A step that was invoked after this time cannot be taken yet. */
   #earliestEnd = Infinity;
-  #urgentStep: Step;
+  #earliestEndingStep: Step;
   /** Whether any pending step lacks a known index. An unknown-outcome write might make such a step possible. */
-  #hasWaitingStep = false;
+  #hasUnindexedPendingStep = false;
   /** The number of completed operations in `#longest`, the longest valid order found so far. */
   #longestCompletedCount = 0;
   /** The length of the common prefix of `#linearized` and the longest order. */
   #sharedPrefixLength = 0;
-  #longest: { order: Step[]; state: State; blockedStep: Step };
+  #longest: { order: Step[]; state: KeyState; blockedStep: Step };
 
   constructor(problem: SearchProblem, stepsMax: number) {
     this.#problem = problem;
@@ -108,13 +108,13 @@ class Search {
       value: initial?.value,
       createdIndex: initial?.createdIndex ?? 0,
     };
-    this.#urgentStep = this.#head;
+    this.#earliestEndingStep = this.#head;
     this.#longest = { order: [], state: this.#state, blockedStep: this.#head };
   }
 
   run(): SearchResult {
     for (;;) {
-      const isViable = this.#takeReads();
+      const isViable = this.#linearizeReads();
       if (this.#head.next === undefined) return this.#toResult('order');
       if (this.#steps > this.#stepsMax) return this.#toResult('unknown');
       const move = (isViable ? this.#chooseMove() : undefined) ?? this.#backtrack();
@@ -126,7 +126,13 @@ class Search {
   #toResult(kind: SearchResult['kind']): SearchResult {
     const steps = this.#steps;
     if (kind === 'order') {
-      return { kind, steps, order: this.#taken, state: this.#state, blockedStep: this.#urgentStep };
+      return {
+        kind,
+        steps,
+        order: this.#linearized,
+        state: this.#state,
+        blockedStep: this.#earliestEndingStep,
+      };
     }
     return { kind, steps, ...this.#longest };
   }
@@ -135,30 +141,30 @@ class Search {
    * Linearizes every read that is valid in the current state. Returns false at a dead end, meaning
    * that a pending read saw a version that has already been overwritten.
    */
-  #takeReads(): boolean {
+  #linearizeReads(): boolean {
     const state = this.#state;
     const nextVersionIndex = this.#problem.versions[state.versionCount]?.index ?? Infinity;
     let earliestEnd = Infinity;
-    this.#hasWaitingStep = false;
+    this.#hasUnindexedPendingStep = false;
     let step = this.#head.next;
     for (; step !== undefined && step.start <= earliestEnd; step = step.next) {
       this.#steps += 1;
       if (step.effect === 'none') {
         if (canApply(step, state, nextVersionIndex)) {
-          this.#take(step);
+          this.#linearize(step);
           continue;
         }
-        if (isTooLate(step, state)) {
-          this.#urgentStep = step;
+        if (isObservedVersionOverwritten(step, state)) {
+          this.#earliestEndingStep = step;
           return false;
         }
-        if (step.expectedIndex === 0) this.#hasWaitingStep = true;
+        if (step.expectedIndex === 0) this.#hasUnindexedPendingStep = true;
       } else if (!step.isIndexed) {
-        this.#hasWaitingStep = true;
+        this.#hasUnindexedPendingStep = true;
       }
       if (step.end < earliestEnd) {
         earliestEnd = step.end;
-        this.#urgentStep = step;
+        this.#earliestEndingStep = step;
       }
     }
     this.#earliestEnd = earliestEnd;
@@ -168,23 +174,28 @@ class Search {
   /** Picks the next write. If there are alternatives, records a choice point. */
   #chooseMove(): Move | undefined {
     let moves = this.#findMoves();
-    let hasGuessed = this.#problem.unknownWriteGroups.length === 0;
-    if (!hasGuessed && !this.#hasWaitingStep && !this.#hasDependentWrites && moves.length > 0)
-      hasGuessed = true;
-    if (!hasGuessed && moves.length === 0) {
-      moves = this.#findGuesses();
-      hasGuessed = true;
+    let hasSpeculated = this.#problem.unknownWriteGroups.length === 0;
+    if (
+      !hasSpeculated &&
+      !this.#hasUnindexedPendingStep &&
+      !this.#hasDependentWrites &&
+      moves.length > 0
+    )
+      hasSpeculated = true;
+    if (!hasSpeculated && moves.length === 0) {
+      moves = this.#findSpeculativeMoves();
+      hasSpeculated = true;
     }
-    if (moves.length > 1 || !hasGuessed) {
-      const isVisited = hasGuessed || this.#visited.size > 0;
-      if (isVisited && !this.#visit()) return undefined;
-      const takenCount = this.#taken.length;
+    if (moves.length > 1 || !hasSpeculated) {
+      const isVisited = hasSpeculated || this.#visited.size > 0;
+      if (isVisited && !this.#markVisited()) return undefined;
+      const linearizedCount = this.#linearized.length;
       this.#choicePoints.push({
-        takenCount,
+        linearizedCount,
         state: this.#state,
         moves,
         nextMoveIndex: 1,
-        hasGuessed,
+        hasSpeculated,
         isVisited,
       });
     }
@@ -199,15 +210,15 @@ class Search {
       choicePoint !== undefined;
       choicePoint = this.#choicePoints.at(-1)
     ) {
-      while (this.#taken.length > choicePoint.takenCount) this.#undoTake();
+      while (this.#linearized.length > choicePoint.linearizedCount) this.#undoLinearize();
       this.#state = choicePoint.state;
-      if (!choicePoint.isVisited) this.#visit();
+      if (!choicePoint.isVisited) this.#markVisited();
       choicePoint.isVisited = true;
-      if (choicePoint.nextMoveIndex === choicePoint.moves.length && !choicePoint.hasGuessed) {
-        this.#takeReads();
-        choicePoint.moves = this.#findGuesses();
+      if (choicePoint.nextMoveIndex === choicePoint.moves.length && !choicePoint.hasSpeculated) {
+        this.#linearizeReads();
+        choicePoint.moves = this.#findSpeculativeMoves();
         choicePoint.nextMoveIndex = 0;
-        choicePoint.hasGuessed = true;
+        choicePoint.hasSpeculated = true;
       }
       const move = choicePoint.moves[choicePoint.nextMoveIndex];
       choicePoint.nextMoveIndex += 1;
@@ -226,7 +237,7 @@ class Search {
     const version = this.#problem.versions[state.versionCount];
     const moves: Move[] = [];
     if (version !== undefined) {
-      if (version.isAssumed) moves.push({ step: undefined, version });
+      if (version.isUnchecked) moves.push({ step: undefined, version });
       else if (version.writer !== undefined) {
         if (this.#canWrite(version.writer, version, state)) {
           moves.push({ step: version.writer, version });
@@ -252,7 +263,7 @@ class Search {
       step = step.next
     ) {
       if (step.effect === 'none' || step.isIndexed) continue;
-      if (version?.writer === undefined && version?.isAssumed === false) {
+      if (version?.writer === undefined && version?.isUnchecked === false) {
         if (this.#canWrite(step, version, state)) moves.push({ step, version });
       }
       if (canApply(step, state, Infinity)) moves.push({ step, version: undefined });
@@ -263,7 +274,7 @@ class Search {
    * Returns the speculative moves worth trying: unknown-outcome writes that may come next, and that
    * would enable a currently impossible step.
    */
-  #findGuesses(): Move[] {
+  #findSpeculativeMoves(): Move[] {
     const moves: Move[] = [];
     for (const { steps, usedCount } of this.#problem.unknownWriteGroups) {
       const step = steps[usedCount];
@@ -276,7 +287,7 @@ class Search {
   }
 
   /** Whether some step is possible in `nextState` but not in the current state. */
-  #enablesAnyStep(nextState: State): boolean {
+  #enablesAnyStep(nextState: KeyState): boolean {
     const state = this.#state;
     const version = this.#problem.versions[state.versionCount];
     const nextVersionIndex = version?.index ?? Infinity;
@@ -296,7 +307,7 @@ class Search {
     );
   }
 
-  #canWrite(step: Step, version: ObservedVersion, state: State): boolean {
+  #canWrite(step: Step, version: ObservedVersion, state: KeyState): boolean {
     if (step.start > this.#earliestEnd || !canApply(step, state, Infinity)) return false;
     if (!step.isIndexed && !canWriteVersion(step, version)) return false;
     if (version.createdIndex === 0) return true;
@@ -307,11 +318,11 @@ class Search {
 
   #applyMove(move: Move): void {
     this.#state = stateAfter(move, this.#state);
-    if (move.step !== undefined) this.#take(move.step);
+    if (move.step !== undefined) this.#linearize(move.step);
   }
 
-  #take(step: Step): void {
-    this.#taken.push(step);
+  #linearize(step: Step): void {
+    this.#linearized.push(step);
     if (step.group !== undefined) {
       step.group.usedCount += 1;
       this.#usedGroups.push(step.group);
@@ -323,10 +334,10 @@ class Search {
   }
 
   /** Undoes the last `#linearize`. */
-  #undoTake(): void {
-    const step = this.#taken.pop();
+  #undoLinearize(): void {
+    const step = this.#linearized.pop();
     if (step === undefined) return;
-    this.#sharedPrefixLength = Math.min(this.#sharedPrefixLength, this.#taken.length);
+    this.#sharedPrefixLength = Math.min(this.#sharedPrefixLength, this.#linearized.length);
     if (step.group !== undefined) {
       step.group.usedCount -= 1;
       this.#usedGroups.pop();
@@ -356,7 +367,7 @@ class Search {
    * Marks the current search state as visited. Returns false if an earlier visit has already
    * explored everything that is reachable from here.
    */
-  #visit(): boolean {
+  #markVisited(): boolean {
     const memoKey = this.#memoKey();
     const earlierVisits = this.#visited.get(memoKey) ?? [];
     for (const usedCounts of earlierVisits) {
@@ -378,14 +389,14 @@ class Search {
       return;
     this.#longestCompletedCount = this.#completedCount;
     order.length = this.#sharedPrefixLength;
-    for (let i = this.#sharedPrefixLength; i < this.#taken.length; i += 1)
-      order.push(this.#taken[i] as Step);
+    for (let i = this.#sharedPrefixLength; i < this.#linearized.length; i += 1)
+      order.push(this.#linearized[i] as Step);
     this.#sharedPrefixLength = order.length;
-    this.#longest = { order, state: this.#state, blockedStep: this.#urgentStep };
+    this.#longest = { order, state: this.#state, blockedStep: this.#earliestEndingStep };
   }
 }
 
-function stateAfter({ step, version }: Move, state: State): State {
+function stateAfter({ step, version }: Move, state: KeyState): KeyState {
   const present = step === undefined ? version?.isDeletion === false : step.effect !== 'remove';
   const value = step === undefined ? version?.value : step.newValue;
   const index = version?.index ?? unobservedIndex;

@@ -27,13 +27,13 @@ export type ObservedVersion = {
    * True if this version's write is not among the operations being checked. The search may then
    * apply the version at any time.
    */
-  isAssumed: boolean;
+  isUnchecked: boolean;
   /** The first operation whose response revealed this version. Undefined for the initial state. */
   readonly observer: Operation | undefined;
 };
 
 /** The state of the key between two steps. */
-export type State = {
+export type KeyState = {
   /** How many of the observed versions have been written so far. */
   readonly versionCount: number;
   /** The index of the latest observed version, or 0 before the first. */
@@ -95,7 +95,7 @@ export class Step {
 }
 
 /** Whether `step` may take effect in `state`. `nextVersionIndex` is the index of the next observed version. */
-export function canApply(step: Step, state: State, nextVersionIndex: number): boolean {
+export function canApply(step: Step, state: KeyState, nextVersionIndex: number): boolean {
   if (step.expectedIndex !== 0 && step.expectedIndex !== state.index) return false;
   if (step.expectedPresence !== 'any' && (step.expectedPresence === 'present') !== state.present)
     return false;
@@ -113,7 +113,7 @@ export function canApply(step: Step, state: State, nextVersionIndex: number): bo
  * Whether `step` is impossible in `state` and all later states, because the version that it
  * observed has been overwritten.
  */
-export function isTooLate(step: Step, state: State): boolean {
+export function isObservedVersionOverwritten(step: Step, state: KeyState): boolean {
   if (
     step.expectedIndex !== 0 &&
     step.expectedIndex <= state.lastIndex &&
@@ -123,7 +123,7 @@ export function isTooLate(step: Step, state: State): boolean {
   return step.storeIndex !== 0 && step.storeIndex < state.lastIndex;
 }
 
-function matchesPrecondition(state: State, previous: Precondition): boolean {
+function matchesPrecondition(state: KeyState, previous: Precondition): boolean {
   if (previous.value !== undefined && previous.value !== state.value) return false;
   return previous.modifiedIndex === undefined || previous.modifiedIndex === state.index;
 }

@@ -11,12 +11,14 @@ export function assignWritersByValue(
   unindexedWrites: Step[],
   versions: readonly ObservedVersion[],
 ): Step[] | ObservedVersion {
-  const orphans = versions.filter((version) => version.writer === undefined && !version.isAssumed);
-  if (orphans.length === 0) return unindexedWrites;
+  const unmatchedVersions = versions.filter(
+    (version) => version.writer === undefined && !version.isUnchecked,
+  );
+  if (unmatchedVersions.length === 0) return unindexedWrites;
   const writesByValue = groupBy(unindexedWrites, (step) => step.newValue);
-  const orphansByValue = groupBy(orphans, (version) => version.value);
+  const unmatchedVersionsByValue = groupBy(unmatchedVersions, (version) => version.value);
   let hasAssigned = false;
-  for (const version of orphans) {
+  for (const version of unmatchedVersions) {
     if (version.value === undefined) {
       if (!unindexedWrites.some((step) => canWriteVersion(step, version))) return version;
       continue;
@@ -24,7 +26,8 @@ export function assignWritersByValue(
     const candidates = writesByValue.get(version.value) ?? [];
     const [candidate] = candidates;
     if (candidate === undefined) return version;
-    if (candidates.length > 1 || (orphansByValue.get(version.value)?.length ?? 0) > 1) continue;
+    if (candidates.length > 1 || (unmatchedVersionsByValue.get(version.value)?.length ?? 0) > 1)
+      continue;
     if (!canWriteVersion(candidate, version)) return version;
     version.writer = candidate;
     candidate.isIndexed = true;

@@ -89,12 +89,12 @@ function checkCompleteness(
   const { changes, cleared = [] } = watcher;
   const from = watcher.from ?? changes[0]?.index ?? Infinity;
   const until = watcher.until ?? changes.at(-1)?.index ?? 0;
-  for (const { after, next, isKept } of cleared) {
-    if (isKept === true) {
+  for (const { after, next, isKept: isStillReadable } of cleared) {
+    if (isStillReadable === true) {
       const reason = `was told that index ${after + 1} was compacted, but a read at that index still succeeded`;
       return createViolation(watcher, after + 1, reason);
     }
-    if (isKept === false || next - after > eventHistorySize) continue;
+    if (isStillReadable === false || next - after > eventHistorySize) continue;
     const reason = `was told that index ${after + 1} was cleared from the event history when the store was at index ${next}`;
     return createViolation(watcher, after + 1, `${reason}, only ${next - after} changes later`);
   }

@@ -2,11 +2,11 @@
 // and :value, or older log lines such as `INFO jepsen.util - 0 :ok :read 3`. The register is nil
 // before the first write.
 // https://github.com/jepsen-io/jepsen (history), https://github.com/edn-format/edn
-import type { Action, History, Operation, Outcome, Version } from '../history/history.js';
+import type { Action, History, Operation, Outcome, KeyVersion } from '../history/history.js';
 import { HistoryFormatError } from './ndjson.js';
 
 /** The only key of a Jepsen history, with its initial value. Pass it to `checkHistory` as `initial`. */
-export const jepsenRegister: ReadonlyMap<string, Version> = new Map([
+export const jepsenRegister: ReadonlyMap<string, KeyVersion> = new Map([
   ['register', { value: 'nil', modifiedIndex: 0, createdIndex: 0 }],
 ]);
 

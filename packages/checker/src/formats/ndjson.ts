@@ -7,8 +7,8 @@ import type {
   Change,
   IndexCleared,
   History,
-  LockHold,
-  Mark,
+  LockAttempt,
+  TimelineEvent,
   Operation,
   Outcome,
   Watcher,
@@ -74,8 +74,8 @@ export class HistoryReader {
   #lineNumber = 0;
   #meta: HistoryMetadata | undefined;
   readonly #operations = new Map<number, Operation>();
-  readonly #marks: Mark[] = [];
-  readonly #holds: LockHold[] = [];
+  readonly #marks: TimelineEvent[] = [];
+  readonly #holds: LockAttempt[] = [];
   readonly #watchers = new Map<string, Watcher & { readonly changes: Change[] }>();
 
   /** Parses the next line. Throws a HistoryFormatError if it is invalid. */
@@ -192,7 +192,7 @@ export class HistoryReader {
       lock: this.#readString(event, 'lock'),
       createRevision: this.#readNumber(event, 'createRevision'),
       ...Object.fromEntries(presentFields.map((name) => [name, this.#readNumber(event, name)])),
-      ...({ ttl, renewedAt, leftAt, seenAt } as Pick<LockHold, (typeof timeFields)[number]>),
+      ...({ ttl, renewedAt, leftAt, seenAt } as Pick<LockAttempt, (typeof timeFields)[number]>),
       ...(event['goneAt'] === undefined ? {} : { goneAt: this.#readNumber(event, 'goneAt') / 1e6 }),
     });
   }
@@ -270,7 +270,7 @@ const optionalRevisionFields = ['heldFrom', 'lastWrite', 'goneFrom'] as const;
 const timeFields = ['ttl', 'renewedAt', 'leftAt', 'seenAt'] as const;
 
 function* holdAndWatcherLines(
-  holds: readonly LockHold[],
+  holds: readonly LockAttempt[],
   watchers: readonly Watcher[],
 ): Generator<string> {
   for (const hold of holds) {

@@ -1,5 +1,5 @@
 // Formats operations and versions for violation messages and the HTML timeline.
-import type { Action, Operation, Outcome, Precondition, Version } from './history.js';
+import type { Action, Operation, Outcome, Precondition, KeyVersion } from './history.js';
 
 /** Returns a description such as `client 3 set "b" and got index 9`. */
 export function describeOperation(operation: Operation): string {
@@ -18,11 +18,11 @@ export function describeAction({ action }: Operation): string {
     case 'update':
       return `updated to ${quote(action.value)}`;
     case 'compareAndSwap':
-      return `swapped ${describePrevious(action.previous)} for ${quote(action.value)}`;
+      return `swapped ${describePrecondition(action.previous)} for ${quote(action.value)}`;
     case 'delete':
       return 'deleted';
     case 'compareAndDelete':
-      return `deleted if ${describePrevious(action.previous)}`;
+      return `deleted if ${describePrecondition(action.previous)}`;
     default:
       action satisfies never;
       return '';
@@ -53,7 +53,7 @@ export function describeOutcome(operation: Operation): string {
 }
 
 /** Returns a description such as `"b" (index 9)` or `absent`. */
-export function describeVersion(version: Version | undefined): string {
+export function describeVersion(version: KeyVersion | undefined): string {
   if (version === undefined) return 'absent';
   const index = version.modifiedIndex === 0 ? '' : ` (index ${version.modifiedIndex})`;
   return `${quote(version.value)}${index}`;
@@ -81,7 +81,7 @@ const rejectionMessages = {
   'compare-failed': 'compare failed',
 } as const;
 
-function describePrevious(previous: Precondition): string {
+function describePrecondition(previous: Precondition): string {
   const { value, modifiedIndex } = previous;
   const parts = [
     ...(value === undefined ? [] : [quote(value)]),
@@ -109,11 +109,11 @@ function shortAction(action: Action): string {
     case 'update':
       return `${action.kind} ${quoteShort(action.value)}`;
     case 'compareAndSwap':
-      return `swap ${shortPrevious(action.previous)}→${quoteShort(action.value)}`;
+      return `swap ${shortPrecondition(action.previous)}→${quoteShort(action.value)}`;
     case 'delete':
       return 'delete';
     case 'compareAndDelete':
-      return `delete if ${shortPrevious(action.previous)}`;
+      return `delete if ${shortPrecondition(action.previous)}`;
     default:
       return action satisfies never;
   }
@@ -134,7 +134,7 @@ function shortOutcome(action: Action, outcome: Outcome): string {
     : `${quoteShort(node.value)} ${node.modifiedIndex}`;
 }
 
-function shortPrevious({ value, modifiedIndex }: Precondition): string {
+function shortPrecondition({ value, modifiedIndex }: Precondition): string {
   return value === undefined ? `${modifiedIndex ?? 0}` : quoteShort(value);
 }
 
@@ -145,8 +145,8 @@ function quoteShort(value: string): string {
 /** Returns the key's version after `operation`, given its version `before`. */
 export function versionAfter(
   { action, outcome }: Operation,
-  before: Version | undefined,
-): Version | undefined {
+  before: KeyVersion | undefined,
+): KeyVersion | undefined {
   if (action.kind === 'get' || outcome.kind === 'refused') return before;
   if (!('value' in action)) return undefined;
   if (outcome.kind === 'ok' && outcome.node !== undefined) return outcome.node;

@@ -5,7 +5,7 @@
  * A key's value as a client saw it, with the store's indexes. An index is 0 if it was not reported,
  * as in a Jepsen register history.
  */
-export type Version = {
+export type KeyVersion = {
   readonly value: string;
   readonly modifiedIndex: number;
   readonly createdIndex: number;
@@ -42,8 +42,8 @@ export type Outcome =
    */
   | {
       readonly kind: 'ok';
-      readonly node: Version | undefined;
-      readonly previous: Version | undefined;
+      readonly node: KeyVersion | undefined;
+      readonly previous: KeyVersion | undefined;
       /** X-Etcd-Index: the store's index at the time of the response. For a delete, this is the only index. */
       readonly index?: number;
     }
@@ -87,7 +87,7 @@ export type Operation = {
 };
 
 /** A cluster event during the run, such as a fault, its healing, or an election. It starts at the time `at`. */
-export type Mark = {
+export type TimelineEvent = {
   readonly at: number;
   /** The end time. Undefined for an instantaneous event. */
   readonly until?: number;
@@ -100,7 +100,7 @@ export type Mark = {
  * is attached to a lease, and the oldest key holds the lock. A guarded write is one that only
  * succeeds while the client's key exists.
  */
-export type LockHold = {
+export type LockAttempt = {
   readonly client: number;
   /** The lock's name. All keys with this prefix are in its queue. */
   readonly lock: string;
@@ -168,9 +168,9 @@ export type IndexCleared = {
 
 export type History = {
   readonly operations: readonly Operation[];
-  readonly marks: readonly Mark[];
+  readonly marks: readonly TimelineEvent[];
   /** Present if the clients took locks. */
-  readonly holds?: readonly LockHold[];
+  readonly holds?: readonly LockAttempt[];
   /** Present if the clients used v3 watches. */
   readonly watchers?: readonly Watcher[];
 };

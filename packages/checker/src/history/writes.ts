@@ -1,6 +1,6 @@
 // Analyzes the acknowledged writes in a history. Finds lost writes, periods in which no write
 // succeeded, and the changes that watchers must have seen.
-import type { Change, History, Mark, Operation, Version } from './history.js';
+import type { Change, History, TimelineEvent, Operation, KeyVersion } from './history.js';
 import { writtenIndex } from './describe.js';
 
 /**
@@ -8,9 +8,9 @@ import { writtenIndex } from './describe.js';
  * write is lost if the key's final version is older than the write, or has the same index but
  * another value. It is also lost if the key is missing and no delete can explain that.
  */
-export function lostWrites(
+export function findLostWrites(
   history: History,
-  final: ReadonlyMap<string, Version>,
+  final: ReadonlyMap<string, KeyVersion>,
 ): readonly Operation[] {
   const lastDeleteIndex = new Map<string, number>();
   for (const operation of history.operations) {
@@ -41,11 +41,11 @@ export type WriteGap = {
   readonly to: number;
   readonly milliseconds: number;
   /** The most recent fault that overlaps the gap. */
-  readonly fault: Mark | undefined;
+  readonly fault: TimelineEvent | undefined;
 };
 
 /** Returns the periods in which clients attempted writes but none was acknowledged, longest first. */
-export function writeGaps(history: History, count = 10): readonly WriteGap[] {
+export function findWriteGaps(history: History, count = 10): readonly WriteGap[] {
   const attempts = history.operations
     .filter(({ action }) => action.kind !== 'get')
     .map(({ invokedAt, returnedAt = invokedAt, outcome }) => {
@@ -75,7 +75,11 @@ export function writeGaps(history: History, count = 10): readonly WriteGap[] {
     .map((gap) => ({ ...gap, fault: findOverlappingFault(history.marks, gap.from, gap.to) }));
 }
 
-function findOverlappingFault(marks: readonly Mark[], from: number, to: number): Mark | undefined {
+function findOverlappingFault(
+  marks: readonly TimelineEvent[],
+  from: number,
+  to: number,
+): TimelineEvent | undefined {
   const overlapping = marks.filter(
     ({ kind, at: startedAt, until = startedAt }) =>
       kind === 'fault' && startedAt <= to && until >= from,

@@ -3,33 +3,35 @@
 // open-ended border, and faults are labeled.
 import { describeOperation, describeVersion } from '../history/describe.js';
 import { escapeHtml } from './escape.js';
-import type { Band, Bar, Scene, Span } from './scene.js';
+import type { EventBand, OperationBar, Diagram, KeyStateSpan } from './scene.js';
 
 const laneHeight = 46;
 const barHeight = 26;
 
-export function drawScene(scene: Scene): string {
-  const top = 8 + scene.bands.length * 15;
+export function drawDiagram(diagram: Diagram): string {
+  const top = 8 + diagram.bands.length * 15;
   const keyTop = top;
-  const lanesTop = top + (scene.spans.length > 0 ? laneHeight : 0);
-  const bottom = lanesTop + scene.lanes.length * laneHeight;
+  const lanesTop = top + (diagram.spans.length > 0 ? laneHeight : 0);
+  const bottom = lanesTop + diagram.lanes.length * laneHeight;
   const y = (lane: number): number => lanesTop + lane * laneHeight + (laneHeight - barHeight) / 2;
-  const { width } = scene;
+  const { width } = diagram;
   return [
     `<svg width="${Math.ceil(width)}" height="${bottom + 30}" role="img" ` +
       'aria-label="Operations by client over time; the table below lists the same operations">',
-    ...scene.bands.map((band) => drawBand(band, bottom)),
-    ...scene.lanes.map((name, lane) => drawLane(name, lanesTop + lane * laneHeight, width)),
-    ...scene.ticks.map(({ x, time }) => drawTick(x, time, top, bottom)),
-    ...(scene.spans.length > 0 ? [drawLaneLabel('key state', keyTop)] : []),
-    ...scene.spans.map((span, index) => drawSpan(span, keyTop, index === scene.spans.length - 1)),
-    ...scene.bars.map((bar) => drawBar(bar, y(bar.lane))),
-    drawOrder(scene.bars, y),
+    ...diagram.bands.map((band) => drawEventBand(band, bottom)),
+    ...diagram.lanes.map((name, lane) => drawLane(name, lanesTop + lane * laneHeight, width)),
+    ...diagram.ticks.map(({ x, time }) => drawTick(x, time, top, bottom)),
+    ...(diagram.spans.length > 0 ? [drawLaneLabel('key state', keyTop)] : []),
+    ...diagram.spans.map((span, index) =>
+      drawKeyStateSpan(span, keyTop, index === diagram.spans.length - 1),
+    ),
+    ...diagram.bars.map((bar) => drawBar(bar, y(bar.lane))),
+    drawOrder(diagram.bars, y),
     '</svg>',
   ].join('\n');
 }
 
-function drawBand({ row, from, to, mark }: Band, bottom: number): string {
+function drawEventBand({ row, from, to, mark }: EventBand, bottom: number): string {
   const name = escapeHtml(`${mark.kind}: ${mark.text}`);
   return (
     `<g class="band ${mark.kind}"><title>${name}</title>` +
@@ -53,7 +55,11 @@ function drawTick(x: number, time: number, top: number, bottom: number): string 
   );
 }
 
-function drawSpan({ from, to, version }: Span, top: number, isLast: boolean): string {
+function drawKeyStateSpan(
+  { from, to, version }: KeyStateSpan,
+  top: number,
+  isLast: boolean,
+): string {
   const description = escapeHtml(describeVersion(version));
   const y = top + (laneHeight - barHeight) / 2;
   const charsMax = Math.floor((to - from - 10) / 6.7);
@@ -69,16 +75,16 @@ function drawSpan({ from, to, version }: Span, top: number, isLast: boolean): st
 }
 
 /** Draws a line through the operations' linearization points, in order. */
-function drawOrder(bars: readonly Bar[], y: (lane: number) => number): string {
+function drawOrder(bars: readonly OperationBar[], y: (lane: number) => number): string {
   const points = bars
-    .filter((bar) => bar.point !== undefined)
-    .sort((a, b) => (a.point ?? 0) - (b.point ?? 0))
-    .map((bar) => `${round(bar.point ?? 0)},${y(bar.lane) + barHeight + 5}`);
+    .filter((bar) => bar.linearizationX !== undefined)
+    .sort((a, b) => (a.linearizationX ?? 0) - (b.linearizationX ?? 0))
+    .map((bar) => `${round(bar.linearizationX ?? 0)},${y(bar.lane) + barHeight + 5}`);
   return points.length < 2 ? '' : `<polyline class="order" points="${points.join(' ')}"/>`;
 }
 
-function drawBar(bar: Bar, y: number): string {
-  const { operation, from, to, point, role } = bar;
+function drawBar(bar: OperationBar, y: number): string {
+  const { operation, from, to, linearizationX, role } = bar;
   const isUnknown = operation.outcome.kind === 'unknown';
   const isRead = operation.action.kind === 'get';
   const classes = ['bar', role, isRead ? 'read' : 'write', ...(isUnknown ? ['open'] : [])].join(
@@ -91,7 +97,9 @@ function drawBar(bar: Bar, y: number): string {
     `${describeOperation(operation)}\n${operation.key}${member}\n` +
     `${operation.invokedAt.toFixed(3)}${endText} ms`;
   const dot =
-    point === undefined ? '' : `<circle cx="${round(point)}" cy="${y + barHeight + 5}" r="4"/>`;
+    linearizationX === undefined
+      ? ''
+      : `<circle cx="${round(linearizationX)}" cy="${y + barHeight + 5}" r="4"/>`;
   const cross =
     role === 'impossible'
       ? `<text class="cross" x="${round(from)}" y="${y - 4}">✗ violation</text>`

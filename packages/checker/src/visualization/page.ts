@@ -1,12 +1,12 @@
 // Renders a verdict as a single HTML page.
 import type { History, Operation } from '../history/history.js';
 import { describeAction, describeOutcome, describeVersion } from '../history/describe.js';
-import { writeGaps } from '../history/writes.js';
+import { findWriteGaps } from '../history/writes.js';
 import type { Verdict, Violation } from '../checkers/check.js';
-import { drawScene } from './draw-scene.js';
+import { drawDiagram } from './draw-scene.js';
 import { escapeHtml } from './escape.js';
 import { htmlPage } from './html.js';
-import { buildScene } from './scene.js';
+import { buildDiagram } from './scene.js';
 import { renderTimeline } from './timeline.js';
 
 /**
@@ -51,11 +51,11 @@ function renderVerdict(verdict: Verdict, history: History): [string, string] {
 
 function renderViolation(violation: Violation, history: History): string {
   const { key, reason, operations, order, before } = violation;
-  const scene = buildScene(violation, history);
+  const diagram = buildDiagram(violation, history);
   const subject =
     operations.length === 1 ? 'This operation is' : `These ${operations.length} operations are`;
   const earlierNote =
-    scene.omittedCount > 0 ? ` (and ${scene.omittedCount} earlier ones, not shown)` : '';
+    diagram.omittedCount > 0 ? ` (and ${diagram.omittedCount} earlier ones, not shown)` : '';
   const legend =
     order.length === 0
       ? ''
@@ -69,7 +69,7 @@ function renderViolation(violation: Violation, history: History): string {
     `<h1><b>✗</b> Not linearizable: <code>${escapeHtml(key)}</code></h1>`,
     `<p class="reason">${escapeHtml(capitalize(reason))}.</p>`,
     '<p><a href="#first-error">Go to the first violation</a></p>',
-    `<div class="scene">${drawScene(scene)}</div>`,
+    `<div class="scene">${drawDiagram(diagram)}</div>`,
     legend,
     `<h2>${subject} enough to show the violation</h2>`,
     '<table><tr><th>invoked (ms)<th>returned (ms)<th>client<th>member<th>key<th>operation<th>result</tr>',
@@ -94,7 +94,7 @@ function renderRow(operation: Operation, isImpossible: boolean): string {
 }
 
 function renderGaps(history: History): string {
-  const gaps = writeGaps(history, 5);
+  const gaps = findWriteGaps(history, 5);
   if (gaps.length === 0) return '';
   const rows = gaps.map(({ from, to, milliseconds, fault }) => {
     const faultText = fault === undefined ? '' : escapeHtml(fault.text);

@@ -1,11 +1,11 @@
 // Lays out the diagram of a violation. It shows the operations around the impossible one as bars,
 // with one lane per client. The time axis is stretched where operations are dense, so that each bar
 // fits its label, but events keep their order.
-import type { History, Mark, Operation, Version } from '../history/history.js';
+import type { History, TimelineEvent, Operation, KeyVersion } from '../history/history.js';
 import { formatLabel, versionAfter } from '../history/describe.js';
 import type { Violation } from '../checkers/check.js';
 
-export type Bar = {
+export type OperationBar = {
   readonly operation: Operation;
   readonly lane: number;
   readonly from: number;
@@ -16,30 +16,30 @@ export type Bar = {
    * The x coordinate at which the operation took effect (its linearization point). Undefined if it
    * is not in the longest valid order.
    */
-  readonly point: number | undefined;
+  readonly linearizationX: number | undefined;
   /** 'blamed' operations are part of the contradiction, and the 'impossible' one cannot be linearized. */
   readonly role: 'impossible' | 'blamed' | 'other';
 };
 
 /** A section of the "key state" lane, which shows the key's version between two writes. */
-export type Span = {
+export type KeyStateSpan = {
   readonly from: number;
   readonly to: number;
-  readonly version: Version | undefined;
+  readonly version: KeyVersion | undefined;
 };
 
-export type Band = {
+export type EventBand = {
   readonly row: number;
   readonly from: number;
   readonly to: number;
-  readonly mark: Mark;
+  readonly mark: TimelineEvent;
 };
 
-export type Scene = {
+export type Diagram = {
   readonly lanes: readonly string[];
-  readonly bars: readonly Bar[];
-  readonly spans: readonly Span[];
-  readonly bands: readonly Band[];
+  readonly bars: readonly OperationBar[];
+  readonly spans: readonly KeyStateSpan[];
+  readonly bands: readonly EventBand[];
   readonly ticks: readonly { readonly x: number; readonly time: number }[];
   readonly width: number;
   /** The number of earlier operations in the longest valid order that are not shown. */
@@ -51,8 +51,8 @@ const shownOperationsMax = 12;
 const characterWidth = 6.7;
 const leftMargin = 96;
 
-export function buildScene(violation: Violation, history: History): Scene {
-  const { order, impossible, operations: blamed } = violation;
+export function buildDiagram(violation: Violation, history: History): Diagram {
+  const { order, impossible, operations: conflictingOperations } = violation;
   const tail = order.slice(-shownOperationsMax);
   const end = impossible.returnedAt ?? impossible.invokedAt;
   const ordered = new Set(order);
@@ -66,30 +66,39 @@ export function buildScene(violation: Violation, history: History): Scene {
       return invokedAt <= end && returnedAt >= impossible.invokedAt;
     })
     .slice(-4);
-  const visible = [...new Set([...blamed, ...tail, impossible, ...concurrent])];
+  const visible = [...new Set([...conflictingOperations, ...tail, impossible, ...concurrent])];
   const layout = computeLayout(
     visible,
     order.filter((operation) => visible.includes(operation)),
   );
   const width = layout.width + 24;
   const clients = [...new Set(visible.map(({ client }) => client))].sort((a, b) => a - b);
-  const bars = visible.map((operation): Bar => {
+  const bars = visible.map((operation): OperationBar => {
     return {
       operation,
       lane: clients.indexOf(operation.client),
       from: layout.invocationX.get(operation) ?? leftMargin,
       to: layout.returnX.get(operation) ?? width,
       label: formatLabel(operation),
-      point: layout.pointX.get(operation),
+      linearizationX: layout.pointX.get(operation),
       role:
-        operation === impossible ? 'impossible' : blamed.includes(operation) ? 'blamed' : 'other',
+        operation === impossible
+          ? 'impossible'
+          : conflictingOperations.includes(operation)
+            ? 'blamed'
+            : 'other',
     };
   });
   return {
     lanes: clients.map((client) => `client ${client}`),
     bars,
-    spans: buildSpans(order, layout.pointX, layout.invocationX.get(impossible) ?? width, width),
-    bands: buildBands(history.marks, layout.times, width),
+    spans: buildKeyStateSpans(
+      order,
+      layout.pointX,
+      layout.invocationX.get(impossible) ?? width,
+      width,
+    ),
+    bands: buildEventBands(history.marks, layout.times, width),
     ticks: selectTicks(layout.times),
     width,
     omittedCount: order.filter((operation) => !visible.includes(operation)).length,
@@ -141,14 +150,14 @@ function computeLayout(visible: readonly Operation[], order: readonly Operation[
   return { invocationX, pointX, returnX, times, width: maxX };
 }
 
-function buildSpans(
+function buildKeyStateSpans(
   order: readonly Operation[],
   points: ReadonlyMap<Operation, number>,
   impossibleX: number,
   width: number,
-): Span[] {
-  const spans: Span[] = [];
-  let version: Version | undefined;
+): KeyStateSpan[] {
+  const spans: KeyStateSpan[] = [];
+  let version: KeyVersion | undefined;
   let from = leftMargin;
   for (const operation of order) {
     const next = versionAfter(operation, version);
@@ -174,7 +183,11 @@ function timeToX(time: number, times: Layout['times'], width: number): number {
   return before.x + ((after.x - before.x) * (time - before.time)) / (after.time - before.time);
 }
 
-function buildBands(marks: readonly Mark[], times: Layout['times'], width: number): Band[] {
+function buildEventBands(
+  marks: readonly TimelineEvent[],
+  times: Layout['times'],
+  width: number,
+): EventBand[] {
   const [first, last] = [times[0]?.time ?? 0, times.at(-1)?.time ?? 0];
   return marks
     .filter(({ at: startedAt, until = startedAt }) => until >= first && startedAt <= last)

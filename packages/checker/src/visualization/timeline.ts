@@ -1,7 +1,7 @@
 // Draws an overview of the whole run: faults and elections at the top, then a histogram of each
 // member's responses over time. Requests that failed with no effect or got no response are drawn as
 // downward bars.
-import type { History, Mark, Operation } from '../history/history.js';
+import type { History, TimelineEvent, Operation } from '../history/history.js';
 import { escapeHtml } from './escape.js';
 
 const bucketCount = 240;
@@ -14,16 +14,16 @@ const rowHeight = 15;
 const characterWidth = 6.7;
 const tickIntervals = 6;
 
-type Extent = { readonly from: number; readonly to: number };
+type TimeRange = { readonly from: number; readonly to: number };
 
 /** Returns an SVG, or '' for a history without operations. Times are relative to the first request. */
 export function renderTimeline({ operations, marks }: History): string {
-  const extent = findTimeExtent(operations, marks);
-  if (extent === undefined) return '';
-  const timeToX = ({ from, to }: Extent, time: number): number =>
+  const timeRange = findTimeRange(operations, marks);
+  if (timeRange === undefined) return '';
+  const timeToX = ({ from, to }: TimeRange, time: number): number =>
     leftMargin + ((time - from) / (to - from)) * (width - leftMargin);
   const toX = (time: number): number =>
-    Math.min(width, Math.max(leftMargin, timeToX(extent, time)));
+    Math.min(width, Math.max(leftMargin, timeToX(timeRange, time)));
   const members = [...new Set(operations.map(({ node = '' }) => node))].filter(
     (name) => name !== '',
   );
@@ -31,11 +31,11 @@ export function renderTimeline({ operations, marks }: History): string {
     name,
     ...countByBucket(
       operations.filter(({ node }) => node === name),
-      extent,
+      timeRange,
     ),
   }));
   const drawnLanes =
-    lanes.length === 0 ? [{ name: 'responses', ...countByBucket(operations, extent) }] : lanes;
+    lanes.length === 0 ? [{ name: 'responses', ...countByBucket(operations, timeRange) }] : lanes;
   const countMax = Math.max(
     1,
     ...drawnLanes.flatMap(({ responded, failed }) => [...responded, ...failed]),
@@ -47,17 +47,17 @@ export function renderTimeline({ operations, marks }: History): string {
     '<h2>Timeline of the whole run</h2>',
     `<div class="scene"><svg width="${width + 24}" height="${bottom + 30}" role="img" ` +
       'aria-label="Faults, elections, and responses of each member over time">',
-    ...bands.map((band) => drawMark(band, bottom)),
+    ...bands.map((band) => drawClusterEvent(band, bottom)),
     ...drawnLanes.map((lane, i) => drawLane(lane, top + i * laneHeight, countMax)),
     ...Array.from({ length: tickIntervals + 1 }, (_, i) => {
       const tickX = leftMargin + (i * (width - leftMargin)) / tickIntervals;
-      const seconds = ((i / tickIntervals) * (extent.to - extent.from)) / 1_000;
+      const seconds = ((i / tickIntervals) * (timeRange.to - timeRange.from)) / 1_000;
       return `<text class="time" x="${round(tickX)}" y="${bottom + 18}">${seconds.toFixed(1)} s</text>`;
     }),
     '</svg></div>',
     '<p class="note">Bars above a line count the responses of that member. Bars below it count ' +
       'requests that failed with no effect or got no response. The scale goes up to ' +
-      `${countMax} requests per ${((extent.to - extent.from) / bucketCount).toFixed(0)} ms.</p>`,
+      `${countMax} requests per ${((timeRange.to - timeRange.from) / bucketCount).toFixed(0)} ms.</p>`,
   ].join('\n');
 }
 
@@ -65,10 +65,10 @@ export function renderTimeline({ operations, marks }: History): string {
  * Returns the time range to draw. It runs from the first invocation to the last return, or to the
  * start of the last cluster event if that is later.
  */
-function findTimeExtent(
+function findTimeRange(
   operations: readonly Operation[],
-  marks: readonly Mark[],
-): Extent | undefined {
+  marks: readonly TimelineEvent[],
+): TimeRange | undefined {
   let [from, to] = [Infinity, -Infinity];
   for (const { invokedAt, returnedAt = invokedAt } of operations) {
     from = Math.min(from, invokedAt);
@@ -78,9 +78,9 @@ function findTimeExtent(
   return from < to ? { from, to } : undefined;
 }
 
-type Counts = { readonly responded: readonly number[]; readonly failed: readonly number[] };
+type BucketCounts = { readonly responded: readonly number[]; readonly failed: readonly number[] };
 
-function countByBucket(operations: readonly Operation[], { from, to }: Extent): Counts {
+function countByBucket(operations: readonly Operation[], { from, to }: TimeRange): BucketCounts {
   const responded = new Array<number>(bucketCount).fill(0);
   const failed = new Array<number>(bucketCount).fill(0);
   for (const { invokedAt, returnedAt = invokedAt, outcome } of operations) {
@@ -94,8 +94,8 @@ function countByBucket(operations: readonly Operation[], { from, to }: Extent): 
   return { responded, failed };
 }
 
-type PositionedMark = {
-  readonly mark: Mark;
+type PositionedEvent = {
+  readonly mark: TimelineEvent;
   readonly row: number;
   readonly from: number;
   readonly to: number;
@@ -103,9 +103,9 @@ type PositionedMark = {
 
 /** Places each cluster event in the first row where it and its label do not overlap an earlier event. */
 function assignRows(
-  marks: readonly Mark[],
+  marks: readonly TimelineEvent[],
   toX: (time: number) => number,
-): readonly PositionedMark[] {
+): readonly PositionedEvent[] {
   const rowEnds: number[] = [];
   return marks.map((mark) => {
     const from = toX(mark.at);
@@ -117,7 +117,7 @@ function assignRows(
   });
 }
 
-function drawMark({ mark, row, from, to }: PositionedMark, bottom: number): string {
+function drawClusterEvent({ mark, row, from, to }: PositionedEvent, bottom: number): string {
   const name = escapeHtml(mark.text);
   return (
     `<g class="band ${mark.kind}"><title>${mark.kind}: ${name}</title>` +
@@ -126,7 +126,11 @@ function drawMark({ mark, row, from, to }: PositionedMark, bottom: number): stri
   );
 }
 
-function drawLane(lane: Counts & { readonly name: string }, y: number, countMax: number): string {
+function drawLane(
+  lane: BucketCounts & { readonly name: string },
+  y: number,
+  countMax: number,
+): string {
   const baseline = y + barHeightMax + 4;
   const drawBars = (counts: readonly number[], direction: 1 | -1): string =>
     counts

@@ -3,7 +3,7 @@
 import { randomPrng, seededPrng, type Prng } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { checkHistory } from '../../src/index.js';
-import type { Operation, Outcome, Version } from '../../src/index.js';
+import type { Operation, Outcome, KeyVersion } from '../../src/index.js';
 import { isLinearizable } from '../support/brute-force.js';
 import { makeHistory } from '../support/make-history.js';
 
@@ -58,7 +58,7 @@ function omitDetails(random: Prng, outcome: Outcome, rate: number): Outcome {
     return { ...outcome, index: shouldOmit() ? undefined : outcome.index };
   if (outcome.kind !== 'ok') return outcome;
   const { node, previous, index } = outcome;
-  const omitIndexes = (version: Version | undefined): Version | undefined => {
+  const omitIndexes = (version: KeyVersion | undefined): KeyVersion | undefined => {
     if (version === undefined) return version;
     if (shouldOmit()) return { ...version, modifiedIndex: 0, createdIndex: 0 };
     return { ...version, createdIndex: shouldOmit() ? 0 : version.createdIndex };

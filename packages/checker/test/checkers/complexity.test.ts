@@ -1,9 +1,9 @@
 // Tests that the checkers scale: a history ten times as long must take about ten times the work.
 // Work is measured by counting array reads, not by timing.
 import { expect, it } from 'vitest';
-import { checkLocks, checkWatch, writeGaps } from '../../src/index.js';
-import type { Mark, Operation } from '../../src/index.js';
-import { compile } from '../../src/checkers/compile.js';
+import { checkLocks, checkWatch, findWriteGaps } from '../../src/index.js';
+import type { TimelineEvent, Operation } from '../../src/index.js';
+import { buildSearchProblem } from '../../src/checkers/compile.js';
 import type { SearchProblem } from '../../src/checkers/compile.js';
 import { checkNonQuorumRead } from '../../src/checkers/non-quorum-reads.js';
 
@@ -29,7 +29,7 @@ function range(size: number): readonly number[] {
   return Array.from({ length: size }, (_, i) => i + 1);
 }
 
-function createFaults(size: number): readonly Mark[] {
+function createFaults(size: number): readonly TimelineEvent[] {
   return range(size).map((time) => ({ at: time, kind: 'fault', text: 'kill n1' }));
 }
 
@@ -47,12 +47,12 @@ function write(index: number): Operation {
 
 function runWriteGaps(size: number, countReads: CountReads): void {
   const history = { operations: range(size).map(write), marks: countReads(createFaults(size)) };
-  expect(writeGaps(history, 1)).toHaveLength(1);
+  expect(findWriteGaps(history, 1)).toHaveLength(1);
 }
 
 function runNonQuorumReads(size: number, countReads: CountReads): void {
   const writes = range(size).map(write);
-  const compiled = compile(writes, {}) as SearchProblem;
+  const compiled = buildSearchProblem(writes, {}) as SearchProblem;
   const problem = { ...compiled, versions: countReads(compiled.versions) };
   const action = { kind: 'get', quorum: false } as const;
   const absent = { kind: 'refused', reason: 'not-found', index: undefined } as const;

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { checkLocks } from '../../src/index.js';
-import type { LockHold, Mark } from '../../src/index.js';
+import type { LockAttempt, TimelineEvent } from '../../src/index.js';
 
 /** Creates a lock hold whose lease was kept alive for ten seconds and then released. Times are in milliseconds. */
-function hold(overrides: Partial<LockHold>): LockHold {
+function hold(overrides: Partial<LockAttempt>): LockAttempt {
   return {
     client: 1,
     lock: '/locks/a',
@@ -20,7 +20,7 @@ const firstHolder = hold({ heldFrom: 11, lastWrite: 14, goneFrom: 20 });
 const nextHolder = hold({ client: 2, createRevision: 12, heldFrom: 20, lastWrite: 25 });
 const stoppedRenewing = { renewedAt: 0, leftAt: 1 };
 
-function summarize(holds: readonly LockHold[], marks: readonly Mark[] = []): string {
+function summarize(holds: readonly LockAttempt[], marks: readonly TimelineEvent[] = []): string {
   const verdict = checkLocks({ holds, marks });
   return verdict.kind === 'violation' ? verdict.reason : `${verdict.holds} on ${verdict.locks}`;
 }
@@ -40,7 +40,7 @@ describe('checkLocks', () => {
     expect(summarize([formerHolder, nextHolder])).toBe('2 on 1');
   });
 
-  it.each<[string, readonly LockHold[], string]>([
+  it.each<[string, readonly LockAttempt[], string]>([
     [
       'a write by a former holder',
       [hold({ heldFrom: 11, lastWrite: 21 }), hold({ createRevision: 11 }), nextHolder],

@@ -3,7 +3,7 @@
 // history.
 import { randomPrng, seededPrng, type Prng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { checkHistory, type Operation, type Outcome, type Version } from '../../src/index.js';
+import { checkHistory, type Operation, type Outcome, type KeyVersion } from '../../src/index.js';
 import { makeHistory } from '../support/make-history.js';
 
 const firstSeed = Number(process.env['CORRAL_SEED'] ?? randomPrng().below(2 ** 31));
@@ -142,7 +142,7 @@ function plantFutureRead(operations: readonly Operation[], random: Prng): readon
 function replaceReadResult(
   operations: readonly Operation[],
   read: Operation,
-  node: Version | undefined,
+  node: KeyVersion | undefined,
 ): readonly Operation[] {
   const outcome = { kind: 'ok', node, previous: undefined } as const;
   return operations.map((operation) => (operation === read ? { ...read, outcome } : operation));

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import {
   acknowledgedChanges,
-  lostWrites,
-  writeGaps,
-  type Mark,
+  findLostWrites,
+  findWriteGaps,
+  type TimelineEvent,
   type Operation,
-  type Version,
+  type KeyVersion,
 } from '../../src/index.js';
 
 function write(time: number, value: string, index: number, key = '/a'): Operation {
@@ -20,7 +20,7 @@ function write(time: number, value: string, index: number, key = '/a'): Operatio
   };
 }
 
-function finalState(value: string, modifiedIndex: number): ReadonlyMap<string, Version> {
+function finalState(value: string, modifiedIndex: number): ReadonlyMap<string, KeyVersion> {
   return new Map([['/a', { value, modifiedIndex, createdIndex: modifiedIndex }]]);
 }
 
@@ -28,10 +28,10 @@ describe('lostWrites', () => {
   const operations = [write(0, 'a', 5), write(2, 'b', 7)];
 
   it('returns the writes that are newer than the final state or missing from it', () => {
-    expect(lostWrites({ operations, marks: [] }, finalState('b', 7))).toEqual([]);
-    expect(lostWrites({ operations, marks: [] }, finalState('c', 8))).toEqual([]);
-    expect(lostWrites({ operations, marks: [] }, finalState('a', 5))).toEqual([operations[1]]);
-    expect(lostWrites({ operations, marks: [] }, new Map())).toEqual(operations);
+    expect(findLostWrites({ operations, marks: [] }, finalState('b', 7))).toEqual([]);
+    expect(findLostWrites({ operations, marks: [] }, finalState('c', 8))).toEqual([]);
+    expect(findLostWrites({ operations, marks: [] }, finalState('a', 5))).toEqual([operations[1]]);
+    expect(findLostWrites({ operations, marks: [] }, new Map())).toEqual(operations);
   });
 
   it('does not report a missing key that a delete may have removed', () => {
@@ -42,20 +42,23 @@ describe('lostWrites', () => {
       outcome: { kind: 'unknown' },
     };
 
-    const lost = lostWrites({ operations: [...operations, unknownDelete], marks: [] }, new Map());
+    const lost = findLostWrites(
+      { operations: [...operations, unknownDelete], marks: [] },
+      new Map(),
+    );
 
     expect(lost).toEqual([]);
   });
 });
 
 describe('writeGaps', () => {
-  const killFault: Mark = { at: 1_500, kind: 'fault', text: 'kill n1' };
+  const killFault: TimelineEvent = { at: 1_500, kind: 'fault', text: 'kill n1' };
 
   it('excludes idle time from a gap, and names the fault that overlaps it', () => {
     const slowWrite = { ...write(1_400, 'b', 7), returnedAt: 2_900 };
     const operations = [write(0, 'a', 5), slowWrite, write(9_000, 'c', 8)];
 
-    const [longest, next] = writeGaps({ operations, marks: [killFault] });
+    const [longest, next] = findWriteGaps({ operations, marks: [killFault] });
 
     expect(longest).toEqual({ from: 1_400, to: 2_900, milliseconds: 1_500, fault: killFault });
     expect(next?.milliseconds).toBe(1);
@@ -64,7 +67,7 @@ describe('writeGaps', () => {
   it('ends a gap at the last failed write if no later write succeeds', () => {
     const failedWrite = { ...write(2_000, 'b', 7), outcome: { kind: 'not-taken' } as const };
 
-    const gaps = writeGaps({ operations: [write(0, 'a', 5), failedWrite], marks: [] });
+    const gaps = findWriteGaps({ operations: [write(0, 'a', 5), failedWrite], marks: [] });
 
     expect(gaps[0]).toMatchObject({ from: 2_000, to: 2_001 });
   });

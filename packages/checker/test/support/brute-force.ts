@@ -1,10 +1,10 @@
 // A brute-force linearizability check that follows the definition literally. It tries every order
 // of the operations, every subset of those with an unknown outcome, and every index that a write
 // may have had. It is slow, and shares no logic with the real checker.
-import type { Operation, Version } from '../../src/history/history.js';
+import type { Operation, KeyVersion } from '../../src/history/history.js';
 
 type State = {
-  readonly node: Version | undefined;
+  readonly node: KeyVersion | undefined;
   /** The index of the latest write whose index appears in the history. */
   readonly lastIndex: number;
   /** Later writes must have a higher index than this, because a response showed the store at this index. */
@@ -103,7 +103,10 @@ function statesAfter(operation: Operation, knownIndexes: readonly number[], stat
 }
 
 /** Returns the reason why the store would reject the operation, or undefined if it would succeed. */
-function findRejectionReason({ action }: Operation, node: Version | undefined): string | undefined {
+function findRejectionReason(
+  { action }: Operation,
+  node: KeyVersion | undefined,
+): string | undefined {
   if (action.kind === 'get' || action.kind === 'set') {
     return action.kind === 'get' && node === undefined ? 'not-found' : undefined;
   }
@@ -135,7 +138,7 @@ function raiseFloor(index: number | undefined, state: State): State {
  * Whether the version in a response matches the actual one. An index of 0 was not reported, and
  * matches any index.
  */
-function matchesVersion(reported: Version | undefined, node: Version | undefined): boolean {
+function matchesVersion(reported: KeyVersion | undefined, node: KeyVersion | undefined): boolean {
   if (reported === undefined || node === undefined) return reported === node;
   const matchesIndex = (reportedIndex: number, actualIndex: number): boolean =>
     reportedIndex === 0 || reportedIndex === actualIndex;

@@ -1,7 +1,7 @@
 // Generates histories that are linearizable by construction. Clients send overlapping requests.
 // Each is applied to a sequential store at a random time between its invocation and its response.
 import type { Prng } from '@corral/kit';
-import type { Action, History, Operation, Version } from '../../src/history/history.js';
+import type { Action, History, Operation, KeyVersion } from '../../src/history/history.js';
 import { Register } from './register.js';
 
 export type HistoryShape = {
@@ -41,7 +41,7 @@ class HistoryGenerator {
   readonly #register = new Register();
   readonly #operations: Operation[] = [];
   readonly #pending: Request[] = [];
-  readonly #lastSeen = new Map<string, Version>();
+  readonly #lastSeen = new Map<string, KeyVersion>();
   #clientCount: number;
   #requestCount = 0;
 

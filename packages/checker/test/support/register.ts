@@ -1,10 +1,10 @@
 // A sequential model of the v2 store's single-key operations, used to generate valid histories.
 // https://etcd.io/docs/v2.3/api/ (atomic compare-and-swap)
-import type { Action, Outcome, Version } from '../../src/history/history.js';
+import type { Action, Outcome, KeyVersion } from '../../src/history/history.js';
 
 export class Register {
   index = 10;
-  readonly #nodes = new Map<string, Version>();
+  readonly #nodes = new Map<string, KeyVersion>();
 
   apply(key: string, action: Action): Outcome {
     const previous = this.#nodes.get(key);

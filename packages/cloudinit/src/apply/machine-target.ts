@@ -25,7 +25,7 @@ export type MachineTargetOptions = {
 const scriptDescription = 'Unit generated and executed by coreos-cloudinit on behalf of user';
 
 /** Creates a target for the real machine. Throws a CloudinitError (E_APPLY) if `sshKeyName` is invalid. */
-export function machineTarget(options: MachineTargetOptions): Target {
+export function createMachineTarget(options: MachineTargetOptions): Target {
   const { run = runProgram, root = '/', hostname: currentHostname = hostname } = options;
   const { sshKeyName } = options;
   const fileTarget = rootTarget({
@@ -46,7 +46,7 @@ export function machineTarget(options: MachineTargetOptions): Target {
     },
     hostname: () => Promise.resolve(currentHostname()),
     ensureUser: (user) => ensureUser(user, run),
-    daemonReload: () => (areUnitsLoaded(root) ? Promise.resolve() : fileTarget.daemonReload()),
+    daemonReload: () => (canSkipDaemonReload(root) ? Promise.resolve() : fileTarget.daemonReload()),
     async takeDown(name) {
       if (!existsSync(join(root, 'sys/class/net', name))) return 'missing';
       const { code, output } = await run('ip', ['link', 'set', 'dev', name, 'down']);
@@ -113,15 +113,15 @@ const unitDirs = [
  * systemd creates this socket at startup, before any other process can change a file, so its ctime
  * is systemd's start time.
  */
-const managerSocket = 'run/systemd/private';
+const systemdSocketPath = 'run/systemd/private';
 
 /**
  * Returns true if systemd is running and no unit file has changed since it started. Skipping
  * daemon-reload then saves about as much time as running a small program. (systemd.unit(5), Unit
  * File Load Path)
  */
-function areUnitsLoaded(root: string): boolean {
-  const startTime = readChangeTime(join(root, managerSocket));
+function canSkipDaemonReload(root: string): boolean {
+  const startTime = readChangeTime(join(root, systemdSocketPath));
   return (
     startTime > 0n && unitDirs.every((dir) => findNewestChangeTime(join(root, dir)) < startTime)
   );

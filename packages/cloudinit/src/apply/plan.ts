@@ -3,7 +3,7 @@
 import { posix } from 'node:path';
 import { isFileName } from '@corral/units';
 import type {
-  Assignment,
+  EnvAssignment,
   CloudConfig,
   FileConfig,
   KeySource,
@@ -12,17 +12,17 @@ import type {
 } from '../config/cloud-config.js';
 import { createContentDecoder } from '../read/content.js';
 import { CloudinitError } from '../read/errors.js';
-import type { NetworkFiles } from '../netconf/index.js';
-import { commandPattern, strategyPattern } from '../config/schema.js';
+import type { NetworkdConfig } from '../netconf/index.js';
+import { commandPattern, rebootStrategyPattern } from '../config/schema.js';
 import type { Addresses } from '../read/substitute.js';
 import { environmentVariables } from '../read/substitute.js';
 
-export type Step = Action & {
+export type Step = StepAction & {
   /** The config line that causes this step. Absent if the step does not come from a specific line. */
   readonly line?: number;
 };
 
-type Action =
+type StepAction =
   /** Changes nothing, and logs a line that explains why something is skipped. */
   | { readonly kind: 'note'; readonly text: string }
   /** Changes nothing, and reports a part of the config that cannot be applied. */
@@ -54,7 +54,7 @@ const restartNetworkd: Step = {
   unit: 'systemd-networkd.service',
   command: 'restart',
 };
-const noNetwork: NetworkFiles = { files: [], interfaces: [], modules: [], problems: [] };
+const emptyNetworkConfig: NetworkdConfig = { files: [], interfaces: [], modules: [], problems: [] };
 /** Matches the names of systemd-networkd's configuration files. Unlike other units, they are never started. */
 const networkUnitPattern = /\.(network|netdev|link)$/;
 
@@ -65,7 +65,7 @@ export type PlanOptions = {
    */
   readonly onFailure?: ((failure: CloudinitError) => void) | undefined;
   /** The network configuration from the cloud provider. */
-  readonly network?: NetworkFiles | undefined;
+  readonly network?: NetworkdConfig | undefined;
 };
 
 /**
@@ -75,7 +75,7 @@ export type PlanOptions = {
 export function planCloudConfig(
   config: CloudConfig,
   addresses: Addresses,
-  { onFailure, network = noNetwork }: PlanOptions = {},
+  { onFailure, network = emptyNetworkConfig }: PlanOptions = {},
 ): Step[] {
   const { hostname, users, sshAuthorizedKeys: keys, lines } = config;
   const steps: Step[] = [];
@@ -104,7 +104,7 @@ export function planCloudConfig(
   if (network.files.length > 0) steps.push(...planNetworkPreparation(network), restartNetworkd);
   steps.push(...planUnits([...collectUnits(config), ...networkUnits(network)], onFailure));
   // Import keys last, so that an unresponsive key server delays no other step.
-  steps.push(...users.flatMap((user) => withLine(user.line, planImports(user))));
+  steps.push(...users.flatMap((user) => withLine(user.line, planKeyImports(user))));
   return steps;
 }
 
@@ -138,7 +138,7 @@ function planUser(user: UserConfig): Step[] {
   return steps;
 }
 
-function planImports({ name, keySources }: UserConfig): Step[] {
+function planKeyImports({ name, keySources }: UserConfig): Step[] {
   if (name === '') return [];
   return keySources.map((from) => ({ kind: 'import-keys', user: name, from }));
 }
@@ -147,13 +147,15 @@ function planFile(file: FileConfig, decode: ReturnType<typeof createContentDecod
   const path = posix.normalize(`/${file.path}`);
   if (path.endsWith('/')) {
     const location = `line ${file.line}: "${file.path}"`;
-    throw applyError(`${location} is not a file path. Use path: /DIR/NAME`);
+    throw createApplyError(`${location} is not a file path. Use path: /DIR/NAME`);
   }
   const decoded = decode(file.content, file.encoding);
-  if (!decoded.ok) throw applyError(`Unable to decode ${file.path} (${decoded.reason})`);
+  if (!decoded.ok) throw createApplyError(`Unable to decode ${file.path} (${decoded.reason})`);
   const permissions = file.permissions === '' ? '0644' : file.permissions;
   if (!/^[0-7]{1,10}$/.test(permissions)) {
-    throw applyError(`Unable to parse file permissions "${permissions}" as integer (${file.path})`);
+    throw createApplyError(
+      `Unable to parse file permissions "${permissions}" as integer (${file.path})`,
+    );
   }
   const mode = parseInt(permissions, 8) & 0o777;
   return { kind: 'file', path, bytes: decoded.bytes, mode, owner: file.owner };
@@ -176,7 +178,8 @@ function generatedFilePlanners(config: CloudConfig): (() => Step[])[] {
     () => withLineOfKey('coreos.update', planUpdate(update)),
     () => {
       if (manageEtcHosts === '') return [];
-      if (manageEtcHosts !== 'localhost') throw applyError('Invalid option to manage_etc_hosts');
+      if (manageEtcHosts !== 'localhost')
+        throw createApplyError('Invalid option to manage_etc_hosts');
       return withLineOfKey('manage_etc_hosts', [{ kind: 'etc-hosts' }]);
     },
     () =>
@@ -191,8 +194,8 @@ function generatedFilePlanners(config: CloudConfig): (() => Step[])[] {
 function planUpdate(update: ReadonlyMap<string, string>): Step[] {
   if (update.size === 0) return [];
   const strategy = update.get('reboot_strategy');
-  if (strategy !== undefined && !strategyPattern.test(strategy)) {
-    throw applyError(
+  if (strategy !== undefined && !rebootStrategyPattern.test(strategy)) {
+    throw createApplyError(
       `invalid value "${strategy}" for option "RebootStrategy" (valid options: ` +
         `"^(best-effort|etcd-lock|reboot|off)$")`,
     );
@@ -245,7 +248,9 @@ function planUnitCommand(unit: UnitConfig): Step[] {
   const { name, command, line } = unit;
   if (command === '' || !isFileName(name) || networkUnitPattern.test(name)) return [];
   if (!commandPattern.test(command)) {
-    throw applyError(`line ${line}: unit "${name}": Unsupported systemd command "${command}"`);
+    throw createApplyError(
+      `line ${line}: unit "${name}": Unsupported systemd command "${command}"`,
+    );
   }
   return [{ kind: 'unit-command', unit: name, command }];
 }
@@ -257,11 +262,11 @@ function planUnitCommand(unit: UnitConfig): Step[] {
 function validateUnitNames(unit: UnitConfig): void {
   const location = `line ${unit.line}: unit "${unit.name}"`;
   if (!isFileName(unit.name)) {
-    throw applyError(`${location}: a unit's name must be a file name without "/"`);
+    throw createApplyError(`${location}: a unit's name must be a file name without "/"`);
   }
   for (const { name } of unit.dropIns) {
     if (name === '' || isFileName(name)) continue;
-    throw applyError(`${location}: the drop-in "${name}" needs a file name without "/"`);
+    throw createApplyError(`${location}: the drop-in "${name}" needs a file name without "/"`);
   }
 }
 
@@ -293,7 +298,7 @@ function collectUnits(config: CloudConfig): UnitConfig[] {
     mask: false,
     line: sectionLine('update'),
   };
-  if (strategy !== undefined && strategyPattern.test(strategy)) {
+  if (strategy !== undefined && rebootStrategyPattern.test(strategy)) {
     const isOff = strategy === 'off';
     units.push({
       ...defaults,
@@ -318,7 +323,7 @@ function redirectToEtcd2(unit: UnitConfig): UnitConfig {
   return unit.name === 'etcd.service' && wantsStockUnit ? { ...unit, name: 'etcd2.service' } : unit;
 }
 
-function implicitUnit(name: string, options: readonly Assignment[], line: number): UnitConfig {
+function implicitUnit(name: string, options: readonly EnvAssignment[], line: number): UnitConfig {
   const lines = options.map(({ variable, value }) => `Environment="${variable}=${value}"\n`);
   const content = lines.length === 0 ? '' : `[Service]\n${lines.join('')}`;
   const dropIns = [{ name: '20-cloudinit.conf', content }];
@@ -339,7 +344,7 @@ function textFileStep(path: string, content: string): Step {
   return { kind: 'file', path, bytes: Buffer.from(content), mode: 0o644, owner: '' };
 }
 
-function applyError(message: string): CloudinitError {
+function createApplyError(message: string): CloudinitError {
   return new CloudinitError('E_APPLY', message);
 }
 
@@ -352,14 +357,14 @@ type NetworkStep =
   | { readonly kind: 'take-down'; readonly name: string }
   | { readonly kind: 'load-module'; readonly name: string; readonly options: readonly string[] };
 
-function planNetworkPreparation({ interfaces, modules }: NetworkFiles): NetworkStep[] {
+function planNetworkPreparation({ interfaces, modules }: NetworkdConfig): NetworkStep[] {
   return [
     ...interfaces.map((name) => ({ kind: 'take-down', name }) as const),
     ...modules.map((module) => ({ kind: 'load-module', ...module }) as const),
   ];
 }
 
-function networkUnits({ files }: NetworkFiles): UnitConfig[] {
+function networkUnits({ files }: NetworkdConfig): UnitConfig[] {
   const defaults = { runtime: true, enable: false, command: '', mask: false, dropIns: [], line: 0 };
   return files.map((file) => ({ ...defaults, ...file }));
 }

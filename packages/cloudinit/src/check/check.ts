@@ -7,7 +7,7 @@ import { compareByPosition, findWordEnd } from './findings/findings.js';
 import type { Finding } from './findings/findings.js';
 import type { RuleId } from './findings/rules.js';
 
-export type Check = {
+export type CheckResult = {
   readonly kind: UserData['kind'];
   /** True if no finding is an error, so that `corral up` accepts the file. */
   readonly isValid: boolean;
@@ -25,12 +25,12 @@ const supersededBy: Partial<Record<RuleId, readonly RuleId[]>> = {
   'wrong-type': ['no-discovery'],
 };
 
-export function checkUserData(text: string, options: ParseOptions = {}): Check {
-  return checkParsed(parseUserData(text, options), text);
+export function checkUserData(text: string, options: ParseOptions = {}): CheckResult {
+  return checkParsedUserData(parseUserData(text, options), text);
 }
 
 /** Like `checkUserData`, for text that has already been parsed. */
-export function checkParsed(data: UserData, text: string): Check {
+export function checkParsedUserData(data: UserData, text: string): CheckResult {
   const lines = splitLinesCached(text);
   const findings = [...allFindings(data), ...rejectUnsupportedKind(data)].map((finding) => ({
     ...finding,

@@ -5,10 +5,10 @@ import type { Release } from '../config/schema.js';
 import { findLookalike, describeCharacter } from '../read/lookalikes.js';
 import { splitLinesCached } from '../read/text-lines.js';
 import type { Position } from '../read/tree-node.js';
-import { readTree } from '../read/tree.js';
+import { parseYamlTree } from '../read/tree.js';
 import { isIgnition } from '../read/user-data.js';
-import { unwrap } from '../read/unwrap.js';
-import type { Note } from '../read/unwrap.js';
+import { extractCloudConfig } from '../read/unwrap.js';
+import type { FormatWarning } from '../read/unwrap.js';
 import { collectAdvice } from './advice/advice.js';
 import { compareByPosition } from './findings/findings.js';
 import type { Finding } from './findings/findings.js';
@@ -37,7 +37,7 @@ export type ParseOptions = {
    * Warnings about the file's encoding or wrapping, as returned by `readUserData`. They are added
    * to the advice.
    */
-  readonly notes?: readonly Note[];
+  readonly notes?: readonly FormatWarning[];
   /** Set to false to save time if the caller does not show hints. Many findings then have no hint. */
   readonly withHints?: boolean;
 };
@@ -49,17 +49,17 @@ export type ParseOptions = {
  */
 export function parseUserData(
   input: string,
-  { rules = '1.9.3', notes: decodingNotes = [], withHints = true }: ParseOptions = {},
+  { rules: release = '1.9.3', notes: decodingNotes = [], withHints = true }: ParseOptions = {},
 ): UserData {
   if (input === '') return { kind: 'empty', findings: [] };
   if (input.startsWith('#!')) return { kind: 'script', findings: [] };
-  const unwrapped = unwrap(input);
+  const unwrapped = extractCloudConfig(input);
   if (unwrapped === undefined) {
     if (isIgnition(input)) return { kind: 'ignition', findings: [] };
     return { kind: 'error', findings: [missingHeaderFinding(input)], isYaml: false };
   }
   const { text, notes } = unwrapped;
-  const tree = readTree(text);
+  const tree = parseYamlTree(text);
   if (!tree.ok) {
     const { rule, message, position, referenceLine, referenceMessage, hint } = tree.problem;
     const finding = {
@@ -79,7 +79,7 @@ export function parseUserData(
       config ??= decodeConfig(tree.root);
       return config;
     },
-    findings: validateTree(tree.root, text, { release: rules, withHints }),
+    findings: validateTree(tree.root, text, { release, withHints }),
     /**
      * Computed lazily, because it is a third of the checking work. It is not needed to boot a node,
      * or for a report in the original coreos-cloudinit's format.
@@ -118,6 +118,6 @@ function errorFinding(rule: RuleId, message: string, position: Position): Findin
   return { rule, severity: 'error', ...location, message, hint: undefined };
 }
 
-function noteToFinding({ rule, message, ...position }: Note): Finding {
+function noteToFinding({ rule, message, ...position }: FormatWarning): Finding {
   return { ...errorFinding(rule, message, position), severity: 'warning' };
 }

@@ -1,9 +1,9 @@
 // The JSON report of a check, for other programs. Fields may be added, but never changed or removed.
-import type { Check } from './check.js';
+import type { CheckResult } from './check.js';
 import type { Severity } from './findings/rule.js';
 import type { RuleId } from './findings/rules.js';
 
-export type CheckedFile = { readonly file: string; readonly check: Check };
+export type CheckedFile = { readonly file: string; readonly check: CheckResult };
 
 export type CheckReport = {
   readonly schema: 1;
@@ -11,7 +11,7 @@ export type CheckReport = {
   readonly valid: boolean;
   readonly files: readonly {
     readonly file: string;
-    readonly kind: Check['kind'];
+    readonly kind: CheckResult['kind'];
     readonly valid: boolean;
     readonly findings: readonly ReportedFinding[];
   }[];
@@ -28,7 +28,7 @@ export type ReportedFinding = {
   readonly hint?: string;
 };
 
-export function checkReport(files: readonly CheckedFile[]): CheckReport {
+export function buildCheckReport(files: readonly CheckedFile[]): CheckReport {
   return {
     schema: 1,
     valid: files.every(({ check }) => check.isValid),

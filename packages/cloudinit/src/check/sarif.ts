@@ -62,7 +62,7 @@ const ruleIds: readonly string[] = Object.keys(rules);
  * Builds the SARIF report. `version` is the version of the reporting tool. File names should be
  * relative to the repository root.
  */
-export function sarifReport(files: readonly CheckedFile[], version: string): SarifReport {
+export function buildSarifReport(files: readonly CheckedFile[], version: string): SarifReport {
   const driver = {
     name: 'corral',
     semanticVersion: version,

@@ -1,7 +1,7 @@
 // The types of a decoded cloud-config.
 import type { Discovery } from './discovery.js';
 
-export type Assignment = { readonly variable: string; readonly value: string };
+export type EnvAssignment = { readonly variable: string; readonly value: string };
 
 /** Where a user's SSH keys are fetched from when the config is applied. */
 export type KeySource =
@@ -64,16 +64,16 @@ export type CloudConfig = {
   readonly users: readonly UserConfig[];
   readonly writeFiles: readonly FileConfig[];
   readonly manageEtcHosts: string;
-  readonly etcd: readonly Assignment[];
+  readonly etcd: readonly EnvAssignment[];
   /** The settings for etcd2. If the config has no etcd2 section, they are translated from its etcd 0.4 section. */
-  readonly etcd2: readonly Assignment[];
+  readonly etcd2: readonly EnvAssignment[];
   /** True if `etcd2` was translated from an etcd 0.4 section. */
   readonly isForOldEtcd: boolean;
   /** How etcd2 finds its cluster. */
   readonly discovery: Discovery;
-  readonly fleet: readonly Assignment[];
-  readonly locksmith: readonly Assignment[];
-  readonly flannel: readonly Assignment[];
+  readonly fleet: readonly EnvAssignment[];
+  readonly locksmith: readonly EnvAssignment[];
+  readonly flannel: readonly EnvAssignment[];
   readonly oem: ReadonlyMap<string, string>;
   readonly update: ReadonlyMap<string, string>;
   readonly units: readonly UnitConfig[];

@@ -2,9 +2,9 @@
 // wrong type is dropped here, and the validator reports it.
 import { getValue } from '../read/tree.js';
 import type { TreeNode } from '../read/tree-node.js';
-import type { Assignment, CloudConfig, UserConfig } from './cloud-config.js';
+import type { EnvAssignment, CloudConfig, UserConfig } from './cloud-config.js';
 import { readDiscovery } from './discovery.js';
-import { etcd2FromEtcd } from './etcd-settings.js';
+import { convertToEtcd2Settings } from './etcd-settings.js';
 import type { Option } from './options.js';
 import {
   etcd2Options,
@@ -39,7 +39,7 @@ export function decodeConfig(root: TreeNode): CloudConfig {
     })),
     manageEtcHosts: getString(root, 'manage_etc_hosts'),
     etcd,
-    etcd2: isForOldEtcd ? etcd2FromEtcd(etcd) : etcd2,
+    etcd2: isForOldEtcd ? convertToEtcd2Settings(etcd) : etcd2,
     isForOldEtcd,
     discovery: readDiscovery(coreos),
     fleet: decodeAssignments(section('fleet'), fleetOptions),
@@ -106,8 +106,11 @@ function decodeUser(item: TreeNode): UserConfig {
  * Converts a section's options to environment variable assignments, in the order of `options`. An
  * option set to 0, false or "" counts as unset, as in Go.
  */
-function decodeAssignments(node: TreeNode | undefined, options: readonly Option[]): Assignment[] {
-  const assignments: Assignment[] = [];
+function decodeAssignments(
+  node: TreeNode | undefined,
+  options: readonly Option[],
+): EnvAssignment[] {
+  const assignments: EnvAssignment[] = [];
   for (const { key, type, variable } of options) {
     const value = getValue(node, key);
     if (value?.kind !== 'scalar') continue;

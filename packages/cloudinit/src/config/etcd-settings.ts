@@ -1,7 +1,7 @@
 // Converts etcd 0.4 settings for etcd2, because Corral does not run etcd 0.4. The old address flags
 // are converted too, even though etcd2 still accepts them.
 import { etcd2Options } from './options.js';
-import type { Assignment } from './cloud-config.js';
+import type { EnvAssignment } from './cloud-config.js';
 
 const renamedVariables: Readonly<Record<string, string>> = {
   ETCD_PEER_ELECTION_TIMEOUT: 'ETCD_ELECTION_TIMEOUT',
@@ -14,7 +14,7 @@ const renamedVariables: Readonly<Record<string, string>> = {
  * Translates etcd 0.4 settings to etcd2 settings. Drops those that etcd2 has no option for, such as
  * `peers` and the old cluster size and delay settings.
  */
-export function etcd2FromEtcd(etcd: readonly Assignment[]): readonly Assignment[] {
+export function convertToEtcd2Settings(etcd: readonly EnvAssignment[]): readonly EnvAssignment[] {
   const oldSettings = new Map(etcd.map(({ variable, value }) => [variable, value]));
   const newSettings = new Map([
     ...translateAddresses(oldSettings, '', '4001'),
@@ -29,7 +29,7 @@ export function etcd2FromEtcd(etcd: readonly Assignment[]): readonly Assignment[
 }
 
 /** Renders the settings as the YAML lines of a `coreos.etcd2` section. */
-export function etcd2Section(settings: readonly Assignment[]): readonly string[] {
+export function formatEtcd2Section(settings: readonly EnvAssignment[]): readonly string[] {
   const lines = etcd2Options.flatMap(({ key, variable }) => {
     const value = settings.find((setting) => setting.variable === variable)?.value;
     if (value === undefined) return [];

@@ -58,7 +58,7 @@ export const encodingPattern = /^(base64|b64|gz|gzip|gz\+base64|gzip\+base64|gz\
 /** The coreos-cloudinit releases whose validation rules differ. */
 export type Release = '1.9.3' | '1.14';
 
-export const strategyPattern = /^(best-effort|etcd-lock|reboot|off)$/;
+export const rebootStrategyPattern = /^(best-effort|etcd-lock|reboot|off)$/;
 const windowStartPattern =
   /^((sun|mon|tue|wed|thu|fri|sat) )?0*([0-9]|1[0-9]|2[0-3]):0*([0-9]|[1-5][0-9])$/i;
 // Equivalent to coreos-cloudinit's ^[-+]?([0-9]*(\.[0-9]*)?[a-z]+)+$, but without the exponential
@@ -113,7 +113,7 @@ const unitSchema = mapSchema({
  * The reboot strategies that the final coreos-cloudinit release (1.14) accepts. That release
  * targets a CoreOS that no longer ships etcd2 and fleet.
  */
-const finalStrategyPattern = /^(etcd-lock|reboot|off)$/;
+const finalReleaseStrategyPattern = /^(etcd-lock|reboot|off)$/;
 const finalReleaseDeprecations = Object.fromEntries(
   ['etcd', 'etcd2', 'fleet'].map((name) => [
     name,
@@ -178,8 +178,8 @@ function buildSchema(strategy: RegExp, deprecated: Readonly<Record<string, strin
 }
 
 export const schemas: Readonly<Record<Release, Schema>> = {
-  '1.9.3': buildSchema(strategyPattern, {}),
-  '1.14': buildSchema(finalStrategyPattern, finalReleaseDeprecations),
+  '1.9.3': buildSchema(rebootStrategyPattern, {}),
+  '1.14': buildSchema(finalReleaseStrategyPattern, finalReleaseDeprecations),
 };
 export const cloudConfigSchema = schemas['1.9.3'];
 export const releases: readonly string[] = Object.keys(schemas);

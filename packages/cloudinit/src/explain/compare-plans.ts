@@ -3,7 +3,7 @@ import type { Step } from '../apply/plan.js';
 import { diffLines } from './diff-lines.js';
 import { computeEffects } from './effects.js';
 import type { Effect, EffectKind } from './effects.js';
-import { hideSecrets, isSecretName, redactedText, redactLines } from './secrets.js';
+import { redactSecrets, isSecretName, redactedText, redactLines } from './secrets.js';
 
 export type PlanChange = {
   readonly kind: EffectKind;
@@ -60,7 +60,7 @@ function compareEffects(
         ? value
         : isSecretName(`${subject} ${name}`)
           ? redactedText
-          : hideSecrets(value);
+          : redactSecrets(value);
     return [{ name, before: redact(a), after: redact(b) }];
   });
   const change =

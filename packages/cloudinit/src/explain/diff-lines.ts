@@ -13,7 +13,7 @@ const contextLines = 3;
  * The maximum size of the longest-common-subsequence table. If a diff needs more, the whole
  * differing range is shown as replaced.
  */
-const cellsMax = 4_000_000;
+const lcsCellsMax = 4_000_000;
 
 /**
  * Returns the diff as hunks with three lines of context, or an empty list if the texts are equal.
@@ -105,7 +105,7 @@ function buildLcsTable(
   b: readonly string[],
 ): (i: number, j: number) => number {
   const width = b.length + 1;
-  if (width * (a.length + 1) > cellsMax) return () => 0;
+  if (width * (a.length + 1) > lcsCellsMax) return () => 0;
   const lengths = new Uint32Array(width * (a.length + 1));
   const lengthAt = (i: number, j: number): number => lengths[i * width + j] ?? 0;
   for (let i = a.length - 1; i >= 0; i -= 1) {

@@ -36,12 +36,12 @@ export function redactLines(lines: readonly string[]): readonly string[] {
     if (wasInsideKey && isInsideKey) return redactedText;
     if (startsKey && !isInsideKey)
       return line.replace(/KEY-----.*-----END/, `KEY-----${redactedText}-----END`);
-    return wasInsideKey || startsKey ? line : hideSecrets(line);
+    return wasInsideKey || startsKey ? line : redactSecrets(line);
   });
 }
 
 /** Redacts the secrets in a single line. */
-export function hideSecrets(line: string): string {
+export function redactSecrets(line: string): string {
   return line
     .replace(passwordHashPattern, redactedText)
     .replace(authHeaderPattern, `$1 ${redactedText}`)

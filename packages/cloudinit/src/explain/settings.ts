@@ -1,6 +1,6 @@
 // Reads the settings of a cloud-config section, such as `etcd2`, back from the systemd drop-in that
 // was generated for it. Variable names are converted back to the section's keys.
-import { hideSecrets, isSecretName, redactedText } from './secrets.js';
+import { redactSecrets, isSecretName, redactedText } from './secrets.js';
 
 export type Setting = { readonly name: string; readonly value: string };
 
@@ -22,5 +22,5 @@ export function parseGeneratedDropIn(path: string, text: string): readonly Setti
 }
 
 export function redactSetting({ name, value }: Setting): Setting {
-  return { name, value: isSecretName(name) ? redactedText : hideSecrets(value) };
+  return { name, value: isSecretName(name) ? redactedText : redactSecrets(value) };
 }

@@ -1,10 +1,10 @@
 // Converts the subset of Debian's interfaces(5) format that providers use: stanzas for interfaces,
 // bonds and VLANs.
 import { netmaskToPrefixLength, parseAddress, parseCidr, parseMac } from './addresses.js';
-import { defaultIpv4, netconfError, renderNetworkFiles } from './interfaces.js';
-import type { Device, NetworkFiles, Route, AddressSettings } from './interfaces.js';
-import { stackInterfaces } from './stack.js';
-import type { Layer } from './stack.js';
+import { defaultRouteIpv4, netconfError, buildNetworkdConfig } from './interfaces.js';
+import type { VirtualDevice, NetworkdConfig, Route, AddressSettings } from './interfaces.js';
+import { resolveStackedInterfaces } from './stack.js';
+import type { InterfaceDeclaration } from './stack.js';
 
 type StanzaOptions = {
   readonly argsByName: ReadonlyMap<string, readonly string[]>;
@@ -12,20 +12,20 @@ type StanzaOptions = {
   readonly commands: readonly string[];
 };
 
-export function convertDebian(network: unknown): NetworkFiles {
+export function convertDebian(network: unknown): NetworkdConfig {
   if (typeof network !== 'string') throw netconfError('the network configuration is not a string');
   const problems: string[] = [];
-  const layers = splitStanzas(network).flatMap(([header = '', ...lines]) => {
+  const declarations = splitStanzas(network).flatMap(([header = '', ...lines]) => {
     const [kind = '', ...args] = header.split(/\s+/);
     if (args.length === 0) throw netconfError(`malformed stanza start ${JSON.stringify(header)}`);
     if (kind === 'auto') return [];
     if (kind !== 'iface') throw netconfError(`unknown stanza ${JSON.stringify(kind)}`);
     const [name = '', , method = ''] = args;
     if (args.length !== 3) throw netconfError('incorrect number of attributes');
-    const layer = parseLayer(name, method, parseOptions(lines), problems);
-    return method === 'loopback' && layer.device === undefined ? [] : [layer];
+    const declaration = parseInterfaceDeclaration(name, method, parseOptions(lines), problems);
+    return method === 'loopback' && declaration.device === undefined ? [] : [declaration];
   });
-  return renderNetworkFiles(stackInterfaces(layers), problems);
+  return buildNetworkdConfig(resolveStackedInterfaces(declarations), problems);
 }
 
 /** Splits the text into stanzas. Each is a list of lines, starting with its header. */
@@ -52,19 +52,19 @@ function parseOptions(lines: readonly string[]): StanzaOptions {
   };
 }
 
-function parseLayer(
+function parseInterfaceDeclaration(
   name: string,
   method: string,
   options: StanzaOptions,
   problems: string[],
-): Layer {
+): InterfaceDeclaration {
   const settings = parseSettings(name, method, options, problems);
   // `hwaddress` is validated on static and DHCP interfaces, but only applied to VLANs.
   const mac = settings.kind === 'none' ? undefined : parseHwaddress(name, options);
   const { argsByName } = options;
   const rawDevice = argsByName.get('vlan_raw_device');
   if (rawDevice !== undefined || name.includes('.')) {
-    const device: Device = { kind: 'vlan', id: parseVlanId(name), mac };
+    const device: VirtualDevice = { kind: 'vlan', id: parseVlanId(name), mac };
     if (rawDevice?.length === 1) return { name, settings, device, lowerDevices: rawDevice };
     problems.push(`VLAN ${name} has no parent interface: specify one with vlan_raw_device`);
     return { name, settings, device, lowerDevices: [] };
@@ -75,7 +75,7 @@ function parseLayer(
     const [value] = argsByName.get(`bond-${option}`) ?? [];
     return value === undefined ? [] : [[option, value] as const];
   });
-  const device: Device = { kind: 'bond', options: Object.fromEntries(bondOptions) };
+  const device: VirtualDevice = { kind: 'bond', options: Object.fromEntries(bondOptions) };
   return { name, settings, device, lowerDevices };
 }
 
@@ -112,7 +112,7 @@ function parseStaticSettings(
   const routes: Route[] = [];
   const gatewayArgs = options.argsByName.get('gateway');
   const gateway = parseAddress(getSingleArg('gateway'));
-  if (gateway !== undefined) routes.push({ destination: defaultIpv4, gateway });
+  if (gateway !== undefined) routes.push({ destination: defaultRouteIpv4, gateway });
   else if (gatewayArgs !== undefined) reportIgnored(['gateway', ...gatewayArgs].join(' '));
   for (const command of options.commands.filter((text) => text.startsWith('route add'))) {
     const route = parseRouteCommand(command);

@@ -2,8 +2,13 @@
 // card by its MAC address.
 import { isIPv6 } from 'node:net';
 import { netmaskToPrefixLength, invalidMacMessage, parseAddress, parseMac } from './addresses.js';
-import { defaultIpv4, defaultIpv6, netconfError, renderNetworkFiles } from './interfaces.js';
-import type { Interface, NetworkFiles, Route } from './interfaces.js';
+import {
+  defaultRouteIpv4,
+  defaultRouteIpv6,
+  netconfError,
+  buildNetworkdConfig,
+} from './interfaces.js';
+import type { NetworkInterface, NetworkdConfig, Route } from './interfaces.js';
 import {
   toRootObject,
   getObject,
@@ -15,12 +20,12 @@ import {
 } from './json.js';
 import type { JsonObject } from './json.js';
 
-export function convertDigitalocean(network: unknown): NetworkFiles {
+export function convertDigitalocean(network: unknown): NetworkdConfig {
   const metadata = toRootObject(network);
   const servers = getStrings(getObject(metadata, 'dns'), 'nameservers');
   const nameservers = servers.map((server) => requireAddress(server, 'nameserver IP address'));
   const cards = getObject(metadata, 'interfaces');
-  return renderNetworkFiles([
+  return buildNetworkdConfig([
     ...getObjects(cards, 'public').map((card) =>
       toInterface(card, { nameservers, hasRoutes: true }),
     ),
@@ -33,25 +38,27 @@ export function convertDigitalocean(network: unknown): NetworkFiles {
 function toInterface(
   card: JsonObject,
   { nameservers, hasRoutes }: { nameservers: readonly string[]; hasRoutes: boolean },
-): Interface {
+): NetworkInterface {
   const addresses: string[] = [];
   const routes: Route[] = [];
   const ipv4 = getOptionalObject(card, 'ipv4');
   if (ipv4 !== undefined) {
     addresses.push(parseIpv4Cidr(ipv4, 'IPv4'));
-    if (hasRoutes) routes.push({ destination: defaultIpv4, gateway: parseGateway(ipv4, 'IPv4') });
+    if (hasRoutes)
+      routes.push({ destination: defaultRouteIpv4, gateway: parseGateway(ipv4, 'IPv4') });
   }
   const ipv6 = getOptionalObject(card, 'ipv6');
   if (ipv6 !== undefined) {
     addresses.push(parseIpv6Cidr(ipv6));
-    if (hasRoutes) routes.push({ destination: defaultIpv6, gateway: parseGateway(ipv6, 'IPv6') });
+    if (hasRoutes)
+      routes.push({ destination: defaultRouteIpv6, gateway: parseGateway(ipv6, 'IPv6') });
   }
   const anchor = getOptionalObject(card, 'anchor_ipv4');
   if (anchor !== undefined) {
     addresses.push(parseIpv4Cidr(anchor, 'anchor IPv4'));
     // The original coreos-cloudinit writes the gateway "<nil>" for this route. systemd-networkd
     // ignores that value, so omit the gateway.
-    if (hasRoutes) routes.push({ destination: defaultIpv4, gateway: undefined });
+    if (hasRoutes) routes.push({ destination: defaultRouteIpv4, gateway: undefined });
   }
   const macText = getString(card, 'mac');
   const mac = parseMac(macText);

@@ -3,15 +3,15 @@
 import { convertDebian } from './debian.js';
 import { convertDigitalocean } from './digitalocean.js';
 import { netconfError } from './interfaces.js';
-import type { NetworkFiles } from './interfaces.js';
+import type { NetworkdConfig } from './interfaces.js';
 import { convertPacket } from './packet.js';
 import { convertVmware } from './vmware.js';
 
-export type { NetworkFile, NetworkFiles } from './interfaces.js';
+export type { NetworkFile, NetworkdConfig } from './interfaces.js';
 
 /** The valid values of -convert-netconf. */
-export const converters = ['debian', 'digitalocean', 'packet', 'vmware'] as const;
-export type Converter = (typeof converters)[number];
+export const netconfFormats = ['debian', 'digitalocean', 'packet', 'vmware'] as const;
+export type NetconfFormat = (typeof netconfFormats)[number];
 
 /**
  * Converts a provider's network configuration to systemd-networkd units. Throws a CloudinitError
@@ -20,9 +20,9 @@ export type Converter = (typeof converters)[number];
  * - digitalocean and packet: the document from the metadata service
  * - vmware: the guestinfo keys and their values
  */
-export function convertNetconf(converter: Converter, network: unknown): NetworkFiles {
+export function convertNetconf(format: NetconfFormat, network: unknown): NetworkdConfig {
   if (network === undefined) throw netconfError('the data source has no network configuration');
-  switch (converter) {
+  switch (format) {
     case 'debian':
       return convertDebian(network);
     case 'digitalocean':
@@ -32,6 +32,6 @@ export function convertNetconf(converter: Converter, network: unknown): NetworkF
     case 'vmware':
       return convertVmware(network);
     default:
-      return converter satisfies never;
+      return format satisfies never;
   }
 }

@@ -4,7 +4,7 @@ import { CloudinitError } from '../read/errors.js';
 
 export type NetworkFile = { readonly name: string; readonly content: string };
 
-export type NetworkFiles = {
+export type NetworkdConfig = {
   /** Files for /run/systemd/network, in the order in which they are written. */
   readonly files: readonly NetworkFile[];
   /** Interfaces to take down first, if they exist, so that the new files apply to them. */
@@ -27,7 +27,7 @@ export type AddressSettings =
       readonly routes: readonly Route[];
     };
 
-export type Interface = {
+export type NetworkInterface = {
   /** Empty if only the MAC address is known. */
   readonly name: string;
   readonly mac?: string | undefined;
@@ -37,24 +37,24 @@ export type Interface = {
   /** The VLANs and bonds stacked directly on this interface. */
   readonly upperDevices: readonly { readonly kind: 'VLAN' | 'Bond'; readonly name: string }[];
   /** The virtual device that systemd-networkd must create. Absent for a physical network card. */
-  readonly device?: Device;
+  readonly device?: VirtualDevice;
 };
 
-export type Device =
+export type VirtualDevice =
   | { readonly kind: 'bond'; readonly options: Readonly<Record<string, string>> }
   | { readonly kind: 'vlan'; readonly id: number; readonly mac: string | undefined };
 
-export const defaultIpv4 = '0.0.0.0/0';
-export const defaultIpv6 = '::/0';
+export const defaultRouteIpv4 = '0.0.0.0/0';
+export const defaultRouteIpv6 = '::/0';
 
 export function netconfError(message: string): CloudinitError {
   return new CloudinitError('E_NETCONF', message);
 }
 
-export function renderNetworkFiles(
-  interfaces: readonly Interface[],
+export function buildNetworkdConfig(
+  interfaces: readonly NetworkInterface[],
   problems: readonly string[] = [],
-): NetworkFiles {
+): NetworkdConfig {
   const devices = interfaces.flatMap(({ device }) => device ?? []);
   const bond = devices.find(({ kind }) => kind === 'bond');
   const modules: { name: string; options: string[] }[] = [];
@@ -69,7 +69,7 @@ export function renderNetworkFiles(
   };
 }
 
-function renderInterfaceFiles(iface: Interface): NetworkFile[] {
+function renderInterfaceFiles(iface: NetworkInterface): NetworkFile[] {
   const label = iface.name === '' ? (iface.mac ?? '') : iface.name;
   if (label.includes('/')) throw netconfError(`invalid interface name ${JSON.stringify(label)}`);
   const name = `${iface.depth.toString(16).padStart(2, '0')}-${label}`;
@@ -83,7 +83,7 @@ function renderInterfaceFiles(iface: Interface): NetworkFile[] {
 
 type Section = readonly [name: string, lines: readonly string[]];
 
-function networkSections({ name, mac, upperDevices, settings }: Interface): Section[] {
+function networkSections({ name, mac, upperDevices, settings }: NetworkInterface): Section[] {
   const match = [
     ...(name === '' ? [] : [`Name=${name}`]),
     ...(mac === undefined ? [] : [`MACAddress=${mac}`]),
@@ -109,7 +109,7 @@ function networkSections({ name, mac, upperDevices, settings }: Interface): Sect
   ];
 }
 
-function deviceSections({ name, mac }: Interface, device: Device): Section[] {
+function deviceSections({ name, mac }: NetworkInterface, device: VirtualDevice): Section[] {
   const deviceMac = device.kind === 'vlan' ? device.mac : mac;
   const lines = [`Kind=${device.kind}`, `Name=${name}`];
   if (deviceMac !== undefined) lines.push(`MACAddress=${deviceMac}`);

@@ -1,7 +1,12 @@
 // Converts Packet metadata. All network cards are joined in one bond, which holds all addresses.
 import { netmaskToPrefixLength, parseAddress, parseMac } from './addresses.js';
-import { defaultIpv4, defaultIpv6, netconfError, renderNetworkFiles } from './interfaces.js';
-import type { Interface, NetworkFiles, Route } from './interfaces.js';
+import {
+  defaultRouteIpv4,
+  defaultRouteIpv6,
+  netconfError,
+  buildNetworkdConfig,
+} from './interfaces.js';
+import type { NetworkInterface, NetworkdConfig, Route } from './interfaces.js';
 import {
   getBoolean,
   toRootObject,
@@ -23,7 +28,7 @@ const bondOptions = {
 };
 const publicNameservers = ['8.8.8.8', '8.8.4.4'];
 
-export function convertPacket(document: unknown): NetworkFiles {
+export function convertPacket(document: unknown): NetworkdConfig {
   const network = getObject(toRootObject(document), 'network');
   const cards = getObjects(network, 'interfaces');
   const [firstCard] = cards;
@@ -33,8 +38,8 @@ export function convertPacket(document: unknown): NetworkFiles {
       ? publicNameservers
       : getStrings(network, 'dns').map((server) => requireAddress(server));
   const blocks = getObjects(network, 'addresses');
-  return renderNetworkFiles([
-    ...cards.map((card, depth): Interface => ({
+  return buildNetworkdConfig([
+    ...cards.map((card, depth): NetworkInterface => ({
       name: getString(card, 'name'),
       settings: { kind: 'static', nameservers, addresses: [], routes: [] },
       depth,
@@ -67,7 +72,8 @@ function toCidr(block: JsonObject): string {
 
 function toRoute(block: JsonObject): Route {
   const gatewayText = getString(block, 'gateway');
-  const defaultRoute = getInteger(block, 'address_family') === 4 ? defaultIpv4 : defaultIpv6;
+  const defaultRoute =
+    getInteger(block, 'address_family') === 4 ? defaultRouteIpv4 : defaultRouteIpv6;
   return {
     destination: getBoolean(block, 'public') ? defaultRoute : '10.0.0.0/8',
     gateway: gatewayText === '' ? undefined : requireAddress(gatewayText),

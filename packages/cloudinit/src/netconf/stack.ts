@@ -1,37 +1,40 @@
 // Resolves stacked interfaces, such as a VLAN on a bond on two network cards.
 import { netconfError } from './interfaces.js';
-import type { Device, Interface, AddressSettings } from './interfaces.js';
+import type { VirtualDevice, NetworkInterface, AddressSettings } from './interfaces.js';
 
-export type Layer = {
+export type InterfaceDeclaration = {
   readonly name: string;
   readonly settings: AddressSettings;
-  readonly device?: Device;
+  readonly device?: VirtualDevice;
   /** The names of the interfaces that this one is stacked on. */
   readonly lowerDevices: readonly string[];
 };
 
-const levelsMax = 50;
+const stackDepthMax = 50;
 
 /**
  * Converts declarations to interfaces, sorted by name, and finds the VLANs and bonds on top of
  * each. If a name is declared twice, the later declaration wins.
  */
-export function stackInterfaces(declaredLayers: readonly Layer[]): Interface[] {
-  const layers = new Map<string, Layer>();
-  for (const layer of declaredLayers) {
-    layers.set(layer.name, layer);
-    for (const name of layer.lowerDevices) {
+export function resolveStackedInterfaces(
+  declarations: readonly InterfaceDeclaration[],
+): NetworkInterface[] {
+  const declarationsByName = new Map<string, InterfaceDeclaration>();
+  for (const declaration of declarations) {
+    declarationsByName.set(declaration.name, declaration);
+    for (const name of declaration.lowerDevices) {
       // A lower device that is not declared itself is a plain network card without addresses.
-      if (!layers.has(name))
-        layers.set(name, { name, settings: { kind: 'none' }, lowerDevices: [] });
+      if (!declarationsByName.has(name))
+        declarationsByName.set(name, { name, settings: { kind: 'none' }, lowerDevices: [] });
     }
   }
-  const sorted = [...layers.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
-  const uppersByName = new Map(sorted.map(({ name }) => [name, [] as Layer[]]));
-  for (const layer of sorted) {
-    for (const name of layer.lowerDevices) {
+  const sorted = [...declarationsByName.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const uppersByName = new Map(sorted.map(({ name }) => [name, [] as InterfaceDeclaration[]]));
+  for (const declaration of sorted) {
+    for (const name of declaration.lowerDevices) {
       // As in the original, nothing can be stacked on a VLAN.
-      if (layers.get(name)?.device?.kind !== 'vlan') uppersByName.get(name)?.push(layer);
+      if (declarationsByName.get(name)?.device?.kind !== 'vlan')
+        uppersByName.get(name)?.push(declaration);
     }
   }
   const depths = new Map<string, number>();
@@ -39,7 +42,7 @@ export function stackInterfaces(declaredLayers: readonly Layer[]): Interface[] {
     const cachedDepth = depths.get(name);
     if (cachedDepth !== undefined) return cachedDepth;
     // The limit also stops the recursion if there is a cycle.
-    if (level > levelsMax) {
+    if (level > stackDepthMax) {
       throw netconfError(
         `interfaces are stacked too deeply or in a cycle, including ${JSON.stringify(name)}`,
       );

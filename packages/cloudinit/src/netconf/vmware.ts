@@ -1,14 +1,14 @@
 // Converts VMware guestinfo keys. Interfaces, addresses and routes are numbered from 0, and each
 // list ends at the first gap.
 import { invalidMacMessage, parseAddress, parseCidr, parseMac } from './addresses.js';
-import { netconfError, renderNetworkFiles } from './interfaces.js';
-import type { Interface, NetworkFiles, Route, AddressSettings } from './interfaces.js';
+import { netconfError, buildNetworkdConfig } from './interfaces.js';
+import type { NetworkInterface, NetworkdConfig, Route, AddressSettings } from './interfaces.js';
 import { toRootObject, getString } from './json.js';
 
 /** Returns the value of a guestinfo key, or undefined if it is not set. */
 type KeyLookup = (key: string) => string | undefined;
 
-export function convertVmware(network: unknown): NetworkFiles {
+export function convertVmware(network: unknown): NetworkdConfig {
   const keys = toRootObject(network);
   const lookUp: KeyLookup = (key) =>
     Object.hasOwn(keys.value, key) ? getString(keys, key) : undefined;
@@ -18,7 +18,7 @@ export function convertVmware(network: unknown): NetworkFiles {
     return address;
   });
   const domains = collectUntilGap((i) => lookUp(`dns.domain.${i}`));
-  return renderNetworkFiles(
+  return buildNetworkdConfig(
     collectUntilGap((i) =>
       readInterface((key) => lookUp(`interface.${i}.${key}`), { nameservers, domains }),
     ),
@@ -28,7 +28,7 @@ export function convertVmware(network: unknown): NetworkFiles {
 function readInterface(
   lookUp: KeyLookup,
   dns: { readonly nameservers: readonly string[]; readonly domains: readonly string[] },
-): Interface | undefined {
+): NetworkInterface | undefined {
   const dhcp = lookUp('dhcp') ?? 'no';
   if (dhcp !== 'yes' && dhcp !== 'no') throw invalidValueError('DHCP option', dhcp);
   const addresses = collectUntilGap((i) => lookUp(`ip.${i}.address`)).map((text) => {

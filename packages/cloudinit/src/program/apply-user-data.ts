@@ -2,20 +2,20 @@
 // logged, and the remaining steps still run.
 import { errorMessage } from '@corral/kit';
 import { applyPlan } from '../apply/apply.js';
-import { machineTarget } from '../apply/machine-target.js';
+import { createMachineTarget } from '../apply/machine-target.js';
 import { planCloudConfig } from '../apply/plan.js';
 import { rootTarget } from '../apply/root-target.js';
 import { runScript } from '../apply/script.js';
 import type { CloudConfig, KeySource } from '../config/cloud-config.js';
-import type { NetworkFiles } from '../netconf/index.js';
+import type { NetworkdConfig } from '../netconf/index.js';
 import type { Addresses } from '../read/substitute.js';
 import type { Dependencies } from '../sources/data-source.js';
-import type { Arguments } from './flags.js';
+import type { CloudinitOptions } from './flags.js';
 
 export type ApplyJob = {
   readonly config: CloudConfig;
   readonly addresses: Addresses;
-  readonly network: NetworkFiles | undefined;
+  readonly network: NetworkdConfig | undefined;
   /** A user-data script, which runs after the config is applied. */
   readonly script: string | undefined;
 };
@@ -23,7 +23,7 @@ export type ApplyJob = {
 /** Applies the config and then runs the script, if any. Resolves to true if nothing failed. */
 export async function applyUserData(
   { config, addresses, network, script }: ApplyJob,
-  { root, sshKeyName, workspace }: Arguments,
+  { root, sshKeyName, workspace }: CloudinitOptions,
   dependencies: Dependencies,
 ): Promise<boolean> {
   const { log } = dependencies;
@@ -40,7 +40,7 @@ export async function applyUserData(
     const steps = planCloudConfig(config, addresses, { onFailure, network });
     const target =
       root === ''
-        ? machineTarget({ sshKeyName, root: dependencies.root, run: dependencies.run })
+        ? createMachineTarget({ sshKeyName, root: dependencies.root, run: dependencies.run })
         : rootTarget({ root, sshKeyName });
     const fetchKeys = async (source: KeySource): Promise<readonly string[]> =>
       (await import('../sources/ssh-keys.js')).fetchKeys(source, dependencies);

@@ -1,17 +1,17 @@
 // Parses and validates the command line of coreos-cloudinit, including the -oem presets.
 // (coreos-cloudinit 1.9.3, coreos-cloudinit.go)
 import { goFlagsMessage, parseGoBoolean, parseGoFlags } from '@corral/kit';
-import { converters } from '../netconf/index.js';
-import type { Converter } from '../netconf/index.js';
-import type { SourceChoice } from '../sources/open.js';
+import { netconfFormats } from '../netconf/index.js';
+import type { NetconfFormat } from '../netconf/index.js';
+import type { SourceFlag } from '../sources/open.js';
 import { isRelease, releases } from '../config/schema.js';
 import type { Release } from '../config/schema.js';
 
-export type Arguments = {
+export type CloudinitOptions = {
   /** The candidate sources of user-data. There is at least one. */
-  readonly sources: readonly SourceChoice[];
+  readonly sources: readonly SourceFlag[];
   /** The format of the platform's network configuration. If undefined, the network is not configured. */
-  readonly converter: Converter | undefined;
+  readonly netconfFormat: NetconfFormat | undefined;
   readonly root: string;
   readonly report: 'reference' | 'pretty' | undefined;
   readonly rules: Release;
@@ -24,7 +24,7 @@ export type Arguments = {
 
 /** The result of parsing: either options to run with, or text to print before exiting. */
 export type CommandLine =
-  | { readonly kind: 'run'; readonly arguments: Arguments }
+  | { readonly kind: 'run'; readonly arguments: CloudinitOptions }
   | {
       readonly kind: 'exit';
       readonly code: number;
@@ -75,7 +75,7 @@ const noSourceMessage =
 const linkLocalMetadataUrl = 'http://169.254.169.254/';
 
 /** The flags that each -oem value implies. */
-const presets: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map([
+const oemPresets: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map([
   [
     'digitalocean',
     { 'from-digitalocean-metadata': linkLocalMetadataUrl, 'convert-netconf': 'digitalocean' },
@@ -103,8 +103,8 @@ const helpText = `Usage of coreos-cloudinit:
                         from the metadata service at this base URL
   -from-vmware-ovf-env=FILE, -from-vmware-guestinfo
                         from a VMware OVF environment, or from guestinfo
-  -oem=NAME             use the preset flags of a platform: ${[...presets.keys()].join(', ')}
-  -convert-netconf=FORM also apply the platform's network configuration; FORM: ${converters.join(', ')}
+  -oem=NAME             use the preset flags of a platform: ${[...oemPresets.keys()].join(', ')}
+  -convert-netconf=FORM also apply the platform's network configuration; FORM: ${netconfFormats.join(', ')}
   -root=DIR             apply under this directory instead of to this machine
   -validate             only validate; print the findings and exit with 1 if there are any
   -report=FORM          reference (as the original prints it) or pretty (exact positions and hints)
@@ -145,13 +145,13 @@ export function readCommandLine(args: readonly string[]): CommandLine {
   }
 }
 
-function readArguments(values: FlagValues): Arguments {
+function readArguments(values: FlagValues): CloudinitOptions {
   const converter = readConverter(values.get('convert-netconf') ?? '');
   const sources = readSources(values);
   const report = readReport(values.get('report') ?? '');
   const fetchAttempts = readAttempts(values.get('fetch-attempts') ?? '15');
   return {
-    converter,
+    netconfFormat: converter,
     sources,
     report,
     fetchAttempts,
@@ -183,9 +183,9 @@ function readFlagValues(args: readonly string[]): FlagValues | 'help' {
     throw new UsageError('stderr', `${problem}\n${helpText}`);
   }
   const oem = values.get('oem') ?? '';
-  const preset = presets.get(oem);
+  const preset = oemPresets.get(oem);
   if (oem !== '' && preset === undefined) {
-    const supportedOems = [...presets.keys()].map((name) => `"${name}"`).join(' ');
+    const supportedOems = [...oemPresets.keys()].map((name) => `"${name}"`).join(' ');
     const problem = `Invalid option to -oem: "${oem}". Supported options: [${supportedOems}]`;
     throw new UsageError('stdout', `${problem}\n`);
   }
@@ -196,15 +196,15 @@ function isFlagSet(values: FlagValues, name: string): boolean {
   return parseGoBoolean(values.get(name) ?? 'false') === true;
 }
 
-function readConverter(text: string): Converter | undefined {
-  const converter = converters.find((name) => name === text);
+function readConverter(text: string): NetconfFormat | undefined {
+  const converter = netconfFormats.find((name) => name === text);
   if (converter !== undefined || text === '') return converter;
   const problem = `Invalid option to -convert-netconf: '${text}'.`;
-  throw new UsageError('stdout', `${problem} Supported options: '${converters.join(', ')}'\n`);
+  throw new UsageError('stdout', `${problem} Supported options: '${netconfFormats.join(', ')}'\n`);
 }
 
-function readSources(values: FlagValues): readonly SourceChoice[] {
-  const sources: SourceChoice[] = sourceFlags.flatMap((flag) => {
+function readSources(values: FlagValues): readonly SourceFlag[] {
+  const sources: SourceFlag[] = sourceFlags.flatMap((flag) => {
     const value = values.get(flag) ?? '';
     const isSet = booleanFlags.includes(flag) ? isFlagSet(values, flag) : value !== '';
     return isSet ? [{ flag, value }] : [];
@@ -217,7 +217,7 @@ function readSources(values: FlagValues): readonly SourceChoice[] {
   return sources;
 }
 
-function readReport(text: string): Arguments['report'] {
+function readReport(text: string): CloudinitOptions['report'] {
   if (text === '') return undefined;
   if (text === 'reference' || text === 'pretty') return text;
   throw invalidFlagError('report', text, 'reference or pretty');

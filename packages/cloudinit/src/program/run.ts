@@ -12,26 +12,26 @@ import {
 } from '@corral/kit';
 import { runProgram } from '@corral/units';
 import { allFindings } from '../check/check.js';
-import { renderPretty, groupFindings } from '../check/findings/findings.js';
-import { referenceEntries, renderEntry } from '../check/reference-report.js';
+import { formatFindingWithExcerpt, groupFindings } from '../check/findings/findings.js';
+import { toLegacyReport, formatLegacyEntry } from '../check/reference-report.js';
 import { parseUserData } from '../check/parse.js';
 import { emptyConfig } from '../config/decode.js';
 import { coreosDir } from '../apply/coreos-dir.js';
 import { CloudinitError } from '../read/errors.js';
 import type { UserData } from '../check/parse.js';
 import { convertNetconf } from '../netconf/index.js';
-import { substitute, unresolvedNames } from '../read/substitute.js';
+import { substituteAddresses, findUnresolvedVariables } from '../read/substitute.js';
 import type { Addresses } from '../read/substitute.js';
 import { splitLinesCached } from '../read/text-lines.js';
 import { readUserData, userDataBytesMax } from '../read/user-data.js';
 import type { DecodedUserData } from '../read/user-data.js';
 import { resolveAddresses, mergeMetadata } from '../sources/merge.js';
 import { emptyMetadata } from '../sources/data-source.js';
-import type { SourceChoice } from '../sources/open.js';
-import type { Machine, DataSource, Dependencies } from '../sources/data-source.js';
+import type { SourceFlag } from '../sources/open.js';
+import type { HostSystem, DataSource, Dependencies } from '../sources/data-source.js';
 import { applyUserData } from './apply-user-data.js';
 import { readCommandLine } from './flags.js';
-import type { Arguments } from './flags.js';
+import type { CloudinitOptions } from './flags.js';
 
 /** The parts of `process` that the program uses. */
 export type ProcessIo = {
@@ -48,14 +48,14 @@ export type ProcessIo = {
  * V8 is only tuned for user-data with at least this many lines. For smaller input, loading node:v8
  * takes longer than the tuning saves.
  */
-const tunedLinesMin = 1000;
+const v8TuningLinesMin = 1000;
 /**
  * V8 is only tuned for user-data up to this length. Larger input takes so long to check that V8's
  * default settings are faster.
  */
-const tunedLengthMax = 256 * 1024;
+const v8TuningLengthMax = 256 * 1024;
 
-const localMachine: Machine = {
+const localMachine: HostSystem = {
   root: '/',
   clock: systemClock,
   run: runProgram,
@@ -66,7 +66,7 @@ const localMachine: Machine = {
 export async function runCloudinit(
   args: readonly string[],
   io: ProcessIo,
-  machine: Machine = localMachine,
+  machine: HostSystem = localMachine,
 ): Promise<number> {
   const commandLine = readCommandLine(args);
   if (commandLine.kind === 'run') return run(commandLine.arguments, io, machine);
@@ -86,7 +86,7 @@ type LoadedUserData = {
   readonly source: DataSource | undefined;
 };
 
-async function run(options: Arguments, io: ProcessIo, machine: Machine): Promise<number> {
+async function run(options: CloudinitOptions, io: ProcessIo, machine: HostSystem): Promise<number> {
   const log = createLog(io);
   const { environment } = io;
   const { fetchAttempts } = options;
@@ -106,7 +106,7 @@ async function run(options: Arguments, io: ProcessIo, machine: Machine): Promise
   const metadata = fetched.value;
   const addresses = resolveAddresses(metadata, environment);
   const text = content?.text ?? '';
-  const substitutedText = substituteAddresses(text, addresses, log);
+  const substitutedText = substituteAndWarn(text, addresses, log);
   const data = substitutedText === text ? parsed : parseUserData(substitutedText);
   if (data.kind === 'ignition') {
     io.stdout('Detected an Ignition config. Exiting...');
@@ -120,7 +120,7 @@ async function run(options: Arguments, io: ProcessIo, machine: Machine): Promise
   const network = await runOrLog(
     'to generate interfaces',
     log,
-    () => options.converter && convertNetconf(options.converter, metadata.network),
+    () => options.netconfFormat && convertNetconf(options.netconfFormat, metadata.network),
   );
   if (network === undefined) return 1;
   // Refuse to apply a config to a machine that is not CoreOS. Unlike the original coreos-cloudinit,
@@ -139,11 +139,11 @@ async function run(options: Arguments, io: ProcessIo, machine: Machine): Promise
 /** Parses the user-data, prints its findings, and returns the parsed result. */
 function reportFindings(
   { content, displayName }: LoadedUserData,
-  options: Arguments,
+  options: CloudinitOptions,
   io: ProcessIo,
 ): UserData {
   const text = content?.text ?? '';
-  if (text.length <= tunedLengthMax && splitLinesCached(text).length >= tunedLinesMin) {
+  if (text.length <= v8TuningLengthMax && splitLinesCached(text).length >= v8TuningLinesMin) {
     io.tuneForShortRun();
   }
   const isPretty = (options.report ?? (io.isTerminal ? 'pretty' : 'reference')) === 'pretty';
@@ -151,9 +151,9 @@ function reportFindings(
   const parsed = parseUserData(text, { rules: options.rules, notes, withHints: isPretty });
   const lines = isPretty
     ? groupFindings(allFindings(parsed)).map(({ finding, others: otherLineNumbers }) =>
-        renderPretty(finding, text, displayName, otherLineNumbers),
+        formatFindingWithExcerpt(finding, text, displayName, otherLineNumbers),
       )
-    : referenceEntries(parsed).map((entry) => escapeControls(renderEntry(entry)));
+    : toLegacyReport(parsed).map((entry) => escapeControls(formatLegacyEntry(entry)));
   // Print with a single write, because there may be thousands of lines.
   if (lines.length > 0) io.stderr(`${lines.join('\n')}\n`);
   return parsed;
@@ -173,16 +173,16 @@ async function runOrLog<T>(
   }
 }
 
-function substituteAddresses(
+function substituteAndWarn(
   text: string,
   addresses: Addresses,
   log: (line: string) => void,
 ): string {
-  for (const name of unresolvedNames(text, addresses)) {
+  for (const name of findUnresolvedVariables(text, addresses)) {
     const variable = `COREOS_${name.slice(1).toUpperCase()}`;
     log(`warning: ${name} has no value and is replaced with an empty string; set ${variable}`);
   }
-  return substitute(text, addresses);
+  return substituteAddresses(text, addresses);
 }
 
 function printParseError(
@@ -196,7 +196,7 @@ function printParseError(
 
 /** Loads the user-data from the first usable source. If there is none, logs the reason and returns undefined. */
 async function loadUserData(
-  sources: readonly SourceChoice[],
+  sources: readonly SourceFlag[],
   dependencies: Dependencies,
 ): Promise<LoadedUserData | undefined> {
   const [firstSource] = sources;

@@ -12,12 +12,12 @@ import { toKeyName } from './tree-node.js';
 import type { KeyName, MapEntry, MapNode, ListNode, Position, TreeNode } from './tree-node.js';
 
 /** Parses the text into a tree. Returns undefined if it uses YAML features outside the supported subset. */
-export function readFastTree(text: string): TreeNode | undefined {
+export function tryParseSimpleYaml(text: string): TreeNode | undefined {
   // A byte order mark, CR line endings and a final line of only whitespace have special rules, so
   // leave them to the library.
   if (/^\ufeff|\r|\n[^\S\n]+$/.test(text)) return undefined;
   try {
-    return new FastReader(text).read();
+    return new SimpleYamlParser(text).read();
   } catch (error) {
     if (error instanceof UnsupportedSyntaxError) return undefined;
     throw error;
@@ -42,7 +42,7 @@ const blockHeaderPattern = /\|([-+]?) *(?:(?<= )#.*)?$/y;
  */
 const specialScalarPattern = /^(?:[?:,[\]{}#&*!|>'"%@`]|-(?: |$))|: |:$|\t/;
 
-class FastReader {
+class SimpleYamlParser {
   readonly #lines: readonly string[];
   /** The number of lines. Text after the last newline counts as a line unless it is empty. */
   readonly #lineCount: number;

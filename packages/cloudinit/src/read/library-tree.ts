@@ -20,7 +20,7 @@ import { toKeyName } from './tree-node.js';
 import type { Position, MapEntry, ScalarNode, NullNode, TreeNode } from './tree-node.js';
 
 /** Parses the text into a tree. Throws a `YamlError` if it is not valid YAML or exceeds a limit. */
-export function readLibraryTree(text: string): TreeNode {
+export function parseWithYamlLibrary(text: string): TreeNode {
   const lines = new LineCounter();
   const document = parseDocument(text, lines);
   if (document === undefined) return { kind: 'null', position: { line: 1, column: 1 } };

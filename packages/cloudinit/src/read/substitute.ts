@@ -10,7 +10,7 @@ export type Addresses = {
 };
 
 /** Replaces the address variables in `text`. A variable without an address becomes the empty string. */
-export function substitute(text: string, addresses: Addresses): string {
+export function substituteAddresses(text: string, addresses: Addresses): string {
   const replacements: readonly (readonly [string, string | undefined])[] = [
     ['$public_ipv4', addresses.publicIpv4],
     ['$private_ipv4', addresses.privateIpv4],
@@ -31,7 +31,7 @@ export function substitute(text: string, addresses: Addresses): string {
  * Returns the address variables that `text` uses but that have no value. Substituting them would
  * produce text such as `http://:2379`.
  */
-export function unresolvedNames(text: string, addresses: Addresses): readonly string[] {
+export function findUnresolvedVariables(text: string, addresses: Addresses): readonly string[] {
   return (
     [
       ['publicIpv4', '$public_ipv4'],

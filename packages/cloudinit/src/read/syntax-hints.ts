@@ -2,7 +2,7 @@
 // fix it.
 import { explainCharacter, findSyntaxLookalike } from './lookalikes.js';
 import type { Position } from './tree-node.js';
-import type { YamlLines } from './yaml-lines.js';
+import type { YamlLineScanner } from './yaml-lines.js';
 
 /**
  * Hints for common mistakes made by pasting or by tools. Each pattern is matched against the text
@@ -26,7 +26,11 @@ export type SyntaxHint = { readonly position: Position; readonly hint: string | 
  * Finds the likely cause of a syntax error, and returns its position and a hint. `message` is
  * libyaml's error message, and `position` is where the YAML library stopped.
  */
-export function explainSyntax(message: string, position: Position, lines: YamlLines): SyntaxHint {
+export function explainSyntax(
+  message: string,
+  position: Position,
+  lines: YamlLineScanner,
+): SyntaxHint {
   // The "<document start>" error is reported at a later line than its cause, so look at an earlier
   // line.
   const line = message.endsWith('<document start>') ? lines.findLineAbove(position) : position.line;
@@ -71,7 +75,7 @@ export function explainSyntax(message: string, position: Position, lines: YamlLi
   return { position, hint: isAfterQuote ? 'the preceding quote ends the value' : undefined };
 }
 
-function explainColon(position: Position, lines: YamlLines): SyntaxHint {
+function explainColon(position: Position, lines: YamlLineScanner): SyntaxHint {
   if (position.column <= lines.contentColumn(position.line))
     return { position, hint: missingColonHint(position, lines) };
   const line = lines.findColonLine(position);
@@ -81,7 +85,7 @@ function explainColon(position: Position, lines: YamlLines): SyntaxHint {
   return { position: hintPosition, hint: `\`${key}\` is indented further than \`${previousKey}\`` };
 }
 
-function missingColonHint(position: Position, lines: YamlLines): string {
+function missingColonHint(position: Position, lines: YamlLineScanner): string {
   const text = lines.textFrom(position).trim();
   return /\s/.test(text)
     ? 'this line has no ":" after its key'
@@ -89,7 +93,7 @@ function missingColonHint(position: Position, lines: YamlLines): string {
 }
 
 /** Returns the key of a `|` or `>` block scalar whose content is not indented enough. */
-function findUnderindentedBlockKey(position: Position, lines: YamlLines): string | undefined {
+function findUnderindentedBlockKey(position: Position, lines: YamlLineScanner): string | undefined {
   const column = lines.contentColumn(position.line);
   const parentLine = lines.findLineAbove({ line: position.line, column });
   const isBlock = /[|>][-+\d]*\s*$/.test(lines.lineText(parentLine));

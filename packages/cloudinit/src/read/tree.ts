@@ -1,9 +1,9 @@
 // Parses YAML 1.1 into a small tree with source positions. Maps keep their keys as written, and
 // scalars keep both their source text and their decoded value. Size, depth and aliases are limited,
 // so that no input can exhaust resources.
-import { readLibraryTree } from './library-tree.js';
+import { parseWithYamlLibrary } from './library-tree.js';
 import { formatMebibytes, limits } from './limits.js';
-import { readFastTree } from './fast-tree.js';
+import { tryParseSimpleYaml } from './fast-tree.js';
 import type { MapEntry, TreeNode } from './tree-node.js';
 import { YamlError, checkControlCharacters } from './yaml-errors.js';
 
@@ -12,11 +12,11 @@ export type TreeResult =
   | { readonly ok: false; readonly problem: YamlError };
 
 /** Reads the first document of `text`; never throws. */
-export function readTree(text: string): TreeResult {
+export function parseYamlTree(text: string): TreeResult {
   try {
     const problem = checkSizeLimit(text) ?? checkControlCharacters(text);
     if (problem !== undefined) return { ok: false, problem };
-    return { ok: true, root: readFastTree(text) ?? readLibraryTree(text) };
+    return { ok: true, root: tryParseSimpleYaml(text) ?? parseWithYamlLibrary(text) };
   } catch (error) {
     if (error instanceof YamlError) return { ok: false, problem: error };
     return { ok: false, problem: new YamlError(String(error), { line: 1, column: 1 }) };

@@ -5,18 +5,18 @@ import { splitLines } from './text-lines.js';
 import type { Position } from './tree-node.js';
 
 /** A warning that a real CoreOS machine would not accept the file in the form it was saved. */
-export type Note = Position & {
+export type FormatWarning = Position & {
   readonly rule: 'mark-before-header' | 'file-form';
   readonly message: string;
 };
 
-export type Unwrapped = {
+export type ExtractedConfig = {
   /** The text with LF line endings. The config's content stays at its original lines and columns. */
   readonly text: string;
-  readonly notes: readonly Note[];
+  readonly notes: readonly FormatWarning[];
 };
 
-export const byteOrderMarkNote: Note = {
+export const byteOrderMarkWarning: FormatWarning = {
   rule: 'file-form',
   line: 1,
   column: 1,
@@ -31,7 +31,7 @@ const preamblePattern =
  * Removes whatever surrounds a cloud-config, such as lines before the #cloud-config header. Returns
  * undefined if the input is not a cloud-config.
  */
-export function unwrap(input: string): Unwrapped | undefined {
+export function extractCloudConfig(input: string): ExtractedConfig | undefined {
   // Strip byte order marks and normalize line endings. YAML accepts every kind of line ending, even
   // mixed in one file.
   const withoutBom = input.replace(/^\uFEFF+/, '');
@@ -43,10 +43,10 @@ export function unwrap(input: string): Unwrapped | undefined {
   // second YAML document.
   const unwrapped = preamble.replace(/\S/g, ' ') + text.slice(preamble.length, fenceStart);
   const notes = [
-    ...(input.startsWith('\uFEFF') ? [byteOrderMarkNote] : []),
-    ...(preamble === '' ? [] : [preambleNote(preamble)]),
+    ...(input.startsWith('\uFEFF') ? [byteOrderMarkWarning] : []),
+    ...(preamble === '' ? [] : [preambleWarning(preamble)]),
     ...(preamble === '' && fenceStart !== undefined
-      ? [closingFenceNote(text.slice(0, fenceStart))]
+      ? [closingFenceWarning(text.slice(0, fenceStart))]
       : []),
   ];
   return { text: unwrapped, notes };
@@ -63,7 +63,7 @@ function findClosingFence(text: string, indentation: number): number | undefined
   return fenceIndent !== undefined && fenceIndent.length <= indentation ? lastLineStart : undefined;
 }
 
-function preambleNote(preamble: string): Note {
+function preambleWarning(preamble: string): FormatWarning {
   const [firstLine = ''] = preamble.split('\n', 1);
   const lineKind = describePreambleLine(firstLine.trim());
   const requirement = preamble.includes('\n')
@@ -83,7 +83,7 @@ function describePreambleLine(line: string): string {
   return line.startsWith('---') ? 'document marker' : 'code fence';
 }
 
-function closingFenceNote(textBeforeFence: string): Note {
+function closingFenceWarning(textBeforeFence: string): FormatWarning {
   const line = textBeforeFence.split('\n').length;
   return {
     rule: 'file-form',

@@ -4,8 +4,8 @@ import { decodeText } from '@corral/kit';
 import { gunzip } from './content.js';
 import { CloudinitError } from './errors.js';
 import { formatMebibytes, limits } from './limits.js';
-import { byteOrderMarkNote } from './unwrap.js';
-import type { Note } from './unwrap.js';
+import { byteOrderMarkWarning } from './unwrap.js';
+import type { FormatWarning } from './unwrap.js';
 
 /** The maximum number of bytes of user-data to read from a file or stream. */
 export const userDataBytesMax: number = limits.textBytes;
@@ -13,7 +13,7 @@ export const userDataBytesMax: number = limits.textBytes;
 export type DecodedUserData = {
   readonly text: string;
   /** Warnings about file formats that Corral accepts but real CoreOS machines do not. */
-  readonly notes: readonly Note[];
+  readonly notes: readonly FormatWarning[];
 };
 
 /**
@@ -24,7 +24,7 @@ export type DecodedUserData = {
 export function readUserData(bytes: Buffer): DecodedUserData {
   const uncompressed = isGzip(bytes) ? decompress(bytes) : bytes;
   const message = findEncodingProblem(uncompressed);
-  const notes: readonly Note[] =
+  const notes: readonly FormatWarning[] =
     message === undefined ? [] : [{ rule: 'file-form', line: 1, column: 1, message }];
   return { text: decodeText(uncompressed), notes };
 }
@@ -52,7 +52,7 @@ function decompress(bytes: Buffer): Buffer {
  */
 function findEncodingProblem(bytes: Buffer): string | undefined {
   const start = bytes.toString('latin1', 0, 3);
-  if (start === '\u00ef\u00bb\u00bf') return byteOrderMarkNote.message;
+  if (start === '\u00ef\u00bb\u00bf') return byteOrderMarkWarning.message;
   if (/^(?:\u00ff\u00fe|\u00fe\u00ff|\0|.\0)/s.test(start)) {
     return 'CoreOS rejects UTF-16: save the file as UTF-8';
   }

@@ -5,7 +5,7 @@ import type { Document, LineCounter } from 'yaml';
 import { describeCharacter } from './lookalikes.js';
 import { explainSyntax } from './syntax-hints.js';
 import type { Position, TreeNode } from './tree-node.js';
-import { YamlLines } from './yaml-lines.js';
+import { YamlLineScanner } from './yaml-lines.js';
 
 export class YamlError extends Error {
   readonly rule: 'syntax' | 'limit';
@@ -78,7 +78,7 @@ export function findLibraryError(
     ([code, messagePattern]) => code === error.code && messagePattern.test(libraryMessage),
   )?.[2];
   const { line, col } = counter.linePos(Math.min(error.pos[0], text.length));
-  const lines = new YamlLines(text);
+  const lines = new YamlLineScanner(text);
   const position = lines.skipBlankLines({ line, column: col });
   const libyamlError = predictLibyamlError(libyamlMessage ?? libraryMessage, position, lines);
   const explained = explainSyntax(libyamlError.message, position, lines);
@@ -95,7 +95,7 @@ export function findLibraryError(
 function predictLibyamlError(
   message: string,
   position: Position,
-  lines: YamlLines,
+  lines: YamlLineScanner,
 ): { readonly message: string; readonly line: number } {
   const { line } = position;
   switch (message) {
@@ -115,7 +115,7 @@ function predictLibyamlError(
       if (/^\s*\t/.test(lines.lineText(line))) {
         return { message: 'found a tab character where an indentation space is expected', line };
       }
-      if (lines.isBetweenItems(line)) return { message: missingHyphenMessage, line };
+      if (lines.isMisalignedInList(line)) return { message: missingHyphenMessage, line };
       if (position.column > 1 || lines.contentColumn(line) > 1) return { message, line };
       return { message: 'did not find expected <document start>', line };
     case mappingValuesMessage: {

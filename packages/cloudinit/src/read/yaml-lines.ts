@@ -5,7 +5,7 @@ import type { Position } from './tree-node.js';
 /** Matches the colon that ends a key. */
 const keyColonPattern = /:(?=\s|$)/;
 
-export class YamlLines {
+export class YamlLineScanner {
   readonly #lines: readonly string[];
 
   constructor(text: string) {
@@ -105,7 +105,7 @@ export class YamlLines {
    * Whether the line's indentation falls between two valid columns of the preceding list: to the
    * right of its hyphens, but to the left of its items' content.
    */
-  isBetweenItems(line: number): boolean {
+  isMisalignedInList(line: number): boolean {
     const column = this.contentColumn(line);
     if (/^\s*- /.test(this.lineText(line))) return false;
     for (let previous = line - 1; previous > 0; previous -= 1) {

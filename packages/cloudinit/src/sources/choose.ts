@@ -43,7 +43,7 @@ async function waitUntilAvailable(
     signal.throwIfAborted();
     if (reason !== lastLoggedReason) log(`"${source.type}" is not available: ${reason}`);
     lastLoggedReason = reason;
-    if (!source.mayAppear) throw new Error(reason);
+    if (!source.mayBecomeAvailable) throw new Error(reason);
     await clock.sleep(delays.next(), { signal });
   }
 }

@@ -14,7 +14,7 @@ export function configDriveSource(mountDir: string): DataSource {
   return {
     type: 'cloud-drive',
     location: userDataPath,
-    mayAppear: true,
+    mayBecomeAvailable: true,
     checkAvailability: () => checkPathAvailability(mountDir),
     userData: () => readFileIfExists(userDataPath, limits.textBytes) ?? Buffer.alloc(0),
     metadata: () => readMetadata(openstackDir),

@@ -32,7 +32,7 @@ export type DataSource = {
   /** The file or URL of the user-data, for messages. */
   readonly location: string;
   /** Whether an unavailable source may become available later, so that polling makes sense. */
-  readonly mayAppear: boolean;
+  readonly mayBecomeAvailable: boolean;
   /** Returns the reason why the source cannot be read now, or undefined if it is available. */
   checkAvailability(signal: AbortSignal): Awaitable<string | undefined>;
   /** Returns an empty buffer if there is no user-data. */
@@ -42,7 +42,7 @@ export type DataSource = {
 };
 
 /** The machine that the program runs on. Tests pass a fake. */
-export type Machine = {
+export type HostSystem = {
   /** The root of the machine's file system. */
   readonly root: string;
   readonly clock: Clock;
@@ -51,7 +51,7 @@ export type Machine = {
   readonly githubApi: string;
 };
 
-export type Dependencies = Machine & {
+export type Dependencies = HostSystem & {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly log: (line: string) => void;
   /** The maximum number of attempts to fetch a URL. */

@@ -5,8 +5,8 @@ import { CloudinitError } from '../read/errors.js';
 import { readUserData } from '../read/user-data.js';
 import type { DecodedUserData } from '../read/user-data.js';
 import { chooseSource } from './choose.js';
-import { openSource } from './open.js';
-import type { SourceChoice } from './open.js';
+import { createDataSource } from './open.js';
+import type { SourceFlag } from './open.js';
 import type { DataSource, Dependencies } from './data-source.js';
 
 export type FetchedUserData = {
@@ -20,11 +20,13 @@ export type FetchedUserData = {
 
 /** Fetches the user-data from the first available source. Resolves to undefined if there is none. */
 export async function fetchUserData(
-  choices: readonly SourceChoice[],
+  sourceFlags: readonly SourceFlag[],
   dependencies: Dependencies,
 ): Promise<FetchedUserData | undefined> {
   const { log } = dependencies;
-  const sources = await Promise.all(choices.map((choice) => openSource(choice, dependencies)));
+  const sources = await Promise.all(
+    sourceFlags.map((sourceFlag) => createDataSource(sourceFlag, dependencies)),
+  );
   const source = await chooseSource(sources, dependencies);
   if (source === undefined) {
     log('No datasources available in time');

@@ -10,7 +10,7 @@ import { getArray, parseJson, getString, getPath } from './json.js';
 import { emptyMetadata } from './data-source.js';
 import type { Metadata, DataSource } from './data-source.js';
 
-type Service = {
+type MetadataService = {
   readonly type: string;
   /** The path that is requested to check whether the service is available. */
   readonly probePath: string;
@@ -20,14 +20,18 @@ type Service = {
   readonly metadata: (read: (path: string) => Promise<Buffer>) => Promise<Metadata>;
 };
 
-export function serviceSource(name: ServiceName, rootUrl: string, fetcher: Fetcher): DataSource {
+export function createMetadataServiceSource(
+  name: ServiceName,
+  rootUrl: string,
+  fetcher: Fetcher,
+): DataSource {
   const { type, probePath, userDataPath, headers = {}, metadata } = services[name];
   const root = rootUrl.endsWith('/') ? rootUrl : `${rootUrl}/`;
   const read = (path: string): Promise<Buffer> => fetcher.getOrEmpty(root + path, headers);
   return {
     type,
     location: withoutPassword(root + userDataPath),
-    mayAppear: true,
+    mayBecomeAvailable: true,
     checkAvailability: (signal) => fetcher.checkAvailability(root + probePath, signal, headers),
     userData: () => fetcher.getOrEmpty(root + userDataPath, headers, limits.textBytes),
     metadata: () => metadata(read),
@@ -38,7 +42,7 @@ const ec2Version = '2009-04-04/';
 const ec2MetadataPath = `${ec2Version}meta-data`;
 
 /** Amazon EC2 and compatible clouds. (coreos-cloudinit 1.9.3, datasource/metadata/ec2) */
-const ec2: Service = {
+const ec2: MetadataService = {
   type: 'ec2-metadata-service',
   probePath: ec2Version,
   userDataPath: `${ec2Version}user-data`,
@@ -67,7 +71,7 @@ const gceVersion = 'computeMetadata/v1/';
 const gceInterfacePath = `${gceVersion}instance/network-interfaces/0/`;
 
 /** Google Compute Engine. (coreos-cloudinit 1.11, datasource/metadata/gce) */
-const gce: Service = {
+const gce: MetadataService = {
   type: 'gce-metadata-service',
   probePath: gceVersion,
   userDataPath: `${gceVersion}instance/attributes/user-data`,
@@ -90,7 +94,7 @@ const gce: Service = {
 const digitaloceanVersion = 'metadata/v1';
 
 /** DigitalOcean. (coreos-cloudinit 1.9.3, datasource/metadata/digitalocean) */
-const digitalocean: Service = {
+const digitalocean: MetadataService = {
   type: 'digitalocean-metadata-service',
   probePath: digitaloceanVersion,
   userDataPath: `${digitaloceanVersion}/user-data`,
@@ -115,7 +119,7 @@ const digitalocean: Service = {
 };
 
 /** Packet, later Equinix Metal. (coreos-cloudinit 1.9.3, datasource/metadata/packet) */
-const packet: Service = {
+const packet: MetadataService = {
   type: 'packet-metadata-service',
   probePath: '',
   userDataPath: 'userdata',

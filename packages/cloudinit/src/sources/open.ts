@@ -5,7 +5,7 @@ import type { Fetcher } from './fetcher.js';
 import type { ServiceName } from './metadata-service.js';
 import type { DataSource, Dependencies } from './data-source.js';
 
-export type SourceChoice = {
+export type SourceFlag = {
   readonly flag:
     | 'from-file'
     | 'from-url'
@@ -23,8 +23,8 @@ export type SourceChoice = {
   readonly value: string;
 };
 
-export async function openSource(
-  { flag, value }: SourceChoice,
+export async function createDataSource(
+  { flag, value }: SourceFlag,
   dependencies: Dependencies,
 ): Promise<DataSource> {
   const { root, run } = dependencies;
@@ -33,7 +33,11 @@ export async function openSource(
     new (await import('./fetcher.js')).Fetcher(dependencies);
   const importSimpleSources = () => import('./simple-sources.js');
   const openService = async (name: ServiceName): Promise<DataSource> =>
-    (await import('./metadata-service.js')).serviceSource(name, value, await createFetcher());
+    (await import('./metadata-service.js')).createMetadataServiceSource(
+      name,
+      value,
+      await createFetcher(),
+    );
   switch (flag) {
     case 'from-file':
       return (await importSimpleSources()).fileSource(value);

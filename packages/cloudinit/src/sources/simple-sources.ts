@@ -9,7 +9,7 @@ export function fileSource(file: string): DataSource {
   return {
     type: 'local-file',
     location: file,
-    mayAppear: true,
+    mayBecomeAvailable: true,
     checkAvailability: () => checkPathAvailability(file),
     userData: () => readSourceFile(file, limits.textBytes),
   };
@@ -19,7 +19,7 @@ export function urlSource(url: string, fetcher: Fetcher): DataSource {
   return {
     type: 'url',
     location: withoutPassword(url),
-    mayAppear: true,
+    mayBecomeAvailable: true,
     checkAvailability: (signal) => fetcher.checkAvailability(url, signal),
     userData: () => fetcher.get(url, {}, limits.textBytes),
   };
@@ -37,7 +37,7 @@ export function procCmdlineSource(
   return {
     type: 'proc-cmdline',
     location: withoutPassword(url),
-    mayAppear: false,
+    mayBecomeAvailable: false,
     // The URL is not contacted until the user-data is fetched.
     checkAvailability: () =>
       url === '' ? `there is no ${urlParameter}=URL in ${file}` : undefined,
@@ -66,7 +66,7 @@ export function cloudsigmaSource(productFile: string): DataSource {
   return {
     type: 'server-context',
     location: 'the server context',
-    mayAppear: false,
+    mayBecomeAvailable: false,
     checkAvailability() {
       const product = readFileIfExists(productFile)?.toString('utf8') ?? '';
       return product.startsWith('CloudSigma')

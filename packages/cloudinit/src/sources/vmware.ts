@@ -28,7 +28,7 @@ export function ovfSource(file: string, fetcher: Fetcher): DataSource {
   return {
     type: 'vmware',
     location: file,
-    mayAppear: false,
+    mayBecomeAvailable: false,
     checkAvailability: () => checkPathAvailability(file),
     userData: () => readVmwareUserData(createReader(), fetcher),
     metadata: () => readVmwareMetadata(createReader()),
@@ -59,7 +59,7 @@ export function guestinfoSource(
   return {
     type: 'vmware',
     location: 'guestinfo',
-    mayAppear: false,
+    mayBecomeAvailable: false,
     async checkAvailability() {
       const product = readFileIfExists(productFile)?.toString('utf8') ?? '';
       if (!product.startsWith('VMware'))

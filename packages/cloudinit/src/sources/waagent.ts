@@ -14,7 +14,7 @@ export function waagentSource(agentDir: string): DataSource {
   return {
     type: 'waagent',
     location: userDataPath,
-    mayAppear: true,
+    mayBecomeAvailable: true,
     checkAvailability: () => checkPathAvailability(join(agentDir, 'provisioned')),
     userData: () => readFileIfExists(userDataPath, limits.textBytes) ?? Buffer.alloc(0),
     metadata: () => readMetadata(join(agentDir, 'SharedConfig.xml')),

@@ -6,7 +6,7 @@ import type { ProgramResult } from '@corral/units';
 import { describe, expect, it } from 'vitest';
 import { applyPlan } from '../../src/apply/apply.js';
 import type { ApplyReport } from '../../src/apply/apply.js';
-import { machineTarget } from '../../src/apply/machine-target.js';
+import { createMachineTarget } from '../../src/apply/machine-target.js';
 import { planCloudConfig } from '../../src/apply/plan.js';
 import { parseBody } from '../support/cloud-config.js';
 import { writeFileIn, temporaryDir, readFileIn } from '../support/temporary-dir.js';
@@ -25,7 +25,7 @@ async function apply(
   const commands: string[] = [];
   const inputs: (string | undefined)[] = [];
   const logLines: string[] = [];
-  const target = machineTarget({
+  const target = createMachineTarget({
     root: root ?? dir.path,
     hostname: () => 'now',
     run: (program, args, options) => {

@@ -6,7 +6,7 @@ import type { ProgramResult } from '@corral/units';
 import { expect, it } from 'vitest';
 import { applyPlan } from '../../src/apply/apply.js';
 import type { ApplyReport } from '../../src/apply/apply.js';
-import { machineTarget } from '../../src/apply/machine-target.js';
+import { createMachineTarget } from '../../src/apply/machine-target.js';
 import { planCloudConfig } from '../../src/apply/plan.js';
 import { rootTarget } from '../../src/apply/root-target.js';
 import type { Target } from '../../src/apply/target.js';
@@ -37,7 +37,7 @@ function createMachine(
 ): { readonly target: Target; readonly commands: readonly string[] } {
   for (const dir of sysDirs) mkdirSync(join(root, 'sys', dir), { recursive: true });
   const { run, commands } = fakeMachine(root, fakeResult);
-  return { target: machineTarget({ root, run }), commands };
+  return { target: createMachineTarget({ root, run }), commands };
 }
 
 it('takes existing interfaces down and loads modules before writing the units', async () => {

@@ -2,7 +2,7 @@
 // JSON report.
 import { describe, expect, it } from 'vitest';
 import { checkUserData } from '../../src/check/check.js';
-import { checkReport } from '../../src/check/report.js';
+import { buildCheckReport } from '../../src/check/report.js';
 
 const text = '#cloud-config\nhostname: $name\ncoreos:\n  write-files: []\n  units: [{name: web}]\n';
 
@@ -43,7 +43,7 @@ describe('checkReport', () => {
       { file: 'b.yaml', check: checkUserData('#cloud-config\nhostnam: a\n') },
     ];
 
-    expect(checkReport(files)).toEqual({
+    expect(buildCheckReport(files)).toEqual({
       schema: 1,
       valid: false,
       files: [

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import Ajv from 'ajv';
 import { expect, it } from 'vitest';
 import { checkUserData } from '../../src/check/check.js';
-import { sarifReport } from '../../src/check/sarif.js';
+import { buildSarifReport } from '../../src/check/sarif.js';
 
 const requireJson = createRequire(import.meta.url);
 const corpusDir = join(import.meta.dirname, '../corpus');
@@ -19,13 +19,13 @@ it('conforms to the SARIF 2.1.0 schema', () => {
   ajv.addMetaSchema(requireJson('ajv/lib/refs/json-schema-draft-04.json') as object);
   const schema = requireJson('@microsoft/jest-sarif/lib/schemas/sarif-2.1.0-rtm.5.json') as object;
 
-  ajv.validate(schema, sarifReport(files, '1.2.3'));
+  ajv.validate(schema, buildSarifReport(files, '1.2.3'));
 
   expect(ajv.errorsText()).toBe('No errors');
 });
 
 it('gives each result a message, a source region and a rule with help text', () => {
-  const [{ tool, results }] = sarifReport(files, '1.2.3').runs;
+  const [{ tool, results }] = buildSarifReport(files, '1.2.3').runs;
 
   expect(results.length).toBeGreaterThan(80);
   for (const { ruleId, ruleIndex, message, locations } of results) {
@@ -44,7 +44,7 @@ it.each([
   ['a:b.yaml', 'a%3Ab.yaml'],
   ['/srv/ä.yaml', 'file:///srv/%C3%A4.yaml'],
 ])('converts the path %s to the URI %s', (file, uri) => {
-  const [{ results }] = sarifReport([{ file, check: checkUserData('') }], '1.2.3').runs;
+  const [{ results }] = buildSarifReport([{ file, check: checkUserData('') }], '1.2.3').runs;
 
   expect(results[0]?.locations[0].physicalLocation.artifactLocation).toEqual({ uri });
 });

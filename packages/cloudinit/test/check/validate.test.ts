@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { parseUserData } from '../../src/check/parse.js';
-import { renderPretty } from '../../src/check/findings/findings.js';
-import { renderReference } from '../../src/check/reference-report.js';
+import { formatFindingWithExcerpt } from '../../src/check/findings/findings.js';
+import { formatLegacyFinding } from '../../src/check/reference-report.js';
 
 /** Returns the findings for a cloud-config body, formatted as the original coreos-cloudinit prints them. */
 function referenceFindings(body: string): string[] {
-  return parseUserData(`#cloud-config\n${body}`).findings.map(renderReference);
+  return parseUserData(`#cloud-config\n${body}`).findings.map(formatLegacyFinding);
 }
 
 /** Returns the findings for a cloud-config body with their exact positions. */
@@ -171,7 +171,7 @@ describe('renderPretty', () => {
     const text = '#cloud-config\ncoreos:\n  etcd2:\n    advertise-client-url: http://x\n';
     const [finding] = parseUserData(text).findings;
 
-    expect(renderPretty(finding!, text, 'central.yaml')).toBe(
+    expect(formatFindingWithExcerpt(finding!, text, 'central.yaml')).toBe(
       [
         'central.yaml:4:5  warning: unrecognized key "advertise_client_url"',
         '  3 |   etcd2:',
@@ -185,6 +185,6 @@ describe('renderPretty', () => {
     const text = '#cloud-config\na: \u001b[31m\n';
     const [finding] = parseUserData(text).findings;
 
-    expect(renderPretty(finding!, text, 'x.yaml')).toContain('  2 | a: ?[31m');
+    expect(formatFindingWithExcerpt(finding!, text, 'x.yaml')).toContain('  2 | a: ?[31m');
   });
 });

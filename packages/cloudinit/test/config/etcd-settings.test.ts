@@ -1,13 +1,15 @@
 // Tests the translation of an etcd 0.4 section for etcd2.
 import { describe, expect, it } from 'vitest';
-import { etcd2FromEtcd, etcd2Section } from '../../src/config/etcd-settings.js';
-import { renderPretty } from '../../src/check/findings/findings.js';
+import { convertToEtcd2Settings, formatEtcd2Section } from '../../src/config/etcd-settings.js';
+import { formatFindingWithExcerpt } from '../../src/check/findings/findings.js';
 import { planCloudConfig } from '../../src/apply/plan.js';
 import { planBody, parseBody } from '../support/cloud-config.js';
 
 function translate(settings: Readonly<Record<string, string>>): Record<string, string> {
   const etcd = Object.entries(settings).map(([variable, value]) => ({ variable, value }));
-  return Object.fromEntries(etcd2FromEtcd(etcd).map(({ variable, value }) => [variable, value]));
+  return Object.fromEntries(
+    convertToEtcd2Settings(etcd).map(({ variable, value }) => [variable, value]),
+  );
 }
 
 const body = `coreos:
@@ -73,7 +75,7 @@ describe('a config for etcd 0.4', () => {
     const { advice, findings, config } = parseBody(body);
 
     expect(findings).toEqual([]);
-    expect(renderPretty(advice[0]!, `#cloud-config\n${body}`, 'a.yaml')).toBe(
+    expect(formatFindingWithExcerpt(advice[0]!, `#cloud-config\n${body}`, 'a.yaml')).toBe(
       `a.yaml:3:3  warning: these settings are for etcd 0.4, but Corral runs only etcd2, so they are translated for it
   2 | coreos:
   3 |   etcd:
@@ -85,7 +87,7 @@ describe('a config for etcd 0.4', () => {
     |     listen-client-urls: http://0.0.0.0:4001
     |     listen-peer-urls: http://0.0.0.0:7001`,
     );
-    const pasted = parseBody(`coreos:\n${etcd2Section(config.etcd2).join('\n')}\n`);
+    const pasted = parseBody(`coreos:\n${formatEtcd2Section(config.etcd2).join('\n')}\n`);
     expect(pasted.config.etcd2).toEqual(config.etcd2);
   });
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { hideSecrets } from '../../src/explain/secrets.js';
+import { redactSecrets } from '../../src/explain/secrets.js';
 
 it.each([
   ['ExecStart=/bin/db --password hunter7 --port 80', 'hunter7', '--port 80'],
@@ -7,7 +7,7 @@ it.each([
   ['Environment=DB_PASSWORD=hunter7 A=b', 'hunter7', 'A=b'],
   ['curl http://me:hunter7@db/x', 'hunter7', '@db/x'],
 ])('hides only the secret in %s', (line, secret, preserved) => {
-  const redacted = hideSecrets(line);
+  const redacted = redactSecrets(line);
 
   expect(redacted).not.toContain(secret);
   expect(redacted).toContain(preserved);
@@ -16,6 +16,6 @@ it.each([
 it.each(['--token-file /etc/a --password --port 80', 'the password is wrong'])(
   'leaves %s unchanged',
   (line) => {
-    expect(hideSecrets(line)).toBe(line);
+    expect(redactSecrets(line)).toBe(line);
   },
 );

@@ -3,14 +3,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CloudinitError } from '../../src/read/errors.js';
-import { convertNetconf, converters } from '../../src/netconf/index.js';
-import type { Converter } from '../../src/netconf/index.js';
+import { convertNetconf, netconfFormats } from '../../src/netconf/index.js';
+import type { NetconfFormat } from '../../src/netconf/index.js';
 
 /**
  * Converts `network`, and renders the result as text: the files, the interfaces to take down, the
  * kernel modules and the problems.
  */
-function convertToText(converter: Converter, network: unknown): string {
+function convertToText(converter: NetconfFormat, network: unknown): string {
   const { files, interfaces, modules, problems } = convertNetconf(converter, network);
   return [
     ...files.map(({ name, content }) => `== ${name}\n${content}`),
@@ -21,7 +21,7 @@ function convertToText(converter: Converter, network: unknown): string {
 }
 
 /** Test cases: a title, the converter, its input and the expected output. */
-const providerCases: readonly [string, Converter, unknown, string][] = [
+const providerCases: readonly [string, NetconfFormat, unknown, string][] = [
   [
     'a VLAN on a bond of two network cards',
     'debian',
@@ -349,7 +349,7 @@ describe('convertNetconf', () => {
   });
 
   const staticStanza = 'iface eth0 inet static\naddress 10.0.0.1\nnetmask 255.0.0.0\n';
-  it.each<[Converter, unknown, string]>([
+  it.each<[NetconfFormat, unknown, string]>([
     ['debian', 'address 10.0.0.1', 'missing stanza start "address 10.0.0.1"'],
     ['debian', 'auto', 'malformed stanza start "auto"'],
     ['debian', 'allow-hotplug eth0', 'unknown stanza "allow-hotplug"'],
@@ -464,7 +464,7 @@ describe('convertNetconf', () => {
     );
     const input = fc.oneof(
       fc.record({ converter: fc.constant('debian' as const), network: text }),
-      fc.record({ converter: fc.constantFrom(...converters), network: mutatedDocument() }),
+      fc.record({ converter: fc.constantFrom(...netconfFormats), network: mutatedDocument() }),
     );
     fc.assert(
       fc.property(input, ({ converter, network }) => {

@@ -4,8 +4,8 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readLibraryTree } from '../../src/read/library-tree.js';
-import { readFastTree } from '../../src/read/fast-tree.js';
+import { parseWithYamlLibrary } from '../../src/read/library-tree.js';
+import { tryParseSimpleYaml } from '../../src/read/fast-tree.js';
 
 const examplesDir = join(import.meta.dirname, '../../../../examples');
 const files = [join(import.meta.dirname, '../corpus'), examplesDir].flatMap((dir) =>
@@ -16,8 +16,8 @@ const files = [join(import.meta.dirname, '../corpus'), examplesDir].flatMap((dir
 
 /** Asserts that both parsers produce the same tree. Returns false if the fast parser does not support the text. */
 function compareWithLibrary(text: string): boolean {
-  const tree = readFastTree(text);
-  if (tree !== undefined) expect(tree, JSON.stringify(text)).toEqual(readLibraryTree(text));
+  const tree = tryParseSimpleYaml(text);
+  if (tree !== undefined) expect(tree, JSON.stringify(text)).toEqual(parseWithYamlLibrary(text));
   return tree !== undefined;
 }
 

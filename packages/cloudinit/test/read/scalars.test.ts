@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { resolvePlainScalar } from '../../src/read/scalars.js';
-import { readTree } from '../../src/read/tree.js';
+import { parseYamlTree } from '../../src/read/tree.js';
 
 describe('resolvePlainScalar', () => {
   const booleans =
@@ -62,7 +62,7 @@ describe('resolvePlainScalar', () => {
 
 describe('scalars in a document', () => {
   function parseValue(yaml: string): unknown {
-    const result = readTree(`a: ${yaml}\n`);
+    const result = parseYamlTree(`a: ${yaml}\n`);
     if (!result.ok || result.root.kind !== 'map') throw new Error('the document is not a map');
     const value = result.root.entries[0]!.value;
     return value.kind === 'scalar' ? [value.type, value.text] : value.kind;

@@ -1,5 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { environmentVariables, substitute, unresolvedNames } from '../../src/read/substitute.js';
+import {
+  environmentVariables,
+  substituteAddresses,
+  findUnresolvedVariables,
+} from '../../src/read/substitute.js';
 
 const addresses = { privateIpv4: '10.0.0.1', publicIpv4: '1.2.3.4', privateIpv6: '::1' };
 
@@ -18,17 +22,17 @@ describe('substitution', () => {
     ['$public_ipv4$public_ipv4', '1.2.3.4$public_ipv4'],
     ['$public_ipv4$private_ipv4', '1.2.3.410.0.0.1'],
   ])('turns %j into %j', (text, expected) => {
-    expect(substitute(text, addresses)).toBe(expected);
+    expect(substituteAddresses(text, addresses)).toBe(expected);
   });
 
   it('inserts an address literally, even if it contains replacement patterns', () => {
-    expect(substitute('a $private_ipv4', { privateIpv4: "$& $1 $'" })).toBe("a $& $1 $'");
+    expect(substituteAddresses('a $private_ipv4', { privateIpv4: "$& $1 $'" })).toBe("a $& $1 $'");
   });
 
   it('lists the variables that have no address', () => {
     const text = 'a $private_ipv4 $public_ipv4 \\$public_ipv6 $private_ipv6';
 
-    expect(unresolvedNames(text, { privateIpv4: '10.0.0.1', publicIpv4: '' })).toEqual([
+    expect(findUnresolvedVariables(text, { privateIpv4: '10.0.0.1', publicIpv4: '' })).toEqual([
       '$public_ipv4',
       '$private_ipv6',
     ]);

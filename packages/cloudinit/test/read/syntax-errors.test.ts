@@ -2,7 +2,7 @@
 // coreos-cloudinit's report format, it has libyaml's message and line number instead.
 import { describe, expect, it } from 'vitest';
 import { parseUserData } from '../../src/check/parse.js';
-import { renderReference } from '../../src/check/reference-report.js';
+import { formatLegacyFinding } from '../../src/check/reference-report.js';
 
 const mappingValuesMessage = 'mapping values are not allowed in this context';
 const missingColonMessage = "could not find expected ':'";
@@ -106,7 +106,7 @@ describe('YAML syntax errors', () => {
     const [finding] = parseUserData(`#cloud-config\n${body}`).findings;
 
     expect(`${finding?.line}:${finding?.column} ${finding?.hint}`).toBe(expectedHint);
-    expect(renderReference(finding!)).toBe(expectedReference);
+    expect(formatLegacyFinding(finding!)).toBe(expectedReference);
   });
 
   it('reports {{token}} as an unfilled template, except in the reference report', () => {
@@ -118,6 +118,8 @@ describe('YAML syntax errors', () => {
       line: 2,
       column: 30,
     });
-    expect(renderReference(finding!)).toMatch(/^line 1: error: invalid map key: map\[interface/);
+    expect(formatLegacyFinding(finding!)).toMatch(
+      /^line 1: error: invalid map key: map\[interface/,
+    );
   });
 });

@@ -14,7 +14,7 @@ function fakeSource(type: string, clock: ManualClock, availableAtMs: number, may
   const source: DataSource = {
     type,
     location: type,
-    mayAppear,
+    mayBecomeAvailable: mayAppear,
     checkAvailability,
     userData: () => Buffer.alloc(0),
   };

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ManualClock } from '@corral/kit/testing';
 import type { ProgramResult, ProgramRunner } from '@corral/units';
 import { runCloudinit } from '../../src/program/run.js';
-import type { Machine } from '../../src/sources/data-source.js';
+import type { HostSystem } from '../../src/sources/data-source.js';
 import { writeFileIn, temporaryDir, dumpTree } from './temporary-dir.js';
 
 export type Result = {
@@ -30,7 +30,7 @@ export class AutoAdvanceClock extends ManualClock {
 export function fakeMachine(
   root: string,
   fakeResult: (commandLine: string) => ProgramResult | undefined = () => undefined,
-): Machine & { readonly clock: AutoAdvanceClock; readonly commands: readonly string[] } {
+): HostSystem & { readonly clock: AutoAdvanceClock; readonly commands: readonly string[] } {
   const commands: string[] = [];
   const run: ProgramRunner = (program, args) => {
     const commandLine = [program, ...args].join(' ');
@@ -43,7 +43,7 @@ export function fakeMachine(
 export async function runProgram(
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
-  machine: Machine = fakeMachine('/nonexistent'),
+  machine: HostSystem = fakeMachine('/nonexistent'),
 ): Promise<Result> {
   let [stdout, stderr] = ['', ''];
   const io = {

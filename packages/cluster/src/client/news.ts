@@ -3,7 +3,7 @@
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { describeFault } from '@corral/trials';
-import type { Timeline, Mark } from '@corral/trials';
+import type { Timeline, TimelineEvent } from '@corral/trials';
 import type { KeeperLink } from './keeper-link.js';
 import { doneAt, lastIdOf } from '../model/news/event-times.js';
 import type { ClusterNews, ClusterEvent, Past } from '../model/news/news.js';
@@ -87,11 +87,11 @@ export class PastReader {
 function marksOf(
   events: readonly ClusterEvent[],
   clock: Pick<Clock, 'now' | 'wallTime'>,
-): readonly Mark[] {
+): readonly TimelineEvent[] {
   const ahead = clock.now() - clock.wallTime();
   /** By fault, from the last event to the first: a cluster that starts again counts its faults anew. */
   const ends = new Map<number | null, number>();
-  const marks = events.toReversed().flatMap((event): Mark[] => {
+  const marks = events.toReversed().flatMap((event): TimelineEvent[] => {
     const at = event.at + ahead;
     switch (event.kind) {
       case 'fault': {

@@ -2,7 +2,7 @@
 // requests to this machine, so a POST must come from our own page or from no page at all.
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { checkHostAndOrigin } from '@corral/kit';
-import { commonHeaders } from '@corral/validator';
+import { securityHeaders } from '@corral/validator';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { refuse, refuseRequest } from './refusals.js';
 
@@ -18,7 +18,7 @@ export function guard(
   const lost = `this URL does not contain the cluster's current token: run ${remedy} to get the correct URL`;
   const cure = (): string => `use the URL that ${remedy} prints`;
   app.addHook('onRequest', async (request, reply) => {
-    reply.headers(commonHeaders);
+    reply.headers(securityHeaders);
     const names = hasAnyName ? [request.hostname] : [];
     const foreign = checkHostAndOrigin(request.headers, names, cure) ?? foreignWrite(request);
     if (foreign !== undefined) {

@@ -2,7 +2,7 @@
 // (Prometheus documentation, exposition formats, text version 0.0.4)
 import type { NodeStatus } from '@corral/cluster';
 import { lastIdOf } from '@corral/cluster/words';
-import { DurationHistogram, exponentialBuckets, renderFamily } from '@corral/kit';
+import { DurationHistogram, exponentialBuckets, renderMetricFamily } from '@corral/kit';
 import type { FastifyInstance } from 'fastify';
 import type { Source } from './source.js';
 
@@ -15,7 +15,7 @@ export function metricRoutes(app: FastifyInstance, source: Source): void {
     const [members] = await Promise.all([Promise.all(nodes.map(figuresOf)), failovers.learn()]);
     const lines = [
       '# HELP corral_node_up Whether the node is running.',
-      ...renderFamily('corral_node_up', 'gauge', nodes.map(upOf)),
+      ...renderMetricFamily('corral_node_up', 'gauge', nodes.map(upOf)),
       ...failovers.render(),
       ...mergeMetrics(members.flat()),
     ];

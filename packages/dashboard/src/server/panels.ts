@@ -2,7 +2,7 @@
 import { ClientError, EtcdApiError } from '@corral/etcd-client';
 import { ClusterError, errorMessage, randomPrng } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { LocksmithError, RebootLock, lockGroups } from '@corral/locksmith';
+import { LocksmithError, RebootLock, listLockGroups } from '@corral/locksmith';
 import type { FastifyInstance } from 'fastify';
 import type { Discovery, Locks } from './wire.js';
 import type { Source } from './source.js';
@@ -21,7 +21,7 @@ export function panelRoutes(app: FastifyInstance, source: Source, clock: Clock):
 async function locks(source: Source, clock: Clock): Promise<Locks> {
   const etcd = await source.client({ role: 'central', timeoutMs: answerLimitMs });
   try {
-    const groups = await lockGroups(etcd);
+    const groups = await listLockGroups(etcd);
     return await Promise.all(
       groups.map((group) => {
         const lock = new RebootLock({ etcd, group, clock, prng: randomPrng() });

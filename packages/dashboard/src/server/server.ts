@@ -2,7 +2,7 @@
 import type { AddressInfo } from 'node:net';
 import { bracketHost, noSchemaController, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { pagePolicy, validatorRoutes } from '@corral/validator';
+import { buildContentSecurityPolicy, validatorRoutes } from '@corral/validator';
 import fastify from 'fastify';
 import type { FastifyInstance, RouteOptions } from 'fastify';
 import { page } from '#page';
@@ -36,7 +36,7 @@ export type RunningDashboard = {
 };
 
 // The page shows the validator within itself.
-const policy = pagePolicy(page, ["frame-src 'self'"]);
+const policy = buildContentSecurityPolicy(page, ["frame-src 'self'"]);
 
 /** Listens itself. The keeper's child gets its connections otherwise: main.ts. */
 export async function startDashboard(

@@ -1,6 +1,6 @@
 // Keys, logs, units, locks and the discovery token, with a real store behind a fake cluster.
 import { poll, randomPrng, systemClock } from '@corral/kit';
-import { rawFetch, refusingUrl } from '@corral/kit/testing';
+import { rawFetch, connectionRefusedUrl } from '@corral/kit/testing';
 import { RebootLock } from '@corral/locksmith';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startDashboard } from '../../src/index.js';
@@ -197,7 +197,7 @@ it('the discovery token has its seats in the order in which they were taken', as
 
 it('without a store that answers, keys and locks say so', async () => {
   const none = new FakeSource();
-  none.useStore(await refusingUrl());
+  none.useStore(await connectionRefusedUrl());
   const other = await startDashboard({ source: none, token: 'secret' });
   const answers = await Promise.all(
     ['keys/a', 'locks'].map((path) => rawFetch(`${other.url}api/v1/${path}`)),

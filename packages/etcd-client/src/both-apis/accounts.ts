@@ -2,7 +2,7 @@
 import type { Permissions } from '../auth.js';
 
 /** A change to users, roles or the authentication status. */
-export type Change =
+export type AccountChange =
   | { readonly kind: 'add user' | 'set password'; readonly user: string; readonly password: string }
   | { readonly kind: 'remove user'; readonly user: string }
   | RolesChange
@@ -26,7 +26,7 @@ export type PermissionChange = {
   readonly write: boolean | undefined;
 };
 
-export type Outcome = {
+export type ChangeOutcome = {
   /** False if the change was skipped or the API was already in the requested state. */
   readonly changed: boolean;
   /** The reason why the change, or part of it, was not applied. */
@@ -42,7 +42,7 @@ export type Grant = {
 };
 
 /** Manages the users and roles of one API version. Methods reject with the errors of that API's client. */
-export interface Accounts {
+export interface AccountsApi {
   readonly api: 'v2' | 'v3';
   /** False when the server does not serve this API. */
   isServed(): Promise<boolean>;
@@ -51,7 +51,7 @@ export interface Accounts {
   /** Whether a request failed only because its user or role is missing, or because the change was already made. */
   isStateConflict(error: unknown): boolean;
   /** Applies a change. Idempotent. */
-  apply(change: Change): Promise<Outcome>;
+  apply(change: AccountChange): Promise<ChangeOutcome>;
   isEnabled(): Promise<boolean>;
   users(): Promise<readonly string[]>;
   roles(): Promise<readonly string[]>;
@@ -64,10 +64,10 @@ export const rootName = 'root';
 /** In v2, the role that applies to requests without credentials. In v3, the name has no special meaning. */
 export const guestName = 'guest';
 
-export const changed: Outcome = { changed: true };
-export const unchanged: Outcome = { changed: false };
+export const changed: ChangeOutcome = { changed: true };
+export const unchanged: ChangeOutcome = { changed: false };
 
-export function skipped(reason: string): Outcome {
+export function skipped(reason: string): ChangeOutcome {
   return { changed: false, skipped: reason };
 }
 
@@ -75,7 +75,10 @@ export function skipped(reason: string): Outcome {
  * Awaits `request`. Resolves to undefined if it fails with a state conflict: the user or role does
  * not exist, or the change was already made.
  */
-export async function unlessMissing<T>(api: Accounts, request: Promise<T>): Promise<T | undefined> {
+export async function undefinedOnConflict<T>(
+  api: AccountsApi,
+  request: Promise<T>,
+): Promise<T | undefined> {
   try {
     return await request;
   } catch (error) {

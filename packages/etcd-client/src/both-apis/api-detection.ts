@@ -1,7 +1,7 @@
 // Detects whether the cluster that a command targets also serves the other API.
 import { parseJson } from '../responses.js';
-import { EtcdSender } from '../sender.js';
-import type { Attempt, EtcdClientOptions } from '../sender.js';
+import { FailoverSender } from '../sender.js';
+import type { FailedAttempt, EtcdClientOptions } from '../sender.js';
 import { ClientError } from '../errors.js';
 import { Etcd3ApiError } from '../v3/errors.js';
 
@@ -12,8 +12,11 @@ const grpcUnimplemented = 12;
  * a certificate makes v3 calls over gRPC, and cannot tell a server without gRPC from one that is
  * down.
  */
-export async function reportsV3(options: EtcdClientOptions, signal: AbortSignal): Promise<boolean> {
-  const sender = new EtcdSender({ ...options, rounds: 1 });
+export async function isServerV3OrLater(
+  options: EtcdClientOptions,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const sender = new FailoverSender({ ...options, rounds: 1 });
   try {
     const request = { method: 'GET', path: '/version', signal } as const;
     const { body } = await sender.send(request, { idempotent: true });
@@ -28,7 +31,7 @@ export async function reportsV3(options: EtcdClientOptions, signal: AbortSignal)
 export function isApiMissingError(error: unknown): boolean {
   if (error instanceof Etcd3ApiError) return error.status === grpcUnimplemented;
   if (!(error instanceof ClientError)) return false;
-  const attempts = (error.details['attempts'] ?? []) as readonly Attempt[];
+  const attempts = (error.details['attempts'] ?? []) as readonly FailedAttempt[];
   return attempts.some(({ lacksApi }) => lacksApi === true);
 }
 

@@ -7,40 +7,40 @@ import { errorText } from '../command-line/error-text.js';
 import type { Io } from '../command-line/io.js';
 import { ClientError } from '../errors.js';
 import { skipped } from './accounts.js';
-import type { Accounts, Change, Grant, Outcome } from './accounts.js';
+import type { AccountsApi, AccountChange, Grant, ChangeOutcome } from './accounts.js';
 import {
-  commandVariable,
+  etcdctlCommandVariable,
   gatewayWarning,
-  createLauncher,
+  createCommandPrefixer,
   v2Warnings,
   v3Warnings,
 } from './unprotected-keys.js';
-import type { Launcher } from './unprotected-keys.js';
+import type { CommandPrefixer } from './unprotected-keys.js';
 import { V2Accounts } from './v2-accounts.js';
 import { V3Accounts } from './v3-accounts.js';
 
 const retryAdvice = 'Fix the cause and retry the command to complete it.';
 
-export class BothAccounts implements Disposable {
+export class DualApiAccounts implements Disposable {
   readonly #v2: V2Accounts;
   readonly #v3: V3Accounts;
-  readonly #primary: Accounts;
-  readonly #other: Accounts;
+  readonly #primary: AccountsApi;
+  readonly #secondary: AccountsApi;
   readonly #stderr: Io['stderr'];
-  readonly #launcher: Launcher | undefined;
+  readonly #commandPrefixer: CommandPrefixer | undefined;
 
   constructor(
-    primaryApi: Accounts['api'],
+    primaryApi: AccountsApi['api'],
     options: EtcdClientOptions,
     { signal, stderr, environment }: Pick<Io, 'signal' | 'stderr' | 'environment'>,
   ) {
     this.#v2 = new V2Accounts(options, signal);
     this.#v3 = new V3Accounts(options, signal);
-    [this.#primary, this.#other] =
+    [this.#primary, this.#secondary] =
       primaryApi === 'v2' ? [this.#v2, this.#v3] : [this.#v3, this.#v2];
     this.#stderr = stderr;
-    const command = environment[commandVariable];
-    this.#launcher = command === undefined ? undefined : createLauncher(command);
+    const command = environment[etcdctlCommandVariable];
+    this.#commandPrefixer = command === undefined ? undefined : createCommandPrefixer(command);
   }
 
   /**
@@ -48,41 +48,44 @@ export class BothAccounts implements Disposable {
    * secondary. If only the secondary needed the change, resolves to undefined. A command that
    * failed halfway can therefore be retried.
    */
-  async change<T>(change: Change, request: () => Promise<T>): Promise<T | undefined> {
-    const [primary, other] = [this.#primary, this.#other];
+  async change<T>(change: AccountChange, request: () => Promise<T>): Promise<T | undefined> {
+    const [primary, secondary] = [this.#primary, this.#secondary];
     // No transaction spans both APIs. Check access to both first, so that one does not apply a
     // change that the other rejects. A fault between the two requests or a concurrent command can
     // still make them diverge.
     await primary.checkAccess();
-    const isOtherServed = await this.#checkOther();
+    const isSecondaryServed = await this.#checkSecondaryAccess();
     // Read the guest permissions now, because reading them requires credentials once auth is enabled.
     const needsGuestPermissions =
-      change.kind === 'enable' && (primary === this.#v2 || isOtherServed);
+      change.kind === 'enable' && (primary === this.#v2 || isSecondaryServed);
     const guest = needsGuestPermissions ? await this.#v2.guestPermissions() : undefined;
-    const clashOutcome = isOtherServed ? await this.#checkNameClash(change) : undefined;
+    const clashOutcome = isSecondaryServed ? await this.#checkNameClash(change) : undefined;
 
     let result: T | undefined;
     let conflict: { readonly error: unknown } | undefined;
     try {
       result = await request();
     } catch (error) {
-      if (isOtherServed && error instanceof ClientError && error.code === 'E_UNKNOWN_OUTCOME') {
-        const state = `The ${other.api} API was not changed.`;
+      if (isSecondaryServed && error instanceof ClientError && error.code === 'E_UNKNOWN_OUTCOME') {
+        const state = `The ${secondary.api} API was not changed.`;
         throw commandError(`${error.message}\n${state} ${retryAdvice}`, error);
       }
-      if (!isOtherServed || !primary.isStateConflict(error)) throw error;
+      if (!isSecondaryServed || !primary.isStateConflict(error)) throw error;
       // v2 rejects a request if some of its roles or permissions are already in the requested
       // state. Keep that error, because scripts rely on it.
       if (primary === this.#v2 && (await this.#v2.isPartlyGranted(change))) throw error;
       conflict = { error };
     }
-    const outcomes = new Map<Accounts, Outcome>();
-    if (isOtherServed) {
+    const outcomes = new Map<AccountsApi, ChangeOutcome>();
+    if (isSecondaryServed) {
       const isPrimaryChanged = conflict === undefined;
-      outcomes.set(other, clashOutcome ?? (await this.#applyToOther(change, isPrimaryChanged)));
+      outcomes.set(
+        secondary,
+        clashOutcome ?? (await this.#applyToSecondary(change, isPrimaryChanged)),
+      );
     }
     if (conflict !== undefined) {
-      if (outcomes.get(other)?.changed !== true) throw conflict.error;
+      if (outcomes.get(secondary)?.changed !== true) throw conflict.error;
       outcomes.set(primary, await primary.apply(await this.#changeToMirror(change)));
     }
     if (change.kind === 'enable') this.#warnAboutUnprotectedKeys(outcomes, guest);
@@ -95,36 +98,40 @@ export class BothAccounts implements Disposable {
   }
 
   async users(): Promise<readonly string[]> {
-    return sortedUnion(await this.#read((api) => api.users()));
+    return sortedUnion(await this.#readBoth((api) => api.users()));
   }
 
   async roles(): Promise<readonly string[]> {
-    return sortedUnion(await this.#read((api) => api.roles()));
+    return sortedUnion(await this.#readBoth((api) => api.roles()));
   }
 
   async rolesOf(user: string): Promise<readonly string[]> {
-    return sortedUnion(await this.#read((api) => api.rolesOf(user)));
+    return sortedUnion(await this.#readBoth((api) => api.rolesOf(user)));
   }
 
   /** Lists the role's permissions in the primary API, followed by those that only the secondary API has. */
   async permissionsOf(role: string): Promise<Permissions> {
-    const [primary, other] = await this.#read((api) => api.grantsOf(role));
+    const [primary, secondary] = await this.#readBoth((api) => api.grantsOf(role));
     const isInPrimary = ({ access, pattern }: Grant): boolean =>
       pattern !== undefined &&
       primary.some((grant) => grant.access === access && grant.pattern === pattern);
-    const otherOnly = other
+    const secondaryOnly = secondary
       .filter((grant) => !isInPrimary(grant))
-      .map((grant) => ({ ...grant, text: `${grant.text} (${this.#other.api} only)` }));
+      .map((grant) => ({ ...grant, text: `${grant.text} (${this.#secondary.api} only)` }));
     const formatGrants = (access: Grant['access']): readonly string[] =>
-      [...primary, ...otherOnly].filter((grant) => grant.access === access).map(({ text }) => text);
+      [...primary, ...secondaryOnly]
+        .filter((grant) => grant.access === access)
+        .map(({ text }) => text);
     return { read: formatGrants('read'), write: formatGrants('write') };
   }
 
   /** Warns if authentication is enabled in only one API. `isEnabled` is the status in the primary API. */
   async warnIfAuthStatusDiffers(isEnabled: boolean): Promise<void> {
-    const other = await this.#readOther((api) => api.isEnabled());
-    if (other === undefined || other === isEnabled) return;
-    this.#warn(`authentication is ${other ? 'enabled' : 'disabled'} in the ${this.#other.api} API`);
+    const secondary = await this.#readSecondary((api) => api.isEnabled());
+    if (secondary === undefined || secondary === isEnabled) return;
+    this.#warn(
+      `authentication is ${secondary ? 'enabled' : 'disabled'} in the ${this.#secondary.api} API`,
+    );
   }
 
   [Symbol.dispose](): void {
@@ -133,16 +140,16 @@ export class BothAccounts implements Disposable {
   }
 
   /** Checks access to the secondary API. Resolves to false if the server does not serve it. */
-  async #checkOther(): Promise<boolean> {
-    const [primary, other] = [this.#primary, this.#other];
+  async #checkSecondaryAccess(): Promise<boolean> {
+    const [primary, secondary] = [this.#primary, this.#secondary];
     try {
-      if (!(await other.isServed())) return false;
-      await other.checkAccess();
+      if (!(await secondary.isServed())) return false;
+      await secondary.checkAccess();
       return true;
     } catch (error) {
       const advice = `To change only the ${primary.api} API, set ETCDCTL_API=${primary.api.slice(1)}.`;
       throw commandError(
-        `${other.api} API: ${errorText(error)}\nNothing was changed. ${advice}`,
+        `${secondary.api} API: ${errorText(error)}\nNothing was changed. ${advice}`,
         error,
       );
     }
@@ -152,10 +159,10 @@ export class BothAccounts implements Disposable {
    * Returns a "skipped" outcome if `user add` names a user that exists only in the secondary API.
    * That user may be a different person, whose password must not be replaced.
    */
-  async #checkNameClash(change: Change): Promise<Outcome | undefined> {
+  async #checkNameClash(change: AccountChange): Promise<ChangeOutcome | undefined> {
     if (change.kind !== 'add user') return undefined;
     const { user } = change;
-    if (!(await this.#other.users()).includes(user)) return undefined;
+    if (!(await this.#secondary.users()).includes(user)) return undefined;
     if ((await this.#primary.users()).includes(user)) return undefined;
     return skipped(`it already has a user ${user}, whose password was not changed`);
   }
@@ -165,7 +172,7 @@ export class BothAccounts implements Disposable {
    * another range with the same v2 pattern may still grant the access. Such a revocation is left
    * out.
    */
-  async #changeToMirror(change: Change): Promise<Change> {
+  async #changeToMirror(change: AccountChange): Promise<AccountChange> {
     const isV3PermissionChange = change.kind === 'set permission' && this.#primary === this.#v3;
     return isV3PermissionChange ? this.#v3.preserveRemainingGrants(change) : change;
   }
@@ -175,30 +182,33 @@ export class BothAccounts implements Disposable {
    * permissions, and is undefined if the server lacks the v2 API.
    */
   #warnAboutUnprotectedKeys(
-    outcomes: ReadonlyMap<Accounts, Outcome>,
+    outcomes: ReadonlyMap<AccountsApi, ChangeOutcome>,
     guest: Permissions | undefined,
   ): void {
     const warnings = [
-      ...v3Warnings(outcomes.get(this.#v3)?.skipped, this.#launcher),
+      ...v3Warnings(outcomes.get(this.#v3)?.skipped, this.#commandPrefixer),
       ...(this.#v3.lacksGateway ? [gatewayWarning] : []),
       ...(guest === undefined
         ? []
-        : v2Warnings(outcomes.get(this.#v2)?.skipped, guest, this.#launcher)),
+        : v2Warnings(outcomes.get(this.#v2)?.skipped, guest, this.#commandPrefixer)),
     ];
     for (const warning of warnings) this.#warn(warning);
   }
 
-  async #applyToOther(change: Change, isPrimaryChanged: boolean): Promise<Outcome> {
-    const [primary, other] = [this.#primary, this.#other];
+  async #applyToSecondary(
+    change: AccountChange,
+    isPrimaryChanged: boolean,
+  ): Promise<ChangeOutcome> {
+    const [primary, secondary] = [this.#primary, this.#secondary];
     try {
-      return await other.apply(await this.#changeToMirror(change));
+      return await secondary.apply(await this.#changeToMirror(change));
     } catch (error) {
       const state = `The ${primary.api} API ${isPrimaryChanged ? 'has the change' : 'was not changed'}.`;
       const advice =
         change.kind === 'add user'
-          ? `To complete it: ETCDCTL_API=${other.api.slice(1)} etcdctl user add ${change.user}`
+          ? `To complete it: ETCDCTL_API=${secondary.api.slice(1)} etcdctl user add ${change.user}`
           : retryAdvice;
-      throw commandError(`${other.api} API: ${errorText(error)}\n${state} ${advice}`, error);
+      throw commandError(`${secondary.api} API: ${errorText(error)}\n${state} ${advice}`, error);
     }
   }
 
@@ -206,25 +216,27 @@ export class BothAccounts implements Disposable {
    * Runs `query` on both APIs. Rethrows the primary API's error if it rejects the request, or if
    * neither API has the item.
    */
-  async #read<T>(
-    query: (api: Accounts) => Promise<readonly T[]>,
+  async #readBoth<T>(
+    query: (api: AccountsApi) => Promise<readonly T[]>,
   ): Promise<readonly [primary: readonly T[], other: readonly T[]]> {
     try {
-      return [await query(this.#primary), (await this.#readOther(query)) ?? []];
+      return [await query(this.#primary), (await this.#readSecondary(query)) ?? []];
     } catch (error) {
-      const other = this.#primary.isStateConflict(error) ? await this.#readOther(query) : undefined;
-      if (other === undefined) throw error;
-      return [[], other];
+      const secondary = this.#primary.isStateConflict(error)
+        ? await this.#readSecondary(query)
+        : undefined;
+      if (secondary === undefined) throw error;
+      return [[], secondary];
     }
   }
 
-  async #readOther<T>(query: (api: Accounts) => Promise<T>): Promise<T | undefined> {
-    const other = this.#other;
+  async #readSecondary<T>(query: (api: AccountsApi) => Promise<T>): Promise<T | undefined> {
+    const secondary = this.#secondary;
     try {
-      return (await other.isServed()) ? await query(other) : undefined;
+      return (await secondary.isServed()) ? await query(secondary) : undefined;
     } catch (error) {
-      if (!other.isStateConflict(error)) {
-        this.#warn(`could not read the ${other.api} API: ${errorText(error)}`);
+      if (!secondary.isStateConflict(error)) {
+        this.#warn(`could not read the ${secondary.api} API: ${errorText(error)}`);
       }
       return undefined;
     }

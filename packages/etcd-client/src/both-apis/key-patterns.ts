@@ -5,7 +5,7 @@ import { endOfPrefix } from '../v3/bytes.js';
 /** A v3 key range. Both fields are byte strings, with one character per byte. */
 export type KeyRange = { readonly key: string; readonly rangeEnd: string };
 
-export const openEnd = '\0';
+export const openRangeEnd = '\0';
 
 /**
  * Converts a v3 range to a v2 pattern. Returns undefined if the range is neither a single key nor a
@@ -13,10 +13,10 @@ export const openEnd = '\0';
  * one.
  */
 export function rangeToPattern({ key, rangeEnd }: KeyRange): string | undefined {
-  if (rangeEnd === openEnd && (key === openEnd || key === '')) return '/*';
+  if (rangeEnd === openRangeEnd && (key === openRangeEnd || key === '')) return '/*';
   const text = Buffer.from(key, 'latin1').toString();
   // JSON can only carry valid UTF-8.
-  if (key === openEnd || toByteString(text) !== key) return undefined;
+  if (key === openRangeEnd || toByteString(text) !== key) return undefined;
   const path = text.startsWith('/') ? text : `/${text}`;
   if (rangeEnd === '') return path.endsWith('*') ? undefined : path;
   return rangeEnd === endOfPrefix(key) ? `${path}*` : undefined;
@@ -33,6 +33,6 @@ export function formatRange({ key, rangeEnd }: KeyRange): string {
   if (rangeEnd === '') return fromByteString(key);
   const prefix = key !== '' && endOfPrefix(key) === rangeEnd ? ` (prefix ${key})` : '';
   return fromByteString(
-    `[${key}, ${rangeEnd === openEnd ? '<open ended>' : `${rangeEnd})`}${prefix}`,
+    `[${key}, ${rangeEnd === openRangeEnd ? '<open ended>' : `${rangeEnd})`}${prefix}`,
   );
 }

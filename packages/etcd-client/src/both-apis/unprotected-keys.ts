@@ -8,15 +8,15 @@ import type { EtcdClient } from '../etcd-client.js';
 import { isEtcd3Failure } from '../v3/errors.js';
 import type { Etcd3Client } from '../v3/etcd3-client.js';
 import { guestName } from './accounts.js';
-import type { Accounts } from './accounts.js';
+import type { AccountsApi } from './accounts.js';
 import { isApiMissingError, httpStatusOf } from './api-detection.js';
 
-type Api = Accounts['api'];
+type Api = AccountsApi['api'];
 
 /** Returns the command prefix that runs etcdctl with the given API, for use in suggested commands. */
-export type Launcher = (api: Api) => string;
+export type CommandPrefixer = (api: Api) => string;
 
-export function createLauncher(etcdctl: string): Launcher {
+export function createCommandPrefixer(etcdctl: string): CommandPrefixer {
   return (api) => `ETCDCTL_API=${api.slice(1)} ${etcdctl}`;
 }
 
@@ -24,9 +24,9 @@ export function createLauncher(etcdctl: string): Launcher {
  * The environment variable in which `corral etcdctl` passes its own command line. Suggested
  * commands use it, because a bare `etcdctl` would not find the cluster.
  */
-export const commandVariable = 'CORRAL_ETCDCTL_COMMAND';
+export const etcdctlCommandVariable = 'CORRAL_ETCDCTL_COMMAND';
 
-const defaultLauncher = createLauncher('etcdctl');
+const defaultCommandPrefixer = createCommandPrefixer('etcdctl');
 
 export const gatewayWarning =
   "v3 keys may remain unprotected: the server's JSON gateway is disabled, so the v3 API " +
@@ -36,7 +36,7 @@ const allKeys: Permissions = { read: ['/*'], write: ['/*'] };
 const noKeys: Permissions = { read: [], write: [] };
 
 /** Returns the permissions that v2 requests without credentials have once authentication is enabled. */
-export async function guestPermissions(
+export async function fetchGuestPermissions(
   { auth }: EtcdClient,
   callOptions: CallOptions = {},
 ): Promise<Permissions> {
@@ -58,16 +58,16 @@ export async function guestPermissions(
 export function v2Warnings(
   disabledReason: string | undefined,
   guest: Permissions | undefined,
-  launcher?: Launcher,
+  commandPrefixer?: CommandPrefixer,
 ): readonly string[] {
-  const asRoot = `${launcher?.('v2') ?? 'etcdctl'} -u root`;
+  const asRoot = `${commandPrefixer?.('v2') ?? 'etcdctl'} -u root`;
   const guestGrants = groupByPattern(guest ?? allKeys);
   const revokeCommands = guestGrants.map(
     ({ pattern, accesses }) =>
       `${asRoot} role revoke guest --path ${shellQuote(pattern)} --${accesses.join('')}`,
   );
   if (disabledReason !== undefined) {
-    const commands = [...enableAuthCommands('v2', launcher), ...revokeCommands];
+    const commands = [...enableAuthCommands('v2', commandPrefixer), ...revokeCommands];
     return [formatAdvice(`all v2 keys remain unprotected: ${disabledReason}`, commands)];
   }
   if (guest === undefined) {
@@ -94,12 +94,12 @@ export function v2Warnings(
  */
 export function v3Warnings(
   disabledReason: string | undefined,
-  launcher?: Launcher,
+  commandPrefixer?: CommandPrefixer,
 ): readonly string[] {
   if (disabledReason === undefined) return [];
   const membersNote = 'Members can be changed through v3 without a password, as in etcd 3.4';
   const problem = `all v3 keys remain unprotected: ${disabledReason}. ${membersNote}`;
-  return [formatAdvice(problem, enableAuthCommands('v3', launcher))];
+  return [formatAdvice(problem, enableAuthCommands('v3', commandPrefixer))];
 }
 
 /**
@@ -111,20 +111,20 @@ export async function unprotectedKeyWarnings(
   clients: { readonly v2: EtcdClient; readonly v3: Etcd3Client | undefined },
   etcdctl: string,
 ): Promise<readonly string[]> {
-  const launcher = createLauncher(etcdctl);
+  const commandPrefixer = createCommandPrefixer(etcdctl);
   const disabledReason = 'ETCDCTL_API is set';
   const checkV2 = async (): Promise<readonly string[]> => {
-    if (await clients.v2.auth.isEnabled()) return v2Warnings(undefined, undefined, launcher);
+    if (await clients.v2.auth.isEnabled()) return v2Warnings(undefined, undefined, commandPrefixer);
     return v2Warnings(
       api === 'v2' ? undefined : disabledReason,
-      await guestPermissions(clients.v2),
-      launcher,
+      await fetchGuestPermissions(clients.v2),
+      commandPrefixer,
     );
   };
   const checkV3 = async (): Promise<readonly string[]> => {
     if (api === 'v3' || clients.v3 === undefined) return [];
     await clients.v3.get('health');
-    return v3Warnings(disabledReason, launcher);
+    return v3Warnings(disabledReason, commandPrefixer);
   };
   const warnings = await Promise.all([
     checkV2().catch((error: unknown) => checkFailureWarnings('v2', error)),
@@ -154,8 +154,8 @@ function groupByPattern(
   }));
 }
 
-function enableAuthCommands(api: Api, launcher = defaultLauncher): readonly string[] {
-  return [`${launcher(api)} user add root`, `${launcher(api)} auth enable`];
+function enableAuthCommands(api: Api, commandPrefixer = defaultCommandPrefixer): readonly string[] {
+  return [`${commandPrefixer(api)} user add root`, `${commandPrefixer(api)} auth enable`];
 }
 
 function formatAdvice(problem: string, commands: readonly string[]): string {
@@ -169,9 +169,17 @@ function formatProtectCommands(commands: readonly string[]): string {
 // Deprecated aliases for names that earlier releases exported.
 export {
   /** @deprecated Use `createCommandPrefixer`. */
-  createLauncher as launcherOf,
+  createCommandPrefixer as launcherOf,
 };
 export {
   /** @deprecated Use `unprotectedKeyWarnings`. */
   unprotectedKeyWarnings as openKeyWarnings,
+};
+export {
+  /** @deprecated Use `fetchGuestPermissions`. */
+  fetchGuestPermissions as guestPermissions,
+  /** @deprecated Use `CommandPrefixer`. */
+  type CommandPrefixer as Launcher,
+  /** @deprecated Use `etcdctlCommandVariable`. */
+  etcdctlCommandVariable as commandVariable,
 };

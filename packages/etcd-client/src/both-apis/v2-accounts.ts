@@ -3,15 +3,22 @@ import type { Permissions } from '../auth.js';
 import type { CallOptions, EtcdClientOptions } from '../sender.js';
 import { isEtcdError } from '../errors.js';
 import { EtcdClient } from '../etcd-client.js';
-import { changed, guestName, rootName, skipped, unchanged, unlessMissing } from './accounts.js';
-import type { Accounts, Change, Grant, Outcome } from './accounts.js';
+import {
+  changed,
+  guestName,
+  rootName,
+  skipped,
+  unchanged,
+  undefinedOnConflict,
+} from './accounts.js';
+import type { AccountsApi, AccountChange, Grant, ChangeOutcome } from './accounts.js';
 import type { PermissionChange, RolesChange } from './accounts.js';
-import { guestPermissions } from './unprotected-keys.js';
+import { fetchGuestPermissions } from './unprotected-keys.js';
 import { isApiMissingError, httpStatusOf } from './api-detection.js';
 
 const accesses = ['read', 'write'] as const;
 
-export class V2Accounts implements Accounts {
+export class V2Accounts implements AccountsApi {
   readonly api = 'v2';
   readonly #client: EtcdClient;
   readonly #callOptions: CallOptions;
@@ -48,7 +55,7 @@ export class V2Accounts implements Accounts {
     return status === 404 || status === 409;
   }
 
-  async apply(change: Change): Promise<Outcome> {
+  async apply(change: AccountChange): Promise<ChangeOutcome> {
     const { auth } = this.#client;
     const name = 'user' in change ? change.user : 'role' in change ? change.role : '';
     if (!isValidPathSegment(name)) return skipped(`"${name}" is not a valid name there`);
@@ -106,13 +113,13 @@ export class V2Accounts implements Accounts {
   }
 
   /** Whether some, but not all, of the roles or access types in `change` are already granted. */
-  async isPartlyGranted(change: Change): Promise<boolean> {
+  async isPartlyGranted(change: AccountChange): Promise<boolean> {
     let grantedFlags: readonly boolean[] = [];
     if ('roles' in change) {
-      const roles = (await unlessMissing(this, this.rolesOf(change.user))) ?? [];
+      const roles = (await undefinedOnConflict(this, this.rolesOf(change.user))) ?? [];
       grantedFlags = change.roles.map((role) => roles.includes(role));
     } else if (change.kind === 'set permission' && change.read === change.write) {
-      const grants = (await unlessMissing(this, this.grantsOf(change.role))) ?? [];
+      const grants = (await undefinedOnConflict(this, this.grantsOf(change.role))) ?? [];
       grantedFlags = accesses.map((access) =>
         grants.some((grant) => grant.access === access && grant.pattern === change.pattern),
       );
@@ -121,16 +128,16 @@ export class V2Accounts implements Accounts {
   }
 
   guestPermissions(): Promise<Permissions> {
-    return guestPermissions(this.#client, this.#callOptions);
+    return fetchGuestPermissions(this.#client, this.#callOptions);
   }
 
   close(): void {
     this.#client.close();
   }
 
-  async #changeRoles({ kind, user, roles }: RolesChange): Promise<Outcome> {
+  async #changeRoles({ kind, user, roles }: RolesChange): Promise<ChangeOutcome> {
     const { auth } = this.#client;
-    const currentRoles = await unlessMissing(this, this.rolesOf(user));
+    const currentRoles = await undefinedOnConflict(this, this.rolesOf(user));
     if (kind === 'revoke roles') {
       // The root user always has the root role.
       const isPermanent = (role: string): boolean => user === rootName && role === rootName;
@@ -157,7 +164,7 @@ export class V2Accounts implements Accounts {
    * Revokes the role from all users, then deletes it. Unlike v3, v2 does not revoke a deleted role,
    * so the users would regain it as soon as a role with the same name is created.
    */
-  async #removeRole(role: string): Promise<Outcome> {
+  async #removeRole(role: string): Promise<ChangeOutcome> {
     const { auth } = this.#client;
     for (const { name, roles } of await auth.users(this.#callOptions)) {
       if (roles.includes(role)) await auth.revokeRoles(name, [role], this.#callOptions);
@@ -165,14 +172,14 @@ export class V2Accounts implements Accounts {
     return this.#applyIgnoringConflict(auth.removeRole(role, this.#callOptions));
   }
 
-  async #setPermission(change: PermissionChange): Promise<Outcome> {
+  async #setPermission(change: PermissionChange): Promise<ChangeOutcome> {
     const { role, pattern } = change;
     const isGrant = change.read === true || change.write === true;
-    const skip = (reason: string): Outcome => (isGrant ? skipped(reason) : unchanged);
+    const skip = (reason: string): ChangeOutcome => (isGrant ? skipped(reason) : unchanged);
     if (role === rootName) return unchanged;
     if (role === guestName) return skip('its role guest applies to requests without credentials');
     if (pattern === undefined) return skip('its permissions cover one key or one prefix');
-    const grants = await unlessMissing(this, this.grantsOf(role));
+    const grants = await undefinedOnConflict(this, this.grantsOf(role));
     if (grants === undefined) return skip(`it has no role ${role}`);
     let outcome = unchanged;
     for (const access of accesses) {
@@ -187,9 +194,9 @@ export class V2Accounts implements Accounts {
     return outcome;
   }
 
-  async #applyIgnoringConflict(request: Promise<void>): Promise<Outcome> {
+  async #applyIgnoringConflict(request: Promise<void>): Promise<ChangeOutcome> {
     const outcome = request.then(() => changed);
-    return (await unlessMissing(this, outcome)) ?? unchanged;
+    return (await undefinedOnConflict(this, outcome)) ?? unchanged;
   }
 }
 

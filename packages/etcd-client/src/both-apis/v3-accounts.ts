@@ -3,11 +3,18 @@ import { failures } from '@corral/etcd3';
 import type { CallOptions, EtcdClientOptions } from '../sender.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';
-import { changed, guestName, rootName, skipped, unchanged, unlessMissing } from './accounts.js';
-import type { Accounts, Change, Grant, Outcome } from './accounts.js';
+import {
+  changed,
+  guestName,
+  rootName,
+  skipped,
+  unchanged,
+  undefinedOnConflict,
+} from './accounts.js';
+import type { AccountsApi, AccountChange, Grant, ChangeOutcome } from './accounts.js';
 import type { PermissionChange, RolesChange } from './accounts.js';
 import { rangeToPattern, patternToRange, formatRange } from './key-patterns.js';
-import { isApiMissingError, reportsV3 } from './api-detection.js';
+import { isApiMissingError, isServerV3OrLater } from './api-detection.js';
 
 const permTypes = { read: 0, write: 1, readWrite: 2 } as const;
 
@@ -34,7 +41,7 @@ export async function enableAuth(caller: Etcd3Caller, callOptions: CallOptions):
   }
 }
 
-export class V3Accounts implements Accounts {
+export class V3Accounts implements AccountsApi {
   readonly api = 'v3';
   /** True if the server has the v3 API but not the JSON gateway that this client uses to reach it. */
   lacksGateway = false;
@@ -49,7 +56,7 @@ export class V3Accounts implements Accounts {
   }
 
   async isServed(): Promise<boolean> {
-    if (!(await reportsV3(this.#options, this.#callOptions.signal))) return false;
+    if (!(await isServerV3OrLater(this.#options, this.#callOptions.signal))) return false;
     this.lacksGateway = await this.#caller
       .call('status', {}, this.#callOptions)
       .then(() => false, isApiMissingError);
@@ -64,7 +71,7 @@ export class V3Accounts implements Accounts {
     return stateConflicts.some((failure) => isEtcd3Failure(error, failure));
   }
 
-  async apply(change: Change): Promise<Outcome> {
+  async apply(change: AccountChange): Promise<ChangeOutcome> {
     const [caller, callOptions] = [this.#caller, this.#callOptions];
     switch (change.kind) {
       case 'add user':
@@ -158,7 +165,7 @@ export class V3Accounts implements Accounts {
    * the same v2 pattern still grants it.
    */
   async preserveRemainingGrants(change: PermissionChange): Promise<PermissionChange> {
-    const grants = (await unlessMissing(this, this.grantsOf(change.role))) ?? [];
+    const grants = (await undefinedOnConflict(this, this.grantsOf(change.role))) ?? [];
     const resolveAccess = (access: Grant['access']): boolean | undefined => {
       const isGranted = grants.some(
         (grant) => grant.access === access && grant.pattern === change.pattern,
@@ -172,10 +179,10 @@ export class V3Accounts implements Accounts {
     this.#caller.close();
   }
 
-  async #changeRoles({ kind, user, roles }: RolesChange): Promise<Outcome> {
+  async #changeRoles({ kind, user, roles }: RolesChange): Promise<ChangeOutcome> {
     const [caller, callOptions] = [this.#caller, this.#callOptions];
     const isGrant = kind === 'grant roles';
-    const currentRoles = await unlessMissing(this, this.rolesOf(user));
+    const currentRoles = await undefinedOnConflict(this, this.rolesOf(user));
     if (currentRoles === undefined) return isGrant ? skipped(`it has no user ${user}`) : unchanged;
     let outcome = unchanged;
     for (const role of roles.filter((name) => currentRoles.includes(name) !== isGrant)) {
@@ -194,11 +201,11 @@ export class V3Accounts implements Accounts {
     return outcome;
   }
 
-  async #setPermission({ role, pattern, ...requested }: PermissionChange): Promise<Outcome> {
+  async #setPermission({ role, pattern, ...requested }: PermissionChange): Promise<ChangeOutcome> {
     const [caller, callOptions] = [this.#caller, this.#callOptions];
     // Do not mirror the v2 guest role, because v3 grants nothing to requests without credentials.
     if (role === guestName || pattern === undefined) return unchanged;
-    const roleInfo = await unlessMissing(this, caller.call('roleGet', { role }, callOptions));
+    const roleInfo = await undefinedOnConflict(this, caller.call('roleGet', { role }, callOptions));
     const isGrant = requested.read === true || requested.write === true;
     if (roleInfo === undefined) return isGrant ? skipped(`it has no role ${role}`) : unchanged;
     const exactRange = patternToRange(pattern);
@@ -229,8 +236,8 @@ export class V3Accounts implements Accounts {
     return outcome;
   }
 
-  async #applyIgnoringConflict(request: Promise<object>): Promise<Outcome> {
-    return (await unlessMissing(this, request)) === undefined ? unchanged : changed;
+  async #applyIgnoringConflict(request: Promise<object>): Promise<ChangeOutcome> {
+    return (await undefinedOnConflict(this, request)) === undefined ? unchanged : changed;
   }
 }
 

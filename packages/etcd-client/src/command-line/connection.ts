@@ -38,7 +38,7 @@ export async function discoverEndpoints(
  * Splits "user:password" at the first colon. Without a colon the password is undefined, and the
  * caller prompts for it.
  */
-export function splitUser(text: string): {
+export function splitUserPassword(text: string): {
   readonly user: string;
   readonly password: string | undefined;
 } {

@@ -1,6 +1,6 @@
 // Formats a failed call for the command line.
 import { errorMessage } from '@corral/kit';
-import type { Attempt } from '../sender.js';
+import type { FailedAttempt } from '../sender.js';
 import { ClientError } from '../errors.js';
 
 /** Returns a one-line error message, which is the server's own message if there is one. */
@@ -28,9 +28,9 @@ export function formatEndpointErrors(error: unknown): readonly string[] {
   return reasons.map(({ endpoint, reason }) => `${endpoint}: ${reason}`);
 }
 
-function failedAttempts(error: unknown): readonly Attempt[] {
+function failedAttempts(error: unknown): readonly FailedAttempt[] {
   if (!(error instanceof ClientError)) return [];
-  return (error.details['attempts'] ?? []) as readonly Attempt[];
+  return (error.details['attempts'] ?? []) as readonly FailedAttempt[];
 }
 
 /**

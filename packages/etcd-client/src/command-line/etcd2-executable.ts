@@ -5,12 +5,12 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 
-export const storeProgram = 'etcd2';
+export const etcd2Program = 'etcd2';
 
 /** Formats the error message for when `etcd2` cannot be started. `task` is a verb phrase such as "back up". */
 export function formatStartError(task: string, error: unknown): string {
-  const reason = `this requires the program ${storeProgram}, which cannot be started: ${errorMessage(error)}`;
-  return `cannot ${task}: ${reason}. Put ${storeProgram} on PATH`;
+  const reason = `this requires the program ${etcd2Program}, which cannot be started: ${errorMessage(error)}`;
+  return `cannot ${task}: ${reason}. Put ${etcd2Program} on PATH`;
 }
 
 /**
@@ -22,7 +22,7 @@ export function resolveProgram(
   name: string,
   ...dirs: readonly string[]
 ): readonly [string, ...string[]] {
-  if (name !== storeProgram) return [name];
+  if (name !== etcd2Program) return [name];
   for (const dir of dirs) {
     const command = join(dir, name);
     if (isFile(command)) return [command];

@@ -2,20 +2,20 @@
 // with 1. Follows etcdctl 2.3 and its recorded output.
 import { ClientError } from '../errors.js';
 import type { Permissions } from '../auth.js';
-import type { Change } from '../both-apis/accounts.js';
-import type { BothAccounts } from '../both-apis/dual-api-accounts.js';
+import type { AccountChange } from '../both-apis/accounts.js';
+import type { DualApiAccounts } from '../both-apis/dual-api-accounts.js';
 import { unavailableText } from './unavailable.js';
 import { EtcdctlExitError, v3ClientOptions, rejectArgs, formatServerError } from './context.js';
 import type { CommandContext } from './context.js';
-import { splitUser } from '../command-line/connection.js';
+import { splitUserPassword } from '../command-line/connection.js';
 
 /** `bothApis` applies changes to the v2 and v3 APIs. It is undefined if ETCDCTL_API selects one API. */
-type AuthContext = CommandContext & { readonly bothApis: BothAccounts | undefined };
+type AuthContext = CommandContext & { readonly bothApis: DualApiAccounts | undefined };
 
 export async function runAuth(baseContext: CommandContext): Promise<number> {
   const { command } = baseContext.parsed;
   using bothApis =
-    baseContext.mayUseBothApis === true ? await openBothAccounts(baseContext) : undefined;
+    baseContext.mayUseBothApis === true ? await openDualApiAccounts(baseContext) : undefined;
   const context = { ...baseContext, bothApis };
   try {
     if (command.startsWith('user ')) await runUser(context, command.slice('user '.length));
@@ -31,15 +31,15 @@ export async function runAuth(baseContext: CommandContext): Promise<number> {
   }
 }
 
-async function openBothAccounts(context: CommandContext): Promise<BothAccounts> {
-  const { BothAccounts } = await import('../both-apis/dual-api-accounts.js');
-  return new BothAccounts('v2', v3ClientOptions(context), context);
+async function openDualApiAccounts(context: CommandContext): Promise<DualApiAccounts> {
+  const { DualApiAccounts } = await import('../both-apis/dual-api-accounts.js');
+  return new DualApiAccounts('v2', v3ClientOptions(context), context);
 }
 
 /** Runs `request`, which applies the change to the v2 API, and also applies it to v3 if both APIs are in use. */
-function apply(
+function applyChange(
   { bothApis }: AuthContext,
-  change: Change,
+  change: AccountChange,
   request: () => Promise<void>,
 ): Promise<void> {
   return bothApis === undefined ? request() : bothApis.change(change, request);
@@ -49,7 +49,7 @@ async function runEnableOrDisable(context: AuthContext): Promise<void> {
   const { client, parsed, stdout, callOptions } = context;
   rejectArgs(parsed);
   const kind = parsed.command === 'auth enable' ? 'enable' : 'disable';
-  await apply(context, { kind }, () => client.auth[kind](callOptions()));
+  await applyChange(context, { kind }, () => client.auth[kind](callOptions()));
   stdout(`Authentication ${kind === 'enable' ? 'Enabled' : 'Disabled'}\n`);
 }
 
@@ -67,7 +67,7 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
   if (command === 'grant' || command === 'revoke') {
     const roles = parseRolesFlag(context);
     const user = requireSingleArg(context, usageMessage);
-    await apply(context, { kind: `${command} roles`, user, roles }, () =>
+    await applyChange(context, { kind: `${command} roles`, user, roles }, () =>
       auth[`${command}Roles`](user, roles, callOptions()),
     );
     stdout(`User ${user} updated\n`);
@@ -79,10 +79,12 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
     user: string,
     password: string,
   ): Promise<void> =>
-    apply(context, { kind, user, password }, () => auth.setPassword(user, password, callOptions()));
+    applyChange(context, { kind, user, password }, () =>
+      auth.setPassword(user, password, callOptions()),
+    );
   switch (command) {
     case 'add': {
-      const { user, password } = splitUser(name);
+      const { user, password } = splitUserPassword(name);
       await setPassword('add user', user, password ?? (await promptNewPassword(context)));
       stdout(`User ${user} created\n`);
       return;
@@ -95,7 +97,7 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
       return;
     }
     case 'remove':
-      await apply(context, { kind: 'remove user', user: name }, () =>
+      await applyChange(context, { kind: 'remove user', user: name }, () =>
         auth.removeUser(name, callOptions()),
       );
       stdout(`User ${name} removed\n`);
@@ -124,7 +126,7 @@ async function runRole(context: AuthContext, command: string): Promise<void> {
     const [read, write] = [permissions.read, permissions.write].map((patterns) =>
       patterns.length === 0 ? undefined : command === 'grant',
     );
-    await apply(context, { kind: 'set permission', role, pattern, read, write }, () =>
+    await applyChange(context, { kind: 'set permission', role, pattern, read, write }, () =>
       auth[command](role, permissions, callOptions()),
     );
     stdout(`Role ${role} updated\n`);
@@ -133,11 +135,11 @@ async function runRole(context: AuthContext, command: string): Promise<void> {
   const role = requireSingleArg(context, usageMessage);
   switch (command) {
     case 'add':
-      await apply(context, { kind: 'add role', role }, () => addRole(context, role));
+      await applyChange(context, { kind: 'add role', role }, () => addRole(context, role));
       stdout(`Role ${role} created\n`);
       return;
     case 'remove':
-      await apply(context, { kind: 'remove role', role }, () =>
+      await applyChange(context, { kind: 'remove role', role }, () =>
         auth.removeRole(role, callOptions()),
       );
       stdout(`Role ${role} removed\n`);

@@ -23,9 +23,9 @@ export type Command = {
   readonly flags?: readonly Flag[];
 };
 
-const value = { text: 'value' } as const;
-const number = { text: 'value', defaultValue: '0' } as const;
-const values = { text: 'value', many: true } as const;
+const stringValue = { text: 'value' } as const;
+const numberValue = { text: 'value', defaultValue: '0' } as const;
+const repeatedValue = { text: 'value', many: true } as const;
 
 function flag(names: string | readonly string[], usage: string, valueSpec?: Flag['value']): Flag {
   const nameList = typeof names === 'string' ? [names] : names;
@@ -34,10 +34,10 @@ function flag(names: string | readonly string[], usage: string, valueSpec?: Flag
     : { names: nameList, usage, value: valueSpec };
 }
 
-const ttl = flag('ttl', 'key time-to-live in seconds', number);
+const ttl = flag('ttl', 'key time-to-live in seconds', numberValue);
 const sort = flag('sort', 'returns result in sorted order');
-const afterIndex = flag('after-index', 'watch after the given index', number);
-const roles = flag('roles', 'List of roles to grant or revoke', values);
+const afterIndex = flag('after-index', 'watch after the given index', numberValue);
+const roles = flag('roles', 'List of roles to grant or revoke', repeatedValue);
 const quorum = flag(['quorum', 'q'], 'require quorum for get request');
 
 export const globalFlags: readonly Flag[] = [
@@ -50,25 +50,25 @@ export const globalFlags: readonly Flag[] = [
   flag(
     ['discovery-srv', 'D'],
     'domain name to query for SRV records describing cluster endpoints',
-    value,
+    stringValue,
   ),
   flag(
     'insecure-discovery',
     'accept insecure SRV records describing cluster endpoints (they are always accepted)',
   ),
-  flag(['peers', 'C'], 'DEPRECATED - "--endpoints" should be used instead', value),
-  flag('endpoint', 'DEPRECATED - "--endpoints" should be used instead', value),
+  flag(['peers', 'C'], 'DEPRECATED - "--endpoints" should be used instead', stringValue),
+  flag('endpoint', 'DEPRECATED - "--endpoints" should be used instead', stringValue),
   flag('endpoints', 'a comma-delimited list of machine addresses in the cluster', {
     text: 'value',
     defaultValue: '"http://127.0.0.1:2379,http://127.0.0.1:4001"',
   }),
-  flag('cert-file', 'identify HTTPS client using this SSL certificate file', value),
-  flag('key-file', 'identify HTTPS client using this SSL key file', value),
-  flag('ca-file', 'verify certificates of HTTPS-enabled servers using this CA bundle', value),
+  flag('cert-file', 'identify HTTPS client using this SSL certificate file', stringValue),
+  flag('key-file', 'identify HTTPS client using this SSL key file', stringValue),
+  flag('ca-file', 'verify certificates of HTTPS-enabled servers using this CA bundle', stringValue),
   flag(
     ['username', 'u'],
     'provide username[:password] and prompt if password is not supplied.',
-    value,
+    stringValue,
   ),
   flag('timeout', 'connection timeout per request', { text: 'value', defaultValue: '2s' }),
   flag('total-timeout', 'timeout for the command execution (except watch)', {
@@ -80,7 +80,7 @@ export const globalFlags: readonly Flag[] = [
 ];
 
 /** Command groups, which only work with a subcommand. */
-export const groups: Readonly<Record<string, string>> = {
+export const commandGroups: Readonly<Record<string, string>> = {
   member: 'member add, remove and list subcommands',
   user: 'user add, grant and revoke subcommands',
   role: 'role add, grant and revoke subcommands',
@@ -93,10 +93,10 @@ export const commands: Readonly<Record<string, Command>> = {
     usage: 'backup an etcd directory',
     argsUsage: ' ',
     flags: [
-      flag('data-dir', 'Path to the etcd data dir', value),
-      flag('wal-dir', 'Path to the etcd wal dir', value),
-      flag('backup-dir', 'Path to the backup dir', value),
-      flag('backup-wal-dir', 'Path to the backup wal dir', value),
+      flag('data-dir', 'Path to the etcd data dir', stringValue),
+      flag('wal-dir', 'Path to the etcd wal dir', stringValue),
+      flag('backup-dir', 'Path to the backup dir', stringValue),
+      flag('backup-wal-dir', 'Path to the backup wal dir', stringValue),
     ],
   },
   'cluster-health': {
@@ -116,8 +116,8 @@ export const commands: Readonly<Record<string, Command>> = {
     flags: [
       flag('dir', 'removes the key if it is an empty directory or a key-value pair'),
       flag(['recursive', 'r'], 'removes the key and all child keys(if it is a directory)'),
-      flag('with-value', 'previous value', value),
-      flag('with-index', 'previous index', number),
+      flag('with-value', 'previous value', stringValue),
+      flag('with-index', 'previous index', numberValue),
     ],
   },
   rmdir: {
@@ -145,8 +145,8 @@ export const commands: Readonly<Record<string, Command>> = {
       '   $ set -- <key> <value>',
     flags: [
       ttl,
-      flag('swap-with-value', 'previous value', value),
-      flag('swap-with-index', 'previous index', number),
+      flag('swap-with-value', 'previous value', stringValue),
+      flag('swap-with-index', 'previous index', numberValue),
     ],
   },
   setdir: {
@@ -188,8 +188,8 @@ export const commands: Readonly<Record<string, Command>> = {
     usage: 'import a snapshot to a cluster',
     argsUsage: ' ',
     flags: [
-      flag('snap', 'Path to the vaild etcd 0.4.x snapshot.', value),
-      flag('hidden', 'Hidden key spaces to import from snapshot', values),
+      flag('snap', 'Path to the vaild etcd 0.4.x snapshot.', stringValue),
+      flag('hidden', 'Hidden key spaces to import from snapshot', repeatedValue),
       flag('c', 'Number of concurrent clients to import the data', {
         text: 'value',
         defaultValue: '10',
@@ -211,7 +211,7 @@ export const commands: Readonly<Record<string, Command>> = {
     usage: 'grant path matches to an etcd role',
     argsUsage: '<role>',
     flags: [
-      flag('path', 'Path granted for the role to access', value),
+      flag('path', 'Path granted for the role to access', stringValue),
       flag('read', 'Grant read-only access'),
       flag('write', 'Grant write-only access'),
       flag(['readwrite', 'rw'], 'Grant read-write access'),
@@ -221,7 +221,7 @@ export const commands: Readonly<Record<string, Command>> = {
     usage: 'revoke path matches for an etcd role',
     argsUsage: '<role>',
     flags: [
-      flag('path', 'Path revoked for the role to access', value),
+      flag('path', 'Path revoked for the role to access', stringValue),
       flag('read', 'Revoke read access'),
       flag('write', 'Revoke write access'),
       flag(['readwrite', 'rw'], 'Revoke read-write access'),

@@ -4,7 +4,7 @@
 // - A boolean flag takes no value, or "=false".
 // - A command's flags may also follow its arguments ("set /a 1 --ttl 60"). "--" ends the flags.
 import { CodedError, parseGoBoolean } from '@corral/kit';
-import { commands, globalFlags, groups } from './command-table.js';
+import { commands, globalFlags, commandGroups } from './command-table.js';
 import type { Flag } from './command-table.js';
 
 export class EtcdctlUsageError extends CodedError<'E_ETCDCTL_USAGE'> {}
@@ -33,28 +33,28 @@ export function parseCommandLine(
   args: readonly string[],
   mayUseBothApis = false,
 ): ParsedCommandLine {
-  const head = readFlags(
+  const globalPart = readFlags(
     args,
     [...globalFlags, ...(mayUseBothApis ? v3CredentialFlags : [])],
     undefined,
   );
-  let [command = '', ...rest] = head.rest;
-  if (groups[command] !== undefined && rest[0] !== undefined) {
+  let [command = '', ...rest] = globalPart.rest;
+  if (commandGroups[command] !== undefined && rest[0] !== undefined) {
     const group = command;
     if (rest[0].startsWith('-')) {
       const { flags } = readFlags(rest.slice(0, 1), [helpFlag], group, '.');
-      return { global: head.flags, command, flags, args: [] };
+      return { global: globalPart.flags, command, flags, args: [] };
     }
     command = `${group} ${rest[0]}`;
     rest = rest.slice(1);
   }
   const definition = commands[command];
   if (definition === undefined)
-    return { global: head.flags, command, flags: new Map(), args: rest };
+    return { global: globalPart.flags, command, flags: new Map(), args: rest };
   const flags = [...(definition.flags ?? []), helpFlag];
   // Everything after the key of exec-watch is the command line of the program to run.
-  const tail = readFlags(rest, flags, command, ':', command === 'exec-watch' ? 1 : Infinity);
-  return { global: head.flags, command, flags: tail.flags, args: tail.rest };
+  const commandPart = readFlags(rest, flags, command, ':', command === 'exec-watch' ? 1 : Infinity);
+  return { global: globalPart.flags, command, flags: commandPart.flags, args: commandPart.rest };
 }
 
 /**

@@ -1,7 +1,7 @@
 // Detects a request for help, which needs no cluster, and generates the help texts from the command
 // table, in etcdctl's layout.
 import { formatHelpColumns } from '@corral/kit';
-import { commands, globalFlags, groups } from './command-table.js';
+import { commands, globalFlags, commandGroups } from './command-table.js';
 import type { Command, Flag } from './command-table.js';
 import { EtcdctlExitError } from './context.js';
 import type { ParsedCommandLine } from './flags.js';
@@ -28,7 +28,7 @@ export function requestedHelp({
   }
   const [group = '', subcommand] = command.split(' ');
   if (
-    groups[group] !== undefined &&
+    commandGroups[group] !== undefined &&
     (subcommand === undefined || subcommand === 'help' || subcommand === 'h')
   ) {
     return commandHelp(args[0] === undefined ? group : `${group} ${args[0]}`);
@@ -47,7 +47,7 @@ export function globalHelp(): string {
     const [first = name] = name.split(' ');
     if (listedNames.has(first)) return [];
     listedNames.add(first);
-    return [[first, groups[first] ?? usage]];
+    return [[first, commandGroups[first] ?? usage]];
   });
   rows.push(['help, h', 'Shows a list of commands or help for one command']);
   return (
@@ -60,7 +60,7 @@ export function globalHelp(): string {
 
 /** The output of `etcdctl COMMAND --help` for a command or a group. Returns undefined if `name` is neither. */
 export function commandHelp(name: string): string | undefined {
-  const group = groups[name];
+  const group = commandGroups[name];
   if (group !== undefined) return groupHelp(name, group);
   const command = commands[name];
   if (command === undefined) return undefined;

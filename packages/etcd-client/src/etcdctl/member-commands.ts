@@ -3,7 +3,7 @@ import { errorMessage, systemClock, systemErrorCode } from '@corral/kit';
 import { parseJson } from '../responses.js';
 import { ClientError } from '../errors.js';
 import type { MemberInfo } from '../members.js';
-import { Connections } from '../connections.js';
+import { HttpTransport } from '../connections.js';
 import type { HttpResult } from '../connections.js';
 import { unavailableReason } from './unavailable.js';
 import { EtcdctlExitError, rejectArgs, formatServerError } from './context.js';
@@ -138,7 +138,7 @@ async function checkMember(
     stdout(`member ${id} is unreachable: no available published client urls\n`);
     return false;
   }
-  const connections = new Connections(connection);
+  const connections = new HttpTransport(connection);
   try {
     for (const url of clientUrls) {
       const request = { method: 'GET', path: '/health', timeoutMs: healthTimeoutMs } as const;
@@ -152,7 +152,7 @@ async function checkMember(
       const health = parseJson(result.answer.body)?.['health'];
       const healthy = health === 'true' || health === true;
       const responderId = healthy
-        ? await findSubstituteResponder(member, url, members, connections)
+        ? await findMemberRespondingInstead(member, url, members, connections)
         : undefined;
       if (responderId !== undefined) {
         stdout(`member ${id} is unreachable: member ${responderId} responds on ${url}\n`);
@@ -176,11 +176,11 @@ async function checkMember(
  * A member counts as dead only if all its peer URLs refuse connections. Other errors prove nothing,
  * because a live member may reject our TLS handshake or be unreachable from here.
  */
-async function findSubstituteResponder(
+async function findMemberRespondingInstead(
   { id, peerUrls }: MemberInfo,
   url: string,
   members: readonly MemberInfo[],
-  connections: Connections,
+  connections: HttpTransport,
 ): Promise<string | undefined> {
   const get = (endpoint: string, path: string): Promise<HttpResult> =>
     connections.exchange(endpoint, { method: 'GET', path, timeoutMs: healthTimeoutMs });

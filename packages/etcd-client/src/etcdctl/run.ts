@@ -1,8 +1,8 @@
 // Runs one v2 etcdctl command against a cluster. Messages and exit codes match the original.
 import { createDialMap, dialVariable, errorMessage, systemClock } from '@corral/kit';
-import { splitUser } from '../command-line/connection.js';
+import { splitUserPassword } from '../command-line/connection.js';
 import type { Io } from '../command-line/io.js';
-import { formatStartError, storeProgram } from '../command-line/etcd2-executable.js';
+import { formatStartError, etcd2Program } from '../command-line/etcd2-executable.js';
 import { EtcdApiError } from '../errors.js';
 import { EtcdClient } from '../etcd-client.js';
 import type { CallOptions } from '../sender.js';
@@ -135,7 +135,7 @@ async function runBackup({ parsed, runProgram }: CommandContext): Promise<number
     const value = parsed.flags.get(name)?.[0];
     return value === undefined ? [] : [`--${name}=${value}`];
   });
-  const code = await runProgram([storeProgram, 'backup', ...flags], {}).catch((error: unknown) => {
+  const code = await runProgram([etcd2Program, 'backup', ...flags], {}).catch((error: unknown) => {
     throw new EtcdctlExitError(1, `${formatStartError('back up', error)}\n`);
   });
   return code === 0 ? 0 : 1;
@@ -198,6 +198,6 @@ async function readCredentials(
   const separatePassword = global.get('password')?.[0] ?? v3Environment['ETCDCTL_PASSWORD'] ?? '';
   if (separatePassword !== '' && !userSpec.includes(':'))
     return { username: userSpec, password: separatePassword };
-  const { user, password } = splitUser(userSpec);
+  const { user, password } = splitUserPassword(userSpec);
   return { username: user, password: password ?? (await io.readPassword('Password: ')) };
 }

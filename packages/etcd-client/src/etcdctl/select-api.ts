@@ -1,6 +1,6 @@
 // Decides which API an etcdctl command line is meant for.
 import type { Io } from '../command-line/io.js';
-import { commands, groups } from './command-table.js';
+import { commands, commandGroups } from './command-table.js';
 import { parseCommandLine } from './flags.js';
 import { etcdctl, dualApiEtcdctl } from '../etcdctl3/cli/command-set.js';
 import { commandFlags, lookUpCommand, isOffline } from '../etcdctl3/cli/command-table.js';
@@ -67,10 +67,10 @@ export function isOfflineCommand(args: readonly string[], api: Api): boolean {
  * How well a command line matches an API. "no" means that the API lacks the command, "command" that
  * it has the command, and "all" that it also accepts the flags and arguments.
  */
-type Match = 'no' | 'command' | 'all';
+type MatchLevel = 'no' | 'command' | 'all';
 
-function matchV2(args: readonly string[], mayUseBothApis = false): Match {
-  const hasCommand = (name: string): boolean => name in commands || name in groups;
+function matchV2(args: readonly string[], mayUseBothApis = false): MatchLevel {
+  const hasCommand = (name: string): boolean => name in commands || name in commandGroups;
   try {
     const parsed = parseCommandLine(args, mayUseBothApis);
     if (!hasCommand(parsed.command)) return 'no';
@@ -88,7 +88,7 @@ function matchV2(args: readonly string[], mayUseBothApis = false): Match {
   }
 }
 
-function matchV3(args: readonly string[], mayUseBothApis = false): Match {
+function matchV3(args: readonly string[], mayUseBothApis = false): MatchLevel {
   if (findCommand(args, mayUseBothApis ? dualApiEtcdctl : etcdctl).name === '') return 'no';
   return parseV3(args, mayUseBothApis) === undefined ? 'command' : 'all';
 }

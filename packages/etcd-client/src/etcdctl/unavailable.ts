@@ -1,6 +1,6 @@
 // The messages that the v2 etcdctl prints when no endpoint responds.
 import { errorMessage, systemErrorCode } from '@corral/kit';
-import type { Attempt } from '../sender.js';
+import type { FailedAttempt } from '../sender.js';
 import { ClientError } from '../errors.js';
 
 export function isUnavailable(error: unknown): error is ClientError {
@@ -9,7 +9,7 @@ export function isUnavailable(error: unknown): error is ClientError {
 
 /** Whether one of the endpoints is an etcd without the v2 API. */
 export function lacksV2({ details }: ClientError): boolean {
-  const attempts = (details['attempts'] ?? []) as readonly Attempt[];
+  const attempts = (details['attempts'] ?? []) as readonly FailedAttempt[];
   return attempts.some(({ lacksApi }) => lacksApi === true);
 }
 
@@ -29,12 +29,12 @@ export function unavailableReason(error: ClientError): string {
 /** Returns one line per endpoint, or none if the request timed out. */
 function formatGoErrors({ details }: ClientError): readonly string[] {
   if (details['timedOut'] === true) return [];
-  const attempts = (details['attempts'] ?? []) as readonly Attempt[];
+  const attempts = (details['attempts'] ?? []) as readonly FailedAttempt[];
   return attempts.map((attempt, i) => `error #${i}: ${formatGoError(attempt)}\n`);
 }
 
 /** Translates the most common failures into the messages of Go's net package and etcd's client. */
-function formatGoError({ endpoint, cause }: Attempt): string {
+function formatGoError({ endpoint, cause }: FailedAttempt): string {
   const text = errorMessage(cause);
   const scheme = /^([^:]*):/.exec(endpoint)?.[1] ?? '';
   if (scheme !== 'http' && scheme !== 'https') return `unsupported protocol scheme "${scheme}"`;

@@ -1,11 +1,11 @@
 // Runs `get` and `watch` against the v3 API. While ETCDCTL_API is unset, these v2 commands cover v3
 // keys too.
 import { failures } from '@corral/etcd3';
-import { isApiMissingError, reportsV3 } from '../both-apis/api-detection.js';
+import { isApiMissingError, isServerV3OrLater } from '../both-apis/api-detection.js';
 import { toByteString } from '../command-line/bytes.js';
 import { errorText } from '../command-line/error-text.js';
 import type { EtcdApiError } from '../errors.js';
-import { createDisplay } from '../etcdctl3/cli/display.js';
+import { createPrinter } from '../etcdctl3/cli/display.js';
 import { watchRenderers } from '../etcdctl3/commands/watch.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';
@@ -29,7 +29,7 @@ export async function printFromV3(
   v2Error: EtcdApiError,
 ): Promise<boolean> {
   const { signal, stdout } = context;
-  const { print, formatKeyValue } = createDisplay('simple', false, stdout);
+  const { print, formatKeyValue } = createPrinter('simple', false, stdout);
   try {
     const keyValue = await withV3(context, signal, async (caller) => {
       return (await caller.call('range', { key: toByteString(key) }, { signal })).kvs[0];
@@ -51,7 +51,7 @@ export async function watchV3(
   signal: AbortSignal,
   onStarted: () => void,
 ): Promise<void> {
-  const display = createDisplay('simple', false, context.stdout);
+  const printer = createPrinter('simple', false, context.stdout);
   await withV3(context, signal, async (caller) => {
     for await (const response of watchResponses(
       caller,
@@ -59,7 +59,7 @@ export async function watchV3(
       signal,
       onStarted,
     )) {
-      display.show(watchRenderers(response, display));
+      printer.show(watchRenderers(response, printer));
     }
   });
 }
@@ -71,7 +71,7 @@ async function withV3<T>(
   use: (caller: Etcd3Caller) => Promise<T>,
 ): Promise<T | undefined> {
   const options = v3ClientOptions(context);
-  if (!(await reportsV3(options, signal))) return undefined;
+  if (!(await isServerV3OrLater(options, signal))) return undefined;
   const caller = new Etcd3Caller(options);
   try {
     return await use(caller);

@@ -2,7 +2,7 @@
 // original.
 import { isSetByCorral, nearestName } from '@corral/kit';
 import { failures } from '@corral/etcd3';
-import { BothAccounts } from '../both-apis/dual-api-accounts.js';
+import { DualApiAccounts } from '../both-apis/dual-api-accounts.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';
 import { runCheckPerf } from './commands/check-perf.js';
@@ -13,9 +13,9 @@ import type { CommandName } from './cli/command-table.js';
 import { readConnectionOptions, resolveEndpoints } from './cli/connection-settings.js';
 import { errorText, formatEndpointErrors } from '../command-line/error-text.js';
 import { ExitError, exitCodes } from './cli/exit-error.js';
-import type { Context } from './cli/context.js';
+import type { CommandContext } from './cli/context.js';
 import type { Io } from '../command-line/io.js';
-import { createDisplay } from './cli/display.js';
+import { createPrinter } from './cli/display.js';
 import { createDowngradeHandler } from './commands/downgrade.js';
 import * as endpoints from './commands/endpoint-commands.js';
 import { findCommand } from './cli/find-command.js';
@@ -24,7 +24,7 @@ import {
   conflictingVariable,
   helpFlag,
   applyV2Username,
-  applyVariables,
+  applyEnvVariables,
 } from './cli/global-flags.js';
 import { globalHelp, helpText, version } from './cli/help.js';
 import * as keys from './commands/key-commands.js';
@@ -41,7 +41,7 @@ import { runTxn } from './commands/txn.js';
 import * as users from './commands/user-commands.js';
 import { runWatch } from './commands/watch.js';
 
-const handlers: Readonly<Record<CommandName, (context: Context) => Promise<void>>> = {
+const handlers: Readonly<Record<CommandName, (context: CommandContext) => Promise<void>>> = {
   'alarm disarm': endpoints.runAlarmDisarm,
   'alarm list': endpoints.runAlarmList,
   'auth disable': users.runAuthDisable,
@@ -150,10 +150,10 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
   }
   const environment =
     io.mayUseBothApis === true ? applyV2Username(flags, io.environment) : io.environment;
-  for (const variable of applyVariables(flags, environment)) {
+  for (const variable of applyEnvVariables(flags, environment)) {
     io.stderr(`Warning: unrecognized variable ${variable} is ignored\n`);
   }
-  const display = createDisplay(flags.text('write-out'), flags.bool('hex'), io.stdout);
+  const printer = createPrinter(flags.text('write-out'), flags.bool('hex'), io.stdout);
   const connection = await readConnectionOptions(flags, io);
   const resolvedEndpoints = await resolveEndpoints(flags, io);
   const callers: Etcd3Caller[] = [];
@@ -165,14 +165,14 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
   const urls = resolvedEndpoints.map(({ url }) => url);
   const usesBothApis = io.mayUseBothApis === true && /^(user|role|auth) /.test(name);
   using bothApis = usesBothApis
-    ? new BothAccounts('v3', { ...connection, endpoints: urls }, io)
+    ? new DualApiAccounts('v3', { ...connection, endpoints: urls }, io)
     : undefined;
-  const context: Context = {
-    ...display,
+  const context: CommandContext = {
+    ...printer,
     ...parsed,
     io,
     endpoints: resolvedEndpoints,
-    mayChooseMember:
+    hasCorralEndpoints:
       isSetByCorral('ETCDCTL_ENDPOINTS', environment) &&
       flags.text('endpoints') === environment['ETCDCTL_ENDPOINTS'],
     bothApis,

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { hashHistory, summarizeDatabase } from '@corral/etcd3';
 import { errorMessage, nearestName } from '@corral/kit';
 import type { Io } from '../command-line/io.js';
-import { createDisplay, fieldLine, tableRenderers } from '../etcdctl3/cli/display.js';
-import type { Display } from '../etcdctl3/cli/display.js';
+import { createPrinter, fieldLine, tableRenderers } from '../etcdctl3/cli/display.js';
+import type { Printer } from '../etcdctl3/cli/display.js';
 import { ExitError, badArguments } from '../etcdctl3/cli/exit-error.js';
 import { findCommand } from '../etcdctl3/cli/find-command.js';
 import { UsageError, requireSingleArg, parseArgs } from '../etcdctl3/cli/flags.js';
@@ -18,10 +18,10 @@ import { readDatabase, runSnapshotRestore } from '../etcdctl3/commands/snapshot-
 import { etcdutl } from './command-table.js';
 import type { CommandName } from './command-table.js';
 
-type Output = Pick<Io, 'stdout' | 'stderr' | 'runProgram'>;
+type EtcdutlIo = Pick<Io, 'stdout' | 'stderr' | 'runProgram'>;
 
-type Context = Display & {
-  readonly io: Output;
+type Context = Printer & {
+  readonly io: EtcdutlIo;
   readonly flags: Flags;
   readonly args: readonly string[];
 };
@@ -38,7 +38,7 @@ const handlers: Readonly<Record<CommandName, (context: Context) => Promise<void>
 };
 
 /** Runs one command line and returns the exit code. Never rejects. */
-export async function runEtcdutl(argv: readonly string[], io: Output): Promise<number> {
+export async function runEtcdutl(argv: readonly string[], io: EtcdutlIo): Promise<number> {
   const { name, rest } = findCommand(argv, etcdutl);
   try {
     await run(name, rest, io);
@@ -54,7 +54,7 @@ export async function runEtcdutl(argv: readonly string[], io: Output): Promise<n
   }
 }
 
-async function run(name: string, rest: readonly string[], io: Output): Promise<void> {
+async function run(name: string, rest: readonly string[], io: EtcdutlIo): Promise<void> {
   const handler = Object.entries(handlers).find(([commandName]) => commandName === name)?.[1];
   const flagDefinitions = handler === undefined ? [] : (etcdutl.commands[name]?.flags ?? []);
   const { flags, args } = parseArgs(rest, [...flagDefinitions, ...etcdutl.globalFlags, helpFlag]);
@@ -69,8 +69,8 @@ async function run(name: string, rest: readonly string[], io: Output): Promise<v
     io.stdout(helpText(name, etcdutl));
     return;
   }
-  const display = createDisplay(flags.text('write-out'), false, io.stdout);
-  await handler({ ...display, io, flags, args });
+  const printer = createPrinter(flags.text('write-out'), false, io.stdout);
+  await handler({ ...printer, io, flags, args });
 }
 
 function unknownCommandError(arg: string): ExitError {

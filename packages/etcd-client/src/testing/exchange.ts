@@ -21,13 +21,13 @@ export type RawResponse = {
 };
 
 /** Sends a request and reads the complete response. */
-export async function exchange(baseUrl: string, options: RawRequest): Promise<RawResponse> {
-  const response = await open(baseUrl, options);
+export async function sendRawRequest(baseUrl: string, options: RawRequest): Promise<RawResponse> {
+  const response = await openRawRequest(baseUrl, options);
   return readResponse(response);
 }
 
 /** Sends a request and resolves when the response headers arrive. The caller must read or destroy the body. */
-export function open(baseUrl: string, options: RawRequest): Promise<IncomingMessage> {
+export function openRawRequest(baseUrl: string, options: RawRequest): Promise<IncomingMessage> {
   const { hostname, port } = new URL(baseUrl);
   const headers: Record<string, string | number> = { ...options.headers };
   if (options.body !== undefined) headers['Content-Length'] = Buffer.byteLength(options.body);

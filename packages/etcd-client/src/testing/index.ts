@@ -1,5 +1,5 @@
 // Raw clients for tests of servers: one endpoint, no retries, and responses as they are on the wire.
-export { exchange, readResponse, open } from './exchange.js';
+export { sendRawRequest, readResponse, openRawRequest } from './exchange.js';
 export type { RawResponse, RawRequest } from './exchange.js';
 export { CallFailure, V3Client, V3Stream } from './v3-client.js';
 
@@ -11,4 +11,10 @@ export {
   type RawResponse as Answer,
   /** @deprecated Use `RawRequest`. */
   type RawRequest as Asked,
+} from './exchange.js';
+export {
+  /** @deprecated Use `sendRawRequest`. */
+  sendRawRequest as exchange,
+  /** @deprecated Use `openRawRequest`. */
+  openRawRequest as open,
 } from './exchange.js';

@@ -36,23 +36,23 @@ export function toByteString(value: Bytes): string {
 }
 
 /** The range end that means "no upper bound". */
-const openEnd = '\0';
+const openRangeEnd = '\0';
 
 export function toKeyRange(range: Range): { readonly key: string; readonly rangeEnd?: string } {
   if (typeof range === 'string' || range instanceof Uint8Array) return { key: toByteString(range) };
   if ('prefix' in range) {
     const prefix = toByteString(range.prefix);
-    return { key: prefix === '' ? openEnd : prefix, rangeEnd: endOfPrefix(prefix) };
+    return { key: prefix === '' ? openRangeEnd : prefix, rangeEnd: endOfPrefix(prefix) };
   }
   const from = toByteString(range.from);
-  const rangeEnd = range.to === undefined ? openEnd : toByteString(range.to);
-  return { key: from === '' ? openEnd : from, rangeEnd };
+  const rangeEnd = range.to === undefined ? openRangeEnd : toByteString(range.to);
+  return { key: from === '' ? openRangeEnd : from, rangeEnd };
 }
 
 /** Returns the smallest key that is greater than all keys starting with `prefix`. */
 export function endOfPrefix(prefix: string): string {
   const trimmed = prefix.replace(/\u00ff+$/, '');
-  if (trimmed === '') return openEnd;
+  if (trimmed === '') return openRangeEnd;
   return trimmed.slice(0, -1) + String.fromCharCode(trimmed.charCodeAt(trimmed.length - 1) + 1);
 }
 

@@ -5,19 +5,19 @@ import { failures, readJson, readJsonResult, rpcs, writeJson } from '@corral/etc
 import type { MessageOf, Rpc, RpcName, Sparse } from '@corral/etcd3';
 import { parseJson } from '../responses.js';
 import { isUnknownPath, v3Rules } from '../api-rules.js';
-import { EtcdSender } from '../sender.js';
+import { FailoverSender } from '../sender.js';
 import type { EndpointResponse, CallOptions, EtcdClientOptions } from '../sender.js';
 import { ClientError } from '../errors.js';
-import { Connections } from '../connections.js';
-import type { ResponseStream, Exchange } from '../connections.js';
+import { HttpTransport } from '../connections.js';
+import type { ResponseStream, Transport } from '../connections.js';
 import {
   Etcd3ApiError,
   isEtcd3Failure,
   staleTokenMessages,
   unknownOutcomeError,
 } from './errors.js';
-import { GrpcConnections } from './grpc-connections.js';
-import { Login } from './login.js';
+import { GrpcTransport } from './grpc-connections.js';
+import { AuthTokenCache } from './login.js';
 
 export type Etcd3Options = Omit<EtcdClientOptions, 'exchange' | 'rounds'> & {
   readonly rounds?: number | undefined;
@@ -39,35 +39,38 @@ const idempotentRpcs: ReadonlySet<RpcName> = new Set<RpcName>([
 ]);
 
 export class Etcd3Caller {
-  readonly #connections: Connections | GrpcConnections;
-  readonly #sender: EtcdSender;
+  readonly #transport: HttpTransport | GrpcTransport;
+  readonly #sender: FailoverSender;
   readonly #tasks = new Set<AbortController>();
   #isClosed = false;
-  readonly #login: Login | undefined;
+  readonly #tokenCache: AuthTokenCache | undefined;
 
   constructor({ username = '', password = '', rounds, ...options }: Etcd3Options) {
     // Use gRPC if there is a client certificate. etcd derives the user from the certificate only
     // over gRPC, and not at its JSON gateway.
     const hasCertificate = options.cert !== undefined;
-    this.#connections = hasCertificate ? new GrpcConnections(options) : new Connections(options);
+    this.#transport = hasCertificate ? new GrpcTransport(options) : new HttpTransport(options);
     const roundsOption = rounds === undefined ? {} : { rounds };
-    const exchange: Exchange = {
+    const guardedTransport: Transport = {
       exchange: (endpoint, request) =>
         this.#isClosed
           ? Promise.resolve({ ok: false, failure: { kind: 'unusable', error: closedError() } })
-          : this.#connections.exchange(endpoint, request),
-      close: () => this.#connections.close(),
+          : this.#transport.exchange(endpoint, request),
+      close: () => this.#transport.close(),
     };
-    this.#sender = new EtcdSender({ ...options, ...roundsOption, exchange }, v3Rules);
+    this.#sender = new FailoverSender(
+      { ...options, ...roundsOption, exchange: guardedTransport },
+      v3Rules,
+    );
     const authenticate = (): Promise<string | undefined> => this.#authenticate(username, password);
-    this.#login = username === '' ? undefined : new Login(this.clock, authenticate);
+    this.#tokenCache = username === '' ? undefined : new AuthTokenCache(this.clock, authenticate);
   }
 
-  get endpoints(): EtcdSender['endpoints'] {
+  get endpoints(): FailoverSender['endpoints'] {
     return this.#sender.endpoints;
   }
 
-  get clock(): EtcdSender['clock'] {
+  get clock(): FailoverSender['clock'] {
     return this.#sender.clock;
   }
 
@@ -137,11 +140,11 @@ export class Etcd3Caller {
     const rpc = lookUpRpc(name);
     const [path = ''] = rpc.gatewayPaths;
     const body = writeJson(rpc.request, request);
-    const token = await this.#login?.token(signal);
+    const token = await this.#tokenCache?.token(signal);
     // Do not require a leader for a snapshot, which is needed most when there is none.
     const requireLeaderHeader = name === 'snapshot' ? {} : { 'Grpc-Metadata-hasleader': 'true' };
     const headers = { ...requireLeaderHeader, ...authorizationHeader(token) };
-    const opened = await this.#connections.open(endpoint, {
+    const opened = await this.#transport.open(endpoint, {
       ...postDefaults,
       path,
       body,
@@ -165,15 +168,15 @@ export class Etcd3Caller {
 
   /** Discards the token so that the next call logs in again. Returns false if the client has no credentials. */
   renewLogin(): boolean {
-    this.#login?.invalidate();
-    return this.#login !== undefined;
+    this.#tokenCache?.invalidate();
+    return this.#tokenCache !== undefined;
   }
 
   /** Whether the endpoint sends any response within `timeoutMs`. */
   async isAnswering(endpoint: string, timeoutMs: number, signal?: AbortSignal): Promise<boolean> {
     const [path = ''] = rpcs.status.gatewayPaths;
     const request = { ...postDefaults, path, body: '{}', timeoutMs, signal };
-    return (await this.#connections.exchange(endpoint, request)).ok;
+    return (await this.#transport.exchange(endpoint, request)).ok;
   }
 
   /** Closes the client. Requests in flight and later requests fail. */
@@ -188,13 +191,15 @@ export class Etcd3Caller {
     sendWith: (headers: Readonly<Record<string, string>>) => Promise<EndpointResponse>,
     { signal, deadline }: { readonly signal: AbortSignal | undefined; readonly deadline: number },
   ): Promise<EndpointResponse> {
-    const login = this.#login;
-    if (login === undefined) return sendWith({});
-    const token = await login.token(signal, deadline - this.clock.now());
+    const tokenCache = this.#tokenCache;
+    if (tokenCache === undefined) return sendWith({});
+    const token = await tokenCache.token(signal, deadline - this.clock.now());
     const response = await sendWith(authorizationHeader(token));
     if (!isTokenRejected(response)) return response;
-    login.invalidate(token);
-    return sendWith(authorizationHeader(await login.token(signal, deadline - this.clock.now())));
+    tokenCache.invalidate(token);
+    return sendWith(
+      authorizationHeader(await tokenCache.token(signal, deadline - this.clock.now())),
+    );
   }
 
   async #authenticate(name: string, password: string): Promise<string | undefined> {

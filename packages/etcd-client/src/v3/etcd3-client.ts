@@ -19,7 +19,7 @@ export type ReadOptions = CallOptions & {
   readonly serializable?: boolean;
 };
 
-export type ChangeOptions = CallOptions & {
+export type MutationOptions = CallOptions & {
   /** Includes the previous key-value pairs in the response. This requires read permission. */
   readonly previous?: boolean;
 };
@@ -84,7 +84,7 @@ export class Etcd3Client implements AsyncDisposable {
   async put(
     key: Bytes,
     value: Bytes,
-    options: ChangeOptions & { readonly lease?: bigint } = {},
+    options: MutationOptions & { readonly lease?: bigint } = {},
   ): Promise<WithMetadata<{ readonly previous: KeyValue | undefined }>> {
     const { lease, previous: prevKv, ...callOptions } = options;
     const request = { key: toByteString(key), value: toByteString(value), lease, prevKv };
@@ -94,7 +94,7 @@ export class Etcd3Client implements AsyncDisposable {
 
   async delete(
     range: Range,
-    options: ChangeOptions = {},
+    options: MutationOptions = {},
   ): Promise<WithMetadata<{ readonly deleted: number; readonly previous: readonly KeyValue[] }>> {
     const { previous: prevKv, ...callOptions } = options;
     const response = await this.#caller.call(

@@ -17,10 +17,10 @@ import {
 import type { Failure, Rpc } from '@corral/etcd3';
 import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
 import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
-import { Connections } from '../connections.js';
+import { HttpTransport } from '../connections.js';
 import type {
   ConnectionOptions,
-  Exchange,
+  Transport,
   HttpFailure,
   HttpRequest,
   HttpResult,
@@ -28,7 +28,7 @@ import type {
 } from '../connections.js';
 
 type AnyRpc = Rpc<object, object>;
-type Session = ClientHttp2Session | 'no http2' | Error;
+type ConnectResult = ClientHttp2Session | 'no http2' | Error;
 
 const metadataPrefix = 'grpc-metadata-';
 /**
@@ -37,17 +37,17 @@ const metadataPrefix = 'grpc-metadata-';
  */
 const [refusedStreamCode, cancelCode] = [7, 8];
 
-export class GrpcConnections implements Exchange {
+export class GrpcTransport implements Transport {
   readonly #options: ConnectionOptions;
   /** The fallback for requests that are not RPCs, and for servers without HTTP/2. */
-  readonly #http: Connections;
-  readonly #sessions = new Map<string, Promise<Session>>();
+  readonly #http: HttpTransport;
+  readonly #sessions = new Map<string, Promise<ConnectResult>>();
   /** The number of calls in flight on each session. */
   readonly #activeCalls = new WeakMap<ClientHttp2Session, number>();
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
-    this.#http = new Connections(options);
+    this.#http = new HttpTransport(options);
   }
 
   async exchange(endpoint: string, request: HttpRequest): Promise<HttpResult> {
@@ -158,7 +158,7 @@ export class GrpcConnections implements Exchange {
     stream.once('close', () => adjustCount(-1));
   }
 
-  #getSession(endpoint: string): Promise<Session> {
+  #getSession(endpoint: string): Promise<ConnectResult> {
     const existing = this.#sessions.get(endpoint);
     if (existing !== undefined) return existing;
     const session = this.#connect(endpoint);
@@ -174,7 +174,7 @@ export class GrpcConnections implements Exchange {
     return session;
   }
 
-  #connect(endpoint: string): Promise<Session> {
+  #connect(endpoint: string): Promise<ConnectResult> {
     const { ca, cert, key, ciphers, dialMap, dialTimeoutMs = 1_000 } = this.#options;
     const { hostname, port } = new URL(endpoint);
     const name = unbracketHost(hostname);

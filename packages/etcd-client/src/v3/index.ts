@@ -3,7 +3,7 @@
 export { Etcd3Client } from './etcd3-client.js';
 export type {
   WithMetadata,
-  ChangeOptions,
+  MutationOptions,
   ListOptions,
   ListResult,
   Lock,
@@ -28,3 +28,7 @@ export type {
   /** @deprecated Use `CallResult`. */
   CallResult as AnswerOf,
 } from './caller.js';
+export type {
+  /** @deprecated Use `MutationOptions`. */
+  MutationOptions as ChangeOptions,
+} from './etcd3-client.js';

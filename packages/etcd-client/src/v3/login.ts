@@ -7,7 +7,7 @@ import { ClientError } from '../errors.js';
 /** `token` is undefined if the cluster has auth disabled. */
 type LoginResult = { readonly token: string | undefined };
 
-export class Login {
+export class AuthTokenCache {
   readonly #clock: Clock;
   readonly #authenticate: () => Promise<string | undefined>;
   #pending: Promise<LoginResult> | undefined;

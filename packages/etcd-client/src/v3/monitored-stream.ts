@@ -4,7 +4,7 @@ import { ClientError } from '../errors.js';
 import type { Etcd3Caller, RequestOf, ResponseOf } from './caller.js';
 
 /** How long a stream may be silent before the member is probed. This is also the timeout of the probe. */
-const silenceMs = 2_000;
+const silenceTimeoutMs = 2_000;
 
 /**
  * Opens a stream on one endpoint and yields its messages. Probes the member when the stream is
@@ -22,8 +22,8 @@ export async function* monitoredStream<Name extends RpcName>(
   let hasReceived = false;
   const probeWhenSilent = async (): Promise<void> => {
     while (!streamSignal.aborted) {
-      await caller.clock.sleep(silenceMs, { signal: streamSignal });
-      if (!hasReceived && !(await caller.isAnswering(endpoint, silenceMs, streamSignal))) {
+      await caller.clock.sleep(silenceTimeoutMs, { signal: streamSignal });
+      if (!hasReceived && !(await caller.isAnswering(endpoint, silenceTimeoutMs, streamSignal))) {
         controller.abort(new ClientError('E_NO_ENDPOINT', `${endpoint} stopped responding`));
       }
       hasReceived = false;

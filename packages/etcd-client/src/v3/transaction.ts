@@ -42,7 +42,7 @@ export type OperationResult = {
 
 const operators = ['=', '>', '<', '!='] as const;
 const compareTargets = ['value', 'version', 'createRevision', 'modRevision', 'lease'] as const;
-const kinds = ['get', 'put', 'delete'] as const;
+const operationKinds = ['get', 'put', 'delete'] as const;
 
 /**
  * Converts a transaction to a request. Throws a `TypeError` for a malformed condition or operation,
@@ -79,7 +79,12 @@ function toCompare(condition: Condition): Sparse<MessageOf<typeof compare>> {
 }
 
 function toRequestOp(operation: Operation): NonNullable<RequestOf<'txn'>['success']>[number] {
-  validateFields('an operation', operation, [...kinds, 'value', 'lease', 'previous'], kinds);
+  validateFields(
+    'an operation',
+    operation,
+    [...operationKinds, 'value', 'lease', 'previous'],
+    operationKinds,
+  );
   if ('get' in operation) return { requestRange: toKeyRange(operation.get) };
   const { previous: prevKv } = operation;
   if ('delete' in operation) {

@@ -63,7 +63,7 @@ export async function* watchResponses(
   let startRevision = request.startRevision ?? 0;
   // A member sends no progress notifications for a watch that starts at a future revision, so start
   // one revision earlier.
-  let rewind = startRevision === 0 && request.progressNotify === true ? 1 : 0;
+  let rewindRevisions = startRevision === 0 && request.progressNotify === true ? 1 : 0;
   if (startRevision === 0) {
     const { key, rangeEnd } = request;
     // Get the current revision with a linearizable read. A lagging member would return an old
@@ -86,10 +86,10 @@ export async function* watchResponses(
     // arrive, so that it is not compacted away.
     const createRequest = {
       ...request,
-      startRevision: startRevision - rewind,
+      startRevision: startRevision - rewindRevisions,
       progressNotify: true,
     };
-    rewind = 0;
+    rewindRevisions = 0;
     try {
       for await (const response of monitoredStream(
         caller,

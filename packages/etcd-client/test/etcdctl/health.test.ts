@@ -1,5 +1,5 @@
 // Tests cluster-health when one member's client URL leads to another member.
-import { refusingUrl } from '@corral/kit/testing';
+import { connectionRefusedUrl } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { fakeMember, sendJson } from '../support/fakes.js';
 import type { FakeMember } from '../support/fakes.js';
@@ -22,7 +22,7 @@ async function memberWithSharedUrl(peerUrl: string): Promise<FakeMember> {
 }
 
 it('reports a stopped member as unreachable when another one responds at its URL', async () => {
-  const { url } = await memberWithSharedUrl(await refusingUrl());
+  const { url } = await memberWithSharedUrl(await connectionRefusedUrl());
 
   const result = await runCorralV2(['cluster-health'], { endpoints: url });
 

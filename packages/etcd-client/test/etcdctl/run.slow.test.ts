@@ -1,6 +1,6 @@
 // Tests how the v2 etcdctl handles endpoints, members and signals, against fake members.
 import { once } from 'node:events';
-import { refusingUrl } from '@corral/kit/testing';
+import { connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { fakeMember, fakeTcp, sendJson, setResponse } from '../support/fakes.js';
 import type { FakeMember } from '../support/fakes.js';
@@ -46,7 +46,7 @@ describe('endpoint selection', () => {
     [['--endpoints', 'GOOD-WITHOUT-SCHEME', 'get', '/a'], {}],
   ])("follows etcdctl's precedence for flags %j and environment %j", async (args, environment) => {
     const goodUrl = (await startFakeCluster(singleMember)).url;
-    const badUrl = await refusingUrl();
+    const badUrl = await connectionRefusedUrl();
     const substitute = (text: string): string =>
       text
         .replace('GOOD-WITHOUT-SCHEME', goodUrl.replace('http://', ''))
@@ -76,7 +76,7 @@ describe('endpoint selection', () => {
   });
 
   it('falls back to the configured endpoints when the advertised ones are unreachable', async () => {
-    const unreachableUrl = await refusingUrl();
+    const unreachableUrl = await connectionRefusedUrl();
     const configured = await startFakeCluster(() => singleMember(unreachableUrl));
 
     const result = await runCorralV2(['get', '/a'], { endpoints: configured.url });
@@ -132,7 +132,7 @@ describe('endpoint selection', () => {
 
 it('prints every request as an equivalent curl command with --debug', async () => {
   const member = await startFakeCluster(singleMember);
-  const deadUrl = await refusingUrl();
+  const deadUrl = await connectionRefusedUrl();
   const run = async (...args: string[]): Promise<string[]> => {
     const { stderr } = await runCorralV2(['--debug', ...args], { endpoints: member.url });
     return stderr.replaceAll(member.url, 'URL').replaceAll(deadUrl, 'GONE').trim().split('\n');
@@ -222,7 +222,7 @@ describe('cluster-health', () => {
     ];
 
   it('reports a degraded cluster and exits with 5 if some members are unreachable', async () => {
-    const deadUrl = await refusingUrl();
+    const deadUrl = await connectionRefusedUrl();
     const member = await startFakeCluster(threeMembers(deadUrl, []), { health: true });
 
     const result = await runCorralV2(['cluster-health'], { endpoints: member.url });

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
-import { Connections } from '../../src/connections.js';
+import { HttpTransport } from '../../src/connections.js';
 
 export const realEtcd = '/usr/bin/etcd';
 export const realEtcdctl = '/usr/bin/etcdctl';
@@ -66,7 +66,7 @@ export async function startServer(
   const lacksV2 = program === corralEtcd3 || flags.includes('--enable-v2=false');
   const child = spawn(program, args, { stdio: 'ignore', env: { PATH: process.env['PATH'] } });
   const exited = once(child, 'exit');
-  const connections = new Connections();
+  const connections = new HttpTransport();
   const stop = async (): Promise<void> => {
     connections.close();
     child.kill('SIGKILL');

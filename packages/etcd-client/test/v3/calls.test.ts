@@ -1,7 +1,7 @@
 // Tests which endpoint a v3 call goes to, how its outcome is classified, and how the client logs in.
 import { failures, httpStatusOf, rpcs, writeJsonFailure, writeJsonResult } from '@corral/etcd3';
 import type { Failure } from '@corral/etcd3';
-import { refusingUrl } from '@corral/kit/testing';
+import { connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import type { Etcd3Client } from '../../src/v3/index.js';
 import { createV3Client } from '../support/clients.js';
@@ -24,10 +24,10 @@ describe('v3 writes', () => {
   it('fail over to the next endpoint when a connection is refused', async () => {
     const second = await acceptingMember();
 
-    const { revision, endpoint } = await clientWithEndpoints(await refusingUrl(), second.url).put(
-      'a',
-      '1',
-    );
+    const { revision, endpoint } = await clientWithEndpoints(
+      await connectionRefusedUrl(),
+      second.url,
+    ).put('a', '1');
 
     expect([revision, endpoint]).toEqual([7, second.url]);
   });

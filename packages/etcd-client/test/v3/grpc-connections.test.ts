@@ -6,7 +6,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo, Server } from 'node:net';
 import { rpcs } from '@corral/etcd3';
 import { issueCertificates, systemClock } from '@corral/kit';
-import { refusingUrl } from '@corral/kit/testing';
+import { connectionRefusedUrl } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { Etcd3Caller } from '../../src/v3/caller.js';
 
@@ -110,7 +110,7 @@ it("reports a rejection with the server's status and message", async () => {
 });
 
 it('fails over a write after a refused connection or REFUSED_STREAM', async () => {
-  const deadUrl = (await refusingUrl()).replace('http:', 'https:');
+  const deadUrl = (await connectionRefusedUrl()).replace('http:', 'https:');
   const draining = await startMember((stream) => stream.close(7));
   const healthy = await startMember((stream) => respond(stream, [Buffer.alloc(0)]));
 

@@ -27,7 +27,7 @@ export type Meta = {
   readonly transaction: number;
 };
 
-export type Pair = { readonly key: Buffer; readonly value: Buffer };
+export type KeyValuePair = { readonly key: Buffer; readonly value: Buffer };
 
 /** The file is damaged or is not an etcd database. */
 export class DatabaseError extends CodedError<'E_DATABASE_DAMAGED'> {}

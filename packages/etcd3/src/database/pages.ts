@@ -1,6 +1,6 @@
 // Packs sorted key-value pairs into the pages of a bbolt file. Pages are rendered lazily, because
 // laying them out needs only their sizes.
-import type { Meta, Pair } from './layout.js';
+import type { Meta, KeyValuePair } from './layout.js';
 import {
   bucketFlag,
   checksum,
@@ -19,7 +19,7 @@ export type Page = {
   readonly render: () => Buffer;
 };
 
-export type Bucket = { readonly name: string; readonly pairs: () => Iterable<Pair> };
+export type Bucket = { readonly name: string; readonly pairs: () => Iterable<KeyValuePair> };
 
 type Child = { readonly key: Buffer; readonly page: number };
 
@@ -37,7 +37,7 @@ export function* layOutPages(
     render: () => allocatePage(freelist, pageKinds.freelist, 0, pageSize),
   };
   let nextPageId = freelist + 1;
-  const roots: Pair[] = [];
+  const roots: KeyValuePair[] = [];
   for (const { name, pairs } of buckets) {
     const tree = yield* layOutTree(pairs(), nextPageId, 0);
     const value = Buffer.alloc(16);
@@ -65,13 +65,13 @@ export function renderMetaPage(id: number, meta: Omit<Meta, 'transaction'>): Buf
 
 /** Lays out one bucket's B+ tree. Yields the leaf pages, then each level of branch pages up to the root. */
 function* layOutTree(
-  pairs: Iterable<Pair>,
+  pairs: Iterable<KeyValuePair>,
   firstPageId: number,
   flags: number,
 ): Generator<Page, { readonly root: number; readonly nextPageId: number }> {
   let nextPageId = firstPageId;
   let children: Child[] = [];
-  const sizeOf = ({ key, value }: Pair): number => key.length + value.length;
+  const sizeOf = ({ key, value }: KeyValuePair): number => key.length + value.length;
   for (const [group, size] of groupIntoPages(pairs, sizeOf, 1)) {
     const id = nextPageId;
     const count = Math.ceil(size / pageSize);
@@ -119,7 +119,12 @@ function* groupIntoPages<T>(
   yield [group, size];
 }
 
-function renderLeafPage(id: number, pairs: readonly Pair[], size: number, flags: number): Buffer {
+function renderLeafPage(
+  id: number,
+  pairs: readonly KeyValuePair[],
+  size: number,
+  flags: number,
+): Buffer {
   const page = allocatePage(id, pageKinds.leaf, pairs.length, size);
   let offset = pageHeaderSize + pairs.length * elementHeaderSize;
   pairs.forEach(({ key, value }, index) => {

@@ -5,7 +5,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { AuthData } from '@corral/mvcc';
 import { alarmMember } from '../messages/maintenance.js';
 import type { AlarmMember } from '../messages/maintenance.js';
-import type { Meta, Pair } from './layout.js';
+import type { Meta, KeyValuePair } from './layout.js';
 import {
   DatabaseError,
   bucketFlag,
@@ -17,12 +17,12 @@ import {
   pageHeaderSize,
   pageKinds,
 } from './layout.js';
-import type { Progress, StoredLease, StoredRevision } from './records.js';
+import type { DatabaseProgress, StoredLease, StoredRevision } from './records.js';
 import { decodeAuthBuckets, decodeLease, decodeProgress, decodeRevision } from './records.js';
 
-type Element = Pair & { readonly flags: number; readonly child: number };
+type Element = KeyValuePair & { readonly flags: number; readonly child: number };
 
-function toPair({ key, value }: Element): Pair {
+function toPair({ key, value }: Element): KeyValuePair {
   return { key, value };
 }
 
@@ -86,13 +86,13 @@ export class DatabaseReader implements Disposable {
     return Array.from(this.pairs('lease'), decodeLease);
   }
 
-  progress(): Progress {
+  progress(): DatabaseProgress {
     return decodeProgress(this.pairs('meta'));
   }
 
   /** Users and roles. */
   auth(): AuthData {
-    const readBucket = (bucket: string): readonly Pair[] => [...this.pairs(bucket)];
+    const readBucket = (bucket: string): readonly KeyValuePair[] => [...this.pairs(bucket)];
     return decodeAuthBuckets({
       auth: readBucket('auth'),
       authRoles: readBucket('authRoles'),
@@ -129,7 +129,7 @@ export class DatabaseReader implements Disposable {
   }
 
   /** Yields a bucket's pairs sorted by key, or nothing if the bucket does not exist. */
-  *pairs(bucket: string): Generator<Pair> {
+  *pairs(bucket: string): Generator<KeyValuePair> {
     for (const { key, value, flags } of this.#walkLeaves(this.#meta.root)) {
       if ((flags & bucketFlag) === 0 || key.toString() !== bucket) continue;
       const root = Number(value.readBigUInt64LE());

@@ -6,7 +6,7 @@ import { MessageType } from '../wire/message-type.js';
 import { decodeRole, decodeUser, encodeRole, encodeUser } from '../messages/internal.js';
 import { keyValue } from '../messages/key-value.js';
 import { id, int } from '../wire/field.js';
-import type { Pair } from './layout.js';
+import type { KeyValuePair } from './layout.js';
 import { DatabaseError } from './layout.js';
 
 /**
@@ -30,7 +30,7 @@ const leaseRecord = new MessageType('Lease', {
 /** A stored lease. TTLs are in seconds, and a `remainingTtl` of 0 means that the full `ttl` remains. */
 export type StoredLease = MessageOf<typeof leaseRecord>;
 
-export type Progress = {
+export type DatabaseProgress = {
   /** Revisions below this one have been compacted. 0 if there has been no compaction. */
   readonly compactRevision: number;
   /** The index of the last log entry that the data reflects. */
@@ -41,7 +41,7 @@ export type Progress = {
 
 const tombstone = 't'.charCodeAt(0);
 
-export function encodeRevision({ sub, deleted, kv }: StoredRevision): Pair {
+export function encodeRevision({ sub, deleted, kv }: StoredRevision): KeyValuePair {
   const key = Buffer.allocUnsafe(deleted ? 18 : 17);
   writeRevision(key, kv.modRevision, sub);
   if (deleted) key[17] = tombstone;
@@ -49,7 +49,7 @@ export function encodeRevision({ sub, deleted, kv }: StoredRevision): Pair {
   return { key, value: keyValue.encode(deleted ? { key: kv.key } : kv) };
 }
 
-export function decodeRevision({ key, value }: Pair): StoredRevision {
+export function decodeRevision({ key, value }: KeyValuePair): StoredRevision {
   if (key.length < 17) throw new DatabaseError('E_DATABASE_DAMAGED', 'A revision has no number.');
   const deleted = key[17] === tombstone;
   const kv = keyValue.decode(value);
@@ -60,11 +60,11 @@ export function decodeRevision({ key, value }: Pair): StoredRevision {
   return { sub, deleted, kv: lacksRevision ? { ...kv, modRevision: readUint64(key) } : kv };
 }
 
-export function encodeLease(lease: StoredLease): Pair {
+export function encodeLease(lease: StoredLease): KeyValuePair {
   return { key: encodeUint64(lease.id), value: leaseRecord.encode(lease) };
 }
 
-export function decodeLease({ value }: Pair): StoredLease {
+export function decodeLease({ value }: KeyValuePair): StoredLease {
   return leaseRecord.decode(value);
 }
 
@@ -75,7 +75,7 @@ export type StoredMember = {
   readonly peerUrls: readonly string[];
 };
 
-export function encodeMembers(members: readonly StoredMember[]): readonly Pair[] {
+export function encodeMembers(members: readonly StoredMember[]): readonly KeyValuePair[] {
   return sortByKey(
     members.map((member) => ({
       key: Buffer.from(member.id.toString(16)),
@@ -94,9 +94,9 @@ export function formatMemberJson({ id, name, peerUrls }: StoredMember): string {
 }
 
 export function encodeProgress(
-  progress: Progress,
+  progress: DatabaseProgress,
   members: readonly StoredMember[] = [],
-): readonly Pair[] {
+): readonly KeyValuePair[] {
   const voters = members.map(({ id }) => String(id)).join(',');
   const confState = `{"voters":[${voters}],"auto_leave":false}`;
   const pairs = [
@@ -114,7 +114,7 @@ export function encodeProgress(
   return sortByKey([...pairs, ...compacted]);
 }
 
-export function decodeProgress(pairs: Iterable<Pair>): Progress {
+export function decodeProgress(pairs: Iterable<KeyValuePair>): DatabaseProgress {
   const values = new Map(Array.from(pairs, ({ key, value }) => [key.toString(), value]));
   const readNumber = (name: string): number => {
     const value = values.get(name);
@@ -130,7 +130,7 @@ export function decodeProgress(pairs: Iterable<Pair>): Progress {
 
 /** The content of the three auth buckets. */
 export type AuthPairs = {
-  readonly [bucket in 'auth' | 'authRoles' | 'authUsers']: readonly Pair[];
+  readonly [bucket in 'auth' | 'authRoles' | 'authUsers']: readonly KeyValuePair[];
 };
 
 export function encodeAuthBuckets({ enabled, revision, users, roles }: AuthData): AuthPairs {
@@ -159,7 +159,7 @@ export function decodeAuthBuckets({ auth, authRoles, authUsers }: AuthPairs): Au
   };
 }
 
-function sortByKey(pairs: readonly Pair[]): readonly Pair[] {
+function sortByKey(pairs: readonly KeyValuePair[]): readonly KeyValuePair[] {
   return [...pairs].sort((a, b) => a.key.compare(b.key));
 }
 

@@ -4,7 +4,7 @@ import type { DatabaseReader } from './read.js';
 import { decodeRevision } from './records.js';
 
 /** The values that `snapshot status` prints. */
-export type Summary = {
+export type DatabaseSummary = {
   /** A hash of all buckets, keys and values. */
   readonly hash: number;
   /** The latest revision that changed a key. */
@@ -18,7 +18,7 @@ export type Summary = {
   readonly version: string;
 };
 
-export function summarizeDatabase(database: DatabaseReader): Summary {
+export function summarizeDatabase(database: DatabaseReader): DatabaseSummary {
   const liveKeys = new Set<string>();
   let hash = 0;
   let revision = 0;

@@ -6,7 +6,7 @@ import type { Meta } from './layout.js';
 import { pageSize } from './layout.js';
 import type { Bucket, Page } from './pages.js';
 import { renderMetaPage, layOutPages } from './pages.js';
-import type { Progress, StoredLease, StoredMember, StoredRevision } from './records.js';
+import type { DatabaseProgress, StoredLease, StoredMember, StoredRevision } from './records.js';
 import {
   encodeAuthBuckets,
   encodeLease,
@@ -22,7 +22,7 @@ export type DatabaseContent = {
    */
   readonly revisions: () => Iterable<StoredRevision>;
   readonly leases: readonly StoredLease[];
-  readonly progress: Progress;
+  readonly progress: DatabaseProgress;
   /** Users and roles. Default: none. */
   readonly auth?: AuthData | undefined;
   /**

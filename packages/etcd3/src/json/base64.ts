@@ -4,7 +4,7 @@ const standardAlphabet = /^[A-Za-z0-9+/]*={0,2}$/;
 const urlAlphabet = /^[A-Za-z0-9_-]*={0,2}$/;
 
 /** Returns the bytes as a latin1 string, or undefined if the text is not base64. */
-export function readBase64(text: string): string | undefined {
+export function decodeBase64(text: string): string | undefined {
   const hasLineBreaks = text.includes('\n') || text.includes('\r');
   const stripped = hasLineBreaks ? text.replace(/[\r\n]/g, '') : text;
   if (!standardAlphabet.test(stripped) && !urlAlphabet.test(stripped)) return undefined;
@@ -16,6 +16,6 @@ export function readBase64(text: string): string | undefined {
   return hasValidLength ? Buffer.from(stripped, 'base64').toString('latin1') : undefined;
 }
 
-export function writeBase64(bytes: string): string {
+export function encodeBase64(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString('base64');
 }

@@ -3,10 +3,10 @@
 import { getLayout } from '../wire/codec.js';
 import type { MessageTable } from '../wire/field.js';
 import type { MessageType, Sparse } from '../wire/message-type.js';
-import { isShort } from '../wire/parts.js';
+import { isSmallMessage } from '../wire/parts.js';
 import { hasLists } from '../wire/size.js';
-import { unaryStyle, streamStyle, formatMember, jsonMembers, formatValue } from './write.js';
-import type { Style } from './write.js';
+import { unaryStyle, streamStyle, formatProperty, jsonProperties, formatValue } from './write.js';
+import type { JsonStyle } from './write.js';
 
 const chunkLength = 64 * 1024;
 
@@ -20,7 +20,7 @@ export function writeJsonInParts<T extends object>(
   type: MessageType<T>,
   message: Sparse<T>,
 ): Chunks | undefined {
-  return isShort(type, message) ? undefined : jsonChunks(type, message);
+  return isSmallMessage(type, message) ? undefined : jsonChunks(type, message);
 }
 
 /**
@@ -31,7 +31,7 @@ export function writeJsonResultInParts<T extends object>(
   type: MessageType<T>,
   message: Sparse<T>,
 ): Chunks | undefined {
-  return isShort(type, message) ? undefined : resultChunks(type, message);
+  return isSmallMessage(type, message) ? undefined : resultChunks(type, message);
 }
 
 function* resultChunks(table: MessageTable, message: object): Chunks {
@@ -59,18 +59,18 @@ export function* jsonChunks(
 function* generateFragments(
   table: MessageTable,
   message: object,
-  style: Style,
+  style: JsonStyle,
 ): Generator<string, void, undefined> {
   const values = message as Readonly<Record<string, unknown>>;
   // The text to write before the next property: the opening brace at first, then a comma.
   let separator = '{';
-  for (const member of jsonMembers(table)) {
-    const { name, field, label } = member;
+  for (const property of jsonProperties(table)) {
+    const { name, field, label } = property;
     const value = values[name];
     const nestedType = field.message?.();
     const hasNestedLists = nestedType !== undefined && hasLists(getLayout(nestedType));
     if (nestedType === undefined || value === undefined || !(field.repeated || hasNestedLists)) {
-      const text = formatMember(member, values, style);
+      const text = formatProperty(property, values, style);
       if (text === '') continue;
       yield separator + text.slice(style.comma.length);
     } else if (field.repeated) {

@@ -59,7 +59,7 @@ export class JsonCursor {
    * Reads the object at the cursor, calling `onProperty` for each property. The callback must
    * consume the property's value.
    */
-  readObject(onMember: (name: string, nameOffset: number) => void): void {
+  readObject(onProperty: (name: string, nameOffset: number) => void): void {
     this.#enter();
     if (this.peek() !== '}') {
       for (;;) {
@@ -68,7 +68,7 @@ export class JsonCursor {
         const name = this.readString();
         if (this.peek() !== ':') this.#fail('after object key');
         this.#offset++;
-        onMember(name, nameOffset);
+        onProperty(name, nameOffset);
         const delimiter = this.peek();
         if (delimiter === '}') break;
         if (delimiter !== ',') this.#fail('after object key:value pair');

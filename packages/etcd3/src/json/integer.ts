@@ -7,7 +7,7 @@ const numberPattern = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
 const digitsMax = 20;
 
 /** Parses an integer. Returns undefined if the text is not one, or has too many digits for 64 bits. */
-export function readInteger(text: string): bigint | undefined {
+export function parseInteger(text: string): bigint | undefined {
   if (integerPattern.test(text)) return text.length > digitsMax ? undefined : BigInt(text);
   const [match, sign, integerPart = '', fraction = '', exponent = '0'] =
     numberPattern.exec(text) ?? [];

@@ -7,8 +7,8 @@ import type { Failure } from '../messages/errors.js';
 import type { MessageType } from '../wire/message-type.js';
 import type { Field, MessageTable } from '../wire/field.js';
 import { protoNameOf } from '../wire/field.js';
-import { readBase64 } from './base64.js';
-import { readInteger } from './integer.js';
+import { decodeBase64 } from './base64.js';
+import { parseInteger } from './integer.js';
 import { JsonCursor, JsonError, isDigit } from './cursor.js';
 import { JsonValueScanner } from './value-scanner.js';
 
@@ -33,7 +33,7 @@ export function readJson<T extends object>(type: MessageType<T>, body: Uint8Arra
   }
 }
 
-export type JsonMessages<T> = {
+export type JsonMessageDecoder<T> = {
   /**
    * Feeds in a chunk, and returns the messages that it completes. If valid messages precede an
    * invalid one, they are returned, and the next call throws.
@@ -44,7 +44,7 @@ export type JsonMessages<T> = {
 };
 
 /** Incrementally decodes a body that holds a sequence of messages. Throws `JsonError`. */
-export function readJsonMessages<T extends object>(type: MessageType<T>): JsonMessages<T> {
+export function readJsonMessages<T extends object>(type: MessageType<T>): JsonMessageDecoder<T> {
   const decoder = new StringDecoder('utf8');
   const scanner = new JsonValueScanner();
   let partial = '';
@@ -221,7 +221,7 @@ class MessageReader {
           : undefined;
       case 'bytes': {
         const text = this.#readString();
-        return text === undefined ? undefined : readBase64(text);
+        return text === undefined ? undefined : decodeBase64(text);
       }
       case 'text':
         return this.#readString();
@@ -250,7 +250,7 @@ class MessageReader {
     const first = this.#cursor.peek();
     const isNumber = first === '-' || isDigit(first);
     const digits = isNumber ? this.#cursor.readNumber() : this.#readString();
-    const value = digits === undefined ? undefined : readInteger(digits);
+    const value = digits === undefined ? undefined : parseInteger(digits);
     return value === undefined || value < min || value >= limit ? undefined : value;
   }
 }

@@ -5,13 +5,13 @@ import type { Failure } from '../messages/errors.js';
 import type { MessageType, Sparse } from '../wire/message-type.js';
 import type { Field, MessageTable } from '../wire/field.js';
 import { protoNameOf } from '../wire/field.js';
-import { writeBase64 } from './base64.js';
+import { encodeBase64 } from './base64.js';
 
 /** How commas and strings are written. */
-export type Style = { readonly comma: string; readonly quote: (text: string) => string };
+export type JsonStyle = { readonly comma: string; readonly quote: (text: string) => string };
 
-export const unaryStyle: Style = { comma: ', ', quote: (text) => JSON.stringify(text) };
-export const streamStyle: Style = {
+export const unaryStyle: JsonStyle = { comma: ', ', quote: (text) => JSON.stringify(text) };
+export const streamStyle: JsonStyle = {
   comma: ',',
   quote: (text) =>
     JSON.stringify(text).replace(
@@ -42,7 +42,7 @@ export function writeJsonStreamFailure(failure: Failure): string {
   return `{"error":${formatFailure(failure, streamStyle)}}\n`;
 }
 
-function formatFailure({ code, message }: Failure, { comma, quote }: Style): string {
+function formatFailure({ code, message }: Failure, { comma, quote }: JsonStyle): string {
   return `{"code":${code}${comma}"message":${quote(message)}}`;
 }
 
@@ -69,32 +69,32 @@ export function httpStatusOf(code: number): { readonly status: number; readonly 
   return { status, text };
 }
 
-export type JsonMember = { readonly name: string; readonly field: Field; readonly label: string };
-const jsonMembersCache = new WeakMap<MessageTable, readonly JsonMember[]>();
+export type JsonProperty = { readonly name: string; readonly field: Field; readonly label: string };
+const jsonPropertiesCache = new WeakMap<MessageTable, readonly JsonProperty[]>();
 
-export function jsonMembers(table: MessageTable): readonly JsonMember[] {
-  let members = jsonMembersCache.get(table);
-  if (members === undefined) {
-    members = Object.entries(table.fields).map(([name, field]) => {
+export function jsonProperties(table: MessageTable): readonly JsonProperty[] {
+  let properties = jsonPropertiesCache.get(table);
+  if (properties === undefined) {
+    properties = Object.entries(table.fields).map(([name, field]) => {
       return { name, field, label: `"${protoNameOf(name, field)}":` };
     });
-    jsonMembersCache.set(table, members);
+    jsonPropertiesCache.set(table, properties);
   }
-  return members;
+  return properties;
 }
 
-function formatObject(table: MessageTable, message: object, style: Style): string {
+function formatObject(table: MessageTable, message: object, style: JsonStyle): string {
   const values = message as Readonly<Record<string, unknown>>;
   let json = '';
-  for (const member of jsonMembers(table)) json += formatMember(member, values, style);
+  for (const property of jsonProperties(table)) json += formatProperty(property, values, style);
   return `{${json.slice(style.comma.length)}}`;
 }
 
 /** Formats a field with a leading comma. Returns '' if the field is omitted. */
-export function formatMember(
-  { name, field, label }: JsonMember,
+export function formatProperty(
+  { name, field, label }: JsonProperty,
   values: Readonly<Record<string, unknown>>,
-  style: Style,
+  style: JsonStyle,
 ): string {
   const { comma } = style;
   const value = values[name] ?? field.zero;
@@ -104,15 +104,16 @@ export function formatMember(
     const formatted = elements.map((element) => formatValue(field, element, style));
     return `${comma}${label}[${formatted.join(comma)}]`;
   }
-  const isSent = field.target === undefined ? value !== field.zero : isTarget(field, values);
+  const isSent =
+    field.target === undefined ? value !== field.zero : isSelectedByTarget(field, values);
   return isSent ? `${comma}${label}${formatValue(field, value, style)}` : '';
 }
 
-function isTarget(field: Field, compare: Readonly<Record<string, unknown>>): boolean {
+function isSelectedByTarget(field: Field, compare: Readonly<Record<string, unknown>>): boolean {
   return field.target === (compare['target'] ?? 0);
 }
 
-export function formatValue(field: Field, value: unknown, style: Style): string {
+export function formatValue(field: Field, value: unknown, style: JsonStyle): string {
   switch (field.kind) {
     case 'int':
     case 'uint':
@@ -124,7 +125,7 @@ export function formatValue(field: Field, value: unknown, style: Style): string 
     case 'bool':
       return String(value);
     case 'bytes':
-      return `"${writeBase64(value as string)}"`;
+      return `"${encodeBase64(value as string)}"`;
     case 'text':
       return style.quote(value as string);
     case 'enum': {

@@ -23,10 +23,10 @@ const depthMax = 1_000;
 /** One writer is shared by all messages, which is safe because encoding is synchronous. */
 export const writer = new WireWriter();
 
-export type Fields = Record<string, unknown>;
+export type FieldValues = Record<string, unknown>;
 
 /** A field of a message, with the precomputed data and functions for encoding and decoding it. */
-export type Slot = {
+export type FieldLayout = {
   readonly name: string;
   readonly field: Field;
   /** The field number and wire type, as they precede a value. */
@@ -35,20 +35,20 @@ export type Slot = {
   readonly read: (reader: WireReader, existing: unknown) => unknown;
   readonly write: (value: unknown) => void;
   /** The layout of a nested message. */
-  readonly inner?: Layout;
+  readonly inner?: MessageLayout;
   /** True for a nested message that is merged with its earlier value if the field occurs more than once. */
   readonly isMerged: boolean;
   /** The other fields of the same oneof, which are cleared when this one is decoded. */
-  readonly oneofSiblings: readonly Slot[];
+  readonly oneofSiblings: readonly FieldLayout[];
 };
 
-export type Layout = {
+export type MessageLayout = {
   readonly table: MessageTable;
-  readonly slots: readonly Slot[];
-  readonly byNumber: readonly (Slot | undefined)[];
+  readonly fieldLayouts: readonly FieldLayout[];
+  readonly byNumber: readonly (FieldLayout | undefined)[];
 };
 
-const layouts = new WeakMap<MessageTable, Layout>();
+const layouts = new WeakMap<MessageTable, MessageLayout>();
 
 export function createCodec(table: MessageTable): Codec {
   const layout = getLayout(table);
@@ -60,39 +60,47 @@ export function createCodec(table: MessageTable): Codec {
     },
     encode: (value) => {
       writer.clear();
-      writeFields(layout, value as Fields);
+      writeFields(layout, value as FieldValues);
       return writer.copy();
     },
   };
 }
 
-export function getLayout(table: MessageTable): Layout {
+export function getLayout(table: MessageTable): MessageLayout {
   const cached = layouts.get(table);
   if (cached !== undefined) return cached;
-  const slots: Slot[] = [];
-  const byNumber: Slot[] = [];
-  const layout = { table, slots, byNumber };
+  const fieldLayouts: FieldLayout[] = [];
+  const byNumber: FieldLayout[] = [];
+  const layout = { table, fieldLayouts, byNumber };
   // Register the layout before its fields, because a message may contain itself.
   layouts.set(table, layout);
   for (const [name, field] of Object.entries(table.fields)) {
     const wireType = ['bytes', 'text', 'message'].includes(field.kind) ? 2 : 0;
-    const oneofSiblings: Slot[] = [];
+    const oneofSiblings: FieldLayout[] = [];
     const tag = field.number * 8 + wireType;
     const isMerged = field.kind === 'message' && field.oneof !== true;
-    const slot = { name, field, tag, wireType, isMerged, oneofSiblings, ...valueCodec(field) };
+    const fieldLayout = {
+      name,
+      field,
+      tag,
+      wireType,
+      isMerged,
+      oneofSiblings,
+      ...valueCodec(field),
+    };
     if (field.oneof === true) {
-      for (const other of slots.filter((candidate) => candidate.field.oneof === true)) {
+      for (const other of fieldLayouts.filter((candidate) => candidate.field.oneof === true)) {
         oneofSiblings.push(other);
-        (other.oneofSiblings as Slot[]).push(slot);
+        (other.oneofSiblings as FieldLayout[]).push(fieldLayout);
       }
     }
-    slots.push(slot);
-    byNumber[field.number] = slot;
+    fieldLayouts.push(fieldLayout);
+    byNumber[field.number] = fieldLayout;
   }
   return layout;
 }
 
-function valueCodec(field: Field): Pick<Slot, 'read' | 'write' | 'inner'> {
+function valueCodec(field: Field): Pick<FieldLayout, 'read' | 'write' | 'inner'> {
   switch (field.kind) {
     case 'int':
       return { read: (reader) => reader.int(), write: (value) => writer.int(value as number) };
@@ -120,7 +128,7 @@ function valueCodec(field: Field): Pick<Slot, 'read' | 'write' | 'inner'> {
   }
 }
 
-function messageCodec(field: Field): Pick<Slot, 'read' | 'write' | 'inner'> {
+function messageCodec(field: Field): Pick<FieldLayout, 'read' | 'write' | 'inner'> {
   if (field.message === undefined) throw new Error(`Field ${field.number} has no message type.`);
   const layout = getLayout(field.message());
   return {
@@ -131,7 +139,7 @@ function messageCodec(field: Field): Pick<Slot, 'read' | 'write' | 'inner'> {
       reader.end = reader.offset + length;
       if (++reader.depth > depthMax) throw new WireError('exceeded maximum recursion depth');
       // As protobuf requires, merge into the existing message if the field has occurred before.
-      const message = (existing as Fields | undefined) ?? layout.table.blank();
+      const message = (existing as FieldValues | undefined) ?? layout.table.blank();
       decodeInto(layout, reader, message);
       reader.depth--;
       reader.end = outerEnd;
@@ -139,66 +147,74 @@ function messageCodec(field: Field): Pick<Slot, 'read' | 'write' | 'inner'> {
     },
     write: (value) => {
       const lengthBefore = writer.length;
-      writeFields(layout, value as Fields);
+      writeFields(layout, value as FieldValues);
       writer.int(writer.length - lengthBefore);
     },
   };
 }
 
-function decodeInto(layout: Layout, reader: WireReader, message: Fields): void {
+function decodeInto(layout: MessageLayout, reader: WireReader, message: FieldValues): void {
   while (reader.offset < reader.end) {
     const start = reader.offset;
     const tag = reader.tag();
     const wireType = tag & 7;
     const number = Math.floor(tag / 8) | 0;
-    const slot = layout.byNumber[number];
-    if (slot === undefined || wireType === 4) {
+    const fieldLayout = layout.byNumber[number];
+    if (fieldLayout === undefined || wireType === 4) {
       if (wireType === 4 || number <= 0) {
         reader.offset = start;
         throw illegalTagError(layout, number, reader.uid());
       }
       reader.skip(wireType);
-    } else if (slot.field.repeated) {
-      readElements(slot, reader, wireType, message);
+    } else if (fieldLayout.field.repeated) {
+      readElements(fieldLayout, reader, wireType, message);
     } else {
-      if (wireType !== slot.wireType) throw wrongWireTypeError(slot, wireType);
-      if (slot.oneofSiblings.length > 0) {
-        for (const sibling of slot.oneofSiblings) message[sibling.name] = sibling.field.zero;
+      if (wireType !== fieldLayout.wireType) throw wrongWireTypeError(fieldLayout, wireType);
+      if (fieldLayout.oneofSiblings.length > 0) {
+        for (const sibling of fieldLayout.oneofSiblings) message[sibling.name] = sibling.field.zero;
       }
-      message[slot.name] = slot.read(reader, slot.isMerged ? message[slot.name] : undefined);
+      message[fieldLayout.name] = fieldLayout.read(
+        reader,
+        fieldLayout.isMerged ? message[fieldLayout.name] : undefined,
+      );
     }
   }
 }
 
 /** Decodes one occurrence of a repeated field, which is either a single element or a packed run of numbers. */
-function readElements(slot: Slot, reader: WireReader, wireType: number, message: Fields): void {
-  let elements = message[slot.name] as unknown[];
+function readElements(
+  fieldLayout: FieldLayout,
+  reader: WireReader,
+  wireType: number,
+  message: FieldValues,
+): void {
+  let elements = message[fieldLayout.name] as unknown[];
   // Create a new array, because the default empty list is shared by all messages.
-  if (elements.length === 0) message[slot.name] = elements = [];
-  if (wireType === slot.wireType) {
-    elements.push(slot.read(reader, undefined));
+  if (elements.length === 0) message[fieldLayout.name] = elements = [];
+  if (wireType === fieldLayout.wireType) {
+    elements.push(fieldLayout.read(reader, undefined));
   } else if (wireType === 2) {
     const end = reader.length() + reader.offset;
-    while (reader.offset < end) elements.push(slot.read(reader, undefined));
+    while (reader.offset < end) elements.push(fieldLayout.read(reader, undefined));
   } else {
-    throw wrongWireTypeError(slot, wireType);
+    throw wrongWireTypeError(fieldLayout, wireType);
   }
 }
 
-function illegalTagError(layout: Layout, number: number, tag: bigint): WireError {
+function illegalTagError(layout: MessageLayout, number: number, tag: bigint): WireError {
   const { name } = layout.table;
   if ((tag & 7n) === 4n) return new WireError(`proto: ${name}: wiretype end group for non-group`);
   return new WireError(`proto: ${name}: illegal tag ${number} (wire type ${tag})`);
 }
 
-function wrongWireTypeError(slot: Slot, wireType: number): WireError {
-  const words = protoNameOf(slot.name, slot.field).split('_');
+function wrongWireTypeError(fieldLayout: FieldLayout, wireType: number): WireError {
+  const words = protoNameOf(fieldLayout.name, fieldLayout.field).split('_');
   const goName = words.map((word) => word.slice(0, 1).toUpperCase() + word.slice(1)).join('');
   return new WireError(`proto: wrong wireType = ${wireType} for field ${goName}`);
 }
 
 /** Returns the value of a non-repeated field, or undefined if it is omitted on the wire. */
-export function wireValue({ name, field }: Slot, message: Fields): unknown {
+export function wireValue({ name, field }: FieldLayout, message: FieldValues): unknown {
   const value = message[name];
   if (field.target === undefined) return value === field.zero ? undefined : value;
   return field.target === (message['target'] ?? 0) ? (value ?? field.zero) : undefined;
@@ -209,38 +225,38 @@ export function wireValue({ name, field }: Slot, message: Fields): unknown {
  * writer works backward.
  */
 export function writeFields(
-  { slots }: Layout,
-  message: Fields,
+  { fieldLayouts }: MessageLayout,
+  message: FieldValues,
   start = 0,
-  end = slots.length,
+  end = fieldLayouts.length,
 ): void {
   for (let index = end - 1; index >= start; index--) {
-    const slot = slots[index] as Slot;
-    if (slot.field.repeated) {
-      const elements = (message[slot.name] ?? []) as readonly unknown[];
-      writeElements(slot, elements, 0, elements.length);
+    const fieldLayout = fieldLayouts[index] as FieldLayout;
+    if (fieldLayout.field.repeated) {
+      const elements = (message[fieldLayout.name] ?? []) as readonly unknown[];
+      writeElements(fieldLayout, elements, 0, elements.length);
       continue;
     }
-    const value = wireValue(slot, message);
+    const value = wireValue(fieldLayout, message);
     if (value === undefined) continue;
-    slot.write(value);
-    writer.int(slot.tag);
+    fieldLayout.write(value);
+    writer.int(fieldLayout.tag);
   }
 }
 
 export function writeElements(
-  slot: Slot,
+  fieldLayout: FieldLayout,
   elements: readonly unknown[],
   start: number,
   end: number,
 ): void {
-  const packed = slot.wireType === 0;
+  const packed = fieldLayout.wireType === 0;
   const lengthBefore = writer.length;
   for (let index = end - 1; index >= start; index--) {
-    slot.write(elements[index]);
-    if (!packed) writer.int(slot.tag);
+    fieldLayout.write(elements[index]);
+    if (!packed) writer.int(fieldLayout.tag);
   }
   if (!packed || start === end) return;
   writer.int(writer.length - lengthBefore);
-  writer.int(slot.tag + 2);
+  writer.int(fieldLayout.tag + 2);
 }

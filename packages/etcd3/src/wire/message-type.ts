@@ -3,7 +3,7 @@ import type { Codec } from './codec.js';
 import { createCodec } from './codec.js';
 import type { Field, MessageTable } from './field.js';
 import type { LongMessage } from './parts.js';
-import { encodeInParts, isShort } from './parts.js';
+import { encodeInParts, isSmallMessage } from './parts.js';
 
 /** A message to encode, in which absent fields default to zero. */
 export type Sparse<T> = T extends readonly (infer E)[]
@@ -57,6 +57,6 @@ export class MessageType<T extends object> implements MessageTable {
    * message must not change until it has been sent.
    */
   encodeInParts(value: Sparse<T>): Generator<undefined, LongMessage, undefined> | undefined {
-    return isShort(this, value) ? undefined : encodeInParts(this, value);
+    return isSmallMessage(this, value) ? undefined : encodeInParts(this, value);
   }
 }

@@ -1,10 +1,10 @@
 // Encodes a large message in parts of about 64 KiB. A first pass computes the sizes, because
 // protobuf puts each length before its data. Each part is then encoded on demand, so a list of a
 // million keys needs little extra memory and does not block the event loop.
-import type { Fields, Layout, Slot } from './codec.js';
+import type { FieldValues, MessageLayout, FieldLayout } from './codec.js';
 import { getLayout, wireValue, writeElements, writeFields, writer } from './codec.js';
 import type { MessageTable } from './field.js';
-import { hasLists, getListSlots, sizeOfFields, sizeOfValue, sizeWithPrefix } from './size.js';
+import { hasLists, getListFields, sizeOfFields, sizeOfValue, sizeWithPrefix } from './size.js';
 import { lengthOfInt } from './writer.js';
 
 /** A message that is encoded on demand. */
@@ -24,21 +24,21 @@ type Part = { readonly size: number; readonly write: () => void };
  * A message with at most this many list elements is encoded in one go without checking its size.
  * The check would add a quarter to the encoding time.
  */
-const shortElementsMax = 4;
+const smallElementsMax = 4;
 /** Messages up to this size are encoded in one go. */
-const shortBytesMax = 128 * 1024;
+const smallBytesMax = 128 * 1024;
 const defaultPartBytes = 64 * 1024;
 /** Headroom in the reused buffer, because parts vary in size. */
-const spareBytes = 4 * 1024;
+const headroomBytes = 4 * 1024;
 /** The number of elements that are measured between yields, which takes about a millisecond. */
 const elementsPerStep = 10_000;
 
 /** Whether the message is small enough to encode in one go. */
-export function isShort(table: MessageTable, message: object): boolean {
+export function isSmallMessage(table: MessageTable, message: object): boolean {
   const layout = getLayout(table);
   return (
-    countElements(layout, message as Fields) <= shortElementsMax ||
-    remainingBudget(layout, message as Fields, shortBytesMax) >= 0
+    countElements(layout, message as FieldValues) <= smallElementsMax ||
+    remainingBudget(layout, message as FieldValues, smallBytesMax) >= 0
   );
 }
 
@@ -54,7 +54,7 @@ export function* encodeInParts(
   const parts: Part[] = [];
   const length = yield* new PartPlanner(partBytes).measureFields(
     getLayout(table),
-    message as Fields,
+    message as FieldValues,
     parts,
   );
   // Reuse one buffer for all parts. Many large allocations would trigger full garbage collections,
@@ -65,7 +65,7 @@ export function* encodeInParts(
     const start = nextPart;
     let size = 0;
     while (nextPart < parts.length && size < partBytes) size += (parts[nextPart++] as Part).size;
-    if (buffer.length < size) buffer = Buffer.allocUnsafeSlow(size + spareBytes);
+    if (buffer.length < size) buffer = Buffer.allocUnsafeSlow(size + headroomBytes);
     const bytes = buffer.subarray(0, size);
     writer.fill(bytes, () => {
       for (let index = nextPart - 1; index >= start; index--) (parts[index] as Part).write();
@@ -76,33 +76,37 @@ export function* encodeInParts(
 }
 
 /** Counts the elements of all lists, and stops early once there are more than `smallElementsMax`. */
-function countElements(layout: Layout, message: Fields): number {
+function countElements(layout: MessageLayout, message: FieldValues): number {
   let count = 0;
-  for (const { name, field, inner } of getListSlots(layout)) {
+  for (const { name, field, inner } of getListFields(layout)) {
     const value = message[name];
     if (value === undefined) continue;
     const elements = field.repeated ? (value as readonly unknown[]) : [value];
     if (field.repeated) count += elements.length;
-    if (count > shortElementsMax) return count;
+    if (count > smallElementsMax) return count;
     if (inner === undefined || !hasLists(inner)) continue;
-    for (const element of elements) count += countElements(inner, element as Fields);
+    for (const element of elements) count += countElements(inner, element as FieldValues);
   }
   return count;
 }
 
 /** Subtracts the message's approximate size from `budget`, and returns early once the result is negative. */
-function remainingBudget(layout: Layout, message: Fields, budget: number): number {
-  const listSlots = getListSlots(layout);
-  for (const [index, slot] of layout.slots.entries()) {
-    const { inner } = slot;
-    if (inner === undefined || !listSlots.includes(slot)) {
+function remainingBudget(layout: MessageLayout, message: FieldValues, budget: number): number {
+  const listFields = getListFields(layout);
+  for (const [index, fieldLayout] of layout.fieldLayouts.entries()) {
+    const { inner } = fieldLayout;
+    if (inner === undefined || !listFields.includes(fieldLayout)) {
       budget -= sizeOfFields(layout, message, index, index + 1);
       continue;
     }
-    const value = slot.field.repeated ? message[slot.name] : wireValue(slot, message);
+    const value = fieldLayout.field.repeated
+      ? message[fieldLayout.name]
+      : wireValue(fieldLayout, message);
     if (value === undefined) continue;
     const hasNestedLists = hasLists(inner);
-    for (const element of slot.field.repeated ? (value as readonly Fields[]) : [value as Fields]) {
+    for (const element of fieldLayout.field.repeated
+      ? (value as readonly FieldValues[])
+      : [value as FieldValues]) {
       budget = hasNestedLists
         ? remainingBudget(inner, element, budget)
         : budget - sizeOfFields(inner, element);
@@ -122,8 +126,8 @@ class PartPlanner {
 
   /** Returns the size of the message's fields, and appends their parts to `parts`. */
   *measureFields(
-    layout: Layout,
-    message: Fields,
+    layout: MessageLayout,
+    message: FieldValues,
     parts: Part[],
   ): Generator<undefined, number, undefined> {
     let total = 0;
@@ -134,32 +138,35 @@ class PartPlanner {
       total += size;
       start = end + 1;
     };
-    for (const slot of getListSlots(layout)) {
+    for (const fieldLayout of getListFields(layout)) {
       // Repeated numbers are packed under one length prefix, so they cannot be split.
-      if (slot.wireType !== 2) continue;
-      addFieldsUntil(layout.slots.indexOf(slot));
-      const value = slot.field.repeated ? message[slot.name] : wireValue(slot, message);
+      if (fieldLayout.wireType !== 2) continue;
+      addFieldsUntil(layout.fieldLayouts.indexOf(fieldLayout));
+      const value = fieldLayout.field.repeated
+        ? message[fieldLayout.name]
+        : wireValue(fieldLayout, message);
       if (value === undefined) continue;
-      const elements = slot.field.repeated ? (value as readonly unknown[]) : [value];
-      total += yield* this.#measureList(slot, elements, parts);
+      const elements = fieldLayout.field.repeated ? (value as readonly unknown[]) : [value];
+      total += yield* this.#measureList(fieldLayout, elements, parts);
     }
-    addFieldsUntil(layout.slots.length);
+    addFieldsUntil(layout.fieldLayouts.length);
     return total;
   }
 
   *#measureList(
-    slot: Slot,
+    fieldLayout: FieldLayout,
     elements: readonly unknown[],
     parts: Part[],
   ): Generator<undefined, number, undefined> {
-    const { inner } = slot;
-    const tagSize = lengthOfInt(slot.tag);
+    const { inner } = fieldLayout;
+    const tagSize = lengthOfInt(fieldLayout.tag);
     let total = 0;
     let start = 0;
     let size = 0;
     const addElementsUntil = (end: number): void => {
       const first = start;
-      if (size > 0) parts.push({ size, write: () => writeElements(slot, elements, first, end) });
+      if (size > 0)
+        parts.push({ size, write: () => writeElements(fieldLayout, elements, first, end) });
       total += size;
       start = end;
       size = 0;
@@ -168,13 +175,13 @@ class PartPlanner {
       if (++this.#elementCount % elementsPerStep === 0) yield;
       const element = elements[index];
       if (inner === undefined || !hasLists(inner)) {
-        size += tagSize + sizeOfValue(slot, element);
+        size += tagSize + sizeOfValue(fieldLayout, element);
       } else {
         const nestedParts: Part[] = [];
-        const innerSize = yield* this.measureFields(inner, element as Fields, nestedParts);
+        const innerSize = yield* this.measureFields(inner, element as FieldValues, nestedParts);
         if (innerSize >= this.#partBytes) {
           addElementsUntil(index);
-          parts.push(nestedHeaderPart(slot, innerSize));
+          parts.push(nestedHeaderPart(fieldLayout, innerSize));
           for (const part of nestedParts) parts.push(part);
           total += tagSize + sizeWithPrefix(innerSize);
           start = index + 1;
@@ -190,10 +197,10 @@ class PartPlanner {
 }
 
 /** The tag and length that precede a nested message. */
-function nestedHeaderPart(slot: Slot, innerSize: number): Part {
+function nestedHeaderPart(fieldLayout: FieldLayout, innerSize: number): Part {
   const write = (): void => {
     writer.int(innerSize);
-    writer.int(slot.tag);
+    writer.int(fieldLayout.tag);
   };
-  return { size: lengthOfInt(slot.tag) + lengthOfInt(innerSize), write };
+  return { size: lengthOfInt(fieldLayout.tag) + lengthOfInt(innerSize), write };
 }

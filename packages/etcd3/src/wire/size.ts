@@ -1,57 +1,61 @@
 // Computes the encoded size of a message without encoding it.
-import type { Fields, Layout, Slot } from './codec.js';
+import type { FieldValues, MessageLayout, FieldLayout } from './codec.js';
 import { wireValue } from './codec.js';
 import { lengthOfId, lengthOfInt } from './writer.js';
 
-const listSlotsCache = new WeakMap<Layout, readonly Slot[]>();
+const listFieldsCache = new WeakMap<MessageLayout, readonly FieldLayout[]>();
 
 /** Returns the fields that are repeated or contain a repeated field at any depth. */
-export function getListSlots(layout: Layout): readonly Slot[] {
-  const cached = listSlotsCache.get(layout);
+export function getListFields(layout: MessageLayout): readonly FieldLayout[] {
+  const cached = listFieldsCache.get(layout);
   if (cached !== undefined) return cached;
-  const listSlots: Slot[] = [];
+  const listFields: FieldLayout[] = [];
   // Cache the list before filling it, because a message may contain itself.
-  listSlotsCache.set(layout, listSlots);
-  for (const slot of layout.slots) {
-    if (slot.field.repeated || (slot.inner !== undefined && hasLists(slot.inner)))
-      listSlots.push(slot);
+  listFieldsCache.set(layout, listFields);
+  for (const fieldLayout of layout.fieldLayouts) {
+    if (
+      fieldLayout.field.repeated ||
+      (fieldLayout.inner !== undefined && hasLists(fieldLayout.inner))
+    )
+      listFields.push(fieldLayout);
   }
-  return listSlots;
+  return listFields;
 }
 
-export function hasLists(layout: Layout): boolean {
-  return getListSlots(layout).length > 0;
+export function hasLists(layout: MessageLayout): boolean {
+  return getListFields(layout).length > 0;
 }
 
 /** The encoded size of the fields from index `start` up to `end`. */
 export function sizeOfFields(
-  { slots }: Layout,
-  message: Fields,
+  { fieldLayouts }: MessageLayout,
+  message: FieldValues,
   start = 0,
-  end = slots.length,
+  end = fieldLayouts.length,
 ): number {
   let size = 0;
   for (let index = start; index < end; index++) {
-    const slot = slots[index] as Slot;
-    if (slot.field.repeated) {
-      size += sizeOfList(slot, (message[slot.name] ?? []) as readonly unknown[]);
+    const fieldLayout = fieldLayouts[index] as FieldLayout;
+    if (fieldLayout.field.repeated) {
+      size += sizeOfList(fieldLayout, (message[fieldLayout.name] ?? []) as readonly unknown[]);
     } else {
-      const value = wireValue(slot, message);
-      if (value !== undefined) size += lengthOfInt(slot.tag) + sizeOfValue(slot, value);
+      const value = wireValue(fieldLayout, message);
+      if (value !== undefined)
+        size += lengthOfInt(fieldLayout.tag) + sizeOfValue(fieldLayout, value);
     }
   }
   return size;
 }
 
-function sizeOfList(slot: Slot, elements: readonly unknown[]): number {
+function sizeOfList(fieldLayout: FieldLayout, elements: readonly unknown[]): number {
   let size = 0;
-  for (const element of elements) size += sizeOfValue(slot, element);
-  if (slot.wireType === 2) return size + elements.length * lengthOfInt(slot.tag);
-  return size === 0 ? 0 : lengthOfInt(slot.tag + 2) + lengthOfInt(size) + size;
+  for (const element of elements) size += sizeOfValue(fieldLayout, element);
+  if (fieldLayout.wireType === 2) return size + elements.length * lengthOfInt(fieldLayout.tag);
+  return size === 0 ? 0 : lengthOfInt(fieldLayout.tag + 2) + lengthOfInt(size) + size;
 }
 
 /** The size of a value without its tag. */
-export function sizeOfValue({ field, inner }: Slot, value: unknown): number {
+export function sizeOfValue({ field, inner }: FieldLayout, value: unknown): number {
   switch (field.kind) {
     case 'int':
     case 'uint':
@@ -68,7 +72,7 @@ export function sizeOfValue({ field, inner }: Slot, value: unknown): number {
     case 'text':
       return sizeWithPrefix(Buffer.byteLength(value as string));
     case 'message':
-      return sizeWithPrefix(sizeOfFields(inner as Layout, value as Fields));
+      return sizeWithPrefix(sizeOfFields(inner as MessageLayout, value as FieldValues));
   }
 }
 

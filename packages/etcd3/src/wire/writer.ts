@@ -90,7 +90,7 @@ export class WireWriter {
 
   /** Writes a varint from its two unsigned 32-bit halves. */
   #varint(low: number, high: number): void {
-    const length = high === 0 ? lengthOfLow(low) : lengthOfHigh(high);
+    const length = high === 0 ? varintLengthFromLow(low) : varintLengthFromHigh(high);
     if (this.#offset < length) this.#grow(length);
     this.#offset -= length;
     let offset = this.#offset;
@@ -120,21 +120,23 @@ export function lengthOfInt(value: number): number {
   if (value >= 0 && value < 128) return 1;
   if (!(value < 2 ** 63)) return 9;
   const high = Math.floor(value / 0x1_0000_0000) >>> 0;
-  return high === 0 ? lengthOfLow(value >>> 0) : lengthOfHigh(high);
+  return high === 0 ? varintLengthFromLow(value >>> 0) : varintLengthFromHigh(high);
 }
 
 /** The number of bytes that `id` writes. */
 export function lengthOfId(value: bigint): number {
   int64Scratch[0] = value;
   const high = (int32Halves[1] as number) >>> 0;
-  return high === 0 ? lengthOfLow((int32Halves[0] as number) >>> 0) : lengthOfHigh(high);
+  return high === 0
+    ? varintLengthFromLow((int32Halves[0] as number) >>> 0)
+    : varintLengthFromHigh(high);
 }
 
-function lengthOfLow(low: number): number {
+function varintLengthFromLow(low: number): number {
   return low < 0x80 ? 1 : low < 0x4000 ? 2 : low < 0x20_0000 ? 3 : low < 0x1000_0000 ? 4 : 5;
 }
 
-function lengthOfHigh(high: number): number {
+function varintLengthFromHigh(high: number): number {
   // Five bytes hold 35 bits, which includes the lowest three bits of `high`.
   return high < 8 ? 5 : Math.ceil((64 - Math.clz32(high)) / 7);
 }

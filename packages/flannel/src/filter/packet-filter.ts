@@ -54,7 +54,7 @@ export async function syncFilterRules(
   } catch (error) {
     // Ignore a missing iptables unless masquerading needs it. Without iptables, there are no rules
     // that could drop forwarded packets.
-    if (settings?.masquerades === true || !isMissingProgram(error)) throw error;
+    if (settings?.enableMasquerade === true || !isMissingProgram(error)) throw error;
   }
 }
 

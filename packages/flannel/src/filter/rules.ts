@@ -7,12 +7,12 @@ export type FilterSettings = {
   readonly network: Subnet;
   readonly localSubnet: Subnet;
   /** Whether container addresses are masqueraded in traffic that leaves the network. */
-  readonly masquerades: boolean;
+  readonly enableMasquerade: boolean;
   /**
    * Whether to add rules that accept forwarded container traffic. They are needed because Docker
    * makes the machine drop other forwarded packets.
    */
-  readonly forwards: boolean;
+  readonly enableForwarding: boolean;
 };
 
 /** The name of the chain in both the nat and the filter table. */
@@ -29,7 +29,7 @@ const faultJumpPattern = /^-A FORWARD -j CORRAL(-IN)?$/;
  * they can be compared with its output.
  */
 function buildRules(settings: FilterSettings | undefined): Readonly<Record<string, Rules>> {
-  const { masquerades = false, forwards = false } = settings ?? {};
+  const { enableMasquerade = false, enableForwarding = false } = settings ?? {};
   const network = settings === undefined ? '' : formatSubnet(settings.network);
   const localSubnet = settings === undefined ? '' : formatSubnet(settings.localSubnet);
   const masquerade = '-j MASQUERADE --random-fully';
@@ -43,11 +43,11 @@ function buildRules(settings: FilterSettings | undefined): Readonly<Record<strin
         // see the real sender.
         `! -s ${network} -d ${localSubnet} -j RETURN`,
         `! -s ${network} -d ${network} ${masquerade}`,
-      ].filter(() => masquerades),
+      ].filter(() => enableMasquerade),
     },
     filter: {
       parentChain: 'FORWARD',
-      rules: [`-s ${network} -j ACCEPT`, `-d ${network} -j ACCEPT`].filter(() => forwards),
+      rules: [`-s ${network} -j ACCEPT`, `-d ${network} -j ACCEPT`].filter(() => enableForwarding),
     },
   };
 }
@@ -59,9 +59,12 @@ type Rules = { readonly parentChain: string; readonly rules: readonly string[] }
  * if they are already in place. If `settings` is undefined, the input removes all of flanneld's
  * rules.
  */
-export function planFilter(settings: FilterSettings | undefined, saved: string): readonly string[] {
+export function planFilter(
+  settings: FilterSettings | undefined,
+  iptablesSaveOutput: string,
+): readonly string[] {
   return Object.entries(buildRules(settings)).flatMap(([table, { parentChain, rules }]) => {
-    const tableLines = extractTable(table, saved);
+    const tableLines = extractTable(table, iptablesSaveOutput);
     const jump = `${parentChain} -j ${chain}`;
     const desired = rules.map((rule) => `-A ${chain} ${rule}`);
     const existing = tableLines.filter((line) => line.startsWith(`-A ${chain} `));
@@ -81,8 +84,8 @@ export function planFilter(settings: FilterSettings | undefined, saved: string):
   });
 }
 
-function extractTable(table: string, saved: string): readonly string[] {
-  const lines = saved.split('\n');
+function extractTable(table: string, iptablesSaveOutput: string): readonly string[] {
+  const lines = iptablesSaveOutput.split('\n');
   const start = lines.indexOf(`*${table}`);
   return start < 0 ? [] : lines.slice(start, lines.indexOf('COMMIT', start));
 }

@@ -14,7 +14,7 @@ import { PacketFilter, checkMasquerading, syncFilterRules } from '../filter/pack
 import { LeaseManager } from '../lease-manager.js';
 import type { LeaseRegistry } from '../lease-registry.js';
 import type { NetworkConfig } from '../network-config.js';
-import { parseSubnetFile, subnetFileBytesMax, subnetFileText } from '../subnet-file.js';
+import { parseSubnetFile, subnetFileBytesMax, formatSubnetFile } from '../subnet-file.js';
 import type { Subnet } from '../subnet.js';
 import { waitForConfig } from './wait-for-config.js';
 
@@ -76,7 +76,7 @@ export async function startFlanneld(
   const routeManager = backend.info && new RouteManager({ ...options, backend });
   if (routeManager === undefined) await removeStaleRoutes(run, logger);
   else enableIpForwarding(logger);
-  const forwards = options.forwardRules && routeManager !== undefined;
+  const enableForwarding = options.forwardRules && routeManager !== undefined;
   let filter: PacketFilter | undefined;
   const leaseManager = new LeaseManager({
     ...options,
@@ -88,13 +88,13 @@ export async function startFlanneld(
       // Write the file first. If that throws, the kernel is left unchanged.
       publishSubnetFile(
         options,
-        subnetFileText({ network, subnet: localSubnet, mtu: backend.mtu, ipMasq }),
+        formatSubnetFile({ network, subnet: localSubnet, mtu: backend.mtu, ipMasq }),
         hasTimedOut,
       );
       routeManager?.setSubnet(localSubnet);
-      const filterSettings = { network, localSubnet, forwards, masquerades: ipMasq };
+      const filterSettings = { network, localSubnet, enableForwarding, enableMasquerade: ipMasq };
       filter?.update(filterSettings);
-      if (forwards || ipMasq) {
+      if (enableForwarding || ipMasq) {
         filter ??= new PacketFilter({
           ...options,
           settings: filterSettings,
@@ -113,7 +113,7 @@ export async function startFlanneld(
 }
 
 /** Undoes all changes that any Corral flanneld has made to the machine's network. */
-export async function cleanMachine(run: ProgramRunner): Promise<void> {
+export async function resetHostNetwork(run: ProgramRunner): Promise<void> {
   await syncKernel(run, () => emptyState).catch((error: unknown) => {
     if (!isMissingProgram(error)) throw error;
   });

@@ -13,13 +13,13 @@ import {
 } from '@corral/kit';
 import { rejectingRunner, runProgram } from '../backend/run-program.js';
 import { LeaseRegistry } from '../lease-registry.js';
-import { cleanMachine, startFlanneld } from './daemon.js';
+import { resetHostNetwork, startFlanneld } from './daemon.js';
 import { findExternalInterface } from './interface.js';
 import { runOnChange } from './on-change.js';
 import { readSettings } from './settings.js';
 import type { FlanneldSettings } from './settings.js';
 
-const owner = connectToOwner(process.env, () => process.exit(1));
+const supervisor = connectToOwner(process.env, () => process.exit(1));
 
 function fail(error: unknown): never {
   process.stderr.write(`${errorMessage(error)}\n`);
@@ -83,19 +83,19 @@ async function main(): Promise<void> {
       filterPeriodMs: settings.filterPeriodMs,
       configTimeoutSeconds: settings.configTimeoutSeconds,
       onReady() {
-        owner.ready();
-        if (hasTimedOut) owner.status('');
+        supervisor.ready();
+        if (hasTimedOut) supervisor.status('');
         hasTimedOut = false;
       },
       onConfigTimeout() {
         hasTimedOut = true;
-        owner.ready({ keepsStatus: true });
+        supervisor.ready({ keepsStatus: true });
       },
       onChange(text) {
         const command = settings['on-change'];
         if (command !== '') runOnChange(command, text, logger);
       },
-      onWait: (reason) => owner.status(reason),
+      onWait: (reason) => supervisor.status(reason),
     },
     closeController.signal,
   );
@@ -111,7 +111,7 @@ async function main(): Promise<void> {
     if (settings.cleanOnExit) {
       closeController.abort();
       await started.then((flanneld) => flanneld.close()).catch(() => undefined);
-      await cleanMachine(run);
+      await resetHostNetwork(run);
     }
     process.exit(0);
   };

@@ -32,7 +32,7 @@ export async function waitForConfig(options: {
   let waitedSeconds = 0;
   for (;;) {
     try {
-      const config = parseOrReportMissing(await registry.readConfig());
+      const config = parseRequiredConfig(await registry.readConfig());
       return { config, backend: await open(config) };
     } catch (error) {
       // Treat all etcd errors as one problem, because their messages vary.
@@ -56,7 +56,7 @@ export async function waitForConfig(options: {
 }
 
 /** Parses the configuration. Throws `FlannelError` E_NETWORK_CONFIG if it is missing or invalid. */
-function parseOrReportMissing(text: string | undefined): NetworkConfig {
+function parseRequiredConfig(text: string | undefined): NetworkConfig {
   if (text !== undefined) return parseNetworkConfig(text);
   throw new FlannelError('E_NETWORK_CONFIG', `none is set. Set one, such as ${exampleConfig}`);
 }

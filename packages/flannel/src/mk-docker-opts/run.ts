@@ -8,7 +8,7 @@ import {
   replaceFile,
   systemErrorCode,
 } from '@corral/kit';
-import { dockerOptions } from '../docker-options.js';
+import { formatDockerOptions } from '../docker-options.js';
 import { FlannelError } from '../errors.js';
 import { parseSubnetFile, subnetFileBytesMax } from '../subnet-file.js';
 
@@ -50,7 +50,7 @@ export function runMkDockerOpts(
       return 0;
     }
     const combined = { name: values.key, before: io.environment[values.key] ?? '' };
-    const text = dockerOptions(parseSubnetFile(readSubnetFile(values.env)), {
+    const text = formatDockerOptions(parseSubnetFile(readSubnetFile(values.env)), {
       single: values.single || !values.combined,
       ...(values.combined || !values.single ? { combined } : {}),
       withIpMasq: !values.plain,

@@ -7,8 +7,8 @@ import { parseSubnet } from '../../src/subnet.js';
 const settings = {
   network: parseSubnet('10.1.0.0/16') ?? { first: 0, length: 0 },
   localSubnet: parseSubnet('10.1.2.0/24') ?? { first: 0, length: 0 },
-  masquerades: true,
-  forwards: true,
+  enableMasquerade: true,
+  enableForwarding: true,
 };
 
 /** The output of iptables-save 1.8, which is the same for its legacy and nft variants. */
@@ -75,7 +75,7 @@ describe('planFilter', () => {
   });
 
   it('removes the rules that are no longer needed', () => {
-    expect(planFilter({ ...settings, masquerades: false }, saved)).toEqual([
+    expect(planFilter({ ...settings, enableMasquerade: false }, saved)).toEqual([
       '*nat',
       '-D POSTROUTING -j CORRAL-FLANNEL',
       '-F CORRAL-FLANNEL',
@@ -91,7 +91,7 @@ it('requires iptables only for masquerading', async () => {
   const missingProgramError = new FlannelError('E_NO_PROGRAM', 'iptables-save was not found');
   const run = (): Promise<string> => Promise.reject(missingProgramError);
 
-  await syncFilterRules(run, { ...settings, masquerades: false });
+  await syncFilterRules(run, { ...settings, enableMasquerade: false });
   await expect(syncFilterRules(run, settings)).rejects.toBe(missingProgramError);
   await expect(checkMasquerading(run)).rejects.toThrow(
     'failed to set up IP Masquerade. iptables was not found. Install it, or remove --ip-masq',

@@ -6,7 +6,7 @@ import type { EtcdClient } from '@corral/etcd-client';
 import { startTestStore } from '@corral/kv-raft/testing';
 import type { TestStore } from '@corral/kv-raft/testing';
 import { afterAll, beforeAll, vi } from 'vitest';
-import type { ClaimOptions } from '../../src/claim.js';
+import type { AcquireSubnetOptions } from '../../src/claim.js';
 import { LeaseManager } from '../../src/lease-manager.js';
 import type { LeaseManagerOptions } from '../../src/lease-manager.js';
 import { LeaseRegistry } from '../../src/lease-registry.js';
@@ -87,7 +87,10 @@ export class TestNetwork {
   }
 
   /** Returns the claim options for a node. */
-  node(publicIp: string, overrides: { nodeId?: string; config?: object } = {}): ClaimOptions {
+  node(
+    publicIp: string,
+    overrides: { nodeId?: string; config?: object } = {},
+  ): AcquireSubnetOptions {
     const { nodeId, config = { Network: '10.1.0.0/16' } } = overrides;
     return {
       registry: this.registry,
@@ -99,7 +102,7 @@ export class TestNetwork {
     };
   }
 
-  start(options: ClaimOptions, overrides: Partial<LeaseManagerOptions> = {}): TestNode {
+  start(options: AcquireSubnetOptions, overrides: Partial<LeaseManagerOptions> = {}): TestNode {
     const log = new RecordingLog();
     const subnets: string[] = [];
     const events: string[] = [];

@@ -6,12 +6,12 @@ import type { Clock, Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { ClusterView } from '../registry/cluster-view.js';
 import { desiredUnitsOn } from '../engine/desired-units.js';
-import type { Presence } from '../registry/presence.js';
+import type { AgentRegistry } from '../registry/presence.js';
 import type { Registry } from '../registry/registry.js';
-import type { Assignments, Job, Machine } from '../model/snapshot.js';
+import type { SchedulingState, Job, Machine } from '../model/snapshot.js';
 import { Fence } from './fence.js';
 import type { FenceStorage, FenceOptions } from './fence.js';
-import { Heartbeats } from './heartbeats.js';
+import { HeartbeatSender } from './heartbeats.js';
 import { LoadedUnits } from './loaded-units.js';
 import { unitsToLoad, unitsToStart, unitsToStop, unitsToUnload } from './known-units.js';
 import { StatePublisher } from './state-publisher.js';
@@ -22,7 +22,7 @@ export type AgentOptions = {
   readonly machine: () => Machine;
   readonly view: Pick<ClusterView, 'latest' | 'readAtMs' | 'onRead' | 'refresh'>;
   readonly registry: Pick<Registry, 'snapshot'>;
-  readonly presence: Presence;
+  readonly presence: AgentRegistry;
   readonly units: UnitManager;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -42,7 +42,7 @@ export class Agent {
   readonly #options: AgentOptions;
   readonly #loaded: LoadedUnits;
   readonly #fence: Fence | undefined;
-  readonly #heartbeats: Heartbeats;
+  readonly #heartbeats: HeartbeatSender;
   readonly #statePublisher: StatePublisher;
   readonly #reconcileTask: PeriodicTask;
   readonly #unsubscribeView: () => void;
@@ -67,7 +67,7 @@ export class Agent {
         onFence: () => this.#stopMovableUnits(),
       });
     }
-    this.#heartbeats = new Heartbeats({
+    this.#heartbeats = new HeartbeatSender({
       ...options,
       onBeat: (atMs) => this.#fence?.recordHeartbeat(atMs),
       onAlive: () => view.refresh(),
@@ -150,14 +150,14 @@ export class Agent {
    * Returns the cluster's assignments, but only if they were read after this machine last
    * registered. An older view may still list units that have since moved to other machines.
    */
-  #freshAssignments(): Assignments | undefined {
+  #freshAssignments(): SchedulingState | undefined {
     const { view, machineId } = this.#options;
     const { aliveSinceMs } = this.#heartbeats;
     const isFresh = aliveSinceMs !== undefined && view.readAtMs >= aliveSinceMs;
     return isFresh && view.latest?.machines.has(machineId) === true ? view.latest : undefined;
   }
 
-  async #converge(cluster: Assignments): Promise<void> {
+  async #converge(cluster: SchedulingState): Promise<void> {
     const loaded = this.#loaded;
     const { byName } = loaded;
     const unwanted = unitsToUnload(this.#desiredUnits(cluster), byName);
@@ -179,11 +179,11 @@ export class Agent {
    * Returns the units that should be on this machine. Omits any unit that conflicts with one that
    * is still being unloaded.
    */
-  #desiredUnits(cluster: Assignments): ReadonlyMap<string, Job> {
-    const leaving = [...this.#loaded.byName.values()].flatMap(({ job, isLeaving }) =>
+  #desiredUnits(cluster: SchedulingState): ReadonlyMap<string, Job> {
+    const unloading = [...this.#loaded.byName.values()].flatMap(({ job, isLeaving }) =>
       isLeaving && job !== undefined ? [job] : [],
     );
-    const jobs = desiredUnitsOn(cluster, this.#options.machineId, leaving);
+    const jobs = desiredUnitsOn(cluster, this.#options.machineId, unloading);
     return new Map(jobs.map((job) => [job.name, job]));
   }
 

@@ -6,7 +6,7 @@ import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import { isLongOutage, updateOutage } from '../model/outage.js';
 import type { Outage } from '../model/outage.js';
-import type { StoreMembers } from './store-members.js';
+import type { EtcdMemberProber } from './store-members.js';
 
 /**
  * Persists the fence's countdown across daemon restarts. While the daemon is down, units keep
@@ -20,7 +20,7 @@ export interface FenceStorage {
 }
 
 export type FenceOptions = {
-  readonly members: Pick<StoreMembers, 'refresh' | 'probeAll' | 'close'>;
+  readonly members: Pick<EtcdMemberProber, 'refresh' | 'probeAll' | 'close'>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ttlMs: number;
@@ -41,14 +41,14 @@ const checksPerTtl = 24;
  * - `stopMarginFraction`: units are stopped this long before the TTL expires, so that they have
  *   time to exit.
  */
-const [lateBeatFraction, stopMarginFraction] = [1 / 5, 1 / 12];
+const [lateHeartbeatFraction, stopMarginFraction] = [1 / 5, 1 / 12];
 
 export class Fence {
   readonly #options: FenceOptions;
   readonly #checkTask: PeriodicTask;
   #deadlineTimer: Timer;
   #isFenced = false;
-  #lastBeatMs = -Infinity;
+  #lastHeartbeatMs = -Infinity;
   #membersRefreshedMs = -Infinity;
   #outage: Outage | undefined;
 
@@ -74,8 +74,8 @@ export class Fence {
 
   /** Restarts the countdown after a successful heartbeat, which the registry received at or after `atMs`. */
   recordHeartbeat(atMs: number): void {
-    this.#lastBeatMs = atMs;
-    this.#postpone(atMs);
+    this.#lastHeartbeatMs = atMs;
+    this.#restartCountdown(atMs);
   }
 
   async close(): Promise<void> {
@@ -88,10 +88,10 @@ export class Fence {
 
   async #check(): Promise<void> {
     const { members, clock, ttlMs, logger } = this.#options;
-    if (clock.now() - this.#lastBeatMs < ttlMs * lateBeatFraction) {
+    if (clock.now() - this.#lastHeartbeatMs < ttlMs * lateHeartbeatFraction) {
       this.#outage = undefined;
-      if (this.#membersRefreshedMs === this.#lastBeatMs) return;
-      this.#membersRefreshedMs = this.#lastBeatMs;
+      if (this.#membersRefreshedMs === this.#lastHeartbeatMs) return;
+      this.#membersRefreshedMs = this.#lastHeartbeatMs;
       await members.refresh();
       return;
     }
@@ -103,10 +103,10 @@ export class Fence {
     if (this.#outage === undefined) return;
     const { sinceMs, lastSeenMs } = this.#outage;
     if (previousOutage === undefined) logger.warn('etcd has no quorum; units keep running');
-    if (isLongOutage(lastSeenMs - sinceMs, ttlMs)) this.#postpone(lastSeenMs);
+    if (isLongOutage(lastSeenMs - sinceMs, ttlMs)) this.#restartCountdown(lastSeenMs);
   }
 
-  #postpone(fromMs: number): void {
+  #restartCountdown(fromMs: number): void {
     const { storage, clock } = this.#options;
     storage.keep(clock.now() - fromMs);
     this.#isFenced = false;

@@ -3,11 +3,11 @@
 // elsewhere.
 import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import type { Presence } from '../registry/presence.js';
+import type { AgentRegistry } from '../registry/presence.js';
 import type { Machine } from '../model/snapshot.js';
 
-export type HeartbeatsOptions = {
-  readonly presence: Pick<Presence, 'announce' | 'renew' | 'leave'>;
+export type HeartbeatSenderOptions = {
+  readonly presence: Pick<AgentRegistry, 'announce' | 'renew' | 'leave'>;
   /** Returns the machine's current description. Its address may change. */
   readonly machine: () => Machine;
   readonly clock: Clock;
@@ -27,23 +27,23 @@ export type HeartbeatsOptions = {
  * `checksPerTtl` times. The original fleet sends only two per TTL, so a store outage of half a TTL
  * can cost a machine its units.
  */
-const [beatsPerTtl, checksPerTtl] = [6, 12];
+const [heartbeatsPerTtl, checksPerTtl] = [6, 12];
 
-export class Heartbeats {
-  readonly #options: HeartbeatsOptions;
+export class HeartbeatSender {
+  readonly #options: HeartbeatSenderOptions;
   readonly #heartbeatTask: PeriodicTask;
-  #lastBeatMs = -Infinity;
+  #lastHeartbeatMs = -Infinity;
   #aliveSinceMs: number | undefined;
 
   /** Starts sending heartbeats immediately. */
-  constructor(options: HeartbeatsOptions) {
+  constructor(options: HeartbeatSenderOptions) {
     this.#options = options;
     const { clock, ttlMs, logger } = options;
     this.#heartbeatTask = new PeriodicTask({
       clock,
       periodMs: ttlMs / checksPerTtl,
       gatherMs: 0,
-      round: () => this.#beat(),
+      round: () => this.#sendIfDue(),
       logger,
       failure: 'cannot send the heartbeat of this machine to the registry',
     });
@@ -56,7 +56,7 @@ export class Heartbeats {
   get aliveSinceMs(): number | undefined {
     const { clock, ttlMs } = this.#options;
     // Assume expiry slightly earlier than the store does, because acting on the result takes time.
-    const isAlive = clock.now() - this.#lastBeatMs < ttlMs - ttlMs / checksPerTtl;
+    const isAlive = clock.now() - this.#lastHeartbeatMs < ttlMs - ttlMs / checksPerTtl;
     return isAlive ? this.#aliveSinceMs : undefined;
   }
 
@@ -71,17 +71,17 @@ export class Heartbeats {
     return this.#heartbeatTask.close();
   }
 
-  async #beat(): Promise<void> {
+  async #sendIfDue(): Promise<void> {
     const { presence, machine, clock, ttlMs, logger, onBeat, onAlive } = this.#options;
     const startMs = clock.now();
-    if (startMs - this.#lastBeatMs < ttlMs / beatsPerTtl) return;
+    if (startMs - this.#lastHeartbeatMs < ttlMs / heartbeatsPerTtl) return;
     if (this.aliveSinceMs !== undefined) {
       await presence.renew(machine());
     } else if (!(await presence.announce(machine()))) {
       throw new Error(`another machine has the same machine ID, ${machine().id}`);
     }
     const wasAlive = this.aliveSinceMs !== undefined;
-    this.#lastBeatMs = startMs;
+    this.#lastHeartbeatMs = startMs;
     onBeat(startMs);
     if (wasAlive) return;
     this.#aliveSinceMs = startMs;

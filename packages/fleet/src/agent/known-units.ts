@@ -6,7 +6,7 @@ import type { Job, StartRequest } from '../model/snapshot.js';
  * The agent's record of one unit. The field names appear in the JSON that fleetd prints on SIGUSR1,
  * so they must not change.
  */
-export type KnownUnit = {
+export type UnitRecord = {
   /** The job as it was loaded. Undefined for a unit left behind by an earlier agent. */
   readonly job: Job | undefined;
   /** The hash of the loaded unit text. Empty if it is unknown or loading failed. */
@@ -25,10 +25,10 @@ export type KnownUnit = {
   readonly completed: string | undefined;
 };
 
-type KnownUnits = ReadonlyMap<string, KnownUnit>;
+type UnitRecords = ReadonlyMap<string, UnitRecord>;
 type DesiredUnits = ReadonlyMap<string, Job>;
 
-export const newKnownUnit: KnownUnit = {
+export const emptyUnitRecord: UnitRecord = {
   job: undefined,
   hash: '',
   isStarted: false,
@@ -43,7 +43,7 @@ export const newKnownUnit: KnownUnit = {
  * Returns the units that are no longer wanted or whose text has changed. A changed unit is loaded
  * again in a later round.
  */
-export function unitsToUnload(desired: DesiredUnits, byName: KnownUnits): readonly string[] {
+export function unitsToUnload(desired: DesiredUnits, byName: UnitRecords): readonly string[] {
   return [...byName].flatMap(([name, { hash, isLeaving }]) => {
     const job = desired.get(name);
     const isUpToDate = job !== undefined && (hash === '' || hash === job.file.hash);
@@ -52,11 +52,11 @@ export function unitsToUnload(desired: DesiredUnits, byName: KnownUnits): readon
 }
 
 /** Returns the new units, and those that failed to load. */
-export function unitsToLoad(desired: DesiredUnits, byName: KnownUnits): readonly Job[] {
+export function unitsToLoad(desired: DesiredUnits, byName: UnitRecords): readonly Job[] {
   return [...desired.values()].filter(({ name }) => (byName.get(name)?.hash ?? '') === '');
 }
 
-export function unitsToStop(desired: DesiredUnits, byName: KnownUnits): readonly Job[] {
+export function unitsToStop(desired: DesiredUnits, byName: UnitRecords): readonly Job[] {
   return [...desired.values()].filter(
     ({ name, targetState }) => targetState === 'loaded' && byName.get(name)?.isStarted === true,
   );
@@ -64,7 +64,7 @@ export function unitsToStop(desired: DesiredUnits, byName: KnownUnits): readonly
 
 export type StartAction = { readonly job: Job; readonly command: StartRequest['command'] };
 
-export function unitsToStart(desired: DesiredUnits, byName: KnownUnits): readonly StartAction[] {
+export function unitsToStart(desired: DesiredUnits, byName: UnitRecords): readonly StartAction[] {
   return [...desired.values()].flatMap((job): readonly StartAction[] => {
     const { name, targetState, startRequest } = job;
     const tracked = byName.get(name);
@@ -80,7 +80,7 @@ export function unitsToStart(desired: DesiredUnits, byName: KnownUnits): readonl
  * stays active sets up its machine for other units, so it must run again on each machine.
  * (systemd.service(5))
  */
-export function isBatch({ file }: Job): boolean {
+export function isBatchJob({ file }: Job): boolean {
   const lastValue = (optionName: string): string =>
     file.options.findLast(({ section, name }) => section === 'Service' && name === optionName)
       ?.value ?? '';

@@ -4,8 +4,8 @@ import { errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { Job, Snapshot } from '../model/snapshot.js';
-import { isBatch, newKnownUnit } from './known-units.js';
-import type { KnownUnit, StartAction } from './known-units.js';
+import { isBatchJob, emptyUnitRecord } from './known-units.js';
+import type { UnitRecord, StartAction } from './known-units.js';
 
 export type LoadedUnitsOptions = {
   readonly units: UnitManager;
@@ -22,14 +22,14 @@ const missingDependencyMessage = 'a required unit is not on this machine, or did
 
 export class LoadedUnits {
   readonly #options: LoadedUnitsOptions;
-  readonly #byName = new Map<string, KnownUnit>();
+  readonly #byName = new Map<string, UnitRecord>();
   #needsReload = false;
 
   constructor(options: LoadedUnitsOptions) {
     this.#options = options;
   }
 
-  get byName(): ReadonlyMap<string, KnownUnit> {
+  get byName(): ReadonlyMap<string, UnitRecord> {
     return this.#byName;
   }
 
@@ -52,7 +52,7 @@ export class LoadedUnits {
       const progress = {
         asked: generation,
         fulfilled: generation,
-        isStarted: isStarted || hasRun(job),
+        isStarted: isStarted || hasCompletedRun(job),
       };
       this.#update(name, { job, hash: state?.hash ?? '', ...progress });
     }
@@ -61,7 +61,7 @@ export class LoadedUnits {
   async load(job: Job): Promise<void> {
     const { name, file } = job;
     const previous = this.#byName.get(name);
-    const isStarted = previous?.isStarted === true || hasRun(job);
+    const isStarted = previous?.isStarted === true || hasCompletedRun(job);
     try {
       await this.#options.units.load(name, file.text);
       this.#needsReload = true;
@@ -141,7 +141,7 @@ export class LoadedUnits {
       if (result !== 'done') {
         this.#options.logger.warn('a unit did not start', { unit: name, result });
       }
-      const completed = result === 'done' && isBatch(job) ? run?.id : undefined;
+      const completed = result === 'done' && isBatchJob(job) ? run?.id : undefined;
       if (!this.#byName.has(name)) return;
       this.#update(name, { fulfilled: generation, problem: undefined, completed });
       if (completed !== undefined) this.#options.requestReconcile();
@@ -164,8 +164,8 @@ export class LoadedUnits {
     return status !== undefined && status.loadState !== 'loaded';
   }
 
-  #update(name: string, change: Partial<KnownUnit>): void {
-    this.#byName.set(name, { ...(this.#byName.get(name) ?? newKnownUnit), ...change });
+  #update(name: string, change: Partial<UnitRecord>): void {
+    this.#byName.set(name, { ...(this.#byName.get(name) ?? emptyUnitRecord), ...change });
     this.#options.onChange(name);
   }
 
@@ -173,7 +173,7 @@ export class LoadedUnits {
    * Records a failure with the unit. The same problem is logged only once, because the operation is
    * retried in every round.
    */
-  #recordProblem(name: string, change: Partial<KnownUnit>, error: unknown): void {
+  #recordProblem(name: string, change: Partial<UnitRecord>, error: unknown): void {
     const problem = errorMessage(error);
     if (this.#byName.get(name)?.problem !== problem) {
       this.#options.logger.warn('cannot bring a unit to its target state', {
@@ -185,6 +185,6 @@ export class LoadedUnits {
   }
 }
 
-function hasRun(job: Job | undefined): boolean {
+function hasCompletedRun(job: Job | undefined): boolean {
   return job?.targetState === 'launched' && job.run?.isCompleted === true;
 }

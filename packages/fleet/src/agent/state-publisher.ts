@@ -3,13 +3,13 @@
 import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import type { UnitManager, UnitStatus } from '@corral/units';
-import type { Presence } from '../registry/presence.js';
+import type { AgentRegistry } from '../registry/presence.js';
 import type { LoadedUnits } from './loaded-units.js';
 
 export type StatePublisherOptions = {
   readonly loaded: Pick<LoadedUnits, 'byName'>;
   readonly units: Pick<UnitManager, 'states' | 'onChange'>;
-  readonly presence: Presence;
+  readonly presence: AgentRegistry;
   readonly machineId: string;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -1,16 +1,16 @@
 // Probes each member of the store directly. The configured endpoints are not enough, because they
 // are often a single member or a proxy.
-import { Connections } from '@corral/etcd-client';
-import type { EtcdClient, EtcdClientOptions, Exchange, MemberInfo } from '@corral/etcd-client';
+import { HttpTransport } from '@corral/etcd-client';
+import type { EtcdClient, EtcdClientOptions, Transport, MemberInfo } from '@corral/etcd-client';
 import { systemErrorCode } from '@corral/kit';
 import type { ProbeResult } from '../model/outage.js';
 
 /** A member, and the URL at which it has responded with its own ID. `url` is undefined until it has done so. */
 type MemberAddress = { readonly id: string; readonly url: string | undefined };
 
-export class StoreMembers {
+export class EtcdMemberProber {
   readonly #etcd: Pick<EtcdClient, 'members'>;
-  readonly #connections: Exchange;
+  readonly #connections: Transport;
   readonly #timeoutMs: number;
   #members: readonly MemberAddress[] = [];
 
@@ -21,7 +21,7 @@ export class StoreMembers {
     readonly timeoutMs: number;
   }) {
     this.#etcd = options.etcd;
-    this.#connections = options.connect.exchange ?? new Connections(options.connect);
+    this.#connections = options.connect.exchange ?? new HttpTransport(options.connect);
     this.#timeoutMs = options.timeoutMs;
   }
 
@@ -64,7 +64,7 @@ export class StoreMembers {
     return status === 503 && body.includes('During election') ? 'has no leader' : 'silent';
   }
 
-  #get(url: string, path: string): ReturnType<Exchange['exchange']> {
+  #get(url: string, path: string): ReturnType<Transport['exchange']> {
     return this.#connections.exchange(url, { method: 'GET', path, timeoutMs: this.#timeoutMs });
   }
 }

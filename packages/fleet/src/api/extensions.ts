@@ -7,7 +7,7 @@ import type { StartRequest } from '../model/snapshot.js';
 import { explanationToJson } from './json.js';
 import { errorResponse } from './resource.js';
 import type { ApiResponse, ApiRequest, Resource } from './resource.js';
-import type { Snapshots } from './snapshots.js';
+import type { SnapshotProvider } from './snapshots.js';
 import { unitNotFound } from './units.js';
 
 /**
@@ -52,7 +52,7 @@ export function startResources(registry: Pick<Registry, 'startUnit'>): readonly 
 }
 
 /** Explains why a unit is placed where it is, and not elsewhere. */
-export function explainResource(snapshots: Snapshots): Resource {
+export function explainResource(snapshots: SnapshotProvider): Resource {
   return {
     path: '/units/:unit/explain',
     methods: {
@@ -68,7 +68,10 @@ export function explainResource(snapshots: Snapshots): Resource {
   };
 }
 
-export function reportResources(reports: UnitReports, snapshots: Snapshots): readonly Resource[] {
+export function reportResources(
+  reports: UnitReports,
+  snapshots: SnapshotProvider,
+): readonly Resource[] {
   /**
    * Fetches a report from the machine in the `machineID` query parameter, or else from the one that
    * the unit is scheduled on.

@@ -4,11 +4,11 @@ import { machineToJson, asObject, omitEmpty } from './json.js';
 import { paginate } from './pagination.js';
 import { parseJsonBody, errorResponse } from './resource.js';
 import type { ApiResponse, ApiRequest, Resource } from './resource.js';
-import type { Snapshots } from './snapshots.js';
+import type { SnapshotProvider } from './snapshots.js';
 
 export function machineResources(
   registry: Pick<Registry, 'setMachineMetadata'>,
-  snapshots: Snapshots,
+  snapshots: SnapshotProvider,
   pageLimit: number,
 ): readonly Resource[] {
   const list = (request: ApiRequest): Promise<ApiResponse> =>

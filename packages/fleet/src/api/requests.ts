@@ -22,7 +22,7 @@ export type BufferedResponse = {
   readonly body: string;
 };
 
-export class ApiRequests {
+export class FleetApiClient {
   readonly #address: ApiAddress;
   readonly #agent: Agent;
   readonly #acceptsStale: boolean;
@@ -53,14 +53,14 @@ export class ApiRequests {
    * response. The request cannot be aborted, because it is short and may be needed for cleanup
    * after an interrupt.
    */
-  async exchange(method: string, path: string, body?: unknown): Promise<BufferedResponse> {
-    const response = await this.open(method, path, { body });
+  async request(method: string, path: string, body?: unknown): Promise<BufferedResponse> {
+    const response = await this.requestStream(method, path, { body });
     const { statusCode: status = 0, headers } = response;
     return { status, age: headers.age, body: await text(response) };
   }
 
   /** Sends a request and returns the response as a stream. */
-  async open(
+  async requestStream(
     method: string,
     path: string,
     { body, signal }: { readonly body?: unknown; readonly signal?: AbortSignal } = {},
@@ -89,14 +89,14 @@ export class ApiRequests {
       headers['Content-Length'] = Buffer.byteLength(body);
     }
     return new Promise((resolve, reject) => {
-      const request = this.#request({ ...options, headers, agent: this.#agent });
+      const request = this.#createRequest({ ...options, headers, agent: this.#agent });
       request.once('error', reject);
       request.once('response', resolve);
       request.end(body);
     });
   }
 
-  #request(options: RequestOptions): ReturnType<typeof httpRequest> {
+  #createRequest(options: RequestOptions): ReturnType<typeof httpRequest> {
     const address = this.#address;
     if ('socketPath' in address) return httpRequest({ ...options, ...address });
     const { url, dialMap, tls } = address;

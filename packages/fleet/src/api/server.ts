@@ -13,7 +13,7 @@ import { machineResources } from './machines.js';
 import { RecentStops } from './recent-stops.js';
 import { errorResponse } from './resource.js';
 import type { ApiResponse, ApiRequest, Method, Resource } from './resource.js';
-import { Snapshots, isUnavailable } from './snapshots.js';
+import { SnapshotProvider, isUnavailable } from './snapshots.js';
 import { stateResources } from './states.js';
 import { unitResources } from './units.js';
 
@@ -42,7 +42,7 @@ export type FleetApiOptions = {
 export function createFleetApi(options: FleetApiOptions): FastifyInstance {
   const { registry, clock, metrics, reports, pageLimit = 100 } = options;
   const app = createApp(options);
-  const snapshots = new Snapshots({ registry, clock });
+  const snapshots = new SnapshotProvider({ registry, clock });
   const resources = [
     { path: '', methods: {}, unsupportedMethod: errorResponse(405) },
     ...unitResources(registry, snapshots, new RecentStops(clock), pageLimit),
@@ -73,7 +73,11 @@ export function createReportsApi(
   },
 ): FastifyInstance {
   const app = createApp(options);
-  registerResources(app, '/ext/v1', reportResources(options.reports, new Snapshots(options)));
+  registerResources(
+    app,
+    '/ext/v1',
+    reportResources(options.reports, new SnapshotProvider(options)),
+  );
   return app;
 }
 

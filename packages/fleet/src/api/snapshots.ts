@@ -6,7 +6,7 @@ import type { Registry } from '../registry/registry.js';
 import type { Snapshot } from '../model/snapshot.js';
 import type { ApiRequest, ApiResponse } from './resource.js';
 
-export class Snapshots {
+export class SnapshotProvider {
   readonly #registry: Pick<Registry, 'snapshot'>;
   readonly #clock: Clock;
   #last: { readonly snapshot: Snapshot; readonly takenAtMs: number } | undefined;

@@ -5,10 +5,13 @@ import { stateToJson, omitEmpty } from './json.js';
 import { paginate } from './pagination.js';
 import { errorResponse } from './resource.js';
 import type { Resource } from './resource.js';
-import type { Snapshots } from './snapshots.js';
+import type { SnapshotProvider } from './snapshots.js';
 import { unitNotFound } from './units.js';
 
-export function stateResources(snapshots: Snapshots, pageLimit: number): readonly Resource[] {
+export function stateResources(
+  snapshots: SnapshotProvider,
+  pageLimit: number,
+): readonly Resource[] {
   const onlyGet = errorResponse(405, 'only GET supported against this resource');
   return [
     {

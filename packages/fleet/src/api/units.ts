@@ -3,7 +3,7 @@ import { FleetError } from '../model/errors.js';
 import type { Registry } from '../registry/registry.js';
 import { targetStates } from '../model/snapshot.js';
 import type { TargetState } from '../model/snapshot.js';
-import { unitNameProblem } from '../model/unit-name.js';
+import { validateUnitName } from '../model/unit-name.js';
 import { unitFile } from '../model/unit-text.js';
 import type { UnitOption } from '../model/unit-text.js';
 import { unitView, unitViews } from '../model/views.js';
@@ -12,13 +12,13 @@ import { paginate } from './pagination.js';
 import type { RecentStops } from './recent-stops.js';
 import { parseJsonBody, errorResponse } from './resource.js';
 import type { ApiResponse, ApiRequest, Resource } from './resource.js';
-import type { Snapshots } from './snapshots.js';
+import type { SnapshotProvider } from './snapshots.js';
 
 export const unitNotFound = errorResponse(404, 'unit does not exist');
 
 export function unitResources(
   registry: Pick<Registry, 'createUnit' | 'setTargetState' | 'destroyUnit'>,
-  snapshots: Snapshots,
+  snapshots: SnapshotProvider,
   stops: RecentStops,
   pageLimit: number,
 ): readonly Resource[] {
@@ -61,7 +61,7 @@ export function unitResources(
 async function put(
   request: ApiRequest,
   registry: Pick<Registry, 'createUnit' | 'setTargetState'>,
-  snapshots: Snapshots,
+  snapshots: SnapshotProvider,
   stops: RecentStops,
 ): Promise<ApiResponse> {
   const update = parseUnitUpdate(request);
@@ -118,7 +118,7 @@ function parseUnitUpdate({ unit, body, contentTypes }: ApiRequest): UnitUpdate |
       `name in URL ${inUrl} differs from unit name in request body ${inBody}`,
     );
   }
-  const problem = unitNameProblem(unit);
+  const problem = validateUnitName(unit);
   if (problem !== undefined) return errorResponse(400, problem);
   const options = optionsFromJson(json['options']);
   if (options === undefined) {

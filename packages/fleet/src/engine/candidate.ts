@@ -2,26 +2,26 @@
 // whether another one fits.
 import type { Requirements } from '../model/requirements.js';
 import type { Job, Machine } from '../model/snapshot.js';
-import { Occupants } from './occupants.js';
-import type { Relations } from './relations.js';
+import { MachineUnits } from './occupants.js';
+import type { UnitRelations } from './relations.js';
 
-export class Candidate {
+export class CandidateMachine {
   readonly machine: Machine;
   /** The units that the engine has placed on this machine. */
-  readonly placed: Occupants;
+  readonly placed: MachineUnits;
   /**
    * The global units that run on this machine. A global unit is skipped if it conflicts with a unit
    * that is already placed here. Once it runs here, no conflicting unit can be placed on this
    * machine.
    */
-  globals: Occupants;
-  readonly #relations: Relations;
+  globals: MachineUnits;
+  readonly #relations: UnitRelations;
 
-  constructor(machine: Machine, relations: Relations) {
+  constructor(machine: Machine, relations: UnitRelations) {
     this.machine = machine;
     this.#relations = relations;
-    this.placed = new Occupants(relations);
-    this.globals = new Occupants(relations);
+    this.placed = new MachineUnits(relations);
+    this.globals = new MachineUnits(relations);
   }
 
   get size(): number {
@@ -30,7 +30,7 @@ export class Candidate {
 
   /** Recomputes which of the global units can run here. If two of them conflict, the first in name order wins. */
   admitGlobals(globals: readonly Job[]): void {
-    this.globals = new Occupants(this.#relations);
+    this.globals = new MachineUnits(this.#relations);
     for (const job of globals) if (this.findProblem(job) === undefined) this.globals.add(job);
   }
 

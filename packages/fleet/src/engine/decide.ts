@@ -1,12 +1,12 @@
 // Decides which units the leading engine must place or remove. The result depends only on the
 // cluster state, the time and the machines that the engine has seen before.
-import type { Assignments } from '../model/snapshot.js';
+import type { SchedulingState } from '../model/snapshot.js';
 import { explainUnplaced } from './explain.js';
 import { findHoldReason } from './memory.js';
-import type { MemoryOptions } from './memory.js';
+import type { LivenessOptions } from './memory.js';
 import { placeUnits } from './placement.js';
 
-export type Task =
+export type SchedulingTask =
   | {
       readonly kind: 'remove';
       readonly unit: string;
@@ -15,14 +15,14 @@ export type Task =
     }
   | { readonly kind: 'place'; readonly unit: string; readonly machineId: string };
 
-export type DecisionOptions = MemoryOptions & {
+export type SchedulingOptions = LivenessOptions & {
   /** Whether to move the units of lost machines even while fewer than half of the machines are up. */
   readonly movesInMinority: boolean;
 };
 
-export type Decision = {
+export type SchedulingDecision = {
   /** The tasks, in the order in which they must run. */
-  readonly tasks: readonly Task[];
+  readonly tasks: readonly SchedulingTask[];
   /** The units that should run but fit on no machine, each with the reason. */
   readonly unplaced: ReadonlyMap<string, string>;
   /**
@@ -32,19 +32,22 @@ export type Decision = {
   readonly holdReason: string | undefined;
 };
 
-export function decide(cluster: Assignments, options: DecisionOptions): Decision {
+export function planScheduling(
+  cluster: SchedulingState,
+  options: SchedulingOptions,
+): SchedulingDecision {
   const holdReason = findHoldReason(cluster, options);
   const placement = placeUnits(cluster, () => holdReason !== undefined);
   const { targets, evictions } = placement;
   const jobs = [...cluster.jobs.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
-  const removals = jobs.flatMap(({ name, target }): readonly Task[] => {
+  const removals = jobs.flatMap(({ name, target }): readonly SchedulingTask[] => {
     if (target === undefined || targets.get(name) === target) return [];
     const isLost = !cluster.machines.has(target);
     const reason =
       evictions.get(name) ?? (isLost ? 'its machine is gone' : 'its target state is inactive');
     return [{ kind: 'remove', unit: name, machineId: target, reason }];
   });
-  const additions = jobs.flatMap(({ name, target }): readonly Task[] => {
+  const additions = jobs.flatMap(({ name, target }): readonly SchedulingTask[] => {
     const machineId = targets.get(name);
     if (machineId === undefined || machineId === target) return [];
     return [{ kind: 'place', unit: name, machineId }];

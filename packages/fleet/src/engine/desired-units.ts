@@ -2,8 +2,8 @@
 import type { Job } from '../model/snapshot.js';
 import { isActive } from './placement.js';
 import type { Cluster } from './placement.js';
-import { Relations } from './relations.js';
-import { Candidate } from './candidate.js';
+import { UnitRelations } from './relations.js';
+import { CandidateMachine } from './candidate.js';
 
 /**
  * Returns the units that are placed on the machine, followed by the global units that fit. Each
@@ -13,16 +13,16 @@ import { Candidate } from './candidate.js';
 export function desiredUnitsOn(
   cluster: Cluster,
   machineId: string,
-  leaving: readonly Job[],
+  unloading: readonly Job[],
 ): readonly Job[] {
   const machine = cluster.machines.get(machineId);
   if (machine === undefined) return [];
-  const isLeaving = new Set(leaving.map(({ name }) => name));
+  const unloadingNames = new Set(unloading.map(({ name }) => name));
   const active = [...cluster.jobs.values()]
-    .filter((job) => isActive(job) && !isLeaving.has(job.name))
+    .filter((job) => isActive(job) && !unloadingNames.has(job.name))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
-  const candidate = new Candidate(machine, new Relations([...leaving, ...active]));
-  for (const job of leaving) candidate.placed.add(job);
+  const candidate = new CandidateMachine(machine, new UnitRelations([...unloading, ...active]));
+  for (const job of unloading) candidate.placed.add(job);
   for (const job of active) {
     const isHere = job.target === machineId && !job.requirements.isGlobal;
     // Check only for conflicts. The engine placed the unit here, and only the engine re-evaluates
@@ -31,6 +31,6 @@ export function desiredUnitsOn(
   }
   candidate.admitGlobals(active.filter(({ requirements }) => requirements.isGlobal));
   return [...candidate.placed.jobs(), ...candidate.globals.jobs()].filter(
-    ({ name }) => !isLeaving.has(name),
+    ({ name }) => !unloadingNames.has(name),
   );
 }

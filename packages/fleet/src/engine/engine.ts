@@ -5,17 +5,17 @@ import type { Clock, Logger } from '@corral/kit';
 import type { ClusterView } from '../registry/cluster-view.js';
 import type { Placements } from '../registry/placements.js';
 import { isLongOutage } from '../model/outage.js';
-import type { Assignments } from '../model/snapshot.js';
-import { decide } from './decide.js';
-import type { Decision, Task } from './decide.js';
-import type { Leadership } from './leadership.js';
-import { updateMemory } from './memory.js';
-import type { EngineMemory } from './memory.js';
+import type { SchedulingState } from '../model/snapshot.js';
+import { planScheduling } from './decide.js';
+import type { SchedulingDecision, SchedulingTask } from './decide.js';
+import type { LeaderElection } from './leadership.js';
+import { updateLiveness } from './memory.js';
+import type { MachineLiveness } from './memory.js';
 import { EngineMetrics } from './metrics.js';
 
 export type EngineOptions = {
   readonly view: Pick<ClusterView, 'latest' | 'onRead' | 'refresh'>;
-  readonly leadership: Leadership;
+  readonly leadership: LeaderElection;
   readonly placements: Placements;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -32,14 +32,14 @@ export class Engine {
   readonly #options: EngineOptions;
   readonly #reconcileTask: PeriodicTask;
   readonly #unsubscribeView: () => void;
-  #memory: EngineMemory = { storeSinceMs: 0, lastSeenMs: new Map() };
+  #liveness: MachineLiveness = { storeAvailableSinceMs: 0, lastSeenMs: new Map() };
   /**
    * When the store last responded, on the monotonic and the wall clock. The wall clock is needed to
    * notice a gap during which the machine was suspended.
    */
   #lastResponse = { nowMs: -Infinity, wallMs: -Infinity };
   /** The last cluster state that was fully scheduled. Rounds are skipped until the state changes. */
-  #settledCluster: Assignments | undefined;
+  #scheduledCluster: SchedulingState | undefined;
   #wasLeading = false;
   #holdReason: string | undefined;
   #unplaced: ReadonlyMap<string, string> = new Map();
@@ -76,7 +76,7 @@ export class Engine {
 
   async #reconcile(): Promise<void> {
     const { leadership, logger, view, clock, agentTtlMs } = this.#options;
-    await leadership.claim();
+    await leadership.acquireOrRenew();
     this.#recordStoreResponse();
     if (leadership.isLeading !== this.#wasLeading) {
       this.#wasLeading = leadership.isLeading;
@@ -87,24 +87,24 @@ export class Engine {
     }
     const cluster = view.latest;
     if (cluster === undefined) return;
-    const options = { nowMs: clock.now(), memory: this.#memory, agentTtlMs };
-    this.#memory = updateMemory(cluster, options);
-    if (!leadership.isLeading || cluster === this.#settledCluster) return;
+    const options = { nowMs: clock.now(), liveness: this.#liveness, agentTtlMs };
+    this.#liveness = updateLiveness(cluster, options);
+    if (!leadership.isLeading || cluster === this.#scheduledCluster) return;
     await this.metrics.measureRound(clock, () => this.#schedule(cluster));
   }
 
-  async #schedule(cluster: Assignments): Promise<void> {
+  async #schedule(cluster: SchedulingState): Promise<void> {
     const { clock, agentTtlMs, movesInMinority } = this.#options;
-    const options = { nowMs: clock.now(), memory: this.#memory, agentTtlMs, movesInMinority };
-    const decision = decide(cluster, options);
+    const options = { nowMs: clock.now(), liveness: this.#liveness, agentTtlMs, movesInMinority };
+    const decision = planScheduling(cluster, options);
     this.#logDecision(decision);
     const isDone = await this.#runTasks(decision.tasks);
     // Keep scheduling while units are left on missing machines. The wait for those machines can end
     // without any change to the cluster state.
-    this.#settledCluster = isDone && decision.holdReason === undefined ? cluster : undefined;
+    this.#scheduledCluster = isDone && decision.holdReason === undefined ? cluster : undefined;
   }
 
-  async #runTasks(tasks: readonly Task[]): Promise<boolean> {
+  async #runTasks(tasks: readonly SchedulingTask[]): Promise<boolean> {
     // Remove first, because a unit must leave its machine before it can be placed on another.
     for (const kind of ['remove', 'place'] as const) {
       const tasksOfKind = tasks.filter((task) => task.kind === kind);
@@ -120,7 +120,7 @@ export class Engine {
     return true;
   }
 
-  async #runTask(task: Task): Promise<void> {
+  async #runTask(task: SchedulingTask): Promise<void> {
     const { placements, logger } = this.#options;
     const { unit, machineId } = task;
     if (task.kind === 'place') {
@@ -140,11 +140,11 @@ export class Engine {
     );
     this.#lastResponse = { nowMs, wallMs };
     if (!isLongOutage(silenceMs, agentTtlMs)) return;
-    this.#memory = { ...this.#memory, storeSinceMs: nowMs };
+    this.#liveness = { ...this.#liveness, storeAvailableSinceMs: nowMs };
     view.refresh();
   }
 
-  #logDecision({ holdReason, unplaced }: Decision): void {
+  #logDecision({ holdReason, unplaced }: SchedulingDecision): void {
     const { logger } = this.#options;
     if (holdReason !== undefined && holdReason !== this.#holdReason) {
       logger.warn('units stay placed on machines that are gone', { why: holdReason });

@@ -4,7 +4,7 @@ import type { Job, Snapshot } from '../model/snapshot.js';
 import { isTemplate } from '../model/unit-name.js';
 import { placeUnits } from './placement.js';
 import type { Cluster, Placement } from './placement.js';
-import type { Candidate } from './candidate.js';
+import type { CandidateMachine } from './candidate.js';
 
 export type Explanation = {
   /** A one-sentence summary for the unit. */
@@ -31,7 +31,7 @@ export function explainUnit(
       candidate.machine.id,
       candidate.has(name)
         ? undefined
-        : findObstacle(job, candidate, { cluster: snapshot, placement }),
+        : findPlacementProblem(job, candidate, { cluster: snapshot, placement }),
     ]),
   );
   return { summary: summarize(job, { snapshot, placement, machines }), machines };
@@ -42,7 +42,7 @@ export function explainUnplaced(job: Job, cluster: Cluster, placement: Placement
   const reasons = new Map<string, string[]>();
   for (const candidate of placement.candidates) {
     const reason =
-      findObstacle(job, candidate, { cluster, placement }) ??
+      findPlacementProblem(job, candidate, { cluster, placement }) ??
       'a unit that it needs cannot be placed there';
     const ids = reasons.get(reason) ?? [];
     reasons.set(reason, ids);
@@ -89,9 +89,9 @@ function summarize(job: Job, { snapshot, placement, machines }: SummaryInput): s
 }
 
 /** Returns the reason why the unit cannot currently run on this machine, or undefined if it can. */
-function findObstacle(
+function findPlacementProblem(
   job: Job,
-  candidate: Candidate,
+  candidate: CandidateMachine,
   { cluster, placement }: { readonly cluster: Cluster; readonly placement: Placement },
 ): string | undefined {
   const problem = candidate.findProblem(job);

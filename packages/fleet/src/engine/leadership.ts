@@ -1,13 +1,13 @@
 // Engine leader election, through a lease in the registry. An engine of a newer version takes the
 // lease from an older one, but never the other way around.
 import type { Clock } from '@corral/kit';
-import type { LeaseKeys } from '../registry/lease-keys.js';
+import type { EngineLeaseStore } from '../registry/lease-keys.js';
 
 /** The version of the engine's scheduling rules. fleet 1.0 uses 1. */
 const engineVersion = 1;
 
-export class Leadership {
-  readonly #keys: LeaseKeys;
+export class LeaderElection {
+  readonly #keys: EngineLeaseStore;
   readonly #clock: Clock;
   readonly #machineId: string;
   readonly #ttlMs: number;
@@ -17,11 +17,11 @@ export class Leadership {
    * The earliest time at which this engine may act. After it takes the lease from another engine,
    * it waits until that engine's lease would have expired.
    */
-  #fromMs = 0;
-  #untilMs = 0;
+  #leadsFromMs = 0;
+  #leadsUntilMs = 0;
 
   constructor(options: {
-    readonly keys: LeaseKeys;
+    readonly keys: EngineLeaseStore;
     readonly clock: Clock;
     readonly machineId: string;
     readonly ttlMs: number;
@@ -35,11 +35,11 @@ export class Leadership {
   /** Whether this engine may act now. This can change between two requests. */
   get isLeading(): boolean {
     const now = this.#clock.now();
-    return this.#leaseIndex !== undefined && now >= this.#fromMs && now < this.#untilMs;
+    return this.#leaseIndex !== undefined && now >= this.#leadsFromMs && now < this.#leadsUntilMs;
   }
 
   /** Renews the lease, or acquires it if it is free. Rejects if the store does not respond. */
-  async claim(): Promise<void> {
+  async acquireOrRenew(): Promise<void> {
     if (this.#leaseIndex !== undefined && (await this.#acquire(this.#leaseIndex))) return;
     const lease = await this.#keys.read();
     // The lease may be ours already, after a lost response or from a previous daemon on this machine.
@@ -47,7 +47,7 @@ export class Leadership {
     if (lease !== undefined && !isLocal && lease.version >= engineVersion) return;
     const isAcquired = await this.#acquire(lease?.index);
     if (isAcquired && lease !== undefined && !isLocal)
-      this.#fromMs = this.#clock.now() + lease.ttlMs;
+      this.#leadsFromMs = this.#clock.now() + lease.ttlMs;
   }
 
   /** Releases the lease, so that another engine can lead immediately. */
@@ -61,10 +61,10 @@ export class Leadership {
     // Compute the expiry before sending the request. The store starts the TTL later, so this engine
     // considers the lease expired before the store does.
     const untilMs = this.#clock.now() + this.#ttlMs;
-    const isNewest = (await this.#keys.agreeOnVersion(engineVersion)) <= engineVersion;
+    const isNewest = (await this.#keys.raiseEngineVersion(engineVersion)) <= engineVersion;
     const lease = { machineId: this.#machineId, version: engineVersion, ttlMs: this.#ttlMs };
     this.#leaseIndex = isNewest ? await this.#keys.acquire(lease, previousIndex) : undefined;
-    if (this.#leaseIndex !== undefined) this.#untilMs = untilMs;
+    if (this.#leaseIndex !== undefined) this.#leadsUntilMs = untilMs;
     return this.#leaseIndex !== undefined;
   }
 }

@@ -1,7 +1,7 @@
 // The engine's metrics, under fleet's metric names.
-import { Counter, DurationHistogram, exponentialBuckets, renderFamily } from '@corral/kit';
+import { Counter, DurationHistogram, exponentialBuckets, renderMetricFamily } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import type { Task } from './decide.js';
+import type { SchedulingTask } from './decide.js';
 
 export class EngineMetrics {
   readonly #tasks = new Counter('fleet_engine_task_count_total');
@@ -32,7 +32,7 @@ export class EngineMetrics {
     }
   }
 
-  async measureTask(kind: Task['kind'], work: () => Promise<void>): Promise<void> {
+  async measureTask(kind: SchedulingTask['kind'], work: () => Promise<void>): Promise<void> {
     const labels = `type="${kind}"`;
     this.#tasks.add(labels);
     try {
@@ -53,7 +53,7 @@ export class EngineMetrics {
       this.#durations,
     ];
     return [
-      ...renderFamily('fleet_engine_leader_start_time', 'gauge', [since]),
+      ...renderMetricFamily('fleet_engine_leader_start_time', 'gauge', [since]),
       ...families.flatMap((family) => family.render()),
     ];
   }

@@ -1,17 +1,17 @@
 // The units on one machine, indexed by `Conflicts=` pattern so that a conflict check does not have
 // to scan all of them.
 import type { Job } from '../model/snapshot.js';
-import type { Relations } from './relations.js';
+import type { UnitRelations } from './relations.js';
 
-export class Occupants {
-  readonly #relations: Relations;
+export class MachineUnits {
+  readonly #relations: UnitRelations;
   readonly #jobs = new Map<string, Job>();
   /** Maps a pattern to the units on this machine that list it in `Conflicts=`. */
   readonly #unitsDeclaring = new Map<string, Set<string>>();
   /** Maps a pattern to the units on this machine whose names match it. */
   readonly #unitsMatching = new Map<string, Set<string>>();
 
-  constructor(relations: Relations) {
+  constructor(relations: UnitRelations) {
     this.#relations = relations;
   }
 

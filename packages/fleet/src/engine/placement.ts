@@ -3,8 +3,8 @@
 // move as a group. All iteration is in name order, so the result is deterministic.
 import type { Job, Machine } from '../model/snapshot.js';
 import { isTemplate } from '../model/unit-name.js';
-import { Relations } from './relations.js';
-import { Candidate } from './candidate.js';
+import { UnitRelations } from './relations.js';
+import { CandidateMachine } from './candidate.js';
 
 export type Cluster = {
   readonly machines: ReadonlyMap<string, Machine>;
@@ -12,7 +12,7 @@ export type Cluster = {
 };
 
 export type Placement = {
-  readonly candidates: readonly Candidate[];
+  readonly candidates: readonly CandidateMachine[];
   /** For each unit, the machine on which it belongs. */
   readonly targets: ReadonlyMap<string, string>;
   /** The units that should run but fit on no machine, by name. */
@@ -26,12 +26,15 @@ export type Placement = {
  * returns true for that machine. A unit that is displaced by `Replaces=` moves one round after the
  * replacing unit arrives.
  */
-export function placeUnits(cluster: Cluster, isKept: (machineId: string) => boolean): Placement {
+export function placeUnits(
+  cluster: Cluster,
+  keepsUnitsOn: (machineId: string) => boolean,
+): Placement {
   const active = sortedBy([...cluster.jobs.values()].filter(isActive), ({ name }) => name);
   const globals = active.filter(({ requirements }) => requirements.isGlobal);
-  const relations = new Relations(active);
+  const relations = new UnitRelations(active);
   const candidates = sortedBy([...cluster.machines.values()], ({ id }) => id).map(
-    (machine) => new Candidate(machine, relations),
+    (machine) => new CandidateMachine(machine, relations),
   );
   const byId = new Map(candidates.map((candidate) => [candidate.machine.id, candidate]));
   const targets = new Map<string, string>();
@@ -41,7 +44,7 @@ export function placeUnits(cluster: Cluster, isKept: (machineId: string) => bool
     const { name, target } = job;
     const candidate = byId.get(target ?? '');
     if (candidate !== undefined) candidate.placed.add(job);
-    else if (target !== undefined && isKept(target)) targets.set(name, target);
+    else if (target !== undefined && keepsUnitsOn(target)) targets.set(name, target);
     else unplaced.set(name, job);
   }
   const evictions = new Map<string, string>();
@@ -68,7 +71,7 @@ export function isActive({ name, targetState }: Job): boolean {
  * Removes the units that can no longer stay on the machine, and returns them with the reasons. If
  * two units conflict, the later one in name order is evicted.
  */
-function evict(candidate: Candidate, globals: readonly Job[]): ReadonlyMap<Job, string> {
+function evict(candidate: CandidateMachine, globals: readonly Job[]): ReadonlyMap<Job, string> {
   const evicted = new Map<Job, string>();
   const evictWhere = (problem: (job: Job) => string | undefined): boolean => {
     const countBefore = evicted.size;
@@ -98,22 +101,25 @@ function evict(candidate: Candidate, globals: readonly Job[]): ReadonlyMap<Job, 
  * Places a group of peers. Picks the machine that fits the most of them, and repeats with the rest.
  * Returns the units that were placed.
  */
-function placeGroup(group: readonly Job[], candidates: readonly Candidate[]): ReadonlySet<Job> {
+function placeGroup(
+  group: readonly Job[],
+  candidates: readonly CandidateMachine[],
+): ReadonlySet<Job> {
   const placedJobs = new Set<Job>();
   for (
     let remaining = group;
     remaining.length > 0;
     remaining = remaining.filter((job) => !placedJobs.has(job))
   ) {
-    const offers = candidates.map((candidate) => {
+    const placementOptions = candidates.map((candidate) => {
       const unitCount = candidate.size;
       const added = tryPlace(remaining, candidate);
       for (const job of added) candidate.placed.remove(job);
       return { candidate, added, unitCount };
     });
-    const best = offers.reduce<(typeof offers)[number] | undefined>(
-      (bestSoFar, offer) =>
-        bestSoFar === undefined || isBetterOffer(offer, bestSoFar) ? offer : bestSoFar,
+    const best = placementOptions.reduce<(typeof placementOptions)[number] | undefined>(
+      (bestSoFar, option) =>
+        bestSoFar === undefined || isBetterOption(option, bestSoFar) ? option : bestSoFar,
       undefined,
     );
     if (best === undefined || best.added.length === 0) break;
@@ -125,18 +131,18 @@ function placeGroup(group: readonly Job[], candidates: readonly Candidate[]): Re
   return placedJobs;
 }
 
-type Offer = { readonly added: readonly Job[]; readonly unitCount: number };
+type PlacementOption = { readonly added: readonly Job[]; readonly unitCount: number };
 
-function isBetterOffer(offer: Offer, other: Offer): boolean {
-  if (offer.added.length !== other.added.length) return offer.added.length > other.added.length;
-  return offer.unitCount < other.unitCount;
+function isBetterOption(option: PlacementOption, other: PlacementOption): boolean {
+  if (option.added.length !== other.added.length) return option.added.length > other.added.length;
+  return option.unitCount < other.unitCount;
 }
 
 /**
  * Adds to the machine each unit of `group` that fits there together with its MachineOf= peers.
  * Returns the units that were added.
  */
-function tryPlace(group: readonly Job[], candidate: Candidate): readonly Job[] {
+function tryPlace(group: readonly Job[], candidate: CandidateMachine): readonly Job[] {
   const jobsByName = new Map(group.map((job) => [job.name, job]));
   return group.flatMap((first) => {
     const added: Job[] = [];

@@ -4,7 +4,7 @@
 import type { Pattern } from '../model/pattern.js';
 import type { Job } from '../model/snapshot.js';
 
-export class Relations {
+export class UnitRelations {
   readonly #names: readonly string[];
   /** For each pattern, the units that it matches. */
   readonly #matches = new Map<string, readonly string[]>();
@@ -13,7 +13,7 @@ export class Relations {
   readonly #replaced = new Map<string, ReadonlySet<string>>();
   readonly #replacers = new Map<string, string[]>();
   /** Maps a unit to a MachineOf= peer that it also conflicts with, which makes it impossible to place. */
-  readonly #contradictions = new Map<string, string>();
+  readonly #conflictingPeers = new Map<string, string>();
 
   constructor(jobs: readonly Job[]) {
     this.#names = jobs.map(({ name }) => name).sort();
@@ -40,7 +40,7 @@ export class Relations {
       const conflictingPeer = needed.find(
         (peer) => peer !== job && (conflictsWith(job, peer) || conflictsWith(peer, job)),
       );
-      if (conflictingPeer !== undefined) this.#contradictions.set(job.name, conflictingPeer.name);
+      if (conflictingPeer !== undefined) this.#conflictingPeers.set(job.name, conflictingPeer.name);
     }
     for (const [name, replaced] of this.#replaced) {
       const needed = reachable(name, peers);
@@ -53,7 +53,7 @@ export class Relations {
 
   /** Returns a direct or indirect MachineOf= peer of `name` that also conflicts with it, if there is one. */
   findConflictingPeer(name: string): string | undefined {
-    return this.#contradictions.get(name);
+    return this.#conflictingPeers.get(name);
   }
 
   /** Returns the `Conflicts=` patterns that match `name`, regardless of which unit declares them. */

@@ -1,7 +1,7 @@
 // The entry point of fleetctl.
 import { spawn } from 'node:child_process';
 import { waitForExitCode, localMachineId, systemClock } from '@corral/kit';
-import type { Program } from './cli/context.js';
+import type { BackgroundProcess } from './cli/context.js';
 import { runFleetctl } from './run.js';
 
 const interruptController = new AbortController();
@@ -11,7 +11,7 @@ process.once('SIGINT', () => {
   systemClock.setTimer(2_000, () => process.exit(130), { background: true });
 });
 
-function startProgram([name = '', ...args]: readonly string[]): Program {
+function startProgram([name = '', ...args]: readonly string[]): BackgroundProcess {
   const child = spawn(name, args, { stdio: ['ignore', 'ignore', 'inherit'] });
   return { exitCode: waitForExitCode(child, name), stop: () => void child.kill() };
 }

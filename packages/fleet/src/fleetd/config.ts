@@ -124,7 +124,7 @@ function loadConfig(file: string | undefined, environment: Environment): FleetdC
     },
     keyPrefix: values.etcd_key_prefix.text,
     engineIntervalMs: seconds('engine_reconcile_interval'),
-    agentTtlMs: parseDuration(values.agent_ttl),
+    agentTtlMs: parseAgentTtl(values.agent_ttl),
     publicIp: values.public_ip.text,
     metadata: new Map([
       ...parseMetadata(values.default_metadata.text),
@@ -206,7 +206,7 @@ const msPerUnit: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000
  * Parses the agent TTL, a Go duration such as 30s or 1m30s. The minimum is 2s, because etcd TTLs
  * are whole seconds and keys must be renewed before they expire.
  */
-function parseDuration(setting: Setting): number {
+function parseAgentTtl(setting: Setting): number {
   const parts = [...setting.text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g)];
   const isWellFormed = parts.map(([part]) => part).join('') === setting.text && parts.length > 0;
   const ms = parts.reduce(

@@ -2,20 +2,20 @@
 import type { RequestListener } from 'node:http';
 import { EtcdClient } from '@corral/etcd-client';
 import type { EtcdClientOptions } from '@corral/etcd-client';
-import { errorMessage, collectProcessMetrics, renderFamily } from '@corral/kit';
+import { errorMessage, collectProcessMetrics, renderMetricFamily } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { FastifyInstance } from 'fastify';
 import { Agent } from '../agent/agent.js';
 import type { FenceStorage } from '../agent/fence.js';
-import { StoreMembers } from '../agent/store-members.js';
+import { EtcdMemberProber } from '../agent/store-members.js';
 import { createFleetApi, createReportsApi } from '../api/server.js';
 import { ClusterView } from '../registry/cluster-view.js';
 import { Engine } from '../engine/engine.js';
-import { Leadership } from '../engine/leadership.js';
-import { LeaseKeys } from '../registry/lease-keys.js';
+import { LeaderElection } from '../engine/leadership.js';
+import { EngineLeaseStore } from '../registry/lease-keys.js';
 import { Placements } from '../registry/placements.js';
-import { Presence } from '../registry/presence.js';
+import { AgentRegistry } from '../registry/presence.js';
 import { Registry } from '../registry/registry.js';
 import { fleetVersion } from '../model/version.js';
 import type { FleetdConfig } from './config.js';
@@ -50,9 +50,9 @@ export type FleetdOptions = {
  * How often to reread the registry even if the watch reports no change. The watch may be hanging on
  * a broken connection.
  */
-const rereadMs = 30_000;
+const rereadIntervalMs = 30_000;
 /** How often to poll the registry when watches are disabled. The original fleet uses the same interval. */
-const pollMs = 5_000;
+const pollIntervalMs = 5_000;
 
 /** The timeout for probing a store member. It is short enough to allow retries within one TTL. */
 const probeTimeoutMs = (agentTtlMs: number): number => Math.min(1_000, agentTtlMs / 30);
@@ -76,14 +76,14 @@ export class Fleetd {
   /** Creates the daemon and starts it immediately, even if the store is unavailable. */
   constructor(options: FleetdOptions) {
     const { config, machineId, publicIp, units, clock, logger } = options;
-    const { keyPrefix: prefix, agentTtlMs, isWatching, isEngineDisabled } = config;
+    const { keyPrefix: prefix, agentTtlMs, isWatching: enableWatches, isEngineDisabled } = config;
     const etcd = new EtcdClient(options.etcd);
     const registry = new Registry({ etcd, prefix, logger });
     const shared = { etcd, prefix, registry, clock, logger };
     const view = new ClusterView({
       ...shared,
-      isWatching,
-      rereadMs: isWatching ? rereadMs : pollMs,
+      enableWatches,
+      rereadIntervalMs: enableWatches ? rereadIntervalMs : pollIntervalMs,
     });
     this.#logger = logger;
     this.#etcd = etcd;
@@ -96,14 +96,18 @@ export class Fleetd {
       ttlMs: agentTtlMs,
       fenceStorage: options.fenceMemory,
       storeMembers: config.isFencing
-        ? new StoreMembers({ etcd, connect: options.etcd, timeoutMs: probeTimeoutMs(agentTtlMs) })
+        ? new EtcdMemberProber({
+            etcd,
+            connect: options.etcd,
+            timeoutMs: probeTimeoutMs(agentTtlMs),
+          })
         : undefined,
       machine: () => {
         const { metadata } = config;
         const version = `v${fleetVersion}`;
         return { id: machineId, publicIp: publicIp(), metadata, isEngineDisabled, version };
       },
-      presence: new Presence({ etcd, prefix, machineId, ttlMs: agentTtlMs }),
+      presence: new AgentRegistry({ etcd, prefix, machineId, ttlMs: agentTtlMs }),
     });
     if (!isEngineDisabled) this.#engine = this.#startEngine(options, { etcd, view });
     const reports = new MachineReports({
@@ -150,7 +154,7 @@ export class Fleetd {
 
   async #metrics(): Promise<string> {
     const processLines = [...(await collectProcessMetrics())].flatMap(([name, value]) =>
-      renderFamily(name, name.endsWith('_total') ? 'counter' : 'gauge', [['', value]]),
+      renderMetricFamily(name, name.endsWith('_total') ? 'counter' : 'gauge', [['', value]]),
     );
     return `${[...processLines, ...(this.#engine?.metrics.render() ?? [])].join('\n')}\n`;
   }
@@ -162,7 +166,7 @@ export class Fleetd {
     const { keyPrefix: prefix, engineIntervalMs: intervalMs, agentTtlMs, movesInMinority } = config;
     // The engine lease lasts five intervals, rounded down because etcd TTLs are whole seconds.
     const ttlMs = Math.max(1, Math.floor((5 * intervalMs) / 1_000)) * 1_000;
-    const keys = new LeaseKeys({ etcd, prefix });
+    const keys = new EngineLeaseStore({ etcd, prefix });
     return new Engine({
       view,
       clock,
@@ -170,7 +174,7 @@ export class Fleetd {
       intervalMs,
       agentTtlMs,
       movesInMinority,
-      leadership: new Leadership({ keys, clock, machineId, ttlMs }),
+      leadership: new LeaderElection({ keys, clock, machineId, ttlMs }),
       placements: new Placements({ etcd, prefix }),
     });
   }

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import type { Clock, DialMap } from '@corral/kit';
 import { runProgram } from '@corral/units';
 import type { LogOptions, UnitLocation, UnitReports } from '../api/extensions.js';
-import { ApiRequests } from '../api/requests.js';
+import { FleetApiClient } from '../api/requests.js';
 
 export type MachineReportsOptions = {
   readonly machineId: string;
@@ -62,7 +62,7 @@ export class MachineReports implements UnitReports {
     if (port === 0 || host === '') return undefined;
     const url = new URL(`http://${host.includes(':') ? `[${host}]` : host}:${port}`);
     const trace = (): undefined => undefined;
-    const requests = new ApiRequests({
+    const client = new FleetApiClient({
       address: { url, dialMap, tls: {} },
       acceptsStale: false,
       trace,
@@ -72,12 +72,12 @@ export class MachineReports implements UnitReports {
     const path = `/ext/v1/units/${encodeURIComponent(unit)}/${endpoint}`;
     try {
       const combinedSignal = AbortSignal.any([signal, timeout.signal]);
-      const response = await requests.open('GET', path, { signal: combinedSignal });
-      response.once('close', () => requests.close());
+      const response = await client.requestStream('GET', path, { signal: combinedSignal });
+      response.once('close', () => client.close());
       if (response.statusCode === 200) return response.setEncoding('utf8') as AsyncIterable<string>;
       response.destroy();
     } catch {
-      requests.close();
+      client.close();
     } finally {
       timer.cancel();
     }

@@ -10,7 +10,7 @@ export type Pattern = {
   matches(name: string): boolean;
 };
 
-type Step = '*' | ((character: string) => boolean);
+type PatternToken = '*' | ((character: string) => boolean);
 
 const setMemberPattern = String.raw`(?:\\[^]|[^\]\\-])`;
 const tokenPattern = new RegExp(
@@ -21,7 +21,7 @@ const rangePattern = new RegExp(`(${setMemberPattern})(?:-(${setMemberPattern}))
 
 /** Compiles a pattern. Returns undefined if it is malformed. */
 export function parsePattern(text: string): Pattern | undefined {
-  const steps: Step[] = [];
+  const steps: PatternToken[] = [];
   let prefix = '';
   let isLiteral = true;
   tokenPattern.lastIndex = 0;
@@ -48,7 +48,7 @@ export function parsePattern(text: string): Pattern | undefined {
   return { text, prefix, isLiteral, matches: (name) => matches(steps, name) };
 }
 
-function characterSetStep(set: string, isNegated: boolean): Step {
+function characterSetStep(set: string, isNegated: boolean): PatternToken {
   const unescape = (character: string): string => character.replace(/^\\/, '');
   const ranges = [...set.matchAll(rangePattern)].map(([, from = '', to = from]) => [
     unescape(from),
@@ -62,7 +62,7 @@ function characterSetStep(set: string, isNegated: boolean): Step {
  * Matches a name against a compiled pattern. Only the most recent `*` is ever backtracked, so this
  * takes O(pattern length * name length) time.
  */
-function matches(steps: readonly Step[], name: string): boolean {
+function matches(steps: readonly PatternToken[], name: string): boolean {
   let position = 0;
   let step = 0;
   let star: { readonly step: number; position: number } | undefined;

@@ -3,7 +3,7 @@
 // listed in `mistakes`, which validation uses to reject new units.
 import { parsePattern } from './pattern.js';
 import type { Pattern } from './pattern.js';
-import { splitUnitName, unitNameProblem } from './unit-name.js';
+import { splitUnitName, validateUnitName } from './unit-name.js';
 import type { UnitOption } from './unit-text.js';
 
 export type Requirements = {
@@ -46,9 +46,9 @@ const fieldByOption: ReadonlyMap<string, RequirementField> = new Map([
 /** Reads a unit's [X-Fleet] options. Specifiers such as %i are expanded from `name`. */
 export function readRequirements(name: string, options: readonly UnitOption[]): Requirements {
   const mistakes: string[] = [];
-  const items = (field: RequirementField): readonly Item[] =>
+  const items = (field: RequirementField): readonly OptionValue[] =>
     [...fieldByOption].flatMap(([option, optionField]) =>
-      optionField === field ? readItems(option, { name, options, mistakes }) : [],
+      optionField === field ? readOptionValues(option, { name, options, mistakes }) : [],
     );
   const patterns = (field: RequirementField): readonly Pattern[] =>
     items(field).flatMap(({ option, text }) => {
@@ -74,26 +74,26 @@ export function unknownRequirements(options: readonly UnitOption[]): readonly st
   return [...new Set(names)].filter((name) => !fieldByOption.has(name));
 }
 
-type Item = { readonly option: string; readonly text: string };
+type OptionValue = { readonly option: string; readonly text: string };
 
 /**
  * Collects the values of an option from all of its lines. A line holds one value, several quoted
  * values, or space-separated unit names.
  */
-function readItems(
+function readOptionValues(
   option: string,
   source: {
     readonly name: string;
     readonly options: readonly UnitOption[];
     readonly mistakes: string[];
   },
-): readonly Item[] {
+): readonly OptionValue[] {
   const hasNames = /MachineOf|Conflicts|Replaces/.test(option);
   return source.options
     .filter(({ section, name }) => section === 'X-Fleet' && name === option)
     .flatMap(({ value }) => {
       const texts = (value.startsWith('"') && value.endsWith('"') ? splitQuoted(value) : [value])
-        .map((text) => expand(text, source.name))
+        .map((text) => expandSpecifiers(text, source.name))
         .flatMap((text) => (hasNames ? text.split(/\s+/) : [text]))
         .filter((text) => text !== '');
       if (texts.length === 0) source.mistakes.push(`${option}= has no value`);
@@ -108,7 +108,7 @@ function splitQuoted(value: string): readonly string[] {
 }
 
 /** Expands the unit name specifiers. `%i` is kept in a template, which has no instance yet. */
-function expand(text: string, name: string): string {
+function expandSpecifiers(text: string, name: string): string {
   const { full, stem, prefix, instance } = splitUnitName(name);
   const values: Readonly<Record<string, string>> = {
     '%n': full,
@@ -119,15 +119,15 @@ function expand(text: string, name: string): string {
   return text.replace(/%[nNpi]/g, (specifier) => values[specifier] ?? specifier);
 }
 
-function validatePeer({ option, text }: Item, mistakes: string[]): string {
-  const problem = unitNameProblem(text.replaceAll('%i', 'i'));
+function validatePeer({ option, text }: OptionValue, mistakes: string[]): string {
+  const problem = validateUnitName(text.replaceAll('%i', 'i'));
   if (problem !== undefined)
     mistakes.push(`${option}= has an invalid unit name: ${quote(text)}: ${problem}`);
   return text;
 }
 
 function parseMetadata(
-  items: readonly Item[],
+  items: readonly OptionValue[],
   mistakes: string[],
 ): ReadonlyMap<string, ReadonlySet<string>> {
   const allowedValues = new Map<string, Set<string>>();
@@ -143,7 +143,7 @@ function parseMetadata(
   return allowedValues;
 }
 
-function parseFlag(item: Item | undefined, mistakes: string[]): boolean {
+function parseFlag(item: OptionValue | undefined, mistakes: string[]): boolean {
   if (item === undefined || /^(false|no|0|off|f)$/i.test(item.text)) return false;
   if (/^(true|yes|1|on|t)$/i.test(item.text)) return true;
   mistakes.push(`${item.option}= must be true or false, but is ${quote(item.text)}`);

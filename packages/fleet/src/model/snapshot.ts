@@ -76,7 +76,7 @@ export type Lease = {
 };
 
 /** The part of the cluster state on which scheduling decisions are based. */
-export type Assignments = {
+export type SchedulingState = {
   /** Keyed by machine ID. */
   readonly machines: ReadonlyMap<string, Machine>;
   /** Keyed by unit name. */
@@ -85,7 +85,7 @@ export type Assignments = {
   readonly index: number;
 };
 
-export type Snapshot = Assignments & {
+export type Snapshot = SchedulingState & {
   /** Keyed by unit name, then by machine ID. The states of a destroyed unit linger briefly. */
   readonly states: ReadonlyMap<string, ReadonlyMap<string, UnitState>>;
   readonly lease: Lease | undefined;

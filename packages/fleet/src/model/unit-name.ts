@@ -32,7 +32,7 @@ export type UnitName = {
 };
 
 /** Returns the reason why `name` is not a valid unit name, or undefined if it is valid. */
-export function unitNameProblem(name: string): string | undefined {
+export function validateUnitName(name: string): string | undefined {
   if (name === '') return 'unit name cannot be empty';
   if (name.length > nameLengthMax) return `unit name exceeds maximum length (${nameLengthMax})`;
   const dotIndex = name.lastIndexOf('.');

@@ -10,7 +10,7 @@ import type { UnitOption } from './unit-text.js';
  * already be valid. The original fleet validates only new units, but this also applies to
  * replacements.
  */
-export function unitProblem(name: string, options: readonly UnitOption[]): string | undefined {
+export function validateUnit(name: string, options: readonly UnitOption[]): string | undefined {
   const textProblem = checkRoundTrip(options);
   if (textProblem !== undefined) return textProblem;
   const requirements = readRequirements(name, options);

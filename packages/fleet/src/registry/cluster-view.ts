@@ -6,7 +6,7 @@ import type { EtcdClient } from '@corral/etcd-client';
 import { PeriodicTask, errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { Registry } from './registry.js';
-import type { Assignments } from '../model/snapshot.js';
+import type { SchedulingState } from '../model/snapshot.js';
 
 export type ClusterViewOptions = {
   readonly etcd: Pick<EtcdClient, 'watch'>;
@@ -15,8 +15,8 @@ export type ClusterViewOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   /** The interval between reads when no change is seen. */
-  readonly rereadMs: number;
-  readonly isWatching: boolean;
+  readonly rereadIntervalMs: number;
+  readonly enableWatches: boolean;
 };
 
 /** Changes within this time are picked up by a single read. */
@@ -30,17 +30,17 @@ const readPauseFactor = 9;
 
 export class ClusterView {
   readonly #options: ClusterViewOptions;
-  readonly #listeners = new Set<(cluster: Assignments) => void>();
+  readonly #listeners = new Set<(cluster: SchedulingState) => void>();
   readonly #readTask: PeriodicTask;
   #watchController = new AbortController();
-  #latest: Assignments | undefined;
+  #latest: SchedulingState | undefined;
   #readAtMs = -Infinity;
 
   constructor(options: ClusterViewOptions) {
     this.#options = options;
     this.#readTask = new PeriodicTask({
       clock: options.clock,
-      periodMs: options.rereadMs,
+      periodMs: options.rereadIntervalMs,
       gatherMs: batchDelayMs,
       rest: readPauseFactor,
       round: () => this.#read(),
@@ -50,7 +50,7 @@ export class ClusterView {
   }
 
   /** The result of the last read. Undefined until the store has responded once. */
-  get latest(): Assignments | undefined {
+  get latest(): SchedulingState | undefined {
     return this.#latest;
   }
 
@@ -60,7 +60,7 @@ export class ClusterView {
   }
 
   /** Calls `listener` after each read. Returns a function that unsubscribes. */
-  onRead(listener: (cluster: Assignments) => void): () => void {
+  onRead(listener: (cluster: SchedulingState) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
@@ -85,9 +85,9 @@ export class ClusterView {
   }
 
   #watch(fromIndex: number): void {
-    const { etcd, prefix, logger, isWatching } = this.#options;
+    const { etcd, prefix, logger, enableWatches } = this.#options;
     this.#watchController.abort();
-    if (!isWatching) return;
+    if (!enableWatches) return;
     const { signal } = (this.#watchController = new AbortController());
     waitForChange({ etcd, prefix, fromIndex, signal }).then(
       () => {

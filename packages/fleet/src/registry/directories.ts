@@ -3,12 +3,12 @@
 import type { EtcdNode } from '@corral/etcd-client';
 import { readRequirements } from '../model/requirements.js';
 import type { Job, Machine, Run, StartRequest, UnitState } from '../model/snapshot.js';
-import { unitNameProblem } from '../model/unit-name.js';
+import { validateUnitName } from '../model/unit-name.js';
 import type { UnitFile } from '../model/unit-text.js';
 import { decodeJobHash, decodeMachine, decodeTargetState, decodeUnitState } from './encoding.js';
 
 /** Called for a key with an invalid value. */
-export type OnBadKey = (node: EtcdNode, reason: string) => void;
+export type InvalidKeyHandler = (node: EtcdNode, reason: string) => void;
 
 /** Returns the last segment of the node's key. */
 export function keyBasename(node: EtcdNode): string {
@@ -26,7 +26,7 @@ function sortedChildren(directory: EtcdNode | undefined): readonly EtcdNode[] {
 /** Returns the machines that are currently present, by ID. */
 export function readMachines(
   directory: EtcdNode | undefined,
-  onBadKey: OnBadKey,
+  onInvalidKey: InvalidKeyHandler,
 ): ReadonlyMap<string, Machine> {
   const machines = new Map<string, Machine>();
   for (const entry of sortedChildren(directory)) {
@@ -35,7 +35,7 @@ export function readMachines(
     if (node === undefined) continue;
     const machine = decodeMachine(node.value ?? '');
     if (machine?.id !== keyBasename(entry)) {
-      onBadKey(node, 'it is not a valid machine record');
+      onInvalidKey(node, 'it is not a valid machine record');
       continue;
     }
     const metadata = new Map(machine.metadata);
@@ -57,7 +57,7 @@ export type JobEntry = Omit<Job, 'file' | 'requirements'> & {
 
 export function readJobEntries(
   directory: EtcdNode | undefined,
-  onBadKey: OnBadKey,
+  onInvalidKey: InvalidKeyHandler,
 ): readonly JobEntry[] {
   return sortedChildren(directory).flatMap((entry) => {
     const name = keyBasename(entry);
@@ -65,9 +65,9 @@ export function readJobEntries(
     // The unit was destroyed, but a late write from an agent has recreated its directory.
     if (node === undefined) return [];
     const hash = decodeJobHash(node.value ?? '');
-    const problem = unitNameProblem(name);
+    const problem = validateUnitName(name);
     if (hash === undefined || problem !== undefined) {
-      onBadKey(node, problem ?? 'it does not refer to a unit file');
+      onInvalidKey(node, problem ?? 'it does not refer to a unit file');
       return [];
     }
     return {
@@ -108,13 +108,13 @@ export function attachUnitFiles(
     readonly files: ReadonlyMap<string, UnitFile>;
     readonly jobs: ReadonlyMap<string, Job>;
   },
-  onBadKey: OnBadKey,
+  onInvalidKey: InvalidKeyHandler,
 ): ReadonlyMap<string, Job> {
   const jobs = new Map<string, Job>();
   for (const { hash, node, ...entry } of entries) {
     const file = cache.files.get(hash);
     if (file === undefined) {
-      onBadKey(node, `its unit file ${hash} is missing or invalid`);
+      onInvalidKey(node, `its unit file ${hash} is missing or invalid`);
       continue;
     }
     const previousJob = cache.jobs.get(entry.name);
@@ -130,7 +130,7 @@ export function attachUnitFiles(
 /** Returns the states by unit name, then by machine ID. */
 export function readStates(
   directory: EtcdNode | undefined,
-  onBadKey: OnBadKey,
+  onInvalidKey: InvalidKeyHandler,
 ): ReadonlyMap<string, ReadonlyMap<string, UnitState>> {
   const states = new Map<string, ReadonlyMap<string, UnitState>>();
   for (const unit of sortedChildren(directory)) {
@@ -138,7 +138,7 @@ export function readStates(
     for (const node of sortedChildren(unit)) {
       const location = { unit: keyBasename(unit), machineId: keyBasename(node) };
       const state = decodeUnitState(node.value ?? '', location);
-      if (state === undefined) onBadKey(node, 'it is not a valid unit state');
+      if (state === undefined) onInvalidKey(node, 'it is not a valid unit state');
       else byMachine.set(location.machineId, state);
     }
     if (byMachine.size > 0) states.set(keyBasename(unit), byMachine);

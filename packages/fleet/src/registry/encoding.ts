@@ -1,6 +1,6 @@
 // Encodes the registry's values byte for byte as fleet does, in Go's JSON style. Decoding tolerates
 // missing and unknown fields, and returns undefined for an invalid value.
-import { goJson } from '@corral/kit';
+import { stringifyGoJson } from '@corral/kit';
 import { targetStates } from '../model/snapshot.js';
 import type { Lease, Machine, TargetState, UnitState } from '../model/snapshot.js';
 
@@ -10,11 +10,13 @@ export function encodeMachine(machine: Machine): string {
   const { id, publicIp, metadata, isEngineDisabled, version } = machine;
   // Serialized by hand, because a JavaScript object would move numeric keys to the front.
   const pairs = [...metadata].sort(([a], [b]) => (a < b ? -1 : 1));
-  const metadataJson = pairs.map(([key, value]) => `${goJson(key)}:${goJson(value)}`).join(',');
-  const capabilities = goJson({ DISABLE_ENGINE: isEngineDisabled, GRPC: false });
+  const metadataJson = pairs
+    .map(([key, value]) => `${stringifyGoJson(key)}:${stringifyGoJson(value)}`)
+    .join(',');
+  const capabilities = stringifyGoJson({ DISABLE_ENGINE: isEngineDisabled, GRPC: false });
   return (
-    `{"ID":${goJson(id)},"PublicIP":${goJson(publicIp)},"Metadata":{${metadataJson}},` +
-    `"Capabilities":${capabilities},"Version":${goJson(version)}}`
+    `{"ID":${stringifyGoJson(id)},"PublicIP":${stringifyGoJson(publicIp)},"Metadata":{${metadataJson}},` +
+    `"Capabilities":${capabilities},"Version":${stringifyGoJson(version)}}`
   );
 }
 
@@ -44,7 +46,14 @@ export function encodeUnitState(state: UnitState): string {
     Capabilities: null,
     Version: '',
   };
-  return goJson({ loadState, activeState, subState, machineState, unitHash: hash, generation });
+  return stringifyGoJson({
+    loadState,
+    activeState,
+    subState,
+    machineState,
+    unitHash: hash,
+    generation,
+  });
 }
 
 export function decodeUnitState(
@@ -66,7 +75,7 @@ export function decodeUnitState(
 
 /** Encodes a job. fleet stores the hash as an array of bytes here, although it is hexadecimal everywhere else. */
 export function encodeJob(name: string, hash: string): string {
-  return goJson({ Name: name, UnitHash: [...Buffer.from(hash, 'hex')] });
+  return stringifyGoJson({ Name: name, UnitHash: [...Buffer.from(hash, 'hex')] });
 }
 
 /** Returns the hash of the job's unit file in hexadecimal. */
@@ -79,7 +88,7 @@ export function decodeJobHash(text: string): string | undefined {
 }
 
 export function encodeUnitText(text: string): string {
-  return goJson({ Raw: text });
+  return stringifyGoJson({ Raw: text });
 }
 
 export function decodeUnitText(text: string): string | undefined {
@@ -88,7 +97,7 @@ export function decodeUnitText(text: string): string | undefined {
 }
 
 export function encodeLease(lease: Pick<Lease, 'machineId' | 'version'>): string {
-  return goJson({ MachineID: lease.machineId, Version: lease.version });
+  return stringifyGoJson({ MachineID: lease.machineId, Version: lease.version });
 }
 
 /** Decodes the engine lease. Old engines stored a bare machine ID instead of JSON, which counts as version 0. */

@@ -7,7 +7,7 @@ import { RegistryKeys } from './keys.js';
 const leaseParts = ['lease', 'engine-leader'];
 const versionParts = ['engine', 'version'];
 
-export class LeaseKeys {
+export class EngineLeaseStore {
   readonly #keys: RegistryKeys;
 
   constructor(options: { readonly etcd: Pick<EtcdClient, 'keys'>; readonly prefix: string }) {
@@ -43,7 +43,7 @@ export class LeaseKeys {
    * Raises the required engine version to `localVersion` if it is lower. Returns the version that
    * is now in effect.
    */
-  async agreeOnVersion(localVersion: number): Promise<number> {
+  async raiseEngineVersion(localVersion: number): Promise<number> {
     const { node } = await this.#keys.read(versionParts);
     const text = node?.value;
     const stored = Number(text ?? 0);
@@ -51,6 +51,6 @@ export class LeaseKeys {
     if (Number.isInteger(stored) && stored >= localVersion) return stored;
     const condition = text === undefined ? { prevExist: false } : { prevValue: text };
     const written = await this.#keys.write(versionParts, String(localVersion), condition);
-    return written === undefined ? this.agreeOnVersion(localVersion) : localVersion;
+    return written === undefined ? this.raiseEngineVersion(localVersion) : localVersion;
   }
 }

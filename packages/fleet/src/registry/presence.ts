@@ -6,7 +6,7 @@ import { encodeMachine, decodeMachine, encodeUnitState } from './encoding.js';
 import { RegistryKeys } from './keys.js';
 import type { KeyParts } from './keys.js';
 
-export class Presence {
+export class AgentRegistry {
   readonly #keys: RegistryKeys;
   readonly #machineId: string;
   readonly #ttlMs: number;

@@ -3,17 +3,23 @@
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Logger } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
-import type { Assignments, Job, Snapshot, StartRequest, TargetState } from '../model/snapshot.js';
-import { isTemplate, unitNameProblem } from '../model/unit-name.js';
+import type {
+  SchedulingState,
+  Job,
+  Snapshot,
+  StartRequest,
+  TargetState,
+} from '../model/snapshot.js';
+import { isTemplate, validateUnitName } from '../model/unit-name.js';
 import { unitFile } from '../model/unit-text.js';
 import type { UnitOption } from '../model/unit-text.js';
-import { unitProblem } from '../model/validation.js';
+import { validateUnit } from '../model/validation.js';
 import { readJobEntries, readMachines, readStates, attachUnitFiles } from './directories.js';
-import type { OnBadKey } from './directories.js';
+import type { InvalidKeyHandler } from './directories.js';
 import { encodeJob } from './encoding.js';
 import { RegistryKeys } from './keys.js';
-import { LeaseKeys } from './lease-keys.js';
-import { UnitTexts } from './unit-texts.js';
+import { EngineLeaseStore } from './lease-keys.js';
+import { UnitFileStore } from './unit-texts.js';
 
 /** fleet's default prefix, where its clients look. */
 export const defaultKeyPrefix = '/_coreos.com/fleet/';
@@ -33,8 +39,8 @@ export type NewUnit = {
 /** Every method rejects with an error from the etcd client if the store does not respond. */
 export class Registry {
   readonly #keys: RegistryKeys;
-  readonly #lease: LeaseKeys;
-  readonly #texts: UnitTexts;
+  readonly #lease: EngineLeaseStore;
+  readonly #unitFiles: UnitFileStore;
   readonly #logger: Logger;
   /** The jobs from the last read. */
   #jobs: ReadonlyMap<string, Job> = new Map();
@@ -42,27 +48,27 @@ export class Registry {
    * Maps each invalid key to the modified index at which it was logged, so that each bad value is
    * logged only once.
    */
-  readonly #loggedBadKeys = new Map<string, number>();
+  readonly #loggedInvalidKeys = new Map<string, number>();
 
   constructor(options: RegistryOptions) {
     const { etcd, prefix = defaultKeyPrefix } = options;
     this.#keys = new RegistryKeys(etcd, prefix);
-    this.#lease = new LeaseKeys({ etcd, prefix });
-    this.#texts = new UnitTexts(this.#keys);
+    this.#lease = new EngineLeaseStore({ etcd, prefix });
+    this.#unitFiles = new UnitFileStore(this.#keys);
     this.#logger = options.logger;
   }
 
   /** Reads the machines and units, which is all that scheduling needs. */
-  async assignments(): Promise<Assignments> {
+  async assignments(): Promise<SchedulingState> {
     const [jobs, machines] = await Promise.all([
       this.#keys.read(['job'], { recursive: true }),
       this.#keys.read(['machines'], { recursive: true }),
     ]);
-    const entries = readJobEntries(jobs.node, this.#onBadKey);
-    const files = await this.#texts.get(entries.map(({ hash }) => hash));
-    this.#jobs = attachUnitFiles(entries, { files, jobs: this.#jobs }, this.#onBadKey);
+    const entries = readJobEntries(jobs.node, this.#onInvalidKey);
+    const files = await this.#unitFiles.get(entries.map(({ hash }) => hash));
+    this.#jobs = attachUnitFiles(entries, { files, jobs: this.#jobs }, this.#onInvalidKey);
     return {
-      machines: readMachines(machines.node, this.#onBadKey),
+      machines: readMachines(machines.node, this.#onInvalidKey),
       jobs: this.#jobs,
       index: Math.min(jobs.index, machines.index),
     };
@@ -74,7 +80,7 @@ export class Registry {
       this.#keys.read(['states'], { recursive: true }),
       this.#lease.read(),
     ]);
-    const unitStates = readStates(states.node, this.#onBadKey);
+    const unitStates = readStates(states.node, this.#onInvalidKey);
     return { ...assignments, states: unitStates, lease };
   }
 
@@ -84,10 +90,12 @@ export class Registry {
    */
   async createUnit({ name, options, targetState }: NewUnit): Promise<void> {
     throwIfProblem(
-      unitNameProblem(name) ?? unitProblem(name, options) ?? templateProblem(name, targetState),
+      validateUnitName(name) ??
+        validateUnit(name, options) ??
+        validateTemplateState(name, targetState),
     );
     const file = unitFile(options);
-    await this.#texts.store(file);
+    await this.#unitFiles.store(file);
     await this.#keys.write(['job', name, 'object'], encodeJob(name, file.hash));
     await this.#keys.write(['job', name, 'target-state'], targetState);
   }
@@ -97,7 +105,7 @@ export class Registry {
    * E_UNIT_REFUSED on an attempt to activate a template.
    */
   async setTargetState(name: string, targetState: TargetState): Promise<boolean> {
-    throwIfProblem(templateProblem(name, targetState));
+    throwIfProblem(validateTemplateState(name, targetState));
     if (!(await this.#exists(name))) return false;
     await this.#keys.write(['job', name, 'target-state'], targetState);
     return true;
@@ -111,7 +119,7 @@ export class Registry {
    * for a template.
    */
   async startUnit(name: string, command: StartRequest['command']): Promise<number | undefined> {
-    throwIfProblem(templateProblem(name, 'launched'));
+    throwIfProblem(validateTemplateState(name, 'launched'));
     if (!(await this.#exists(name))) return undefined;
     // Write the start request before the target state. Otherwise an agent could start the unit for
     // the new state, and then again for the request.
@@ -149,9 +157,9 @@ export class Registry {
     );
   }
 
-  readonly #onBadKey: OnBadKey = ({ key, modifiedIndex }, reason) => {
-    if (this.#loggedBadKeys.get(key) === modifiedIndex) return;
-    this.#loggedBadKeys.set(key, modifiedIndex);
+  readonly #onInvalidKey: InvalidKeyHandler = ({ key, modifiedIndex }, reason) => {
+    if (this.#loggedInvalidKeys.get(key) === modifiedIndex) return;
+    this.#loggedInvalidKeys.set(key, modifiedIndex);
     this.#logger.warn('ignored an invalid registry value', { key, why: reason });
   };
 }
@@ -164,7 +172,7 @@ function isSingleKeySegment(name: string): boolean {
   return !/^\.{0,2}$|\//.test(name);
 }
 
-function templateProblem(name: string, targetState: TargetState): string | undefined {
+function validateTemplateState(name: string, targetState: TargetState): string | undefined {
   if (targetState === 'inactive' || !isTemplate(name)) return undefined;
   return `cannot activate template ${JSON.stringify(name)}`;
 }

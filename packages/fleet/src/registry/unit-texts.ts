@@ -10,7 +10,7 @@ import type { RegistryKeys } from './keys.js';
 /** If more texts than this are missing, fetching all of them in one request is cheaper. */
 const singleReadsMax = 8;
 
-export class UnitTexts {
+export class UnitFileStore {
   readonly #keys: RegistryKeys;
   #cache: ReadonlyMap<string, UnitFile> = new Map();
 

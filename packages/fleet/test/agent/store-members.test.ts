@@ -2,9 +2,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import type { MemberInfo } from '@corral/etcd-client';
-import { refusingUrl } from '@corral/kit/testing';
+import { connectionRefusedUrl } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { StoreMembers } from '../../src/agent/store-members.js';
+import { EtcdMemberProber } from '../../src/agent/store-members.js';
 
 type Stub = { readonly url: string; leaderStatus: () => number | undefined; stop(): Promise<void> };
 
@@ -36,9 +36,9 @@ async function startStub(id: string): Promise<Stub> {
   return stub;
 }
 
-function createStoreMembers(list: () => readonly MemberInfo[]): StoreMembers {
+function createStoreMembers(list: () => readonly MemberInfo[]): EtcdMemberProber {
   const etcd = { members: { list: () => Promise.resolve(list()) } };
-  const members = new StoreMembers({ etcd: etcd as never, connect: {}, timeoutMs: 2_000 });
+  const members = new EtcdMemberProber({ etcd: etcd as never, connect: {}, timeoutMs: 2_000 });
   onTestFinished(() => members.close());
   return members;
 }
@@ -70,7 +70,7 @@ it('reports a member as refused only at a URL where it has responded before', as
     member('c3'),
     member('d4', refusedUrl),
   ]);
-  const refusedUrl = await refusingUrl();
+  const refusedUrl = await connectionRefusedUrl();
   await members.refresh();
 
   await local.stop();

@@ -1,6 +1,6 @@
 // The API while etcd is unavailable.
 import { ClientError, EtcdApiError, EtcdClient } from '@corral/etcd-client';
-import { ManualClock, RecordingLog, refusingUrl } from '@corral/kit/testing';
+import { ManualClock, RecordingLog, connectionRefusedUrl } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createFleetApi } from '../../src/api/server.js';
 import { Registry } from '../../src/registry/registry.js';
@@ -22,7 +22,7 @@ let registry: Registry;
 let api: TestApi;
 
 beforeEach(async () => {
-  etcd = new EtcdClient({ endpoints: [await refusingUrl()], rounds: 1 });
+  etcd = new EtcdClient({ endpoints: [await connectionRefusedUrl()], rounds: 1 });
   registry = new Registry({ etcd, logger: log });
   api = await TestApi.start(createFleetApi({ registry, clock, logger: log, version: '1.0.0' }));
 });

@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { decide } from '../../src/engine/decide.js';
-import type { Decision, DecisionOptions } from '../../src/engine/decide.js';
-import { updateMemory } from '../../src/engine/memory.js';
-import type { EngineMemory } from '../../src/engine/memory.js';
+import { planScheduling } from '../../src/engine/decide.js';
+import type { SchedulingDecision, SchedulingOptions } from '../../src/engine/decide.js';
+import { updateLiveness } from '../../src/engine/memory.js';
+import type { MachineLiveness } from '../../src/engine/memory.js';
 import { desiredUnitsOn } from '../../src/engine/desired-units.js';
-import type { Assignments } from '../../src/model/snapshot.js';
+import type { SchedulingState } from '../../src/model/snapshot.js';
 import { applyTasks, buildCluster, placementsByUnit } from '../support/builders.js';
 import type { UnitSpec } from '../support/builders.js';
 
-const defaultOptions: DecisionOptions = {
+const defaultOptions: SchedulingOptions = {
   nowMs: 1_000_000,
-  memory: { storeSinceMs: 0, lastSeenMs: new Map() },
+  liveness: { storeAvailableSinceMs: 0, lastSeenMs: new Map() },
   agentTtlMs: 30_000,
   movesInMinority: false,
 };
@@ -22,7 +22,7 @@ function placeOnce(
   units: Readonly<Record<string, UnitSpec>>,
 ): Readonly<Record<string, string>> {
   const cluster = buildCluster(machines, units);
-  return placementsByUnit(applyTasks(cluster, decide(cluster, defaultOptions).tasks));
+  return placementsByUnit(applyTasks(cluster, planScheduling(cluster, defaultOptions).tasks));
 }
 
 describe('placing a unit', () => {
@@ -215,23 +215,26 @@ describe('units on a lost machine', () => {
     'a.service': { on: 'gone' },
     'b.service': { on: 'm1' },
   });
-  const formatTasks = ({ tasks }: Decision): readonly string[] =>
+  const formatTasks = ({ tasks }: SchedulingDecision): readonly string[] =>
     tasks.map(({ kind, unit, machineId }) => `${kind} ${unit} ${machineId}`);
 
   it('are moved to another machine', () => {
-    const decision = decide(cluster, defaultOptions);
+    const decision = planScheduling(cluster, defaultOptions);
 
     expect(formatTasks(decision)).toEqual(['remove a.service gone', 'place a.service m2']);
     expect(decision.holdReason).toBeUndefined();
   });
 
   it('stay in place for one TTL after a store outage', () => {
-    const memory = { ...defaultOptions.memory, storeSinceMs: defaultOptions.nowMs - 29_999 };
-    const duringHold = decide(cluster, { ...defaultOptions, memory });
-    const afterHold = decide(cluster, {
+    const memory = {
+      ...defaultOptions.liveness,
+      storeAvailableSinceMs: defaultOptions.nowMs - 29_999,
+    };
+    const duringHold = planScheduling(cluster, { ...defaultOptions, liveness: memory });
+    const afterHold = planScheduling(cluster, {
       ...defaultOptions,
       nowMs: defaultOptions.nowMs + 1,
-      memory,
+      liveness: memory,
     });
 
     expect([formatTasks(duringHold), duringHold.holdReason]).toEqual([
@@ -243,10 +246,12 @@ describe('units on a lost machine', () => {
 
   it('are unscheduled if inactive, even right after a store outage', () => {
     const units = { 'a.service': { on: 'gone', state: 'inactive' } } as const;
-    const memory = { ...defaultOptions.memory, storeSinceMs: defaultOptions.nowMs };
+    const memory = { ...defaultOptions.liveness, storeAvailableSinceMs: defaultOptions.nowMs };
 
     expect(
-      formatTasks(decide(buildCluster(threeMachines, units), { ...defaultOptions, memory })),
+      formatTasks(
+        planScheduling(buildCluster(threeMachines, units), { ...defaultOptions, liveness: memory }),
+      ),
     ).toEqual(['remove a.service gone']);
   });
 
@@ -255,7 +260,7 @@ describe('units on a lost machine', () => {
       { ...threeMachines, m4: {}, m5: {} },
       { 'a.service': { on: 'm5' } },
     );
-    const withOnlyMachines = (ids: readonly string[]): Assignments => ({
+    const withOnlyMachines = (ids: readonly string[]): SchedulingState => ({
       ...fullCluster,
       machines: new Map([...fullCluster.machines].filter(([id]) => ids.includes(id))),
     });
@@ -265,17 +270,17 @@ describe('units on a lost machine', () => {
      */
     const observeAndDecide = (
       times: readonly (readonly [number, readonly string[]])[],
-      overrides: Partial<DecisionOptions> = {},
-    ): Decision => {
-      let memory: EngineMemory = defaultOptions.memory;
+      overrides: Partial<SchedulingOptions> = {},
+    ): SchedulingDecision => {
+      let memory: MachineLiveness = defaultOptions.liveness;
       let current = fullCluster;
       let nowMs = defaultOptions.nowMs;
       for (const [afterMs, ids] of [[0, [...fullCluster.machines.keys()]] as const, ...times]) {
         nowMs = defaultOptions.nowMs + afterMs;
         current = withOnlyMachines(ids);
-        memory = updateMemory(current, { ...defaultOptions, nowMs, memory });
+        memory = updateLiveness(current, { ...defaultOptions, nowMs, liveness: memory });
       }
-      return decide(current, { ...defaultOptions, nowMs, memory, ...overrides });
+      return planScheduling(current, { ...defaultOptions, nowMs, liveness: memory, ...overrides });
     };
 
     it.each([
@@ -330,7 +335,7 @@ describe('units on a lost machine', () => {
 describe('scheduling cost', () => {
   it('does not grow quadratically with the number of units', () => {
     let comparisons = 0;
-    const countComparisons = ({ jobs, ...cluster }: Assignments): Assignments => ({
+    const countComparisons = ({ jobs, ...cluster }: SchedulingState): SchedulingState => ({
       ...cluster,
       jobs: new Map(
         [...jobs].map(([name, job]) => {
@@ -353,7 +358,7 @@ describe('scheduling cost', () => {
     );
     const fiveMachines = { m1: {}, m2: {}, m3: {}, m4: {}, m5: {} };
 
-    const { tasks, unplaced } = decide(
+    const { tasks, unplaced } = planScheduling(
       countComparisons(buildCluster(fiveMachines, units)),
       defaultOptions,
     );

@@ -4,8 +4,8 @@ import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterView } from '../../src/registry/cluster-view.js';
 import { Engine } from '../../src/engine/engine.js';
-import { Leadership } from '../../src/engine/leadership.js';
-import { LeaseKeys } from '../../src/registry/lease-keys.js';
+import { LeaderElection } from '../../src/engine/leadership.js';
+import { EngineLeaseStore } from '../../src/registry/lease-keys.js';
 import { Placements } from '../../src/registry/placements.js';
 import { Registry } from '../../src/registry/registry.js';
 import { TestCluster } from '../support/cluster.js';
@@ -50,11 +50,11 @@ function startEngine(
     prefix,
     clock,
     logger,
-    rereadMs: 10_000,
-    isWatching: true,
+    rereadIntervalMs: 10_000,
+    enableWatches: true,
     registry: new Registry({ etcd, prefix, logger }),
   });
-  const keys = new LeaseKeys({ etcd, prefix });
+  const keys = new EngineLeaseStore({ etcd, prefix });
   const engine = new Engine({
     view,
     clock,
@@ -62,7 +62,7 @@ function startEngine(
     intervalMs,
     agentTtlMs,
     movesInMinority: false,
-    leadership: new Leadership({ keys, clock, machineId, ttlMs: leaseMs }),
+    leadership: new LeaderElection({ keys, clock, machineId, ttlMs: leaseMs }),
     placements: new Placements({ etcd, prefix }),
   });
   let closing: Promise<void> | undefined;
@@ -111,7 +111,7 @@ describe('the leading engine', () => {
   });
 
   it('is replaced by another engine when its lease expires', async () => {
-    const keys = new LeaseKeys({ etcd: client(), prefix: cluster.prefix });
+    const keys = new EngineLeaseStore({ etcd: client(), prefix: cluster.prefix });
     await keys.acquire({ machineId: 'lost', version: 1, ttlMs: 1_000 }, undefined);
 
     startEngine('m1');

@@ -1,7 +1,7 @@
 import { ManualClock } from '@corral/kit/testing';
 import { beforeEach, expect, it } from 'vitest';
-import { Leadership } from '../../src/engine/leadership.js';
-import { LeaseKeys } from '../../src/registry/lease-keys.js';
+import { LeaderElection } from '../../src/engine/leadership.js';
+import { EngineLeaseStore } from '../../src/registry/lease-keys.js';
 import { useStore, readValuesUnder } from '../support/store.js';
 
 const client = useStore();
@@ -10,21 +10,21 @@ const ttlMs = 10_000;
 
 let testCount = 0;
 let prefix: string;
-let keys: LeaseKeys;
-const createLeadership = (machineId: string): Leadership =>
-  new Leadership({ keys, clock, machineId, ttlMs });
+let keys: EngineLeaseStore;
+const createLeadership = (machineId: string): LeaderElection =>
+  new LeaderElection({ keys, clock, machineId, ttlMs });
 
 beforeEach(() => {
   testCount += 1;
   prefix = `/leases-${testCount}/`;
-  keys = new LeaseKeys({ etcd: client(), prefix });
+  keys = new EngineLeaseStore({ etcd: client(), prefix });
 });
 
 it('grants leadership to one engine at a time, until its lease expires', async () => {
   const [engine, rival] = [createLeadership('m1'), createLeadership('m2')];
 
-  await engine.claim();
-  await rival.claim();
+  await engine.acquireOrRenew();
+  await rival.acquireOrRenew();
 
   expect([engine.isLeading, rival.isLeading]).toEqual([true, false]);
   expect(Object.fromEntries(await readValuesUnder(client(), prefix))).toEqual({
@@ -33,25 +33,25 @@ it('grants leadership to one engine at a time, until its lease expires', async (
   });
   await clock.advance(ttlMs);
   expect(engine.isLeading).toBe(false);
-  await engine.claim();
+  await engine.acquireOrRenew();
   expect(engine.isLeading).toBe(true);
 });
 
 it('takes over the lease immediately from an earlier engine on the same machine', async () => {
-  await createLeadership('m1').claim();
+  await createLeadership('m1').acquireOrRenew();
   const successor = createLeadership('m1');
 
-  await successor.claim();
+  await successor.acquireOrRenew();
 
   expect(successor.isLeading).toBe(true);
 });
 
 it('loses leadership when another engine holds the lease', async () => {
   const engine = createLeadership('m1');
-  await engine.claim();
+  await engine.acquireOrRenew();
   await client().keys.set(`${prefix}lease/engine-leader`, '{"MachineID":"m2","Version":1}');
 
-  await engine.claim();
+  await engine.acquireOrRenew();
 
   expect(engine.isLeading).toBe(false);
 });
@@ -60,7 +60,7 @@ it('waits out the remaining TTL after taking the lease from an older engine vers
   await client().keys.set(`${prefix}lease/engine-leader`, 'm0', { ttl: 5 });
   const engine = createLeadership('m1');
 
-  await engine.claim();
+  await engine.acquireOrRenew();
   const leadsImmediately = engine.isLeading;
   await clock.advance(5_000);
 
@@ -69,10 +69,10 @@ it('waits out the remaining TTL after taking the lease from an older engine vers
 
 it('does not lead if the cluster requires a newer engine version', async () => {
   const engine = createLeadership('m1');
-  await engine.claim();
+  await engine.acquireOrRenew();
   await client().keys.set(`${prefix}engine/version`, '2');
 
-  await engine.claim();
+  await engine.acquireOrRenew();
 
   expect(engine.isLeading).toBe(false);
   expect((await readValuesUnder(client(), prefix)).get('engine/version')).toBe('2');
@@ -81,17 +81,17 @@ it('does not lead if the cluster requires a newer engine version', async () => {
 it("raises the cluster's engine version if it is lower than its own", async () => {
   await client().keys.set(`${prefix}engine/version`, '0');
 
-  await createLeadership('m1').claim();
+  await createLeadership('m1').acquireOrRenew();
 
   expect((await readValuesUnder(client(), prefix)).get('engine/version')).toBe('1');
 });
 
 it('lets another engine lead immediately after resigning', async () => {
   const [engine, rival] = [createLeadership('m1'), createLeadership('m2')];
-  await engine.claim();
+  await engine.acquireOrRenew();
 
   await engine.resign();
-  await rival.claim();
+  await rival.acquireOrRenew();
 
   expect([engine.isLeading, rival.isLeading]).toEqual([false, true]);
 });

@@ -2,9 +2,9 @@
 // rules that compare every pair of units.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { decide } from '../../src/engine/decide.js';
+import { planScheduling } from '../../src/engine/decide.js';
 import { desiredUnitsOn } from '../../src/engine/desired-units.js';
-import type { Assignments, Job } from '../../src/model/snapshot.js';
+import type { SchedulingState, Job } from '../../src/model/snapshot.js';
 import { applyTasks, buildCluster } from '../support/builders.js';
 
 const requirementLines = [
@@ -45,24 +45,24 @@ const clusterArbitrary = fc
 
 const options = {
   nowMs: 100_000,
-  memory: { storeSinceMs: 0, lastSeenMs: new Map() },
+  liveness: { storeAvailableSinceMs: 0, lastSeenMs: new Map() },
   agentTtlMs: 30_000,
   movesInMinority: false,
 };
 
-const runRound = (assignments: Assignments): Assignments =>
-  applyTasks(assignments, decide(assignments, { ...options, movesInMinority: true }).tasks);
+const runRound = (assignments: SchedulingState): SchedulingState =>
+  applyTasks(assignments, planScheduling(assignments, { ...options, movesInMinority: true }).tasks);
 
 const conflicts = (job: Job, other: Job): boolean =>
   job.name !== other.name &&
   (job.requirements.conflicts.some((pattern) => pattern.matches(other.name)) ||
     other.requirements.conflicts.some((pattern) => pattern.matches(job.name)));
 
-const placedOn = ({ jobs }: Assignments, id: string): readonly Job[] =>
+const placedOn = ({ jobs }: SchedulingState, id: string): readonly Job[] =>
   [...jobs.values()].filter(({ target }) => target === id);
 
 /** Returns the units that must share the job's machine, directly or indirectly. */
-function requiredPeers(job: Job, { jobs }: Assignments): readonly Job[] {
+function requiredPeers(job: Job, { jobs }: SchedulingState): readonly Job[] {
   const reached = new Set([job]);
   for (const { requirements } of reached) {
     for (const peer of requirements.peers) {
@@ -74,7 +74,7 @@ function requiredPeers(job: Job, { jobs }: Assignments): readonly Job[] {
 }
 
 /** A brute-force check of whether the unit can run on machine `id`. It ignores `Replaces=` and templates. */
-function fits(job: Job, id: string, assignments: Assignments): boolean {
+function fits(job: Job, id: string, assignments: SchedulingState): boolean {
   const { machineId, metadata, peers } = job.requirements;
   const machine = assignments.machines.get(id);
   const unitsOnMachine = desiredUnitsOn(assignments, id, []);
@@ -189,7 +189,10 @@ it('makes the same decisions regardless of the order of units and machines', () 
         machines: new Map([...before.machines].reverse()),
         jobs: new Map([...before.jobs].reverse()),
       };
-      const [original, reordered] = [decide(before, options), decide(reversed, options)];
+      const [original, reordered] = [
+        planScheduling(before, options),
+        planScheduling(reversed, options),
+      ];
       expect(reordered.tasks).toEqual(original.tasks);
       expect(reordered.unplaced).toEqual(original.unplaced);
     }),

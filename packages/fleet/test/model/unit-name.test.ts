@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isTemplate, splitUnitName, unitNameProblem } from '../../src/model/unit-name.js';
+import { isTemplate, splitUnitName, validateUnitName } from '../../src/model/unit-name.js';
 
 describe('unitNameProblem', () => {
   it.each([
@@ -14,7 +14,7 @@ describe('unitNameProblem', () => {
     ['über.service', "invalid character 'ü' in unit name"],
     ['@1.service', 'unit name cannot start in "@"'],
   ])("rejects %j with fleet's message", (name, problem) => {
-    expect(unitNameProblem(name)).toBe(problem);
+    expect(validateUnitName(name)).toBe(problem);
   });
 
   it.each([
@@ -25,7 +25,7 @@ describe('unitNameProblem', () => {
     String.raw`srv-a\x2db.mount`,
     `${'a'.repeat(248)}.service`,
   ])('accepts %s', (name) => {
-    expect(unitNameProblem(name)).toBeUndefined();
+    expect(validateUnitName(name)).toBeUndefined();
   });
 });
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { parseUnitText } from '../../src/model/unit-text.js';
-import { unitProblem } from '../../src/model/validation.js';
+import { validateUnit } from '../../src/model/validation.js';
 
 const validate = (name: string, ...lines: readonly string[]): string | undefined =>
-  unitProblem(name, parseUnitText(`[X-Fleet]\n${lines.join('\n')}\n`));
+  validateUnit(name, parseUnitText(`[X-Fleet]\n${lines.join('\n')}\n`));
 
 describe('unitProblem', () => {
   it.each([
@@ -40,7 +40,7 @@ describe('unitProblem', () => {
     expect(validate('a.service', 'Global=true', 'MachineMetadata=a=b')).toBeUndefined();
   });
 
-  const serviceOptions = (name: string, value: string): Parameters<typeof unitProblem>[1] => [
+  const serviceOptions = (name: string, value: string): Parameters<typeof validateUnit>[1] => [
     { section: 'Service', name, value },
     { section: 'Service', name: 'Type', value: 'simple' },
   ];
@@ -52,12 +52,12 @@ describe('unitProblem', () => {
     [serviceOptions('#ExecStart', '/bin/a'), 'not allowed at that position'],
     [serviceOptions('ExecStart', '/bin/a\nb'), 'unexpected newline'],
   ])('rejects options that would not survive a round trip: %j', (options, message) => {
-    expect(unitProblem('a.service', options)).toContain(message);
+    expect(validateUnit('a.service', options)).toContain(message);
   });
 
   it('accepts whitespace around a value, and continued lines', () => {
     expect(
-      unitProblem('a.service', serviceOptions('ExecStart', ' /bin/a \\\n  b ')),
+      validateUnit('a.service', serviceOptions('ExecStart', ' /bin/a \\\n  b ')),
     ).toBeUndefined();
   });
 });

@@ -1,6 +1,6 @@
 import type { EtcdClient, SetOptions } from '@corral/etcd-client';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { Presence } from '../../src/registry/presence.js';
+import { AgentRegistry } from '../../src/registry/presence.js';
 import type { Registry } from '../../src/registry/registry.js';
 import { currentState } from '../../src/model/snapshot.js';
 import { TestCluster } from '../support/cluster.js';
@@ -255,7 +255,7 @@ describe('Presence', () => {
       },
     };
     const etcd = { keys: legacyKeys as unknown as EtcdClient['keys'] };
-    const agent = new Presence({ etcd, prefix, machineId: 'm1', ttlMs: 30_000 });
+    const agent = new AgentRegistry({ etcd, prefix, machineId: 'm1', ttlMs: 30_000 });
 
     for (let i = 0; i < 4; i += 1) await agent.setLaunched('a.service');
 

@@ -4,7 +4,7 @@ import { FakeUnits } from '@corral/units/testing';
 import { vi } from 'vitest';
 import { Agent } from '../../src/agent/agent.js';
 import { ClusterView } from '../../src/registry/cluster-view.js';
-import { Presence } from '../../src/registry/presence.js';
+import { AgentRegistry } from '../../src/registry/presence.js';
 import { Registry } from '../../src/registry/registry.js';
 import type { ProbeResult } from '../../src/model/outage.js';
 import type { TargetState } from '../../src/model/snapshot.js';
@@ -55,7 +55,7 @@ export class AgentCluster extends TestCluster {
     const { etcd } = connection;
     const registry = new Registry({ etcd, prefix, logger: log });
     const shared = { etcd, prefix, registry, clock, logger: log };
-    const view = new ClusterView({ ...shared, rereadMs: 10_000, isWatching: true });
+    const view = new ClusterView({ ...shared, rereadIntervalMs: 10_000, enableWatches: true });
     const store: TestMachine['store'] = { probeResults: ['silent', 'silent', 'silent'] };
     const storeMembers = {
       refresh: () => Promise.resolve(),
@@ -71,7 +71,7 @@ export class AgentCluster extends TestCluster {
       storeMembers,
       fenceStorage: { ageMs: () => undefined, keep: () => undefined },
       machine: () => ({ ...buildMachine(machineId, metadata), publicIp }),
-      presence: new Presence({ etcd, prefix, machineId, ttlMs: agentTtlMs }),
+      presence: new AgentRegistry({ etcd, prefix, machineId, ttlMs: agentTtlMs }),
     });
     const crash = async (): Promise<void> => {
       connection.isCut = true;

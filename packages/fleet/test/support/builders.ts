@@ -1,7 +1,7 @@
 // Builds cluster states as the registry would describe them, without a registry.
-import type { Task } from '../../src/engine/decide.js';
+import type { SchedulingTask } from '../../src/engine/decide.js';
 import { readRequirements } from '../../src/model/requirements.js';
-import type { Assignments, Job, Machine } from '../../src/model/snapshot.js';
+import type { SchedulingState, Job, Machine } from '../../src/model/snapshot.js';
 import { parseUnitText, unitFile } from '../../src/model/unit-text.js';
 
 export type UnitSpec = {
@@ -37,7 +37,7 @@ export function buildJob(
 export function buildCluster(
   machines: Readonly<Record<string, Readonly<Record<string, string>>>>,
   units: Readonly<Record<string, UnitSpec>>,
-): Assignments {
+): SchedulingState {
   return {
     machines: new Map(
       Object.entries(machines).map(([id, metadata]) => [id, buildMachine(id, metadata)]),
@@ -48,7 +48,10 @@ export function buildCluster(
 }
 
 /** Applies the engine's tasks to a cluster. Throws if a task violates a precondition that the store would check. */
-export function applyTasks(cluster: Assignments, tasks: readonly Task[]): Assignments {
+export function applyTasks(
+  cluster: SchedulingState,
+  tasks: readonly SchedulingTask[],
+): SchedulingState {
   const jobs = new Map(cluster.jobs);
   for (const { kind, unit, machineId } of tasks) {
     const job = jobs.get(unit);
@@ -62,7 +65,7 @@ export function applyTasks(cluster: Assignments, tasks: readonly Task[]): Assign
 }
 
 /** Maps each placed unit to its machine. */
-export function placementsByUnit({ jobs }: Assignments): Readonly<Record<string, string>> {
+export function placementsByUnit({ jobs }: SchedulingState): Readonly<Record<string, string>> {
   return Object.fromEntries(
     [...jobs.values()].flatMap(({ name, target }) =>
       target === undefined ? [] : [[name, target]],

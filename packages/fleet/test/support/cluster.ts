@@ -2,7 +2,7 @@
 import type { EtcdClient } from '@corral/etcd-client';
 import { RecordingLog } from '@corral/kit/testing';
 import { Placements } from '../../src/registry/placements.js';
-import { Presence } from '../../src/registry/presence.js';
+import { AgentRegistry } from '../../src/registry/presence.js';
 import { Registry } from '../../src/registry/registry.js';
 import type { Machine, TargetState, UnitState } from '../../src/model/snapshot.js';
 import { parseUnitText } from '../../src/model/unit-text.js';
@@ -42,8 +42,8 @@ export class TestCluster {
     await this.agent(id).announce(machine);
   }
 
-  agent(machineId: string): Presence {
-    return new Presence({ etcd: this.etcd, prefix: this.prefix, machineId, ttlMs: 3_600_000 });
+  agent(machineId: string): AgentRegistry {
+    return new AgentRegistry({ etcd: this.etcd, prefix: this.prefix, machineId, ttlMs: 3_600_000 });
   }
 
   place(unit: string, machineId: string): Promise<boolean> {

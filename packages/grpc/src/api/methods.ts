@@ -8,7 +8,7 @@ export interface Metadata extends Iterable<readonly [name: string, value: string
 }
 
 /** A message whose bytes are generated while it is being sent. If `next` throws, the call ends. */
-export type LongMessage = {
+export type LazyMessage = {
   /** The total size in bytes. */
   readonly length: number;
   /**
@@ -56,7 +56,7 @@ export interface StreamCall extends Call {
    * network cannot keep up. The message is still queued, but the next one should wait for
    * `onDrain`.
    */
-  send(message: Uint8Array | LongMessage): boolean;
+  send(message: Uint8Array | LazyMessage): boolean;
   /** Ends the call with status OK, after all queued messages. */
   end(): void;
   /** Ends the call with an error, after all queued messages. */
@@ -73,7 +73,7 @@ export type UnaryMethod = {
   readonly unary: (request: Buffer, call: Call) => UnaryResponse | Promise<UnaryResponse>;
 };
 
-type UnaryResponse = Uint8Array | LongMessage;
+type UnaryResponse = Uint8Array | LazyMessage;
 
 /** A method that streams, in one direction or both. */
 export type StreamMethod = { readonly stream: (call: StreamCall) => void };
@@ -81,4 +81,4 @@ export type StreamMethod = { readonly stream: (call: StreamCall) => void };
 export type Method = UnaryMethod | StreamMethod;
 
 /** Methods by path: `/package.Service/Method`. */
-export type Services = ReadonlyMap<string, Method>;
+export type MethodsByPath = ReadonlyMap<string, Method>;

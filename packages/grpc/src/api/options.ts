@@ -1,12 +1,12 @@
 // The options for serving a gRPC connection, and the handle that `serveGrpc` returns.
 import type { Socket } from 'node:net';
 import type { Clock } from '@corral/kit';
-import type { Metadata, Services } from './methods.js';
+import type { Metadata, MethodsByPath } from './methods.js';
 
 export const defaultMessageBytesMax = 2 * 1024 * 1024;
 
 export type GrpcOptions = {
-  readonly services: Services;
+  readonly services: MethodsByPath;
   readonly clock: Clock;
   /** Called with any error that is not a `GrpcError`. The text of such errors is never sent to clients. */
   readonly onError: (error: unknown, path: string) => void;

@@ -4,7 +4,7 @@ import type { Clock, Timer } from '@corral/kit';
 
 type Expirable = { readonly deadline: number | undefined; expire(): void };
 
-export class Deadlines {
+export class DeadlineTracker {
   readonly #clock: Clock;
   readonly #calls = new Set<Expirable>();
   #timer: Timer | undefined;

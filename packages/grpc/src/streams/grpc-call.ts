@@ -7,13 +7,13 @@ import {
   trailersOnlyFrame,
 } from '../framing/response-frames.js';
 import { MessageReader } from './message-reader.js';
-import type { LongMessage, Metadata, StreamCall, UnaryMethod } from '../api/methods.js';
+import type { LazyMessage, Metadata, StreamCall, UnaryMethod } from '../api/methods.js';
 import { defaultMessageBytesMax } from '../api/options.js';
 import type { CallObserver } from '../api/options.js';
 import type { RequestHead } from './request-head.js';
 import { checkSendLength } from '../api/send-limit.js';
 import { GrpcError, grpcStatus } from '../api/status.js';
-import type { StreamHost } from './stream-host.js';
+import type { StreamOwner } from './stream-host.js';
 import { Stream } from './stream.js';
 
 export class GrpcCall extends Stream implements StreamCall {
@@ -23,7 +23,7 @@ export class GrpcCall extends Stream implements StreamCall {
   onDrain: (() => void) | undefined = undefined;
   /** Whether the call is over: its status has been sent or queued, or it was canceled. */
   isFinished = false;
-  readonly #host: StreamHost;
+  readonly #owner: StreamOwner;
   readonly #head: RequestHead;
   /** The request message of a unary call. */
   #request: Buffer | undefined = undefined;
@@ -35,19 +35,19 @@ export class GrpcCall extends Stream implements StreamCall {
    */
   #observer: CallObserver | undefined;
   /** Whether the call sends a `LazyMessage`, which is generated while it is being sent. */
-  #hasLongMessage = false;
+  #hasLazyMessage = false;
 
   constructor(
     id: number,
     window: number,
-    host: StreamHost,
+    owner: StreamOwner,
     head: RequestHead,
     deadline: number | undefined,
   ) {
     super(id, window, deadline);
-    this.#host = host;
+    this.#owner = owner;
     this.#head = head;
-    if (head.method !== undefined) this.#observer = host.options.observe?.(head.path, head);
+    if (head.method !== undefined) this.#observer = owner.options.observe?.(head.path, head);
   }
 
   get path(): string {
@@ -59,7 +59,7 @@ export class GrpcCall extends Stream implements StreamCall {
   }
 
   get socket(): Socket {
-    return this.#host.socket;
+    return this.#owner.socket;
   }
 
   handleOpen(): void {
@@ -68,7 +68,7 @@ export class GrpcCall extends Stream implements StreamCall {
       const { code, message, httpStatus } = rejection;
       this.#endWith(code, trailersOnlyFrame(contentType, code, message, httpStatus));
     } else if (method !== undefined && 'stream' in method) {
-      this.#runGuarded(() => method.stream(this));
+      this.#runOrAbort(() => method.stream(this));
     }
   }
 
@@ -79,7 +79,7 @@ export class GrpcCall extends Stream implements StreamCall {
       this.#deliverMessage(bytes.subarray(start + 5, end));
       return;
     }
-    this.#runGuarded(() => {
+    this.#runOrAbort(() => {
       this.#reader ??= new MessageReader(this.#bytesMax, this.#head.isGzip);
       this.#reader.read(bytes, start, end, (message) => this.#deliverMessage(message));
       this.#reportMemory();
@@ -94,7 +94,7 @@ export class GrpcCall extends Stream implements StreamCall {
       this.fail(grpcStatus.unknown, 'unexpected EOF');
       this.#notifyCanceled();
     } else if (method === undefined || 'stream' in method)
-      this.#runGuarded(() => this.onHalfClose?.());
+      this.#runOrAbort(() => this.onHalfClose?.());
     else if (this.#request === undefined) this.fail(grpcStatus.unknown, 'EOF');
     else this.#invokeUnary(method, this.#request);
   }
@@ -114,8 +114,8 @@ export class GrpcCall extends Stream implements StreamCall {
   }
 
   handleDrain(): void {
-    this.#host.replenishWindow(this);
-    if (!this.isFinished) this.#runGuarded(() => this.onDrain?.());
+    this.#owner.replenishWindow(this);
+    if (!this.isFinished) this.#runOrAbort(() => this.onDrain?.());
   }
 
   /**
@@ -133,14 +133,14 @@ export class GrpcCall extends Stream implements StreamCall {
   }
 
   handleEndSent(): void {
-    this.#host.remove(this);
+    this.#owner.remove(this);
   }
 
-  send(message: Uint8Array | LongMessage): boolean {
+  send(message: Uint8Array | LazyMessage): boolean {
     if (this.isFinished || !this.#isSendable(message)) return false;
     this.#sendHeaders();
     this.#observer?.sent(message.length);
-    return this.#host.sender.sendMessage(this, message);
+    return this.#owner.sender.sendMessage(this, message);
   }
 
   end(): void {
@@ -160,14 +160,14 @@ export class GrpcCall extends Stream implements StreamCall {
   }
 
   get #bytesMax(): number {
-    return this.#host.options.messageBytesMax ?? defaultMessageBytesMax;
+    return this.#owner.options.messageBytesMax ?? defaultMessageBytesMax;
   }
 
   #deliverMessage(message: Buffer): void {
     const { method } = this.#head;
     this.#observer?.received(message.length);
     if (method !== undefined && 'unary' in method) this.#request ??= message;
-    else if (!this.isFinished) this.#runGuarded(() => this.onMessage?.(message));
+    else if (!this.isFinished) this.#runOrAbort(() => this.onMessage?.(message));
   }
 
   #invokeUnary(method: UnaryMethod, request: Buffer): void {
@@ -182,21 +182,21 @@ export class GrpcCall extends Stream implements StreamCall {
       this.#sendUnaryResponse(response);
       return;
     }
-    this.#host.setHeldBytes(this, request.length);
+    this.#owner.setHeldBytes(this, request.length);
     response.then(
       (result) => this.#sendUnaryResponse(result),
       (error: unknown) => this.#failWith(error),
     );
   }
 
-  #sendUnaryResponse(response: Uint8Array | LongMessage): void {
+  #sendUnaryResponse(response: Uint8Array | LazyMessage): void {
     if (this.isFinished || !this.#isSendable(response)) return;
     this.isFinished = true;
     this.#hasSentHeaders = true;
     this.#request = undefined;
     this.#observer?.sent(response.length);
     this.#notifyEnded(grpcStatus.ok);
-    this.#host.sender.sendResponse(
+    this.#owner.sender.sendResponse(
       this,
       responseHeadersFrame(this.#head.contentType),
       response,
@@ -206,8 +206,8 @@ export class GrpcCall extends Stream implements StreamCall {
   }
 
   /** Checks the message against the send size limit. If it is too long, fails the call and returns false. */
-  #isSendable(message: Uint8Array | LongMessage): boolean {
-    if (!(message instanceof Uint8Array)) this.#hasLongMessage = true;
+  #isSendable(message: Uint8Array | LazyMessage): boolean {
+    if (!(message instanceof Uint8Array)) this.#hasLazyMessage = true;
     const rejection = checkSendLength(message.length);
     if (rejection !== undefined) this.#abort(rejection);
     return rejection === undefined;
@@ -216,14 +216,14 @@ export class GrpcCall extends Stream implements StreamCall {
   /** Reports to the connection how much memory the call currently holds. */
   #reportMemory(): void {
     if (this.isFinished && this.queuedBytes === 0) return;
-    this.#host.setHeldBytes(this, (this.#reader?.heldBytes ?? 0) + this.bufferedBytes);
+    this.#owner.setHeldBytes(this, (this.#reader?.heldBytes ?? 0) + this.bufferedBytes);
   }
 
   /** Drops the queued data and the status that follows it. */
   #discardOutput(): void {
     // Skip `onCancel` if the method has already finished, unless it is still generating a
     // `LazyMessage`.
-    if (this.isFinished && !this.#hasLongMessage) this.onCancel = undefined;
+    if (this.isFinished && !this.#hasLazyMessage) this.onCancel = undefined;
     this.isFinished = false;
     this.clearQueue();
   }
@@ -231,13 +231,13 @@ export class GrpcCall extends Stream implements StreamCall {
   #sendHeaders(): void {
     if (this.#hasSentHeaders) return;
     this.#hasSentHeaders = true;
-    this.#host.sender.sendStreamFrame(responseHeadersFrame(this.#head.contentType), this.id);
+    this.#owner.sender.sendStreamFrame(responseHeadersFrame(this.#head.contentType), this.id);
   }
 
   #endWith(code: number, frame: Buffer): void {
     this.isFinished = true;
     this.#notifyEnded(code);
-    this.#host.sender.endStream(this, frame);
+    this.#owner.sender.endStream(this, frame);
   }
 
   #notifyEnded(code: number): void {
@@ -246,7 +246,7 @@ export class GrpcCall extends Stream implements StreamCall {
   }
 
   /** Runs `action`, and aborts the call if it throws. */
-  #runGuarded(action: () => void): void {
+  #runOrAbort(action: () => void): void {
     try {
       action();
     } catch (error) {
@@ -265,14 +265,14 @@ export class GrpcCall extends Stream implements StreamCall {
       this.fail(error.code, error.message);
       return;
     }
-    this.#host.options.onError(error, this.path);
+    this.#owner.options.onError(error, this.path);
     this.fail(grpcStatus.internal, 'internal error');
   }
 
   #notifyCanceled(): void {
     const onCancel = this.onCancel;
     this.onCancel = undefined;
-    this.#runGuarded(() => onCancel?.());
+    this.#runOrAbort(() => onCancel?.());
   }
 }
 

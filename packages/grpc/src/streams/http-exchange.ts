@@ -5,11 +5,11 @@ import { defaultMessageBytesMax } from '../api/options.js';
 import type { HttpResponse, HttpHandler, HttpRequest } from '../api/options.js';
 import type { RequestHead } from './request-head.js';
 import { endStreamDataFrame } from './sender.js';
-import type { StreamHost } from './stream-host.js';
+import type { StreamOwner } from './stream-host.js';
 import { Stream } from './stream.js';
 
-export class HttpExchange extends Stream {
-  readonly #host: StreamHost;
+export class HttpRequestStream extends Stream {
+  readonly #owner: StreamOwner;
   readonly #head: RequestHead;
   readonly #handler: HttpHandler;
   readonly #abortController = new AbortController();
@@ -20,12 +20,12 @@ export class HttpExchange extends Stream {
   constructor(
     id: number,
     window: number,
-    host: StreamHost,
+    owner: StreamOwner,
     head: RequestHead,
     handler: HttpHandler,
   ) {
     super(id, window);
-    this.#host = host;
+    this.#owner = owner;
     this.#head = head;
     this.#handler = handler;
   }
@@ -35,10 +35,10 @@ export class HttpExchange extends Stream {
 
   handleData(bytes: Buffer, start: number, end: number): void {
     if (this.#hasResponded) return;
-    this.#host.setHeldBytes(this, this.heldBytes + end - start);
+    this.#owner.setHeldBytes(this, this.heldBytes + end - start);
     // Copy the bytes, because a view would retain the socket's whole read buffer.
     this.#bodyChunks.push(Buffer.from(bytes.subarray(start, end)));
-    const { messageBytesMax = defaultMessageBytesMax } = this.#host.options;
+    const { messageBytesMax = defaultMessageBytesMax } = this.#owner.options;
     if (this.heldBytes > messageBytesMax * jsonSizeFactor)
       this.#send({ status: 413, headers: {}, body: noBody });
   }
@@ -54,7 +54,7 @@ export class HttpExchange extends Stream {
       authority: authority === '' ? (this.#head.get('host') ?? '') : authority,
       headers: this.#head,
       body,
-      socket: this.#host.socket,
+      socket: this.#owner.socket,
       signal: this.#abortController.signal,
     });
   }
@@ -73,7 +73,7 @@ export class HttpExchange extends Stream {
   handleGenerateError(): void {}
 
   handleEndSent(): void {
-    this.#host.remove(this);
+    this.#owner.remove(this);
   }
 
   /** Never rejects. */
@@ -85,8 +85,8 @@ export class HttpExchange extends Stream {
       else await this.#sendStreaming(response, response.body);
     } catch (error) {
       if (this.#abortController.signal.aborted) return;
-      this.#host.options.onError(error, request.path);
-      if (this.#hasResponded) this.#host.reset(this, http2Error.internal);
+      this.#owner.options.onError(error, request.path);
+      if (this.#hasResponded) this.#owner.reset(this, http2Error.internal);
       else this.#send({ status: 500, headers: {}, body: noBody });
     }
   }
@@ -94,12 +94,12 @@ export class HttpExchange extends Stream {
   #send(response: HttpResponse & { readonly body: Uint8Array }): void {
     const { status, headers, body } = response;
     this.#sendHeaders(status, { 'content-length': String(body.length), ...headers });
-    if (this.#head.httpMethod !== 'HEAD') this.#host.sender.sendData(this, body);
-    this.#host.sender.endStream(this, endStreamDataFrame);
+    if (this.#head.httpMethod !== 'HEAD') this.#owner.sender.sendData(this, body);
+    this.#owner.sender.endStream(this, endStreamDataFrame);
   }
 
   async #sendStreaming(response: HttpResponse, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const { sender } = this.#host;
+    const { sender } = this.#owner;
     const { signal } = this.#abortController;
     this.#sendHeaders(response.status, response.headers);
     for await (const chunk of chunks) {
@@ -114,7 +114,7 @@ export class HttpExchange extends Stream {
   #sendHeaders(status: number, headers: HttpResponse['headers']): void {
     this.#hasResponded = true;
     const fields = [[':status', String(status)] as const, ...Object.entries(headers)];
-    for (const frame of headerFrames(fields)) this.#host.sender.sendStreamFrame(frame, this.id);
+    for (const frame of headerFrames(fields)) this.#owner.sender.sendStreamFrame(frame, this.id);
   }
 }
 

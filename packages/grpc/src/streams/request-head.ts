@@ -1,6 +1,6 @@
 // Parses and validates the header fields of a request.
 import type { HeaderField } from '../hpack/static-table.js';
-import type { Metadata, Method, Services } from '../api/methods.js';
+import type { Metadata, Method, MethodsByPath } from '../api/methods.js';
 import { grpcStatus } from '../api/status.js';
 
 /** The error for a gRPC request whose headers alone show that it cannot be served. */
@@ -25,7 +25,7 @@ export class RequestHead implements Metadata {
   readonly method: Method | undefined;
   readonly rejection: Rejection | undefined;
 
-  constructor(fields: readonly HeaderField[], services: Services) {
+  constructor(fields: readonly HeaderField[], services: MethodsByPath) {
     let httpMethod = '';
     let path = '';
     let authority = '';
@@ -76,7 +76,7 @@ export class RequestHead implements Metadata {
   }
 
   #checkGrpcRequest(
-    services: Services,
+    services: MethodsByPath,
     timeout: string | undefined,
     encoding: string,
   ): Rejection | undefined {
@@ -126,7 +126,7 @@ function parseGrpcTimeout(text: string): number | undefined {
 }
 
 /** Returns the error message for an unknown method. It uses grpc-go's wording, because clients display it. */
-function unknownMethodMessage(path: string, services: Services): string {
+function unknownMethodMessage(path: string, services: MethodsByPath): string {
   const slash = path.lastIndexOf('/');
   if (slash <= 0) return `malformed method name: "${path}"`;
   const service = path.slice(1, slash);

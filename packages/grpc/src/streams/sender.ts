@@ -12,7 +12,7 @@ import {
   writeFrameHead,
   writeStreamId,
 } from '../framing/frames.js';
-import type { LongMessage } from '../api/methods.js';
+import type { LazyMessage } from '../api/methods.js';
 import type { Stream } from './stream.js';
 
 /** The target size of one socket write. Data beyond it stays queued in the streams. */
@@ -37,15 +37,15 @@ let spareBuffer = noBytes;
  * Senders that flush at the end of this event-loop iteration. One task flushes them all, because an
  * event may go to thousands of connections.
  */
-const scheduledSenders: Sender[] = [];
+const scheduledSenders: FrameSender[] = [];
 /**
  * Senders that still have data after a flush. Only one of them is flushed per event-loop iteration,
  * so that input is handled in between. Otherwise a local client could starve all others, because it
  * reads so fast that its socket is never full.
  */
-const backloggedSenders: Sender[] = [];
+const backloggedSenders: FrameSender[] = [];
 
-export class Sender {
+export class FrameSender {
   /** The connection's send window: how many bytes the peer accepts across all streams. */
   window = defaultWindowSize;
   /** The number of frames sent on streams. */
@@ -57,7 +57,7 @@ export class Sender {
   /** The size of the last write, which the next one often resembles. */
   #sizeHint = writeBytesMin;
   /** Whether the socket has yet to drain the last write. */
-  #isFull = false;
+  #isSocketFull = false;
   #isFlushing = false;
   #isScheduled = false;
   #isBacklogged = false;
@@ -76,7 +76,7 @@ export class Sender {
   constructor(socket: Socket) {
     this.#socket = socket;
     socket.on('drain', () => {
-      this.#isFull = false;
+      this.#isSocketFull = false;
       this.flush();
     });
   }
@@ -86,7 +86,7 @@ export class Sender {
    * queued in the streams.
    */
   get unreadBytes(): number {
-    return this.#isFull ? this.#length : 0;
+    return this.#isSocketFull ? this.#length : 0;
   }
 
   /** Sends a complete frame on stream `id`. */
@@ -112,7 +112,7 @@ export class Sender {
   sendResponse(
     stream: Stream,
     headers: Buffer,
-    message: Uint8Array | LongMessage,
+    message: Uint8Array | LazyMessage,
     endFrame: Buffer,
   ): void {
     this.sendStreamFrame(headers, stream.id);
@@ -124,7 +124,7 @@ export class Sender {
    * Sends a gRPC message. Returns false on backpressure. The message is still queued, and the
    * stream's `handleDrain` is called when it can send again.
    */
-  sendMessage(stream: Stream, message: Uint8Array | LongMessage): boolean {
+  sendMessage(stream: Stream, message: Uint8Array | LazyMessage): boolean {
     this.#sendOrQueue(stream, message);
     return this.#checkBackpressure(stream);
   }
@@ -199,11 +199,11 @@ export class Sender {
   /** Writes as much as the socket accepts now. */
   flush(): void {
     this.#isScheduled = false;
-    if (this.#isFull || this.#isFlushing) return;
+    if (this.#isSocketFull || this.#isFlushing) return;
     this.#isFlushing = true;
-    this.#fill(this.#shortQueue, writeBytesMax - longMessageReserveBytes);
-    this.#fill(this.#longQueue, writeBytesMax);
-    this.#fill(this.#shortQueue, writeBytesMax);
+    this.#fillWriteBuffer(this.#shortQueue, writeBytesMax - longMessageReserveBytes);
+    this.#fillWriteBuffer(this.#longQueue, writeBytesMax);
+    this.#fillWriteBuffer(this.#shortQueue, writeBytesMax);
     this.#notifyDrained();
     this.#isFlushing = false;
     const length = this.#length;
@@ -227,7 +227,7 @@ export class Sender {
   }
 
   #needsDrain(): boolean {
-    return this.#isFull;
+    return this.#isSocketFull;
   }
 
   /** Whether any stream has data that flow control allows to be sent. */
@@ -242,11 +242,11 @@ export class Sender {
     this.#length = 0;
     this.#sizeHint = Math.max(writeBytesMin, length);
     if (!this.#socket.writable) return;
-    this.#isFull = !this.#socket.write(bytes.subarray(0, length));
+    this.#isSocketFull = !this.#socket.write(bytes.subarray(0, length));
     if (length >= writeBytesMax && this.#socket.writableLength === 0) spareBuffer = bytes;
   }
 
-  #sendOrQueue(stream: Stream, message: Uint8Array | LongMessage): void {
+  #sendOrQueue(stream: Stream, message: Uint8Array | LazyMessage): void {
     if (message instanceof Uint8Array && this.#canSendNow(stream, prefixBytes + message.length)) {
       this.#appendMessage(stream, message);
     } else {
@@ -260,12 +260,12 @@ export class Sender {
     this.#buffer.set(message, offset + prefixBytes);
   }
 
-  #queueMessage(stream: Stream, message: Uint8Array | LongMessage): void {
+  #queueMessage(stream: Stream, message: Uint8Array | LazyMessage): void {
     const prefix = Buffer.allocUnsafe(prefixBytes);
     writePrefix(prefix, 0, message.length);
     stream.enqueue(prefix);
     if (message instanceof Uint8Array) stream.enqueue(message);
-    else stream.enqueueLongMessage(message);
+    else stream.enqueueLazyMessage(message);
     this.resume(stream);
   }
 
@@ -280,13 +280,14 @@ export class Sender {
   }
 
   #checkBackpressure(stream: Stream): boolean {
-    if (stream.queuedBytes === 0 && !this.#isFull && this.#length < writeBytesMax) return true;
+    if (stream.queuedBytes === 0 && !this.#isSocketFull && this.#length < writeBytesMax)
+      return true;
     this.#paused.add(stream);
     return false;
   }
 
   /** Takes frames from the streams in round-robin order until the write reaches `lengthMax` bytes. */
-  #fill(streams: Set<Stream>, lengthMax: number): void {
+  #fillWriteBuffer(streams: Set<Stream>, lengthMax: number): void {
     for (const stream of streams) {
       if (this.#length >= lengthMax || this.window <= 0) return;
       // Remove the stream from the set. If it has more data, it is added again at the end, and this

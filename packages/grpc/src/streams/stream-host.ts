@@ -1,12 +1,12 @@
 // What a stream needs from its connection.
 import type { Socket } from 'node:net';
 import type { GrpcOptions } from '../api/options.js';
-import type { Sender } from './sender.js';
+import type { FrameSender } from './sender.js';
 import type { Stream } from './stream.js';
 
-export interface StreamHost {
+export interface StreamOwner {
   readonly options: GrpcOptions;
-  readonly sender: Sender;
+  readonly sender: FrameSender;
   readonly socket: Socket;
   /** Removes a stream that has finished sending. */
   remove(stream: Stream): void;

@@ -1,5 +1,5 @@
 // An HTTP/2 stream: its send queue, its flow-control windows, and the events that subclasses handle.
-import type { LongMessage } from '../api/methods.js';
+import type { LazyMessage } from '../api/methods.js';
 
 /** The part of a `LazyMessage` that has not been generated yet. */
 type PendingMessage = {
@@ -74,7 +74,7 @@ export abstract class Stream {
     this.#push(bytes, bytes.length);
   }
 
-  enqueueLongMessage({ length, next }: LongMessage): void {
+  enqueueLazyMessage({ length, next }: LazyMessage): void {
     this.#push({ next, remainingBytes: length, hasStarted: false }, length);
     this.#ungeneratedBytes += length;
   }

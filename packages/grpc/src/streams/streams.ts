@@ -1,6 +1,6 @@
 // The streams of one connection: their lifecycle, flow control and memory limits.
 import type { Socket } from 'node:net';
-import { Deadlines } from './deadlines.js';
+import { DeadlineTracker } from './deadlines.js';
 import type { FloodGuard } from '../guards/flood-guard.js';
 import {
   ConnectionError,
@@ -14,11 +14,11 @@ import {
   stripPadding,
 } from '../framing/frames.js';
 import { GrpcCall } from './grpc-call.js';
-import { HttpExchange } from './http-exchange.js';
+import { HttpRequestStream } from './http-exchange.js';
 import type { GrpcOptions } from '../api/options.js';
 import type { RequestHead } from './request-head.js';
-import type { Sender } from './sender.js';
-import type { StreamHost } from './stream-host.js';
+import type { FrameSender } from './sender.js';
+import type { StreamOwner } from './stream-host.js';
 import type { Stream } from './stream.js';
 
 const defaultStreamsMax = 16_384;
@@ -28,19 +28,19 @@ export const connectionWindow = 16 * 1024 * 1024;
 /** The memory that incomplete requests and unread responses may hold before new calls are refused. */
 const heldBytesMax = 512 * 1024 * 1024;
 
-export class Streams implements StreamHost {
+export class StreamManager implements StreamOwner {
   readonly options: GrpcOptions;
-  readonly sender: Sender;
+  readonly sender: FrameSender;
   readonly socket: Socket;
   /** The limit on concurrent streams that is announced to clients. */
-  readonly countMax: number;
+  readonly streamsMax: number;
   /** The highest stream ID that the client has opened. */
   lastId = 0;
   /** The highest stream ID that the client may open. */
   lastIdMax = windowMax;
-  readonly #guard: FloodGuard;
-  readonly #onEnd: () => void;
-  readonly #deadlines: Deadlines;
+  readonly #floodGuard: FloodGuard;
+  readonly #onStreamEnd: () => void;
+  readonly #deadlines: DeadlineTracker;
   readonly #streams = new Map<number, Stream>();
   /**
    * Calls with a deadline that arrived in the current batch of input. Tracking their deadlines is
@@ -56,18 +56,18 @@ export class Streams implements StreamHost {
   /** `onStreamEnd` is called whenever a stream ends. */
   constructor(
     socket: Socket,
-    sender: Sender,
+    sender: FrameSender,
     options: GrpcOptions,
     guard: FloodGuard,
-    onEnd: () => void,
+    onStreamEnd: () => void,
   ) {
     this.socket = socket;
     this.sender = sender;
     this.options = options;
-    this.countMax = options.streamsMax ?? defaultStreamsMax;
-    this.#guard = guard;
-    this.#onEnd = onEnd;
-    this.#deadlines = new Deadlines(options.clock);
+    this.streamsMax = options.streamsMax ?? defaultStreamsMax;
+    this.#floodGuard = guard;
+    this.#onStreamEnd = onStreamEnd;
+    this.#deadlines = new DeadlineTracker(options.clock);
   }
 
   get size(): number {
@@ -78,7 +78,7 @@ export class Streams implements StreamHost {
   open(id: number, endsStream: boolean, head: RequestHead): void {
     this.lastId = id;
     if (id > this.lastIdMax) return;
-    if (this.#streams.size >= this.countMax || this.#heldBytes > heldBytesMax) {
+    if (this.#streams.size >= this.streamsMax || this.#heldBytes > heldBytesMax) {
       this.#rejectStream(id, http2Error.refusedStream);
     } else if (!head.isValid || (!head.isGrpc && this.options.http === undefined)) {
       this.#rejectStream(id, http2Error.protocol);
@@ -127,7 +127,7 @@ export class Streams implements StreamHost {
       this.reset(stream, http2Error.flowControl);
       return;
     }
-    if (length === 0 && !endsStream) this.#guard.count('empty DATA');
+    if (length === 0 && !endsStream) this.#floodGuard.count('empty DATA');
     stream.isHalfClosed = endsStream;
     if (data.end > data.begin) stream.handleData(bytes, data.begin, data.end);
     if (endsStream) stream.handleHalfClose();
@@ -151,7 +151,7 @@ export class Streams implements StreamHost {
     if (id === 0 || id > this.lastId) throw protocolError('RST_STREAM without a stream');
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
-    this.#guard.count('RST_STREAM');
+    this.#floodGuard.count('RST_STREAM');
     this.#drop(stream);
   }
 
@@ -174,7 +174,7 @@ export class Streams implements StreamHost {
     if (!stream.isHalfClosed) {
       this.#send(uint32Frame(frameType.reset, stream.id, http2Error.none));
     }
-    this.#onEnd();
+    this.#onStreamEnd();
   }
 
   reset(stream: Stream, code: number): void {
@@ -222,7 +222,7 @@ export class Streams implements StreamHost {
   #createStream(id: number, head: RequestHead): Stream {
     const { http } = this.options;
     if (!head.isGrpc && http !== undefined) {
-      return new HttpExchange(id, this.#initialWindow, this, head, http);
+      return new HttpRequestStream(id, this.#initialWindow, this, head, http);
     }
     const call = new GrpcCall(id, this.#initialWindow, this, head, this.#computeDeadline(head));
     if (call.deadline !== undefined) this.#newTimedCalls.push(call);
@@ -230,7 +230,7 @@ export class Streams implements StreamHost {
   }
 
   #rejectStream(id: number, code: number): void {
-    this.#guard.count('refused calls');
+    this.#floodGuard.count('refused calls');
     this.#send(uint32Frame(frameType.reset, id, code));
   }
 

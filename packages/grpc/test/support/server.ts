@@ -8,7 +8,7 @@ import { createServer as createTlsServer } from 'node:tls';
 import type { TlsOptions } from 'node:tls';
 import { systemClock } from '@corral/kit';
 import { serveGrpc } from '../../src/index.js';
-import type { GrpcConnection, GrpcOptions, Services } from '../../src/index.js';
+import type { GrpcConnection, GrpcOptions, MethodsByPath } from '../../src/index.js';
 
 export type TestServer = AsyncDisposable & {
   readonly port: number;
@@ -18,7 +18,7 @@ export type TestServer = AsyncDisposable & {
 
 /** Starts a server on an ephemeral port. Dispose it with `await using`. */
 export async function startServer(
-  methods: Record<string, NonNullable<ReturnType<Services['get']>>>,
+  methods: Record<string, NonNullable<ReturnType<MethodsByPath['get']>>>,
   options: Partial<GrpcOptions> = {},
   tls?: TlsOptions,
 ): Promise<TestServer> {

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { refusingUrl } from '@corral/kit/testing';
+import { connectionRefusedUrl } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { connectEngine } from '../../src/engine/engine.js';
 import { placesToTry } from '../../src/engine/places.js';
@@ -35,7 +35,7 @@ it('refuses an oversized context', () => {
 it('refuses an oversized certificate', async () => {
   const { directory, message } = withOversized('ca.pem');
   const environment = {
-    DOCKER_HOST: (await refusingUrl()).replace('http:', 'tcp:'),
+    DOCKER_HOST: (await connectionRefusedUrl()).replace('http:', 'tcp:'),
     DOCKER_TLS_VERIFY: '1',
     DOCKER_CERT_PATH: directory,
   };

@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { issueCertificates } from '@corral/kit';
-import { refusingUrl } from '@corral/kit/testing';
+import { connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { connectEngine } from '../../src/engine/engine.js';
 import { placesToTry } from '../../src/engine/places.js';
@@ -225,7 +225,7 @@ describe('an engine', () => {
 
   it('is the one that was asked for, whatever DOCKER_HOST is in the environment of the process', async () => {
     const address = await fakeEngine({ '/version': version });
-    vi.stubEnv('DOCKER_HOST', await refusingUrl());
+    vi.stubEnv('DOCKER_HOST', await connectionRefusedUrl());
     onTestFinished(() => void vi.unstubAllEnvs());
 
     const engine = await connectEngine({ DOCKER_HOST: address });
@@ -256,7 +256,9 @@ describe('an engine', () => {
   });
 
   it('that nobody listens for is refused, not missing', async () => {
-    await expect(connectEngine({ DOCKER_HOST: await refusingUrl() })).rejects.toMatchObject({
+    await expect(
+      connectEngine({ DOCKER_HOST: await connectionRefusedUrl() }),
+    ).rejects.toMatchObject({
       code: 'E_NO_DOCKER',
       message: expect.stringContaining('ECONNREFUSED') as unknown,
     });

@@ -12,7 +12,7 @@ export type LoadedBundle = {
 };
 
 type ModuleMeta = { readonly url: string; readonly dirname: string };
-type Program = (
+type BundleMain = (
   require: NodeJS.Require,
   importBundled: (url: string) => Promise<unknown>,
   metaOfBundled: (module: string) => ModuleMeta,
@@ -52,7 +52,7 @@ export function readBundle(dir: URL): LoadedBundle | undefined {
     filename: fileURLToPath(file),
     cachedData: readCodeCache(new URL('main.compiled', dir), source),
   });
-  const program = script.runInThisContext() as Program;
+  const program = script.runInThisContext() as BundleMain;
   return {
     source,
     script,

@@ -66,7 +66,7 @@ const goEscapes: Readonly<Record<string, string>> = {
 };
 
 /** Serializes JSON with Go's escaping, for values that Go programs compare byte for byte. */
-export function goJson(value: unknown): string {
+export function stringifyGoJson(value: unknown): string {
   return JSON.stringify(value).replace(
     /\\.|[<>&\u2028\u2029]/g,
     (match) => goEscapes[match] ?? match,

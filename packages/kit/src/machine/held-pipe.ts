@@ -6,10 +6,10 @@ import { execFile } from 'node:child_process';
 import { Socket } from 'node:net';
 import { CodedError, errorMessage } from '../errors/errors.js';
 
-export const heldPipeVariable = 'CORRAL_HELD_PIPE';
+export const ownerPipeVariable = 'CORRAL_HELD_PIPE';
 
 /** Lets a server report its readiness and status to its owner. */
-export interface Readiness {
+export interface ReadinessReporter {
   /** Reports READY=1 (sd_notify(3)), at most once. Also clears the status text, unless `keepsStatus` is set. */
   ready(options?: { readonly keepsStatus?: boolean }): void;
   /** Sets the status text that systemd shows for the unit (sd_notify(3), STATUS=). */
@@ -29,8 +29,8 @@ export class HeldPipeError extends CodedError<'E_HELD_PIPE'> {}
 export function connectToOwner(
   environment: Readonly<Record<string, string | undefined>>,
   onOwnerGone: () => void,
-): Readiness {
-  const fd = Number(environment[heldPipeVariable] ?? Number.NaN);
+): ReadinessReporter {
+  const fd = Number(environment[ownerPipeVariable] ?? Number.NaN);
   const pipe = Number.isInteger(fd) && fd > 2 ? openPipe(fd, onOwnerGone) : undefined;
   let reported = false;
   let hasStatus = false;
@@ -57,8 +57,8 @@ function openPipe(fd: number, onOwnerGone: () => void): Socket {
   try {
     pipe = new Socket({ fd, readable: true, writable: true });
   } catch (error) {
-    const reason = `${heldPipeVariable}=${fd}, but descriptor ${fd} is not a pipe: ${errorMessage(error)}`;
-    const hint = `Unset ${heldPipeVariable} to start the program manually`;
+    const reason = `${ownerPipeVariable}=${fd}, but descriptor ${fd} is not a pipe: ${errorMessage(error)}`;
+    const hint = `Unset ${ownerPipeVariable} to start the program manually`;
     throw new HeldPipeError('E_HELD_PIPE', `${reason}. ${hint}`, { cause: error });
   }
   let isOwnerGone = false;

@@ -35,7 +35,7 @@ export class Counter {
   }
 
   render(): string[] {
-    return this.#names.flatMap((name) => renderFamily(name, 'counter', [...this.#counts]));
+    return this.#names.flatMap((name) => renderMetricFamily(name, 'counter', [...this.#counts]));
   }
 }
 
@@ -108,7 +108,7 @@ export function exponentialBuckets(first: number, count: number): readonly numbe
 }
 
 /** Renders one metric family: the TYPE line and all samples. */
-export function renderFamily(
+export function renderMetricFamily(
   name: string,
   type: 'counter' | 'gauge',
   samples: readonly (readonly [labels: Labels, value: number])[],
@@ -146,13 +146,13 @@ export async function collectProcessMetrics(): Promise<ReadonlyMap<string, numbe
       memoryMax === 'unlimited' ? unlimited : Number(memoryMax),
     );
   }
-  const fdLimit = descriptorsMax();
+  const fdLimit = fileDescriptorsMax();
   if (fdLimit !== Infinity) metrics.set('process_max_fds', fdLimit);
   return metrics;
 }
 
 /** Returns this process's limit on open file descriptors, or Infinity if the system does not report it. */
-export function descriptorsMax(): number {
+export function fileDescriptorsMax(): number {
   return Number(/^Max open files\s+(\d+)/m.exec(readLimits())?.[1] ?? Infinity);
 }
 

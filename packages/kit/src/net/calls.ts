@@ -153,7 +153,7 @@ function serveConnection(socket: Socket, handler: CallHandler, options: ServeOpt
     socket.end();
   };
   let hasCall = false;
-  let isProven = secret === undefined;
+  let isChallengeAnswered = secret === undefined;
   socket.on('error', () => undefined);
   const abortCall = (): void => disconnect.abort(new Error('the caller is gone'));
   socket.on('close', abortCall);
@@ -162,9 +162,9 @@ function serveConnection(socket: Socket, handler: CallHandler, options: ServeOpt
     if (!hasCall) socket.destroy();
   });
   readLines(socket, callLengthMax, (text) => {
-    const challenge = isProven || hasCall ? undefined : parseChallenge(text);
+    const challenge = isChallengeAnswered || hasCall ? undefined : parseChallenge(text);
     if (secret !== undefined && challenge !== undefined) {
-      isProven = true;
+      isChallengeAnswered = true;
       socket.write(`${JSON.stringify({ proof: computeProof(secret, challenge) })}\n`);
       return;
     }
@@ -341,7 +341,7 @@ function readLines(socket: Socket, lineLengthMax: number, onLine: (line: string)
   });
 }
 
-const pathBytesMax = 107;
+const socketPathBytesMax = 107;
 
 /**
  * Returns an alias under /proc/self/fd for a socket path that is too long for the kernel, because
@@ -350,7 +350,7 @@ const pathBytesMax = 107;
  * does not exist.
  */
 function shortenSocketPath(path: string): { readonly path: string; release(): void } {
-  if (path.startsWith('\0') || Buffer.byteLength(path) <= pathBytesMax) {
+  if (path.startsWith('\0') || Buffer.byteLength(path) <= socketPathBytesMax) {
     return { path, release: () => undefined };
   }
   const dirFd = openSync(dirname(path), constants.O_RDONLY | constants.O_DIRECTORY);

@@ -21,7 +21,7 @@ export class ConnectionTracker {
    * The sockets that are waiting for a complete request, oldest first. Each maps to its `bytesRead`
    * at the time it started waiting.
    */
-  readonly #waiting = new Map<Socket, number>();
+  readonly #evictionQueue = new Map<Socket, number>();
   /** The response to each socket's latest complete request. */
   readonly #latestResponses = new WeakMap<Socket, ServerResponse>();
   readonly #countsByAddress = new Map<string, number>();
@@ -49,21 +49,21 @@ export class ConnectionTracker {
     const endpoints = endpointKey(socket);
     this.#countsByAddress.set(address, count);
     this.#sockets.add(socket);
-    this.#waiting.set(socket, 0);
+    this.#evictionQueue.set(socket, 0);
     this.#socketsByEndpoints.set(endpoints, socket);
     socket.once('close', () => {
       const remaining = (this.#countsByAddress.get(address) ?? 1) - 1;
       if (remaining > 0) this.#countsByAddress.set(address, remaining);
       else this.#countsByAddress.delete(address);
       this.#sockets.delete(socket);
-      this.#waiting.delete(socket);
+      this.#evictionQueue.delete(socket);
       this.#socketsByEndpoints.delete(endpoints);
     });
     if (this.#sockets.size <= this.#connectionsMax) return;
-    for (const oldest of this.#waiting.keys()) {
+    for (const oldest of this.#evictionQueue.keys()) {
       // Dequeue the socket now instead of on 'close', which fires later. Otherwise the next new
       // connection would evict the same socket again.
-      this.#waiting.delete(oldest);
+      this.#evictionQueue.delete(oldest);
       oldest.destroy();
       break;
     }
@@ -86,7 +86,7 @@ export class ConnectionTracker {
       headers['transfer-encoding'] === undefined && (headers['content-length'] ?? '0') === '0';
     const onComplete = (): void => {
       this.#latestResponses.set(socket, response);
-      this.#waiting.delete(socket);
+      this.#evictionQueue.delete(socket);
     };
     if (isComplete) onComplete();
     else request.once('end', onComplete);
@@ -95,13 +95,13 @@ export class ConnectionTracker {
       // later. If a pipelined request has already arrived, the socket must not become evictable.
       request.off('end', onComplete);
       if (this.#latestResponses.get(socket) === response && !socket.destroyed)
-        this.#markWaiting(request.socket);
+        this.#markEvictable(request.socket);
     });
   }
 
   /** Exempts a connection from eviction, for example because it belongs to a known client. */
   keep(socket: Socket): void {
-    this.#waiting.delete(this.#tcpSockets.get(socket) ?? socket);
+    this.#evictionQueue.delete(this.#tcpSockets.get(socket) ?? socket);
   }
 
   /**
@@ -109,8 +109,8 @@ export class ConnectionTracker {
    * to the end of the eviction queue.
    */
   answered(socket: Socket): void {
-    this.#waiting.delete(this.#tcpSockets.get(socket) ?? socket);
-    this.#markWaiting(socket);
+    this.#evictionQueue.delete(this.#tcpSockets.get(socket) ?? socket);
+    this.#markEvictable(socket);
   }
 
   /**
@@ -119,7 +119,7 @@ export class ConnectionTracker {
    */
   endIdle(): void {
     this.#isDraining = true;
-    for (const [socket, bytesReadBefore] of this.#waiting) {
+    for (const [socket, bytesReadBefore] of this.#evictionQueue) {
       if (bytesReadBefore > 0 && socket.bytesRead === bytesReadBefore) socket.destroy();
     }
   }
@@ -128,11 +128,11 @@ export class ConnectionTracker {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  #markWaiting(socket: Socket): void {
+  #markEvictable(socket: Socket): void {
     const tcpSocket = this.#tcpSockets.get(socket) ?? socket;
     if (!this.#sockets.has(tcpSocket)) return;
     if (this.#isDraining) socket.destroySoon();
-    else this.#waiting.set(tcpSocket, tcpSocket.bytesRead);
+    else this.#evictionQueue.set(tcpSocket, tcpSocket.bytesRead);
   }
 }
 

@@ -12,7 +12,7 @@ import type { SecureContext } from 'node:tls';
 export const dialVariable = 'CORRAL_DIAL';
 
 /** The value of S in 127.C.S.D for programs that run on the host, outside any node. */
-export const externalClientNumber = 250;
+export const externalClientOctet = 250;
 
 /** Maps a host name or address to the one that is actually dialed. */
 export type DialMap = (host: string) => string;
@@ -47,7 +47,7 @@ export function createDialMap(value: string | undefined): DialMap {
   const numbers = parseDialValue(value);
   if (numbers === undefined) return (host) => host;
   const [cluster, source] = numbers;
-  const prefixes = [0, externalClientNumber].map((number) => `127.${cluster}.${number}.`);
+  const prefixes = [0, externalClientOctet].map((number) => `127.${cluster}.${number}.`);
   return (host) => {
     const prefix = prefixes.find((candidate) => host.startsWith(candidate));
     if (prefix === undefined) return host;

@@ -18,7 +18,7 @@ export type FastPathRequest = {
   readonly socket: Socket;
 };
 
-type Head = { readonly headers: IncomingHttpHeaders; readonly bodyBytes: number };
+type ParsedHead = { readonly headers: IncomingHttpHeaders; readonly bodyBytes: number };
 
 const headEnd = Buffer.from('\r\n\r\n');
 const headBytesMax = 8 * 1024;
@@ -34,7 +34,7 @@ const headerLinePattern =
 const noBody = Buffer.alloc(0);
 
 export class FastPathParser {
-  readonly #headCache = new Map<string, Head | undefined>();
+  readonly #headCache = new Map<string, ParsedHead | undefined>();
 
   /**
    * Parses the request at the start of `bytes`, if it is complete and eligible for the fast path.
@@ -63,7 +63,7 @@ export class FastPathParser {
     };
   }
 
-  #getHead(block: string): Head | undefined {
+  #getHead(block: string): ParsedHead | undefined {
     const cached = this.#headCache.get(block);
     if (cached !== undefined || this.#headCache.has(block)) return cached;
     const head = parseHead(block);
@@ -105,7 +105,7 @@ export function passToNodeServer(
   socket.resume();
 }
 
-function parseHead(block: string): Head | undefined {
+function parseHead(block: string): ParsedHead | undefined {
   const headers: IncomingHttpHeaders = {};
   for (const line of block.split('\r\n')) {
     const [, name = '', value = ''] = headerLinePattern.exec(line) ?? [];

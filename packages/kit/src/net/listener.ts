@@ -23,7 +23,7 @@ export function localhostAddresses(port: number): readonly ListenAddress[] {
 
 export class Listener {
   readonly #addresses: readonly ListenAddress[];
-  readonly #waiting = new Set<Socket>();
+  readonly #queuedSockets = new Set<Socket>();
   #handler: ((socket: Socket) => void) | undefined;
   #servers: readonly Server[] = [];
   #binding: Promise<void> | undefined;
@@ -49,8 +49,8 @@ export class Listener {
    */
   serve(handler: ((socket: Socket) => void) | undefined): void {
     this.#handler = handler;
-    const waiting = [...this.#waiting];
-    this.#waiting.clear();
+    const waiting = [...this.#queuedSockets];
+    this.#queuedSockets.clear();
     for (const socket of waiting) this.#accept(socket);
   }
 
@@ -73,8 +73,8 @@ export class Listener {
   close(): void {
     this.#state = 'closed';
     this.shut();
-    for (const socket of this.#waiting) socket.destroy();
-    this.#waiting.clear();
+    for (const socket of this.#queuedSockets) socket.destroy();
+    this.#queuedSockets.clear();
   }
 
   async #bind(): Promise<void> {
@@ -98,7 +98,7 @@ export class Listener {
 
   #accept(socket: Socket): void {
     this.isUsed = true;
-    if (this.#handler === undefined) this.#waiting.add(socket);
+    if (this.#handler === undefined) this.#queuedSockets.add(socket);
     else this.#handler(socket);
   }
 }

@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
  * Returns the client end and the server end. Unlike with a bare `duplexPair`, each end is destroyed
  * when the other one aborts.
  */
-export function memoryConnection(): readonly [clientEnd: Duplex, serverEnd: Duplex] {
+export function createMemoryConnection(): readonly [clientEnd: Duplex, serverEnd: Duplex] {
   const [clientEnd, serverEnd] = duplexPair();
   clientEnd.once('close', () => serverEnd.destroy());
   serverEnd.once('close', () => {

@@ -13,7 +13,7 @@ export const blockPortsMax = portsPerBlock - 1;
  * Reserves a block at or above `firstPort` and returns its first port. If no block is free, shares
  * another process's block.
  */
-export async function claimPortBlock(firstPort: number, seed: number): Promise<number> {
+export async function reservePortBlock(firstPort: number, seed: number): Promise<number> {
   const blockStart = (i: number): number => firstPort + ((seed + i) % blockCount) * portsPerBlock;
   for (let i = 0; i < blockCount; i += 1) {
     const server = createServer().unref();

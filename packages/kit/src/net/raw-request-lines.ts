@@ -10,7 +10,7 @@ import type { IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
 
 /** Feeds bytes to Node's HTTP parser. Returns the request if these bytes complete its headers. */
-type Parse = (bytes: Buffer) => IncomingMessage | undefined;
+type FeedParser = (bytes: Buffer) => IncomingMessage | undefined;
 
 const blankLine = Buffer.from('\r\n\r\n');
 const [lineFeed, carriageReturn] = [10, 13];
@@ -55,7 +55,7 @@ export function acceptRawRequestLines(server: Server): 'connection' | 'secureCon
 /** Encodes the request lines of one connection. */
 class RequestLineEncoder {
   readonly #socket: Socket;
-  readonly #parse: Parse;
+  readonly #feedParser: FeedParser;
   #isInRequestLine = true;
   /**
    * The last four bytes of the headers or chunked body so far. They are kept to detect a blank line
@@ -63,15 +63,15 @@ class RequestLineEncoder {
    */
   #tail: Buffer = noBytes;
   /** The request whose body is being received. */
-  #message: IncomingMessage | undefined;
+  #currentRequest: IncomingMessage | undefined;
   /** The number of body bytes still to come, or undefined if the body is chunked. */
   #bodyBytesRemaining: number | undefined;
   /** Set when the parser and this class disagree about where a head or body ends. */
   #isOutOfSync = false;
 
-  constructor(socket: Socket, parse: Parse) {
+  constructor(socket: Socket, parse: FeedParser) {
     this.#socket = socket;
-    this.#parse = parse;
+    this.#feedParser = parse;
   }
 
   write(bytes: Buffer): void {
@@ -88,22 +88,22 @@ class RequestLineEncoder {
   /** Feeds the next section of `bytes` to the parser, and returns its length. */
   #feed(bytes: Buffer): number {
     if (this.#isOutOfSync) {
-      this.#parse(bytes);
+      this.#feedParser(bytes);
       return bytes.length;
     }
-    return this.#message === undefined
+    return this.#currentRequest === undefined
       ? this.#feedHead(bytes)
-      : this.#feedBody(bytes, this.#message);
+      : this.#feedBody(bytes, this.#currentRequest);
   }
 
   #feedHead(bytes: Buffer): number {
     const breakCount = this.#tail.length === 0 ? countLeadingLineBreaks(bytes) : 0;
     if (breakCount > 0) {
-      this.#parse(bytes.subarray(0, breakCount));
+      this.#feedParser(bytes.subarray(0, breakCount));
       return breakCount;
     }
     const chunk = this.#takeThroughBlankLine(bytes);
-    const message = this.#parse(this.#isInRequestLine ? this.#encodeLine(chunk) : chunk);
+    const message = this.#feedParser(this.#isInRequestLine ? this.#encodeLine(chunk) : chunk);
     this.#isOutOfSync = this.#tail.equals(blankLine) !== (message !== undefined);
     if (message !== undefined) this.#startBody(message);
     return chunk.length;
@@ -114,7 +114,7 @@ class RequestLineEncoder {
     this.#tail = noBytes;
     if (message.complete) return;
     const length = message.headers['content-length'];
-    this.#message = message;
+    this.#currentRequest = message;
     this.#bodyBytesRemaining = length === undefined ? undefined : Number(length);
   }
 
@@ -123,7 +123,7 @@ class RequestLineEncoder {
       this.#bodyBytesRemaining === undefined
         ? this.#takeThroughBlankLine(bytes)
         : bytes.subarray(0, this.#bodyBytesRemaining);
-    this.#parse(chunk);
+    this.#feedParser(chunk);
     if (this.#bodyBytesRemaining !== undefined) this.#bodyBytesRemaining -= chunk.length;
     // A chunked body ends with a blank line, but may also contain blank lines.
     const mayEnd =
@@ -132,7 +132,7 @@ class RequestLineEncoder {
         : this.#bodyBytesRemaining === 0;
     this.#isOutOfSync = message.complete ? !mayEnd : this.#bodyBytesRemaining === 0;
     if (message.complete) {
-      this.#message = undefined;
+      this.#currentRequest = undefined;
       this.#tail = noBytes;
     }
     return chunk.length;

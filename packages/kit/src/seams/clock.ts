@@ -39,22 +39,22 @@ export function everyUsingTimer(
   return { cancel: () => timer.cancel() };
 }
 
-const awakeStepMs = 10;
+const pauseAwareStepMs = 10;
 
 /**
  * Sets a timer that does not count the time during which the process is paused or blocked. After a
  * pause, the process can therefore handle the input that has arrived before the timer fires.
  */
-export function setAwakeTimer(
+export function setPauseAwareTimer(
   clock: Pick<Clock, 'setTimer'>,
   delayMs: number,
   callback: () => void,
 ): Timer {
   let timer: Timer;
   const arm = (remainingMs: number): void => {
-    timer = clock.setTimer(Math.min(remainingMs, awakeStepMs), () => {
-      if (remainingMs <= awakeStepMs) callback();
-      else arm(remainingMs - awakeStepMs);
+    timer = clock.setTimer(Math.min(remainingMs, pauseAwareStepMs), () => {
+      if (remainingMs <= pauseAwareStepMs) callback();
+      else arm(remainingMs - pauseAwareStepMs);
     });
   };
   arm(delayMs);

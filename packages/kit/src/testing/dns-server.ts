@@ -12,7 +12,7 @@ export type DnsRecords = {
 };
 
 const recordTypes = { a: 1, ptr: 12, srv: 33 };
-const noSuchName = 3;
+const nxDomainCode = 3;
 
 export async function startDns(
   records: DnsRecords,
@@ -60,7 +60,7 @@ function buildResponse(query: Buffer, { srv = {}, a = {}, ptr = {} }: DnsRecords
   const nameExists = srv[name] !== undefined || a[name] !== undefined || ptr[ip] !== undefined;
   const headerAndQuestion = Buffer.concat([
     query.subarray(0, 2),
-    encodeUint16s(0x8580 | (nameExists ? 0 : noSuchName), 1, data.length, 0, 0),
+    encodeUint16s(0x8580 | (nameExists ? 0 : nxDomainCode), 1, data.length, 0, 0),
     query.subarray(12, end + 4),
   ]);
   // Each answer points back to the name in the question.

@@ -1,7 +1,7 @@
 // Unused ports, for tests of a server that is down and for programs that cannot listen on port 0.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { blockPortsMax, claimPortBlock } from '../net/port-block.js';
+import { blockPortsMax, reservePortBlock } from '../net/port-block.js';
 
 /**
  * The first port that tests may use. Test ports stay below the ephemeral range (32768 and up),
@@ -12,7 +12,7 @@ let allocatedCount = 0;
 let block: Promise<number> | undefined;
 
 function getPortBlock(): Promise<number> {
-  return (block ??= claimPortBlock(firstPort, process.pid));
+  return (block ??= reservePortBlock(firstPort, process.pid));
 }
 
 /**
@@ -54,6 +54,6 @@ export async function freePort(): Promise<number> {
 }
 
 /** Returns a URL on which nothing listens, so that connections to it are refused. */
-export async function refusingUrl(): Promise<string> {
+export async function connectionRefusedUrl(): Promise<string> {
   return `http://127.0.0.1:${await freePort()}`;
 }

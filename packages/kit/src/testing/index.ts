@@ -2,7 +2,7 @@
 export { rawFetch } from './raw-fetch.js';
 export type { RawResponse } from './raw-fetch.js';
 export { browserOptions, hasBrowserFor } from './browser.js';
-export { freePort, freePorts, uniqueProcessNumber, refusingUrl } from './free-port.js';
+export { freePort, freePorts, uniqueProcessNumber, connectionRefusedUrl } from './free-port.js';
 export { ManualClock } from './manual-clock.js';
 export { findGinkgo, findNewerGo } from './newer-go.js';
 export type { Ginkgo } from './newer-go.js';
@@ -55,3 +55,7 @@ export {
   /** @deprecated Use `IssueOptions`. */
   type IssueOptions as Wanted,
 } from './certificates.js';
+export {
+  /** @deprecated Use `connectionRefusedUrl`. */
+  connectionRefusedUrl as refusingUrl,
+} from './free-port.js';

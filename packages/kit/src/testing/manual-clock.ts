@@ -57,7 +57,7 @@ export class ManualClock implements Clock {
   /** Advances time and runs the due timers in order. Promises settle before, between and after the timers. */
   async advance(deltaMs: number): Promise<void> {
     const end = this.#now + deltaMs;
-    await settle();
+    await flushPromises();
     for (;;) {
       const due = [...this.#pending]
         .filter((timer) => timer.dueAt <= end)
@@ -66,13 +66,13 @@ export class ManualClock implements Clock {
       this.#pending.delete(due);
       this.#now = due.dueAt;
       due.callback();
-      await settle();
+      await flushPromises();
     }
     this.#now = end;
-    await settle();
+    await flushPromises();
   }
 }
 
-function settle(): Promise<void> {
+function flushPromises(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

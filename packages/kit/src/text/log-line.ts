@@ -55,7 +55,7 @@ type LogRecord = Readonly<Record<string, unknown>> & {
 function parseRecord(text: string): LogRecord | undefined {
   if (!/^\{"(time|level)":"/.test(text)) return undefined;
   try {
-    const record = normalizeTime(JSON.parse(text) as Readonly<Record<string, unknown>>);
+    const record = normalizeEtcdRecord(JSON.parse(text) as Readonly<Record<string, unknown>>);
     const isLogRecord = ['time', 'level', 'msg'].every((key) => typeof record[key] === 'string');
     return isLogRecord ? (record as LogRecord) : undefined;
   } catch {
@@ -67,7 +67,7 @@ function parseRecord(text: string): LogRecord | undefined {
  * Converts a record of etcd 3.4 or later to Corral's format. Its `ts` field (a string, or seconds)
  * becomes `time`, and its `caller` field is dropped.
  */
-function normalizeTime(
+function normalizeEtcdRecord(
   record: Readonly<Record<string, unknown>>,
 ): Readonly<Record<string, unknown>> {
   const { ts, ...others } = record;

@@ -4,7 +4,7 @@
 import { isUtf8 } from 'node:buffer';
 
 const rawBytesPattern = /([\udc80-\udcff]+)/u;
-const rawBase = 0xdc00;
+const surrogateBase = 0xdc00;
 
 // Decodes UTF-8, and stores each invalid byte as a lone surrogate. The output goes into a single
 // buffer for speed, as in `encodeRawText`. Binary data alternates between valid and invalid bytes
@@ -16,7 +16,8 @@ export function decodeRawText(bytes: Uint8Array): string {
   let end = 0;
   for (let offset = 0; offset < buffer.length;) {
     const codePoint = codePointAt(buffer, offset);
-    if (codePoint === undefined) end = units.writeUInt16LE(rawBase + (buffer[offset] ?? 0), end);
+    if (codePoint === undefined)
+      end = units.writeUInt16LE(surrogateBase + (buffer[offset] ?? 0), end);
     else if (codePoint < 0x1_0000) end = units.writeUInt16LE(codePoint, end);
     else end += units.write(String.fromCodePoint(codePoint), end, 'utf16le');
     offset += codePoint === undefined ? 1 : utf8Length(codePoint);
@@ -31,7 +32,7 @@ export function encodeRawText(text: string): Buffer {
   let end = 0;
   for (let offset = 0; offset < text.length;) {
     const codePoint = text.codePointAt(offset) ?? 0;
-    const isRaw = codePoint >= rawBase + 0x80 && codePoint <= rawBase + 0xff;
+    const isRaw = codePoint >= surrogateBase + 0x80 && codePoint <= surrogateBase + 0xff;
     if (isRaw || codePoint < 0x80) bytes[end++] = codePoint & 0xff;
     else end += bytes.write(String.fromCodePoint(codePoint), end);
     offset += codePoint < 0x1_0000 ? 1 : 2;

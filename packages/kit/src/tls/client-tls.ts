@@ -28,7 +28,7 @@ export function readClientTls(
   }
   const cert = certFile === undefined ? undefined : readPem(certFile);
   const key = keyFile === undefined ? undefined : readPem(keyFile);
-  if (cert !== undefined && key !== undefined) checkPair(cert, key);
+  if (cert !== undefined && key !== undefined) assertKeyPairMatches(cert, key);
   if (caFile === undefined) {
     return {
       cert,
@@ -53,7 +53,7 @@ function readPem(file: string): string {
   }
 }
 
-function checkPair(cert: string, key: string): void {
+function assertKeyPairMatches(cert: string, key: string): void {
   const problem = checkKeyPair(cert, key);
   if (problem === undefined) return;
   // Use Go's wording for the most common problem.

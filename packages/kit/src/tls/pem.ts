@@ -58,16 +58,16 @@ export function checkKeyPair(cert: string, key: string): string | undefined {
 }
 
 /** The DER-encoded OIDs of sha1WithRSAEncryption and ecdsa-with-SHA1. */
-const weakSignatures = ['2a864886f70d010105', '2a8648ce3d0401'];
+const sha1SignatureOids = ['2a864886f70d010105', '2a8648ce3d0401'];
 
 /** Whether any certificate in a PEM text is signed with SHA-1, which Node rejects by default. */
-export function isWeaklySigned(text: string): boolean {
+export function hasSha1Signature(text: string): boolean {
   return certificateBlocks(text).some((block) => {
     try {
       const { raw, subject, issuer } = new X509Certificate(block);
       // Ignore root certificates, because TLS never verifies their signature.
       if (subject === issuer) return false;
-      return weakSignatures.some((id) => raw.includes(Buffer.from(id, 'hex')));
+      return sha1SignatureOids.some((id) => raw.includes(Buffer.from(id, 'hex')));
     } catch {
       // Ignore a damaged certificate here. It is rejected or skipped later, when it is used.
       return false;
@@ -81,5 +81,5 @@ export function isWeaklySigned(text: string): boolean {
  * applies.
  */
 export function legacyCipherOptions(pemTexts: readonly string[]): { readonly ciphers?: string } {
-  return pemTexts.some(isWeaklySigned) ? { ciphers: `${DEFAULT_CIPHERS}:@SECLEVEL=0` } : {};
+  return pemTexts.some(hasSha1Signature) ? { ciphers: `${DEFAULT_CIPHERS}:@SECLEVEL=0` } : {};
 }

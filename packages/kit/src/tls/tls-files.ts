@@ -11,7 +11,7 @@ import type { Clock, Timer } from '../seams/clock.js';
 import type { Logger } from '../seams/log.js';
 import {
   certificateBlocks,
-  isWeaklySigned,
+  hasSha1Signature,
   legacyCipherOptions,
   checkKeyPair,
   readPemFile,
@@ -20,7 +20,10 @@ import {
 /** A file is unreadable or contains no PEM data, or the key does not match the certificate. */
 export class TlsFilesError extends CodedError<'E_TLS_FILES'> {}
 
-export type TlsProtocol = Pick<SecureContextOptions, 'ciphers' | 'minVersion' | 'maxVersion'>;
+export type TlsProtocolOptions = Pick<
+  SecureContextOptions,
+  'ciphers' | 'minVersion' | 'maxVersion'
+>;
 
 export type TlsFileNames = {
   /** The PEM certificate, with its chain, and the key. Set both or neither. */
@@ -31,7 +34,7 @@ export type TlsFileNames = {
   /** Whether the server admits only clients with a certificate from these CAs. */
   readonly clientCertAuth: boolean;
   /** The allowed protocol versions and ciphers. Defaults to Node's ciphers with TLS 1.2 or later. */
-  readonly protocol?: TlsProtocol | undefined;
+  readonly protocol?: TlsProtocolOptions | undefined;
 };
 
 export type TlsFilesOptions = {
@@ -42,7 +45,7 @@ export type TlsFilesOptions = {
   readonly logger: Logger;
 };
 
-type Content = {
+type PemContents = {
   readonly cert: string | undefined;
   readonly key: string | undefined;
   readonly ca: readonly string[];
@@ -62,14 +65,14 @@ export class TlsFiles {
   readonly #servers = new Set<Server>();
   #lastRejectionLoggedAt = -Infinity;
   #lastFingerprint: string;
-  #content: Content;
+  #content: PemContents;
   #dialContext: SecureContext | undefined;
 
   /** Reads the files. Throws TlsFilesError. */
   constructor(options: TlsFilesOptions) {
     this.#options = options;
     this.#lastFingerprint = this.#fingerprint();
-    this.#content = readContent(options.names);
+    this.#content = readPemContents(options.names);
     this.#warnAboutProblems();
     if (this.#files().length === 0) return;
     this.#timer = options.clock.every(tlsReloadMs, () => this.refresh(), { background: true });
@@ -112,7 +115,7 @@ export class TlsFiles {
     const { names, logger } = this.#options;
     const files = this.#files();
     try {
-      this.#content = readContent(names);
+      this.#content = readPemContents(names);
       this.#dialContext = undefined;
       for (const server of this.#servers) server.setSecureContext(this.#serverContextOptions());
       logger.info('reloaded the changed certificate files', { files });
@@ -152,7 +155,7 @@ export class TlsFiles {
     }
     const texts = new Map(names.caFiles.map((file, i) => [file, ca[i] ?? '']));
     if (certFile !== undefined) texts.set(certFile, cert ?? '');
-    const files = [...texts].filter(([, text]) => isWeaklySigned(text)).map(([file]) => file);
+    const files = [...texts].filter(([, text]) => hasSha1Signature(text)).map(([file]) => file);
     if (files.length > 0) {
       logger.warn('certificates are signed with SHA-1, which newer programs reject', {
         files,
@@ -234,7 +237,7 @@ export class TlsFiles {
 const serverOnlyCertMessage =
   'its certificate is for servers only: the extended key usage must also include clientAuth';
 
-function readContent({ certFile, keyFile, caFiles }: TlsFileNames): Content {
+function readPemContents({ certFile, keyFile, caFiles }: TlsFileNames): PemContents {
   const cert = certFile === undefined ? undefined : readPemOrThrow(certFile);
   const key = keyFile === undefined ? undefined : readPemOrThrow(keyFile);
   const ca = caFiles.map(readCertificates);

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Duplex, Readable } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
-import { HeldPipeError, heldPipeVariable, connectToOwner } from '../../src/machine/held-pipe.js';
+import { HeldPipeError, ownerPipeVariable, connectToOwner } from '../../src/machine/held-pipe.js';
 import { systemClock } from '../../src/seams/clock.js';
 import { poll } from '../../src/work/retry.js';
 
@@ -27,7 +27,7 @@ function startChild(
     ${body}`;
   const child = spawn(process.execPath, ['--input-type=module', '-e', program], {
     stdio: ['ignore', 'pipe', 'inherit', 'pipe'],
-    env: { PATH: process.env['PATH'], [heldPipeVariable]: '3', ...environment },
+    env: { PATH: process.env['PATH'], [ownerPipeVariable]: '3', ...environment },
   });
   onTestFinished(() => void child.kill('SIGKILL'));
   return child;
@@ -82,13 +82,13 @@ it('does nothing when there is no owner', () => {
 });
 
 it.each(['0', '1', '2', '-1', 'x', '3.5', ''])('ignores %j as a pipe descriptor', (value) => {
-  const owner = connectToOwner({ [heldPipeVariable]: value }, () => expect.unreachable());
+  const owner = connectToOwner({ [ownerPipeVariable]: value }, () => expect.unreachable());
 
   expect(() => owner.ready()).not.toThrow();
 });
 
 it('throws an error with a hint if CORRAL_HELD_PIPE names a descriptor that is not open', () => {
-  const connect = (): unknown => connectToOwner({ [heldPipeVariable]: '999' }, () => undefined);
+  const connect = (): unknown => connectToOwner({ [ownerPipeVariable]: '999' }, () => undefined);
 
   expect(connect).toThrow(HeldPipeError);
   expect(connect).toThrow(expect.objectContaining({ code: 'E_HELD_PIPE' }));

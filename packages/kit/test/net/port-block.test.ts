@@ -1,8 +1,8 @@
 // Tests that processes get separate port blocks, so that one cannot take a port that another is
 // about to bind.
 import { expect, it } from 'vitest';
-import { claimPortBlock } from '../../src/net/port-block.js';
+import { reservePortBlock } from '../../src/net/port-block.js';
 
 it('claims different blocks for two callers with the same seed', async () => {
-  expect(await claimPortBlock(10_000, 7)).not.toBe(await claimPortBlock(10_000, 7));
+  expect(await reservePortBlock(10_000, 7)).not.toBe(await reservePortBlock(10_000, 7));
 });

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { setAwakeTimer, systemClock } from '../../src/seams/clock.js';
+import { setPauseAwareTimer, systemClock } from '../../src/seams/clock.js';
 import { ManualClock } from '../../src/testing/manual-clock.js';
 import { describeClock } from './clock.contract.js';
 
@@ -29,7 +29,7 @@ it('fires an awake timer after the events that arrived while the process was blo
   const events: string[] = [];
 
   const timerFired = new Promise<void>((resolve) => {
-    setAwakeTimer(systemClock, 50, () => {
+    setPauseAwareTimer(systemClock, 50, () => {
       events.push('timer');
       resolve();
     });
@@ -45,8 +45,8 @@ it('fires an awake timer after the events that arrived while the process was blo
 it('fires an awake timer only after its full delay, unless it is canceled', async () => {
   const clock = new ManualClock();
   const fired: string[] = [];
-  setAwakeTimer(clock, 95, () => fired.push('kept'));
-  const canceledTimer = setAwakeTimer(clock, 95, () => fired.push('cancelled'));
+  setPauseAwareTimer(clock, 95, () => fired.push('kept'));
+  const canceledTimer = setPauseAwareTimer(clock, 95, () => fired.push('cancelled'));
 
   await clock.advance(94);
   const firedBeforeDelay = [...fired];

@@ -2,16 +2,16 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { claimPortBlock } from '../../src/net/port-block.js';
+import { reservePortBlock } from '../../src/net/port-block.js';
 import {
   freePort,
   freePorts,
   uniqueProcessNumber,
-  refusingUrl,
+  connectionRefusedUrl,
 } from '../../src/testing/free-port.js';
 
 it('returns a URL that refuses connections', async () => {
-  const { hostname, port } = new URL(await refusingUrl());
+  const { hostname, port } = new URL(await connectionRefusedUrl());
 
   const socket = connect({ host: hostname, port: Number(port) });
 
@@ -39,7 +39,7 @@ it('returns distinct ports when several are requested', async () => {
 it('keeps the unique process number reserved, so that no other process can claim it', async () => {
   const number = await uniqueProcessNumber();
 
-  const next = (await claimPortBlock(10_000, number)) / 100 - 100;
+  const next = (await reservePortBlock(10_000, number)) / 100 - 100;
 
   expect(number).toBeGreaterThanOrEqual(0);
   expect(next).not.toBe(number);

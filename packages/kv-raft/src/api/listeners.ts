@@ -35,7 +35,7 @@ const connectionsCheckIntervalMs = 5_000;
  * Lets a client that has half-closed its connection still receive its responses, as Go's servers
  * do. Node has no constructor option for this.
  */
-const halfOpenOption = { httpAllowHalfOpen: true };
+const allowHalfOpenOption = { httpAllowHalfOpen: true };
 
 export type ConnectionLimits = {
   /** The maximum number of connections, summed over all listen addresses. */
@@ -54,7 +54,7 @@ export class ClientListeners {
   readonly #connections: ConnectionTracker;
   readonly #fastPath: FastPath;
   /** Undefined if only HTTP/1.1 is served. */
-  readonly #protocols: ProtocolDetector | undefined;
+  readonly #protocolDetector: ProtocolDetector | undefined;
   #handler: RequestListener | undefined;
   /**
    * Handlers by URL, registered with `serveEarly`. They take precedence over the main handler, and
@@ -72,7 +72,7 @@ export class ClientListeners {
     this.#limits = limits;
     this.#connections = new ConnectionTracker(limits);
     if (limits.http2 === true) {
-      this.#protocols = new ProtocolDetector(keepAliveMs, (socket) =>
+      this.#protocolDetector = new ProtocolDetector(keepAliveMs, (socket) =>
         this.#connections.keep(socket),
       );
     }
@@ -129,7 +129,7 @@ export class ClientListeners {
     handleHttp2?: V3Service['take'],
   ): void {
     this.#handler = handler;
-    if (handleHttp2 !== undefined) this.#protocols?.serve(handleHttp2);
+    if (handleHttp2 !== undefined) this.#protocolDetector?.serve(handleHttp2);
     if (fastPath !== undefined) this.#fastPath.serve(fastPath.fastPathHandler, fastPath.clock);
     this.#flushQueue();
   }
@@ -206,12 +206,13 @@ export class ClientListeners {
       keepAlive: true,
       keepAliveInitialDelay: tcpKeepAliveMs,
     };
-    if (tls === undefined) return Object.assign(createServer(serverOptions), halfOpenOption);
+    if (tls === undefined) return Object.assign(createServer(serverOptions), allowHalfOpenOption);
     const { createServer: createTlsServer } = await import('node:https');
-    const protocols = this.#protocols === undefined ? {} : { ALPNProtocols: ['h2', 'http/1.1'] };
+    const protocols =
+      this.#protocolDetector === undefined ? {} : { ALPNProtocols: ['h2', 'http/1.1'] };
     const server = Object.assign(
       createTlsServer({ ...serverOptions, ...protocols, ...tls.serverOptions() }),
-      halfOpenOption,
+      allowHalfOpenOption,
     );
     tls.follow(server);
     server.on('secureConnection', (socket) => this.#connections.secured(socket));
@@ -221,17 +222,17 @@ export class ClientListeners {
   #listen(server: Server | TlsServer, { host, port }: ListenAddress): Promise<void> {
     const isSecure = 'setSecureContext' in server;
     if (isSecure) server.on('connection', (socket: Socket) => this.#connections.add(socket));
-    interceptConnections(server, (socket, toNode) => {
+    interceptConnections(server, (socket, passToNode) => {
       if (!isSecure) this.#connections.add(socket);
       if (socket.destroyed) return;
-      const toHttp1 = (firstBytes?: Buffer): void =>
+      const serveHttp1 = (firstBytes?: Buffer): void =>
         this.#fastPath.accept(
           socket,
-          (bytes) => passToNodeServer(socket, bytes, toNode),
+          (bytes) => passToNodeServer(socket, bytes, passToNode),
           firstBytes,
         );
-      if (this.#protocols === undefined) toHttp1();
-      else this.#protocols.choose(socket, toNode, toHttp1);
+      if (this.#protocolDetector === undefined) serveHttp1();
+      else this.#protocolDetector.choose(socket, passToNode, serveHttp1);
     });
     server.on('request', (request, response) => this.#onRequest(request, response));
     return new Promise((resolve, reject) => {

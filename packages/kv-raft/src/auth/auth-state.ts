@@ -14,12 +14,12 @@ import {
 import type { Role, User } from './auth-data.js';
 
 /** A value with the index of its last change, for compare-and-swap. */
-export type Stored<T> = { readonly value: T; readonly modifiedIndex: number };
+export type Versioned<T> = { readonly value: T; readonly modifiedIndex: number };
 
 export class AuthState {
   readonly #store: Store;
-  readonly #users = new Map<string, Stored<User>>();
-  readonly #roles = new Map<string, Stored<Role>>();
+  readonly #users = new Map<string, Versioned<User>>();
+  readonly #roles = new Map<string, Versioned<Role>>();
   #enabled = false;
   #revision = 0;
 
@@ -50,12 +50,12 @@ export class AuthState {
     return this.#store.get(path, { recursive: false, sorted: false }).ok;
   }
 
-  user(name: string): Stored<User> | undefined {
+  user(name: string): Versioned<User> | undefined {
     return this.#lookup(this.#users, usersPath, name, decodeUser);
   }
 
   /** Looks up a role. The root role is built in and always exists. */
-  role(name: string): Stored<Role> | undefined {
+  role(name: string): Versioned<Role> | undefined {
     if (name === rootName) return { value: rootRole, modifiedIndex: 0 };
     return this.#lookup(this.#roles, rolesPath, name, decodeRole);
   }
@@ -75,11 +75,11 @@ export class AuthState {
    * made-up names.
    */
   #lookup<T>(
-    cache: Map<string, Stored<T>>,
+    cache: Map<string, Versioned<T>>,
     dir: string,
     name: string,
     decode: (name: string, value: string) => T,
-  ): Stored<T> | undefined {
+  ): Versioned<T> | undefined {
     const cached = cache.get(name);
     if (cached !== undefined) return cached;
     if (name === '' || name.includes('/') || name === '.' || name === '..') return undefined;

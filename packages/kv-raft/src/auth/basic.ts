@@ -6,7 +6,7 @@ const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Returns the user name and password, or undefined if the header is not valid Basic auth. */
-export function parseBasic(header: string): Credentials | undefined {
+export function parseBasicAuth(header: string): Credentials | undefined {
   if (header.slice(0, 6).toLowerCase() !== 'basic ') return undefined;
   const encoded = header.slice(6);
   if (!base64.test(encoded)) return undefined;

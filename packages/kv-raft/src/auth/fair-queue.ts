@@ -10,7 +10,7 @@ export type RequesterKey = readonly string[];
 
 export class FairQueue<Job> {
   readonly #sizeMax: number;
-  readonly #root = new Group<Job>();
+  readonly #root = new RequesterGroup<Job>();
 
   constructor(sizeMax: number) {
     this.#sizeMax = sizeMax;
@@ -31,8 +31,8 @@ export class FairQueue<Job> {
 }
 
 /** A node in the tree of requesters. Subgroups are kept in round-robin order, and removed when empty. */
-class Group<Job> {
-  readonly #subgroups = new Map<string, Group<Job>>();
+class RequesterGroup<Job> {
+  readonly #subgroups = new Map<string, RequesterGroup<Job>>();
   readonly #jobs: Job[] = [];
   size = 0;
 
@@ -42,7 +42,7 @@ class Group<Job> {
       this.#jobs.push(job);
       return;
     }
-    const subgroup = this.#subgroups.get(name) ?? new Group<Job>();
+    const subgroup = this.#subgroups.get(name) ?? new RequesterGroup<Job>();
     this.#subgroups.set(name, subgroup);
     subgroup.add(rest, job);
   }

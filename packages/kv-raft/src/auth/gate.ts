@@ -5,23 +5,23 @@
 import type { AuthState } from './auth-state.js';
 import { guestName, rootName } from './auth-data.js';
 import type { User } from './auth-data.js';
-import { parseBasic } from './basic.js';
-import type { Passwords } from './passwords.js';
+import { parseBasicAuth } from './basic.js';
+import type { PasswordVerifier } from './passwords.js';
 import { permits } from './permissions.js';
 import type { KeyAccess } from './permissions.js';
 
 /** 'busy' means that no decision was made, because too many passwords are waiting to be verified. */
-export type Decision = 'allowed' | 'refused' | 'busy';
+export type AuthDecision = 'allowed' | 'refused' | 'busy';
 
 /** The origin of a request. */
-export type Sender = {
+export type RequestOrigin = {
   readonly address?: string | undefined;
   /** The common name of the verified client certificate, if one was required. */
   readonly commonName?: string | undefined;
 };
 
 /** Authorizes the operations that require the root role. */
-export type RootGate = Pick<Gate, 'enabled' | 'isRoot'>;
+export type RootAuthorizer = Pick<Authorizer, 'enabled' | 'isRoot'>;
 
 /**
  * Combines the root checks of the v2 and v3 APIs. A client must pass the check of every API that
@@ -29,7 +29,10 @@ export type RootGate = Pick<Gate, 'enabled' | 'isRoot'>;
  * The result guards v2 membership changes and other root-only HTTP routes. v3 calls and /v2/auth do
  * not use it, and check only their own API.
  */
-export function combineRootGates(v2: RootGate, v3: RootGate | undefined): RootGate {
+export function combineRootAuthorizers(
+  v2: RootAuthorizer,
+  v3: RootAuthorizer | undefined,
+): RootAuthorizer {
   if (v3 === undefined) return v2;
   return {
     get enabled() {
@@ -46,13 +49,13 @@ export function combineRootGates(v2: RootGate, v3: RootGate | undefined): RootGa
  * A password is verified again if its stored hash changes during verification. After this many
  * attempts, the user is rejected.
  */
-const attemptsMax = 3;
+const verifyAttemptsMax = 3;
 
-export class Gate {
+export class Authorizer {
   readonly #state: AuthState;
-  readonly #passwords: Passwords;
+  readonly #passwords: PasswordVerifier;
 
-  constructor(state: AuthState, passwords: Passwords) {
+  constructor(state: AuthState, passwords: PasswordVerifier) {
     this.#state = state;
     this.#passwords = passwords;
   }
@@ -70,13 +73,13 @@ export class Gate {
   async mayAccess(
     authorization: string | undefined,
     access: KeyAccess,
-    sender: Sender = {},
-  ): Promise<Decision> {
+    sender: RequestOrigin = {},
+  ): Promise<AuthDecision> {
     if (!this.enabled) return 'allowed';
     // Invalid credentials are rejected rather than treated as a guest.
     const hasCredentials = authorization !== undefined && authorization !== '';
     const user = hasCredentials
-      ? await this.#identify(authorization, sender.address)
+      ? await this.#authenticate(authorization, sender.address)
       : this.#certificateUser(sender);
     if (typeof user === 'string') return user;
     const roles = user === undefined ? [guestName] : (user.roles ?? []);
@@ -84,16 +87,19 @@ export class Gate {
   }
 
   /** Decides whether a client has the root role, which is needed to change members, users and roles. */
-  async isRoot(authorization: string | undefined, sender: Sender = {}): Promise<Decision> {
+  async isRoot(
+    authorization: string | undefined,
+    sender: RequestOrigin = {},
+  ): Promise<AuthDecision> {
     if (!this.enabled) return 'allowed';
     const certificateUser =
       (authorization ?? '') === '' ? this.#certificateUser(sender) : undefined;
-    const user = certificateUser ?? (await this.#identify(authorization ?? '', sender.address));
+    const user = certificateUser ?? (await this.#authenticate(authorization ?? '', sender.address));
     if (typeof user === 'string') return user;
     return toDecision(user.roles?.includes(rootName) === true);
   }
 
-  #certificateUser({ commonName }: Sender): User | undefined {
+  #certificateUser({ commonName }: RequestOrigin): User | undefined {
     return commonName === undefined ? undefined : this.#state.user(commonName)?.value;
   }
 
@@ -102,13 +108,13 @@ export class Gate {
     return role !== undefined && permits(role.value, access);
   }
 
-  async #identify(
+  async #authenticate(
     authorization: string,
     address: string | undefined,
   ): Promise<User | 'refused' | 'busy'> {
-    const credentials = parseBasic(authorization);
+    const credentials = parseBasicAuth(authorization);
     if (credentials === undefined) return 'refused';
-    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    for (let attempt = 0; attempt < verifyAttemptsMax; attempt += 1) {
       const checkedHash = this.#state.user(credentials.name)?.value.password;
       const verdict = await this.#passwords.verify(credentials, checkedHash, address);
       if (verdict === 'busy') return 'busy';
@@ -121,6 +127,6 @@ export class Gate {
   }
 }
 
-function toDecision(allowed: boolean): Decision {
+function toDecision(allowed: boolean): AuthDecision {
   return allowed ? 'allowed' : 'refused';
 }

@@ -13,7 +13,7 @@ const pendingMax = 64;
 /** The default cost is 2^10 rounds, as in etcd. */
 export const defaultBcryptCost = 10;
 
-type Job = {
+type HashJob = {
   readonly password: string;
   /** An existing hash whose cost and salt are reused, or the cost for a hash with a new salt. */
   readonly like: string | number;
@@ -51,7 +51,7 @@ export class BcryptHasher implements PasswordHasher {
     await this.#detachWorker()?.terminate();
   }
 
-  #run(job: Job): Promise<string | undefined> {
+  #run(job: HashJob): Promise<string | undefined> {
     if (this.#isClosed || this.#pending.size >= pendingMax) return Promise.resolve(undefined);
     const worker = (this.#worker ??= this.#start());
     this.#lastId += 1;

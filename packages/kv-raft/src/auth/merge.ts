@@ -4,10 +4,14 @@ import { compareBytes } from './auth-data.js';
 import type { Names, Patterns, Role, User } from './auth-data.js';
 
 /** An error result with its HTTP status and message. */
-export type Rejection = { readonly ok: false; readonly status: number; readonly message: string };
-export type MergeResult<T> = { readonly ok: true; readonly value: T } | Rejection;
+export type AuthRejection = {
+  readonly ok: false;
+  readonly status: number;
+  readonly message: string;
+};
+export type MergeResult<T> = { readonly ok: true; readonly value: T } | AuthRejection;
 
-export function authError(status: number, message: string): Rejection {
+export function authError(status: number, message: string): AuthRejection {
   return { ok: false, status, message: `auth: ${message}` };
 }
 

@@ -8,16 +8,16 @@ import { FairQueue } from './fair-queue.js';
 import type { RequesterKey } from './fair-queue.js';
 
 /** 'busy' means that too many passwords are waiting to be verified. */
-export type Verdict = 'right' | 'wrong' | 'busy';
+export type VerifyResult = 'right' | 'wrong' | 'busy';
 
 /** The size of the cache of verified passwords. The oldest entry is evicted first. */
-const verifiedMax = 4096;
+const cacheSizeMax = 4096;
 /** How many different passwords may wait for verification for one pair of client address and user. */
 const pendingPerRequesterMax = 8;
 /** Maximum number of passwords waiting for verification in total, which is about five seconds of work. */
 const queuedMax = 48;
 
-export class Passwords {
+export class PasswordVerifier {
   readonly #hasher: PasswordHasher;
   readonly #revision: () => number;
   readonly #cost: number;
@@ -31,11 +31,11 @@ export class Passwords {
    * nothing about the passwords.
    */
   readonly #hmacKey = randomBytes(32);
-  readonly #verified = new Set<string>();
-  readonly #running = new Map<string, Promise<Verdict>>();
+  readonly #verifiedDigests = new Set<string>();
+  readonly #inFlight = new Map<string, Promise<VerifyResult>>();
   readonly #pendingCounts = new Map<string, number>();
   readonly #queue = new FairQueue<(isAcquired: boolean) => void>(queuedMax);
-  #isBusy = false;
+  #isHasherBusy = false;
   #verifiedRevision = 0;
 
   /** `revision` must increase with every change to users or roles, which invalidates the cache. */
@@ -60,23 +60,23 @@ export class Passwords {
     credentials: Credentials,
     storedHash: string | undefined,
     address = '',
-  ): Promise<Verdict> {
+  ): Promise<VerifyResult> {
     if (Buffer.byteLength(credentials.password) > passwordBytesMax) return 'wrong';
     const digest = this.#digest(credentials, storedHash);
     if (this.#isVerified(digest)) return 'right';
     // Concurrent identical requests, such as those from one client's connections, share one
     // verification.
-    const running = this.#running.get(digest);
+    const running = this.#inFlight.get(digest);
     if (running !== undefined) return running;
     const verification = this.#queueAndCompare(credentials, storedHash, address);
-    this.#running.set(digest, verification);
+    this.#inFlight.set(digest, verification);
     const revision = this.#revision();
     try {
-      const verdict = await verification;
-      if (verdict === 'right' && revision === this.#revision()) this.#cache(digest);
-      return verdict;
+      const result = await verification;
+      if (result === 'right' && revision === this.#revision()) this.#cache(digest);
+      return result;
     } finally {
-      this.#running.delete(digest);
+      this.#inFlight.delete(digest);
     }
   }
 
@@ -92,7 +92,7 @@ export class Passwords {
     { name, password }: Credentials,
     storedHash: string | undefined,
     address: string,
-  ): Promise<Verdict> {
+  ): Promise<VerifyResult> {
     // All nonexistent users share one limit, under "/", which cannot be a real user name.
     const requester = [address, storedHash === undefined ? '/' : name];
     const requesterId = JSON.stringify(requester);
@@ -111,8 +111,8 @@ export class Passwords {
 
   /** Resolves to true once the requester may use the hasher, or to false if it was evicted from the queue. */
   #acquireHasher(requester: RequesterKey): Promise<boolean> {
-    if (!this.#isBusy) {
-      this.#isBusy = true;
+    if (!this.#isHasherBusy) {
+      this.#isHasherBusy = true;
       return Promise.resolve(true);
     }
     return new Promise((resolve) => this.#queue.add(requester, resolve)?.(false));
@@ -120,11 +120,11 @@ export class Passwords {
 
   #releaseHasher(): void {
     const next = this.#queue.next();
-    if (next === undefined) this.#isBusy = false;
+    if (next === undefined) this.#isHasherBusy = false;
     else next(true);
   }
 
-  async #compare(password: string, storedHash: string | undefined): Promise<Verdict> {
+  async #compare(password: string, storedHash: string | undefined): Promise<VerifyResult> {
     // Treat a stored value that is not a hash like a nonexistent user, so that the timing reveals
     // nothing.
     const isHash =
@@ -142,17 +142,17 @@ export class Passwords {
 
   #isVerified(digest: string): boolean {
     const revision = this.#revision();
-    if (revision !== this.#verifiedRevision) this.#verified.clear();
+    if (revision !== this.#verifiedRevision) this.#verifiedDigests.clear();
     this.#verifiedRevision = revision;
-    return this.#verified.has(digest);
+    return this.#verifiedDigests.has(digest);
   }
 
   #cache(digest: string): void {
-    for (const oldest of this.#verified) {
-      if (this.#verified.size < verifiedMax) break;
-      this.#verified.delete(oldest);
+    for (const oldest of this.#verifiedDigests) {
+      if (this.#verifiedDigests.size < cacheSizeMax) break;
+      this.#verifiedDigests.delete(oldest);
     }
-    this.#verified.add(digest);
+    this.#verifiedDigests.add(digest);
   }
 }
 

@@ -8,7 +8,7 @@ import { defaultPeerUrls } from '../bootstrap/force-new-cluster.js';
 import { createMember, inspectDataDir } from '../disk/data-dir.js';
 import type { DataDirOptions, MemberDirs } from '../disk/data-dir.js';
 import { DiskError } from '../disk/errors.js';
-import { acquireDataDir } from '../disk/acquire-data-dir.js';
+import { acquireDataDirLock } from '../disk/acquire-data-dir.js';
 import { readMember } from '../disk/read-member.js';
 import type { Identity } from '../disk/storage.js';
 import { createFromEtcd } from '../etcd-data/new-member.js';
@@ -45,7 +45,7 @@ export async function backUp(options: BackupOptions): Promise<BackupResult> {
   const entriesAfterSnapshot = entries.filter(({ index }) => index > snapshotIndex);
   const target = { ...options, ...to, walDir: to.walDir };
   // Only the real file system needs a lock. Other processes cannot access an injected one.
-  const lock = fs === undefined ? await acquireDataDir(target) : undefined;
+  const lock = fs === undefined ? await acquireDataDirLock(target) : undefined;
   try {
     requireEmptyDataDir(to.dataDir);
     await createMember(target, {
@@ -68,7 +68,7 @@ async function backUpEtcd(options: BackupOptions): Promise<BackupResult> {
   const token = `backup ${data.memberId} ${prng.next()}`;
   const newMember = { peerUrls: defaultPeerUrls, token };
   const target = { ...options, ...to, walDir: to.walDir };
-  const lock = await acquireDataDir(target);
+  const lock = await acquireDataDirLock(target);
   let identity: Identity;
   try {
     requireEmptyDataDir(to.dataDir);

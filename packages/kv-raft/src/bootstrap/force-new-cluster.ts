@@ -5,7 +5,7 @@
 import type { Logger } from '@corral/kit';
 import type { Entry, MembershipChange, NodeId } from '@corral/raft';
 import { encodeChangeContext } from '../member/state/members.js';
-import { StateReader } from '../disk/state-snapshot.js';
+import { StateSnapshotReader } from '../disk/state-snapshot.js';
 import { V2Machine } from '../member/state/v2-machine.js';
 import type { RecoveredState, Storage } from '../disk/storage.js';
 import { compareIds } from '../member/common/ids.js';
@@ -95,7 +95,7 @@ export function toSingleMemberState(
 function readSnapshotMemberIds(snapshot: RecoveredState['snapshot']): readonly NodeId[] {
   if (snapshot === undefined) return [];
   const machine = new V2Machine(() => undefined);
-  machine.restore(new StateReader(snapshot.chunks).firstSection());
+  machine.restore(new StateSnapshotReader(snapshot.chunks).firstSection());
   return machine.members.list().map(({ id }) => id);
 }
 

@@ -8,7 +8,7 @@ import type { BootstrapPlan } from './plan.js';
 import { alreadyBootstrappedError } from '../member/common/ids.js';
 
 const joinTimeoutMs = 10_000;
-const checkTimeoutMs = 1_000;
+const bootstrapCheckTimeoutMs = 1_000;
 
 /**
  * Plans how to join a running cluster that has already added this member
@@ -91,7 +91,7 @@ export async function rejectIfBootstrapped(
     .flatMap((member) => member.peerUrls);
   if (otherPeerUrls.length === 0) return;
   const remoteCluster = await fetchCluster(otherPeerUrls, {
-    timeoutMs: checkTimeoutMs,
+    timeoutMs: bootstrapCheckTimeoutMs,
     ...dialOptions,
   });
   const self = remoteCluster?.members.find((member) => member.id === plan.memberId);

@@ -83,7 +83,7 @@ async function resolveInitialCluster(options: StartOptions): Promise<ServerConfi
 }
 
 /** The discovery-related steps of startup, other than resolving the bootstrap plan. */
-export const DiscoveryState = {
+export const discoveryHelpers = {
   /** Finds the peers for a process that is configured as a proxy. */
   async findProxyPeers(options: StartOptions): Promise<readonly string[]> {
     return (await import('@corral/proxy')).findPeers(options);

@@ -6,7 +6,7 @@ import type { MemberDirs } from '../disk/data-dir.js';
 import type { Backend } from '../member/common/backend.js';
 
 /** Transfers leadership, responds to in-flight requests within `graceMs`, and shuts the member down. */
-export type Stop = (options: { readonly graceMs: number }) => Promise<void>;
+export type StopMember = (options: { readonly graceMs: number }) => Promise<void>;
 
 export type StartOptions = ServerContext & {
   readonly config: ServerConfig;
@@ -18,7 +18,7 @@ export type StartOptions = ServerContext & {
   /** Called when all of the member's code is loaded, just before it applies its log. */
   readonly onLoaded?: (() => void) | undefined;
   /** Called once the member is running, even if it is still waiting for its peers. `stop` shuts it down. */
-  readonly onRunning?: ((stop: Stop) => void) | undefined;
+  readonly onRunning?: ((stop: StopMember) => void) | undefined;
   /** Called when the process must exit because the disk failed or the log is inconsistent. */
   readonly onFatal: (error: unknown) => void;
   /**

@@ -19,7 +19,7 @@ export const signMethods = [
   'HS512',
 ] as const;
 
-export type WebTokenOptions = {
+export type JwtOptions = {
   readonly signMethod: string;
   /** Paths of the key files. With only a public key, tokens can be verified but not issued. */
   readonly publicKey: string | undefined;
@@ -36,7 +36,7 @@ const defaultTtl = '5m';
  * Parses `--auth-token` into JWT options, or undefined if it selects simple tokens. Throws
  * `Refused` if the value is invalid.
  */
-export function readAuthToken(text: string): WebTokenOptions | undefined {
+export function parseAuthTokenFlag(text: string): JwtOptions | undefined {
   const [kind, ...optionArgs] = text.split(',');
   if (kind === 'simple' || kind === '') return undefined;
   const invalidFlag = (reason: string): Refused =>

@@ -5,7 +5,7 @@
 import { nearestName } from '@corral/kit';
 import { parseDocument } from 'yaml';
 import { Refused } from '@corral/server-kit';
-import type { ConfigFile, FlagValue, Flag, Program } from '@corral/server-kit';
+import type { ConfigFile, FlagValue, Flag, ProgramSpec } from '@corral/server-kit';
 
 /** Maps each `section.key` to the flag that it sets. */
 const flagsBySectionKey: ReadonlyMap<string, string> = new Map([
@@ -63,7 +63,7 @@ export function parseConfigText(text: string): unknown {
  * Converts the file's parsed YAML to flag values. `content` is null if the file is empty or has
  * only comments. Throws `Refused`.
  */
-export function readConfigFile(program: Program, path: string, content: unknown): ConfigFile {
+export function readConfigFile(program: ProgramSpec, path: string, content: unknown): ConfigFile {
   if (typeof content !== 'object' || Array.isArray(content)) {
     throw new Refused(1, `${path} is not a YAML mapping: write one NAME: VALUE per line`);
   }

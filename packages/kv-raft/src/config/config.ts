@@ -9,10 +9,10 @@ import {
   readDataDir,
   readFlags,
   readInitialCluster,
-  readListening,
-  readLogging,
+  readListenConfig,
+  readLogConfig,
   peekFlag,
-  createSettings,
+  createFlagReader,
   flagVerificationError,
 } from '@corral/server-kit';
 import type {
@@ -20,12 +20,12 @@ import type {
   ConfigFile,
   Environment,
   FlagsResult,
-  Program,
-  Settings,
+  ProgramSpec,
+  FlagReader,
 } from '@corral/server-kit';
 import type { RequestLimits } from './limits.js';
 import { defaultWatchHistory } from './limits.js';
-import { changedFeatures, features, readFeatures } from './features.js';
+import { changedFeatures, features, parseFeatureGates } from './features.js';
 import { etcd2, etcd2WithV3, withEtcd3Defaults } from './flags.js';
 import { readV3Settings } from './v3-settings.js';
 
@@ -41,7 +41,7 @@ export type ConfigResult = FlagsResult<ServerConfig>;
 export function readConfig(
   args: readonly string[],
   environment: Environment,
-  baseProgram: Program = etcd2,
+  baseProgram: ProgramSpec = etcd2,
   file?: ConfigFile,
 ): ConfigResult {
   const program = selectProgramVariant(baseProgram, args, environment);
@@ -58,10 +58,10 @@ export function readConfig(
  * `--defaults` selects the default values.
  */
 function selectProgramVariant(
-  program: Program,
+  program: ProgramSpec,
   args: readonly string[],
   environment: Environment,
-): Program {
+): ProgramSpec {
   if (program !== etcd2) return program;
   const flagValue = (name: string): string => peekFlag(name, etcd2WithV3, args, environment) ?? '';
   const apiVariant = parseGoBoolean(flagValue('enable-v3')) === true ? etcd2WithV3 : etcd2;
@@ -72,10 +72,12 @@ function selectProgramVariant(
  * Validates `--feature-gates`, and returns a notice for each changed gate that has no effect in
  * Corral. Throws `Refused` for unsupported or conflicting gates.
  */
-function checkFeatureGates({ values, given }: CollectedFlags): readonly string[] {
+function checkFeatureGates({ values, given: explicitFlags }: CollectedFlags): readonly string[] {
   const text = values.get('feature-gates') ?? '';
-  const requestedGates = readFeatures(text);
-  const legacyFlagFeatures = features.filter(({ legacyFlag = '' }) => given.has(legacyFlag));
+  const requestedGates = parseFeatureGates(text);
+  const legacyFlagFeatures = features.filter(({ legacyFlag = '' }) =>
+    explicitFlags.has(legacyFlag),
+  );
   const conflict = legacyFlagFeatures.find(({ name }) => requestedGates.has(name));
   if (conflict !== undefined) {
     const bothFlags = `--${conflict.legacyFlag ?? ''} and --feature-gates=${conflict.name}`;
@@ -102,17 +104,17 @@ function checkFeatureGates({ values, given }: CollectedFlags): readonly string[]
 }
 
 /** Converts the collected flag values to a typed configuration. */
-function buildConfig(program: Program, collected: CollectedFlags) {
-  const settings = createSettings(collected);
+function buildConfig(program: ProgramSpec, collected: CollectedFlags) {
+  const settings = createFlagReader(collected);
   const warnings = [...collected.warnings];
   return {
-    ...readStorage(settings, warnings),
-    ...readLogging(settings, warnings),
-    ...readListening(settings, program, warnings),
-    ...readClustering(settings, program),
+    ...readStorageSettings(settings, warnings),
+    ...readLogConfig(settings, warnings),
+    ...readListenConfig(settings, program, warnings),
+    ...readClusterSettings(settings, program),
     ...readProxySettings(settings),
-    ...readApis(settings, program),
-    ...readProcess(settings),
+    ...readApiSettings(settings, program),
+    ...readProcessSettings(settings),
     limits: readLimits(settings),
     warnings,
     /** Informational messages for the log, such as which environment variables were used. */
@@ -120,7 +122,7 @@ function buildConfig(program: Program, collected: CollectedFlags) {
   };
 }
 
-function readStorage(settings: Settings, warnings: string[]) {
+function readStorageSettings(settings: FlagReader, warnings: string[]) {
   const { optional, number, isOn: isEnabled } = settings;
   return {
     dataDir: readDataDir(settings, warnings),
@@ -137,11 +139,11 @@ function readStorage(settings: Settings, warnings: string[]) {
   } as const;
 }
 
-function readClustering(settings: Settings, program: Program) {
-  const { text, given, optional, number, isOn: isEnabled, urls } = settings;
+function readClusterSettings(settings: FlagReader, program: ProgramSpec) {
+  const { text, given: explicitFlags, optional, number, isOn: isEnabled, urls } = settings;
   const name = text('name');
   const initialAdvertisePeerUrls = urls('initial-advertise-peer-urls');
-  const initialClusterText = given.has('initial-cluster')
+  const initialClusterText = explicitFlags.has('initial-cluster')
     ? text('initial-cluster')
     : program.name === 'etcd'
       ? initialAdvertisePeerUrls.map((url) => `${name}=${url}`).join(',')
@@ -157,7 +159,7 @@ function readClustering(settings: Settings, program: Program) {
     initialClusterToken: text('initial-cluster-token'),
     advertiseClientUrls: urls('advertise-client-urls'),
     /** Whether `--advertise-client-urls` was set. If not, a member that uses discovery derives the URLs itself. */
-    advertiseClientUrlsGiven: given.has('advertise-client-urls'),
+    advertiseClientUrlsGiven: explicitFlags.has('advertise-client-urls'),
     discovery: optional('discovery'),
     /** The domain in which to look up SRV records. */
     discoverySrv: optional('discovery-srv'),
@@ -178,7 +180,7 @@ function readClustering(settings: Settings, program: Program) {
   } as const;
 }
 
-function readApis({ text, number, isOn: isEnabled }: Settings, program: Program) {
+function readApiSettings({ text, number, isOn: isEnabled }: FlagReader, program: ProgramSpec) {
   return {
     enableV2: program.name === 'etcd2' || isEnabled('enable-v2'),
     enableV3: program.name === 'etcd' || isEnabled('enable-v3'),
@@ -194,14 +196,14 @@ function readApis({ text, number, isOn: isEnabled }: Settings, program: Program)
   } as const;
 }
 
-function readProcess({ number, isOn: isEnabled }: Settings) {
+function readProcessSettings({ number, isOn: isEnabled }: FlagReader) {
   return {
     enablePprof: isEnabled('enable-pprof'),
     removedExitCode: number('removed-exit-code'),
   } as const;
 }
 
-function readLimits({ number }: Settings): RequestLimits {
+function readLimits({ number }: FlagReader): RequestLimits {
   return {
     headBytes: number('limit-head-bytes'),
     urlBytes: number('limit-url-bytes'),
@@ -216,13 +218,17 @@ function readLimits({ number }: Settings): RequestLimits {
   };
 }
 
-function validateConfig({ given }: CollectedFlags, config: ServerConfig): void {
+function validateConfig({ given: explicitFlags }: CollectedFlags, config: ServerConfig): void {
   checkCorralFlags(config);
   const { heartbeatMs, electionMs, discovery, discoveryFallback, proxy } = config;
-  checkBootstrapFlags(given, config);
-  const mayFallBack = discovery !== undefined && discoveryFallback === 'proxy';
-  const mustAdvertise = proxy === 'off' && !mayFallBack;
-  if (given.has('listen-client-urls') && !given.has('advertise-client-urls') && mustAdvertise) {
+  checkBootstrapFlags(explicitFlags, config);
+  const mayFallBackToProxy = discovery !== undefined && discoveryFallback === 'proxy';
+  const mustAdvertise = proxy === 'off' && !mayFallBackToProxy;
+  if (
+    explicitFlags.has('listen-client-urls') &&
+    !explicitFlags.has('advertise-client-urls') &&
+    mustAdvertise
+  ) {
     throw flagVerificationError(
       '-advertise-client-urls is required when -listen-client-urls is set explicitly',
       '\nWhen listening on specific address(es), this etcd process must advertise accessible ' +

@@ -1,5 +1,5 @@
 // Failover modes, which determine what clients see when the leader is lost.
-export const failovers = [
+export const failoverModes = [
   /**
    * Behave like etcd: requests sent to the lost leader have an unknown outcome, and followers wait
    * for the election timeout.
@@ -8,4 +8,4 @@ export const failovers = [
   /** Minimize disruption: lost requests are retried, and a killed leader is replaced immediately. */
   'quick',
 ] as const;
-export type Failover = (typeof failovers)[number];
+export type FailoverMode = (typeof failoverModes)[number];

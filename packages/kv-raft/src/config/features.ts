@@ -80,7 +80,7 @@ export const featureNames = features.map(({ name }) => name).join(', ');
  * Parses a `--feature-gates` value such as `A=true,B=false`. AllAlpha and AllBeta expand to all
  * features of that stage. Throws an Error with etcd's message if the value is invalid.
  */
-export function readFeatures(text: string): ReadonlyMap<string, boolean> {
+export function parseFeatureGates(text: string): ReadonlyMap<string, boolean> {
   const stageGates = new Map<string, boolean>();
   const featureGates = new Map<string, boolean>();
   for (const assignment of text.split(',').filter((item) => item !== '')) {
@@ -111,7 +111,7 @@ export function readFeatures(text: string): ReadonlyMap<string, boolean> {
 
 /** Returns the names of the enabled features. `flagValue` returns the value of a flag, or '' if it is not set. */
 export function enabledFeatures(flagValue: (flag: string) => string): ReadonlySet<string> {
-  const requestedGates = readFeatures(flagValue('feature-gates'));
+  const requestedGates = parseFeatureGates(flagValue('feature-gates'));
   const isOn = ({ name, legacyFlag, isOnByDefault }: Feature): boolean =>
     requestedGates.get(name) ??
     parseGoBoolean(legacyFlag === undefined ? '' : flagValue(legacyFlag)) ??
@@ -121,7 +121,7 @@ export function enabledFeatures(flagValue: (flag: string) => string): ReadonlySe
 
 /** Returns the features that `text` sets to a non-default value. */
 export function changedFeatures(text: string): readonly (Feature & { readonly value: boolean })[] {
-  const requestedGates = readFeatures(text);
+  const requestedGates = parseFeatureGates(text);
   return features.flatMap((feature) => {
     const value = requestedGates.get(feature.name) ?? feature.isOnByDefault;
     return value === feature.isOnByDefault ? [] : [{ ...feature, value }];

@@ -1,9 +1,9 @@
 // The command-line flags of etcd 3.6 (plus those that only 3.4 and 3.5 have), of etcd 2.3.8, and of
 // Corral itself. Each flag is defined once, and the help text lists them in this order.
 import { proxyFlags } from '@corral/proxy/flags';
-import type { Flag, FlagKind, Program } from '@corral/server-kit';
-import { failovers } from './failover.js';
-import { corruptCheckReason, featureNames, features, readFeatures } from './features.js';
+import type { Flag, FlagKind, ProgramSpec } from '@corral/server-kit';
+import { failoverModes } from './failover.js';
+import { corruptCheckReason, featureNames, features, parseFeatureGates } from './features.js';
 import { serverVersion, v3ServerVersion } from './version.js';
 
 const defaultPeerUrl = 'http://localhost:2380';
@@ -30,7 +30,7 @@ const raftTimeoutUnused = {
   idle: 'an unresponsive member is disconnected after one election timeout',
 };
 
-type FlagExtras = Pick<Flag, 'choices' | 'check' | 'missing' | 'idle'>;
+type FlagOptions = Pick<Flag, 'choices' | 'check' | 'missing' | 'idle'>;
 type UngroupedFlag = Omit<Flag, 'group'>;
 
 function flag(
@@ -38,16 +38,16 @@ function flag(
   kind: FlagKind,
   defaultValue: string,
   help: string,
-  extras: FlagExtras = {},
+  options: FlagOptions = {},
 ): UngroupedFlag {
-  return { name, kind, fallback: defaultValue, help, ...extras };
+  return { name, kind, fallback: defaultValue, help, ...options };
 }
 
 /** Defines a flag that etcd 3.5 names `experimental-NAME`, and that accepts both names. */
 function formerlyExperimental(
-  ...[name, kind, defaultValue, help, extras]: Parameters<typeof flag>
+  ...[name, kind, defaultValue, help, options]: Parameters<typeof flag>
 ): UngroupedFlag {
-  return { ...flag(name, kind, defaultValue, help, extras), formerly: `experimental-${name}` };
+  return { ...flag(name, kind, defaultValue, help, options), formerly: `experimental-${name}` };
 }
 
 /** Defines formerly experimental flags that have no effect in Corral, all for the same reason. */
@@ -408,7 +408,7 @@ const newerFlags = group('newer', [
     '',
     `comma-separated list of NAME=true or NAME=false. Names: ${featureNames}`,
     {
-      check: readFeatures,
+      check: parseFeatureGates,
     },
   ),
   formerlyExperimental(
@@ -561,7 +561,7 @@ const corralFlags = [
       'behavior when the leader fails: etcd (requests in flight time out, as in real ' +
         'etcd), or quick (they are retried on the new leader)',
       {
-        choices: failovers,
+        choices: failoverModes,
       },
     ),
     flag(
@@ -663,7 +663,7 @@ const ignoredFlags = [
   'vv',
 ];
 
-export const etcd: Program = {
+export const etcd: ProgramSpec = {
   name: 'etcd',
   version: v3ServerVersion,
   defaults: '3.6',
@@ -706,7 +706,7 @@ const etcd2Overrides: Readonly<Record<string, Partial<UngroupedFlag>>> = {
 };
 
 /** The defaults of etcd 2.3 that `--defaults=3.6` replaces. */
-const etcd2LenientDefaults: Readonly<Record<string, Partial<UngroupedFlag>>> = {
+const etcd2LegacyDefaults: Readonly<Record<string, Partial<UngroupedFlag>>> = {
   'strict-reconfig-check': { fallback: 'false' },
 };
 
@@ -717,7 +717,7 @@ function sharedFlags(groupName: string, ...names: readonly string[]): readonly F
     .map((definition) => ({
       ...definition,
       ...etcd2Overrides[definition.name],
-      ...etcd2LenientDefaults[definition.name],
+      ...etcd2LegacyDefaults[definition.name],
       group: groupName,
     }));
 }
@@ -779,7 +779,7 @@ const etcd2Flags = [
   ...sharedFlags('version', 'version'),
 ];
 
-export const etcd2: Program = {
+export const etcd2: ProgramSpec = {
   name: 'etcd2',
   version: serverVersion,
   defaults: '2.3',
@@ -801,7 +801,7 @@ const etcd2FlagNames = new Set([...etcd2Flags.map(({ name }) => name), 'config-f
  * `etcd2` with the v3 API enabled, which adds the flags of etcd 3.6. The flags that Corral does not
  * support are left out, so they are rejected as unknown, as in etcd 2.3.
  */
-export const etcd2WithV3: Program = {
+export const etcd2WithV3: ProgramSpec = {
   ...etcd2,
   flags: [
     ...etcd2Flags,
@@ -819,10 +819,10 @@ export const etcd2WithV3: Program = {
  * Implements `--defaults=3.6`: returns an `etcd2` program with the same flags but the client-facing
  * defaults of etcd 3.6.
  */
-export function withEtcd3Defaults(program: Program): Program {
-  const strictFlags = etcd.flags.filter(({ name }) => name in etcd2LenientDefaults);
+export function withEtcd3Defaults(program: ProgramSpec): ProgramSpec {
+  const etcd3Flags = etcd.flags.filter(({ name }) => name in etcd2LegacyDefaults);
   const flags = program.flags.map(
-    (definition) => strictFlags.find(({ name }) => name === definition.name) ?? definition,
+    (definition) => etcd3Flags.find(({ name }) => name === definition.name) ?? definition,
   );
   return { ...program, defaults: etcd.defaults, flags };
 }

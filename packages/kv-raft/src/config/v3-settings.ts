@@ -4,8 +4,8 @@ import type { GrpcOptions } from '@corral/grpc';
 import { parseGoBoolean, parseGoDuration, parseGoInteger, parseGoUnsigned } from '@corral/kit';
 import { Refused } from '@corral/server-kit';
 import type { AutoCompaction, V3Limits } from './limits.js';
-import { readAuthToken } from './auth-token.js';
-import type { WebTokenOptions } from './auth-token.js';
+import { parseAuthTokenFlag } from './auth-token.js';
+import type { JwtOptions } from './auth-token.js';
 import { enabledFeatures } from './features.js';
 
 export type V3Settings = {
@@ -17,7 +17,7 @@ export type V3Settings = {
   readonly auth: {
     readonly tokenSeconds?: number;
     readonly bcryptCost?: number;
-    readonly webTokens?: WebTokenOptions;
+    readonly webTokens?: JwtOptions;
   };
   /** Whether to serve the JSON gateway in addition to gRPC. */
   readonly gateway: boolean;
@@ -57,7 +57,7 @@ export function readV3Settings(flagValue: (flag: string) => string): V3Settings 
     grpc: omitUndefined(grpc),
     auth: {
       ...readAuth(unsignedFlag),
-      ...omitUndefined({ webTokens: readAuthToken(flagValue('auth-token')) }),
+      ...omitUndefined({ webTokens: parseAuthTokenFlag(flagValue('auth-token')) }),
     },
     gateway: parseGoBoolean(flagValue('enable-grpc-gateway')) !== false,
     timesCalls: flagValue('metrics') === 'extensive',

@@ -3,26 +3,29 @@
 // check.
 import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { claimDirectory, removeStaleMarker } from './claim.js';
-import type { Claim } from './claim.js';
-import { inspectDataDir, lockDataDir, spacePollIntervalMs } from './data-dir.js';
+import { acquireDirectoryLock, removeStaleMarker } from './claim.js';
+import type { DirectoryLock } from './claim.js';
+import { inspectDataDir, acquirePidLock, spacePollIntervalMs } from './data-dir.js';
 import type { DataDirOptions } from './data-dir.js';
 import { lockName } from './dir-lock.js';
 import { realDiskFs } from './disk-fs.js';
 import { DiskError, accessError, isOutOfSpace } from './errors.js';
-import { Reserve } from './reserve.js';
+import { ReserveFile } from './reserve.js';
 
-type OnLost = (error: DiskError) => void;
+type LockLostCallback = (error: DiskError) => void;
 
 /**
  * Creates the data directory (mode 0700) and locks it, along with a separate WAL directory if there
  * is one. Rejects with DiskError. `onLost` is called if another process takes over the lock.
  */
-export async function acquireDataDir(options: DataDirOptions, onLost?: OnLost): Promise<Claim> {
+export async function acquireDataDirLock(
+  options: DataDirOptions,
+  onLost?: LockLostCallback,
+): Promise<DirectoryLock> {
   const { dataDir, clock, logger } = options;
   for (let hasWarned = false; ; hasWarned = true) {
     try {
-      return await acquireDirs(options, onLost);
+      return await lockDirs(options, onLost);
     } catch (error) {
       // On a full disk, an existing member waits for space. Creating a new member or a backup fails
       // instead.
@@ -46,13 +49,16 @@ async function freeSpaceForLocks(options: DataDirOptions): Promise<boolean> {
   for (const dir of new Set([dataDir, walDir])) {
     await removeStaleMarker(lockName, { ...options, dir });
   }
-  return new Reserve(fs, join(dataDir, 'member'), 0).release();
+  return new ReserveFile(fs, join(dataDir, 'member'), 0).release();
 }
 
-async function acquireDirs(options: DataDirOptions, onLost?: OnLost): Promise<Claim> {
+async function lockDirs(
+  options: DataDirOptions,
+  onLost?: LockLostCallback,
+): Promise<DirectoryLock> {
   const { dataDir, walDir = dataDir } = options;
   const locks: { release(): void }[] = [];
-  const claims: Claim[] = [];
+  const directoryLocks: DirectoryLock[] = [];
   const release = (): void => {
     for (const lock of locks.splice(0).reverse()) lock.release();
   };
@@ -60,20 +66,20 @@ async function acquireDirs(options: DataDirOptions, onLost?: OnLost): Promise<Cl
   try {
     const dirsByInode = new Map([dataDir, walDir].map((path) => [ensureDir(path), path]));
     for (dir of dirsByInode.values()) {
-      const claim = await claimDirectory(lockName, { ...options, dir, onLost });
-      locks.push(claim);
-      claims.push(claim);
+      const directoryLock = await acquireDirectoryLock(lockName, { ...options, dir, onLost });
+      locks.push(directoryLock);
+      directoryLocks.push(directoryLock);
     }
-    locks.push(lockDataDir(options));
+    locks.push(acquirePidLock(options));
   } catch (error) {
     release();
     if (error instanceof DiskError) throw error;
     throw accessError('write to', dir, error);
   }
-  const confirm = (): void => {
-    for (const claim of claims) claim.confirm();
+  const assertHeld = (): void => {
+    for (const directoryLock of directoryLocks) directoryLock.assertHeld();
   };
-  return { confirm, release };
+  return { assertHeld, release };
 }
 
 /** Creates the directory and returns its device and inode numbers, which identify it regardless of the path. */

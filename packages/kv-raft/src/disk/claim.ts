@@ -19,7 +19,7 @@ import {
 } from './liveness-marker.js';
 import type { LivenessMarker } from './liveness-marker.js';
 
-export type ClaimOptions = {
+export type DirectoryLockOptions = {
   readonly dir: string;
   readonly pid: number;
   readonly clock: Clock;
@@ -32,12 +32,12 @@ export type ClaimOptions = {
 };
 
 /** An exclusive lock on a directory, held by this process. */
-export type Claim = {
+export type DirectoryLock = {
   /**
    * Throws if another process has taken over the lock. This can only happen if this process proves
    * its liveness with heartbeats, so nothing is checked otherwise.
    */
-  confirm(): void;
+  assertHeld(): void;
   release(): void;
 };
 
@@ -45,16 +45,19 @@ export type Claim = {
  * Locks `options.dir` until `release` is called or the process exits. Rejects with
  * E_DATA_DIR_LOCKED if another process holds the lock.
  */
-export async function claimDirectory(prefix: string, options: ClaimOptions): Promise<Claim> {
+export async function acquireDirectoryLock(
+  prefix: string,
+  options: DirectoryLockOptions,
+): Promise<DirectoryLock> {
   const marker = await createLivenessMarker(prefix, options);
-  const claimPath = join(options.dir, `${prefix}.holder`);
+  const lockPath = join(options.dir, `${prefix}.holder`);
   try {
-    await acquire(claimPath, marker.name, options);
+    await acquire(lockPath, marker.name, options);
   } catch (error) {
     marker.close();
     throw error;
   }
-  return monitorClaim(claimPath, marker, options);
+  return monitorLock(lockPath, marker, options);
 }
 
 /**
@@ -62,33 +65,37 @@ export async function claimDirectory(prefix: string, options: ClaimOptions): Pro
  * pauses and misses its heartbeats. The local clock cannot reveal such a pause, because it also
  * stops while the machine is suspended. So `assertHeld` rereads the lock file on every call.
  */
-function monitorClaim(claimPath: string, marker: LivenessMarker, options: ClaimOptions): Claim {
+function monitorLock(
+  lockPath: string,
+  marker: LivenessMarker,
+  options: DirectoryLockOptions,
+): DirectoryLock {
   const { dir, clock, onLost } = options;
   let lostError: DiskError | undefined;
-  const checkClaim = (): void => {
-    if (lostError !== undefined || isHeldBy(claimPath, marker.name)) return;
+  const checkOwnership = (): void => {
+    if (lostError !== undefined || isHeldBy(lockPath, marker.name)) return;
     lostError = takenOverError(dir);
     onLost?.(lostError);
   };
   const timer = marker.usesHeartbeat
-    ? clock.every(heartbeatIntervalMs, checkClaim, { background: true })
+    ? clock.every(heartbeatIntervalMs, checkOwnership, { background: true })
     : undefined;
   return {
-    confirm() {
-      if (marker.usesHeartbeat) checkClaim();
+    assertHeld() {
+      if (marker.usesHeartbeat) checkOwnership();
       if (lostError !== undefined) throw lostError;
     },
     release() {
       timer?.cancel();
-      if (isHeldBy(claimPath, marker.name)) rmSync(claimPath, { force: true });
+      if (isHeldBy(lockPath, marker.name)) rmSync(lockPath, { force: true });
       marker.close();
     },
   };
 }
 
-function isHeldBy(claimPath: string, markerName: string): boolean {
+function isHeldBy(lockPath: string, markerName: string): boolean {
   try {
-    return readHolder(claimPath) === markerName;
+    return readHolder(lockPath) === markerName;
   } catch {
     // A read error does not mean that another process holds the lock.
     return true;
@@ -99,35 +106,38 @@ function isHeldBy(claimPath: string, markerName: string): boolean {
  * Removes the liveness marker of a dead holder, to free the disk space that the next holder's
  * marker needs. Rejects with E_DATA_DIR_LOCKED if the holder is alive.
  */
-export async function removeStaleMarker(prefix: string, options: ClaimOptions): Promise<void> {
+export async function removeStaleMarker(
+  prefix: string,
+  options: DirectoryLockOptions,
+): Promise<void> {
   const holder = readHolder(join(options.dir, `${prefix}.holder`));
   if (holder === undefined) return;
   await throwIfAlive(holder, options);
   rmSync(join(options.dir, holder), { force: true });
 }
 
-async function throwIfAlive(holder: string, options: ClaimOptions): Promise<void> {
+async function throwIfAlive(holder: string, options: DirectoryLockOptions): Promise<void> {
   if (await isMarkerAlive(holder, options)) {
     throw inUseError(options.dir, describeMarkerOwner(holder), parseMarkerPid(holder));
   }
 }
 
 async function acquire(
-  claimPath: string,
+  lockPath: string,
   markerName: string,
-  options: ClaimOptions,
+  options: DirectoryLockOptions,
 ): Promise<void> {
-  while (!tryCreateClaim(claimPath, markerName)) {
-    const holder = readHolder(claimPath);
+  while (!tryCreateLock(lockPath, markerName)) {
+    const holder = readHolder(lockPath);
     if (holder === undefined) continue;
     await throwIfAlive(holder, options);
     const takeoverPath = join(options.dir, `${holder}.next`);
     await acquire(takeoverPath, markerName, options);
     try {
       // Another process may have taken over the lock first.
-      if (readHolder(claimPath) !== holder) continue;
+      if (readHolder(lockPath) !== holder) continue;
       rmSync(join(options.dir, holder), { force: true });
-      rmSync(claimPath, { force: true });
+      rmSync(lockPath, { force: true });
     } finally {
       rmSync(takeoverPath, { force: true });
     }
@@ -138,9 +148,9 @@ async function acquire(
  * Creates the lock file, or returns false if it already exists. It is a symlink, because a symlink
  * is created atomically with its content and needs no data blocks.
  */
-function tryCreateClaim(claimPath: string, markerName: string): boolean {
+function tryCreateLock(lockPath: string, markerName: string): boolean {
   try {
-    symlinkSync(markerName, claimPath);
+    symlinkSync(markerName, lockPath);
     return true;
   } catch (error) {
     if (systemErrorCode(error) === 'EEXIST') return false;
@@ -148,7 +158,7 @@ function tryCreateClaim(claimPath: string, markerName: string): boolean {
   }
   // Fall back to a regular file if the file system has no symlinks.
   try {
-    writeFileSync(claimPath, markerName, { mode: 0o600, flag: 'wx' });
+    writeFileSync(lockPath, markerName, { mode: 0o600, flag: 'wx' });
     return true;
   } catch (error) {
     if (systemErrorCode(error) === 'EEXIST') return false;
@@ -157,13 +167,13 @@ function tryCreateClaim(claimPath: string, markerName: string): boolean {
 }
 
 /** Returns the name of the holder's liveness marker, or undefined if the lock file does not exist. */
-function readHolder(claimPath: string): string | undefined {
+function readHolder(lockPath: string): string | undefined {
   try {
-    return basename(readlinkSync(claimPath));
+    return basename(readlinkSync(lockPath));
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return undefined;
     if (systemErrorCode(error) !== 'EINVAL') throw error;
   }
   // The lock is a regular file, which a crash may have left empty.
-  return basename(readFileSync(claimPath, 'utf8')) || `${basename(claimPath)}.unknown`;
+  return basename(readFileSync(lockPath, 'utf8')) || `${basename(lockPath)}.unknown`;
 }

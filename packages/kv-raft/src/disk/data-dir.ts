@@ -7,20 +7,20 @@ import type { Clock, Logger } from '@corral/kit';
 import type { Entry, HardState, SnapshotMeta } from '@corral/raft';
 import { catchUpBytesMax, catchUpEntries } from './storage.js';
 import type { Identity, RecoveredState, StorageMetrics } from './storage.js';
-import { lockDirectory, lockName } from './dir-lock.js';
+import { createPidLock, lockName } from './dir-lock.js';
 import type { DiskFs, ReaderFs } from './disk-fs.js';
 import { realDiskFs } from './disk-fs.js';
 import { DiskError, accessError, replaceMemberAdvice, isOutOfSpace } from './errors.js';
 import { FileStorage } from './file-storage.js';
 import { encodeBatch, encodeRecord, recordType } from './record.js';
 import { replayLog } from './replay.js';
-import type { Replay } from './replay.js';
-import { Reserve } from './reserve.js';
+import type { ReplayResult } from './replay.js';
+import { ReserveFile } from './reserve.js';
 import { encodeSegmentHeader, parseSegmentName, segmentName } from './segment.js';
 import {
   requiredLevelForEntries,
   requiredLevelForSnapshot,
-  entryLevel,
+  formatLevel,
   firstVersionWithV3,
 } from './entry-level.js';
 import { hasExtraSections } from './state-snapshot.js';
@@ -99,7 +99,7 @@ export function inspectDataDir(dataDir: string): {
 }
 
 /** Creates the directory (mode 0700) and takes its PID-based lock. Throws DiskError. */
-export function lockDataDir(options: DataDirOptions): { release(): void } {
+export function acquirePidLock(options: DataDirOptions): { release(): void } {
   const { dataDir, logger, pid } = options;
   try {
     mkdirSync(dataDir, { recursive: true, mode: 0o700 });
@@ -115,7 +115,7 @@ export function lockDataDir(options: DataDirOptions): { release(): void } {
     });
   }
   try {
-    return lockDirectory(dataDir, pid);
+    return createPidLock(dataDir, pid);
   } catch (error) {
     if (error instanceof DiskError) throw error;
     throw accessError('write to', dataDir, error);
@@ -165,7 +165,7 @@ async function buildMember(options: DataDirOptions, member: NewMember): Promise<
     await writer.finish();
   }
   const firstIndex = (installed?.index ?? 0) + 1;
-  if (format > entryLevel.v2) await writeVersionMarker(fs, dataDir);
+  if (format > formatLevel.v2) await writeVersionMarker(fs, dataDir);
   const header = { format, identity, number: 0, firstIndex, previousCrc: 0, firstSequence: 0 };
   const runs = entries.length === 0 ? [] : [entries];
   const preallocatedBytes = Math.min(segmentBytes, firstSegmentBytesMax);
@@ -235,7 +235,7 @@ export async function openMember(
   release: () => void,
 ): Promise<{ readonly recovered: RecoveredState; readonly storage: FileStorage }> {
   const { dataDir, clock, logger, fs = realDiskFs, reserveBytes = defaultReserveBytes } = options;
-  const reserve = new Reserve(fs, join(dataDir, 'member'), reserveBytes);
+  const reserve = new ReserveFile(fs, join(dataDir, 'member'), reserveBytes);
   for (let hasWarned = false; ; hasWarned = true) {
     try {
       return await openFiles({ ...options, reserveBytes }, reserve, release);
@@ -253,7 +253,7 @@ export async function openMember(
 
 async function openFiles(
   options: DataDirOptions & { readonly reserveBytes: number },
-  reserve: Reserve,
+  reserve: ReserveFile,
   release: () => void,
 ): Promise<{ readonly recovered: RecoveredState; readonly storage: FileStorage }> {
   const { dataDir, clock, logger, reserveBytes, fs = realDiskFs } = options;
@@ -325,7 +325,7 @@ async function recoverLogAndSnapshot(
   fs: DiskFs,
   { walDir, snapDir }: { readonly walDir: string; readonly snapDir: string },
   logger: Logger,
-): Promise<Pick<RecoveredState, 'snapshot' | 'entries'> & { readonly replay: Replay }> {
+): Promise<Pick<RecoveredState, 'snapshot' | 'entries'> & { readonly replay: ReplayResult }> {
   const newestIndex = await newestSnapshotIndex(fs, snapDir);
   let replay = await replayLog(fs, walDir, newestIndex);
   if (replay.torn !== undefined) await clearTornTail(fs, replay.torn, logger);
@@ -355,7 +355,7 @@ async function recoverLogAndSnapshot(
 async function openLastSegment(
   fs: DiskFs,
   walDir: string,
-  replay: Replay,
+  replay: ReplayResult,
 ): Promise<Pick<WalOptions, 'file' | 'fileBytes'>> {
   const file = await fs.open(join(walDir, replay.segments.at(-1)?.name ?? ''), 'durable');
   const { lastRecordOffset, offset } = replay.tail;
@@ -380,7 +380,7 @@ async function removeTempFiles(fs: DiskFs, dir: string): Promise<void> {
   }
 }
 
-function snapshotMissingError(walDir: string, snapDir: string, replay: Replay): DiskError {
+function snapshotMissingError(walDir: string, snapDir: string, replay: ReplayResult): DiskError {
   return new DiskError(
     'E_SNAPSHOT_MISSING',
     `the log in ${walDir} starts at entry ${replay.entries.baseIndex + 1} and no valid ` +
@@ -396,7 +396,7 @@ function snapshotMissingError(walDir: string, snapDir: string, replay: Replay): 
  */
 async function clearTornTail(
   fs: DiskFs,
-  torn: NonNullable<Replay['torn']>,
+  torn: NonNullable<ReplayResult['torn']>,
   logger: Logger,
 ): Promise<void> {
   const { path, offset, bytes } = torn;
@@ -429,7 +429,7 @@ async function newestSnapshotIndex(fs: DiskFs, dir: string): Promise<number> {
 export async function loadNewestSnapshot(
   fs: ReaderFs,
   dir: string,
-  replay: Replay,
+  replay: ReplayResult,
   logger: Logger,
 ): Promise<RecoveredState['snapshot']> {
   const { baseIndex } = replay.entries;

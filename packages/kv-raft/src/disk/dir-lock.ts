@@ -12,14 +12,14 @@ import type { DiskError } from './errors.js';
 
 export const lockName = '.corral-lock';
 
-type Holder = {
+type LockHolder = {
   readonly pid: number;
   readonly startTime: string | undefined;
   readonly bootId: string;
 };
 
 /** Acquires the lock, or throws DiskError (E_DATA_DIR_LOCKED) naming the holder. */
-export function lockDirectory(dir: string, pid: number): { release(): void } {
+export function createPidLock(dir: string, pid: number): { release(): void } {
   const path = join(dir, lockName);
   const tempPath = join(dir, `${lockName}.${pid}`);
   const guardPath = join(dir, `${lockName}.takeover`);
@@ -52,7 +52,7 @@ export function lockDirectory(dir: string, pid: number): { release(): void } {
   }
 }
 
-function lockHandle(path: string, self: Holder): { release(): void } {
+function lockHandle(path: string, self: LockHolder): { release(): void } {
   return {
     release() {
       // Compare all fields, because a process in another container may have the same PID.
@@ -88,20 +88,20 @@ function throwIfHeld(dir: string, path: string): void {
   if (holder !== undefined && isAlive(holder)) throw lockedError(dir, holder);
 }
 
-function readHolder(path: string): Holder | undefined {
+function readHolder(path: string): LockHolder | undefined {
   try {
-    return JSON.parse(readFileSync(path, 'utf8')) as Holder;
+    return JSON.parse(readFileSync(path, 'utf8')) as LockHolder;
   } catch {
     return undefined;
   }
 }
 
-function describeProcess(pid: number): Holder {
+function describeProcess(pid: number): LockHolder {
   return { pid, startTime: readStartTime(pid), bootId: readBootId() };
 }
 
 /** Whether the holder is still running. The start time and boot ID guard against PID reuse. */
-function isAlive(holder: Holder): boolean {
+function isAlive(holder: LockHolder): boolean {
   if (holder.bootId !== readBootId()) return false;
   const startTime = readStartTime(holder.pid);
   return startTime !== undefined && startTime === holder.startTime;
@@ -129,7 +129,7 @@ function readBootId(): string {
   }
 }
 
-function lockedError(dir: string, holder: Holder | undefined): DiskError {
+function lockedError(dir: string, holder: LockHolder | undefined): DiskError {
   const holderName = holder === undefined ? 'another process' : `process ${holder.pid}`;
   return inUseError(dir, holderName, holder?.pid);
 }

@@ -13,7 +13,7 @@ import type {
 } from './storage.js';
 import type { DiskFs } from './disk-fs.js';
 import type { SnapshotMarker } from './record.js';
-import type { Reserve } from './reserve.js';
+import type { ReserveFile } from './reserve.js';
 import {
   createSnapshotFile,
   parseSnapshotName,
@@ -37,7 +37,7 @@ export type FileStorageOptions = {
   readonly maxWals: number;
   /** The committed snapshots, as recorded in the WAL. */
   readonly markers: readonly SnapshotMarker[];
-  readonly reserve: Reserve;
+  readonly reserve: ReserveFile;
   readonly release: () => void;
   readonly metrics?: StorageMetrics | undefined;
 };
@@ -181,7 +181,7 @@ export class FileStorage implements Storage {
     const obsolete = maxSnapshots === 0 ? [] : [...committed.slice(keepCount), ...abandoned];
     for (const { name } of obsolete) await fs.remove(join(snapDir, name));
     if (fallback === undefined || maxWals === 0) return;
-    await wal.dropBefore(fallback.index + 1, maxWals);
+    await wal.removeSegmentsBefore(fallback.index + 1, maxWals);
     logger.debug('purged old snapshots', { snapshots: obsolete.length });
   }
 }

@@ -6,7 +6,7 @@ import { decodeEntries, readBlockRange, cacheBlock } from './entry-codec.js';
 
 type Run = { readonly firstIndex: number; count: number; readonly block: Buffer };
 
-export class LoggedEntries {
+export class ReplayedEntries {
   /** The index before the first entry. */
   #baseIndex: number;
   #lastIndex: number;
@@ -63,11 +63,11 @@ export class LoggedEntries {
       if (bytesBefore > bytesMax) break;
       neededRuns.push(run);
     }
-    const detachBlock = createBlockDetacher(neededRuns.map(({ block }) => block));
+    const copyIfSparse = createBlockCopier(neededRuns.map(({ block }) => block));
     return neededRuns.reverse().flatMap(({ firstIndex, count, block }) => {
-      const detached = detachBlock(block);
-      const entries = decodeEntries(detached);
-      cacheBlock(entries, detached);
+      const ownBlock = copyIfSparse(block);
+      const entries = decodeEntries(ownBlock);
+      cacheBlock(entries, ownBlock);
       return entries.slice(Math.max(0, firstWanted - firstIndex), count);
     });
   }
@@ -78,7 +78,7 @@ export class LoggedEntries {
  * buffer, so a few small blocks could keep a whole segment in memory. A block is therefore copied
  * if `blocks` together use less than half of its buffer.
  */
-function createBlockDetacher(blocks: readonly Buffer[]): (block: Buffer) => Buffer {
+function createBlockCopier(blocks: readonly Buffer[]): (block: Buffer) => Buffer {
   const usedBytes = new Map<ArrayBufferLike, number>();
   for (const { buffer, length } of blocks)
     usedBytes.set(buffer, (usedBytes.get(buffer) ?? 0) + length);

@@ -9,7 +9,7 @@ import type { HardState } from '@corral/raft';
 import type { Identity } from './storage.js';
 import type { FileContent, ReaderFs } from './disk-fs.js';
 import { DiskError, replaceMemberAdvice } from './errors.js';
-import { LoggedEntries } from './logged-entries.js';
+import { ReplayedEntries } from './logged-entries.js';
 import { decodeBatch, decodeMarker, readRecord, recordHeaderBytes, recordType } from './record.js';
 import type { SnapshotMarker, WalRecord } from './record.js';
 import {
@@ -25,12 +25,12 @@ export type SegmentInfo = {
   readonly firstIndex: number;
 };
 
-export type Replay = {
+export type ReplayResult = {
   readonly identity: Identity;
   /** The format level of the newest segment. */
   readonly format: number;
   readonly hardState: HardState;
-  readonly entries: LoggedEntries;
+  readonly entries: ReplayedEntries;
   /** The committed snapshots, oldest first. */
   readonly markers: readonly SnapshotMarker[];
   readonly segments: readonly SegmentInfo[];
@@ -50,7 +50,7 @@ export type Replay = {
 type ReplayState = {
   readonly identity: Identity;
   hardState: HardState;
-  readonly entries: LoggedEntries;
+  readonly entries: ReplayedEntries;
   readonly markers: SnapshotMarker[];
   sequence: number;
   crc: number;
@@ -78,7 +78,11 @@ const recordPrefixBytes = 5;
  * covers. Segments that end before it are skipped, except for the last few, which followers may
  * need. Throws DiskError.
  */
-export async function replayLog(fs: ReaderFs, walDir: string, coveredIndex = 0): Promise<Replay> {
+export async function replayLog(
+  fs: ReaderFs,
+  walDir: string,
+  coveredIndex = 0,
+): Promise<ReplayResult> {
   const allSegments = await listSegments(fs, walDir);
   const firstNeeded = allSegments.findLastIndex(({ firstIndex }) => firstIndex <= coveredIndex + 1);
   const segments = allSegments.slice(Math.max(0, firstNeeded - coveredSegmentsMax));
@@ -95,7 +99,7 @@ export async function replayLog(fs: ReaderFs, walDir: string, coveredIndex = 0):
     state ??= {
       identity: header.identity,
       hardState: { term: 0, vote: undefined, commit: 0 },
-      entries: new LoggedEntries(segment.firstIndex - 1),
+      entries: new ReplayedEntries(segment.firstIndex - 1),
       markers: [],
       sequence: header.firstSequence,
       crc: header.previousCrc,
@@ -185,7 +189,7 @@ function findTornTail(
   end: SegmentEnd,
   { bytes, used }: FileContent,
   state: ReplayState,
-): Replay['torn'] {
+): ReplayResult['torn'] {
   const { path, offset, segmentBytes } = end;
   const isClean = used <= offset;
   // A crash cannot shorten a segment, because its size is durable before it gets its final name. A

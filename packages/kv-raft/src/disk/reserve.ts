@@ -10,7 +10,7 @@ import type { DiskFs } from './disk-fs.js';
  */
 const patternBytes = 128 * 1024;
 
-export class Reserve {
+export class ReserveFile {
   readonly #fs: DiskFs;
   readonly #dir: string;
   readonly #bytes: number;

@@ -6,7 +6,7 @@ import { crc32 } from 'node:zlib';
 import { errorMessage } from '@corral/kit';
 import type { Identity } from './storage.js';
 import { readUint64, writeUint64 } from './entry-codec.js';
-import { entryLevel } from './entry-level.js';
+import { formatLevel } from './entry-level.js';
 import type { DiskFile, DiskFs } from './disk-fs.js';
 import { DiskError, replaceMemberAdvice, isOutOfSpace } from './errors.js';
 
@@ -63,11 +63,11 @@ export function decodeSegmentHeader(bytes: Buffer, path: string): SegmentHeader 
     throw foreignFileError(path, bytes);
   }
   const format = bytes.readUInt32BE(4);
-  if (format > entryLevel.learners) {
+  if (format > formatLevel.learners) {
     throw new DiskError(
       'E_WAL_VERSION',
       `${path} has format ${format}; this server reads formats up to ` +
-        `${entryLevel.learners}. Use the version of Corral that wrote it; the file ` +
+        `${formatLevel.learners}. Use the version of Corral that wrote it; the file ` +
         '"needs-corral-..." in the data directory names that version',
     );
   }
@@ -118,13 +118,13 @@ function foreignFileError(path: string, bytes: Buffer): DiskError {
  * Only one preparation runs at a time, because they all use the same temporary file. Nothing is
  * prepared on construction, because a starting cluster needs its disk bandwidth for the election.
  */
-export class SegmentPipeline {
+export class SegmentPreallocator {
   readonly #fs: DiskFs;
   readonly #dir: string;
   readonly #segmentBytes: number;
   readonly #onSpace: (state: 'full' | 'ok') => void;
   readonly #onFailure: (error: unknown) => void;
-  #ready: Promise<DiskFile | undefined> = Promise.resolve(undefined);
+  #nextFile: Promise<DiskFile | undefined> = Promise.resolve(undefined);
   #started = false;
   /**
    * True from `take` until the taken file has been renamed. Preparing another file in that time
@@ -157,7 +157,7 @@ export class SegmentPipeline {
   async take(bytes = this.#segmentBytes): Promise<DiskFile | undefined> {
     this.#isTaken = true;
     const file = await this.#ensurePrepared(bytes);
-    this.#ready = Promise.resolve(undefined);
+    this.#nextFile = Promise.resolve(undefined);
     this.#isTaken = file !== undefined;
     return file;
   }
@@ -177,22 +177,22 @@ export class SegmentPipeline {
   async checkSpace(): Promise<void> {
     if (this.#isTaken) return;
     this.prepareNext();
-    await this.#ready.catch(() => undefined);
+    await this.#nextFile.catch(() => undefined);
   }
 
   async close(): Promise<void> {
-    const file = await this.#ready;
+    const file = await this.#nextFile;
     await file?.close();
   }
 
   #ensurePrepared(bytes: number): Promise<DiskFile | undefined> {
     this.#started = true;
-    this.#ready = this.#ready.then((file) => file ?? this.#prepare(bytes));
-    return this.#ready;
+    this.#nextFile = this.#nextFile.then((file) => file ?? this.#prepare(bytes));
+    return this.#nextFile;
   }
 
   async #prepare(bytes: number): Promise<DiskFile | undefined> {
-    const path = join(this.#dir, SegmentPipeline.temporaryName);
+    const path = join(this.#dir, SegmentPreallocator.temporaryName);
     try {
       await this.#fs.remove(path);
       const created = await this.#fs.open(path, 'create');

@@ -3,7 +3,7 @@
 // file system needs space even to overwrite data.
 import type { Clock } from '@corral/kit';
 import { NoSpaceError, isOutOfSpace } from './errors.js';
-import type { Reserve } from './reserve.js';
+import type { ReserveFile } from './reserve.js';
 
 export type FullDiskPolicy =
   /** Retry until there is space. This is for required writes, whose data is not stored anywhere else. */
@@ -15,7 +15,7 @@ const retryIntervalMs = 250;
 
 export type SpaceManagerOptions = {
   readonly clock: Clock;
-  readonly reserve: Reserve;
+  readonly reserve: ReserveFile;
   readonly onSpace: (state: 'full' | 'ok') => void;
   /** Throws if another process now holds the lock on the directory. */
   readonly confirmHeld?: (() => void) | undefined;

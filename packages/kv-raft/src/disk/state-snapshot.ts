@@ -74,7 +74,7 @@ export function hasExtraSections(firstChunk: Uint8Array): boolean {
 }
 
 /** Reads a snapshot section by section. Throws SnapshotContentError. */
-export class StateReader {
+export class StateSnapshotReader {
   readonly header: SnapshotHeader;
   readonly #chunks: Iterator<Uint8Array>;
   #isExhausted = false;

@@ -10,8 +10,8 @@ import { NoSpaceError, StorageFailure } from './errors.js';
 import { encodeBatch, encodeMarker, encodeRecord, recordType } from './record.js';
 import type { EncodedRecord, SnapshotMarker } from './record.js';
 import type { SegmentInfo } from './replay.js';
-import type { Reserve } from './reserve.js';
-import { SegmentPipeline, encodeSegmentHeader, segmentName } from './segment.js';
+import type { ReserveFile } from './reserve.js';
+import { SegmentPreallocator, encodeSegmentHeader, segmentName } from './segment.js';
 import { requiredLevelForEntries } from './entry-level.js';
 import { SpaceManager } from './space-manager.js';
 import type { FullDiskPolicy } from './space-manager.js';
@@ -37,7 +37,7 @@ export type WalOptions = {
   readonly hardState: HardState | undefined;
   /** The committed snapshots. The latest ones are repeated at the start of each new segment. */
   readonly markers: readonly SnapshotMarker[];
-  readonly reserve: Reserve;
+  readonly reserve: ReserveFile;
   /** The size of the reserve file. On a full disk, an emergency segment can be at most this large. */
   readonly reserveBytes: number;
   readonly onSpace: (state: 'full' | 'ok') => void;
@@ -55,8 +55,8 @@ const segmentBytesMin = 64 * 1024;
 
 export class Wal {
   readonly #options: WalOptions;
-  readonly #pipeline: SegmentPipeline;
-  readonly #space: SpaceManager;
+  readonly #preallocator: SegmentPreallocator;
+  readonly #spaceManager: SpaceManager;
   #file: DiskFile;
   #format: number;
   /** The preallocated size of the current segment. */
@@ -88,13 +88,13 @@ export class Wal {
     this.#lastIndex = options.lastIndex;
     this.#hardState = options.hardState;
     this.#recentMarkers = options.markers.slice(-retainedMarkersMax);
-    this.#space = new SpaceManager(options);
+    this.#spaceManager = new SpaceManager(options);
     const { fs, dir, segmentBytes } = options;
-    const onSpace = (state: 'full' | 'ok'): void => this.#space.reportSegmentSpace(state);
+    const onSpace = (state: 'full' | 'ok'): void => this.#spaceManager.reportSegmentSpace(state);
     const onFailure = (error: unknown): void => {
       this.#fail(error);
     };
-    this.#pipeline = new SegmentPipeline({ fs, dir, segmentBytes, onSpace, onFailure });
+    this.#preallocator = new SegmentPreallocator({ fs, dir, segmentBytes, onSpace, onFailure });
   }
 
   get stats(): StorageStats {
@@ -128,15 +128,15 @@ export class Wal {
    * disk-full state.
    */
   async checkSpace(): Promise<void> {
-    await this.#pipeline.checkSpace();
-    await this.#space.checkSpace();
+    await this.#preallocator.checkSpace();
+    await this.#spaceManager.checkSpace();
   }
 
   /**
    * Deletes segments that have no entries at or above `index`, but keeps at least `keepCount`
    * segments. The deletions are not synced. If a crash undoes them, the next purge repeats them.
    */
-  async dropBefore(index: number, keepCount: number): Promise<void> {
+  async removeSegmentsBefore(index: number, keepCount: number): Promise<void> {
     const { fs, dir } = this.#options;
     const firstNeeded = this.#segments.findLastIndex(({ firstIndex }) => firstIndex <= index);
     const count = Math.max(0, Math.min(firstNeeded, this.#segments.length - keepCount));
@@ -148,10 +148,10 @@ export class Wal {
    * everything before it was acknowledged, so corruption there is not mistaken for a torn tail.
    */
   async close(): Promise<void> {
-    this.#space.close();
+    this.#spaceManager.close();
     await this.#lastWrite;
     if (this.#hasWritten && this.#failure === undefined) await this.#writeCloseRecord();
-    await this.#pipeline.close().catch(() => undefined);
+    await this.#preallocator.close().catch(() => undefined);
     await this.#file.close();
   }
 
@@ -178,9 +178,9 @@ export class Wal {
   async #writeBatch(batch: SaveBatch, formatMin: number): Promise<void> {
     const format = Math.max(formatMin, ...batch.runs.map(requiredLevelForEntries));
     if (format > this.#format) {
-      await this.#space.run('wait', this.#options.beforeFormatUpgrade);
+      await this.#spaceManager.run('wait', this.#options.beforeFormatUpgrade);
       this.#format = format;
-      await this.#roll('wait');
+      await this.#rotateSegment('wait');
     }
     await this.#write('wait', recordType.batch, encodeBatch(batch));
     this.#hardState = batch.hardState ?? this.#hardState;
@@ -199,7 +199,7 @@ export class Wal {
   async #write(policy: FullDiskPolicy, type: number, parts: readonly Uint8Array[]): Promise<void> {
     let record = this.#encode(type, parts);
     if (!this.#fits(record)) {
-      await this.#roll(policy);
+      await this.#rotateSegment(policy);
       record = this.#encode(type, parts);
     }
     await this.#append(policy, record);
@@ -217,7 +217,7 @@ export class Wal {
     const { clock, metrics } = this.#options;
     this.#hasWritten = true;
     const startedAt = clock.now();
-    await this.#space.run(policy, () => this.#file.writeAt(bytes, this.#offset));
+    await this.#spaceManager.run(policy, () => this.#file.writeAt(bytes, this.#offset));
     this.#lastFsyncMs = clock.now() - startedAt;
     this.#fsyncs += 1;
     metrics?.walFsyncs.add(this.#lastFsyncMs);
@@ -227,7 +227,7 @@ export class Wal {
     this.#crc = crc;
     // Start preparing the next segment now, because this one may fill up before the next periodic
     // space check.
-    if (this.#offset > this.#capacity * (3 / 4)) this.#pipeline.prepareFirst();
+    if (this.#offset > this.#capacity * (3 / 4)) this.#preallocator.prepareFirst();
   }
 
   /**
@@ -235,9 +235,9 @@ export class Wal {
    * that the earlier segments can be deleted. The file gets its final name only once those records
    * are durable, so after a crash the old segment is still the last one.
    */
-  async #roll(policy: FullDiskPolicy): Promise<void> {
+  async #rotateSegment(policy: FullDiskPolicy): Promise<void> {
     const { fs, dir, identity } = this.#options;
-    const file = await this.#space.run(policy, () => this.#takeSegment());
+    const file = await this.#spaceManager.run(policy, () => this.#takeSegment());
     const number = (this.#segments.at(-1)?.number ?? -1) + 1;
     const firstIndex = this.#lastIndex + 1;
     const chain = { sequence: this.#sequence, crc: this.#crc };
@@ -259,14 +259,14 @@ export class Wal {
     }
     const bytes = Buffer.concat(buffers);
     const name = segmentName(number, firstIndex);
-    const tempPath = join(dir, SegmentPipeline.temporaryName);
+    const tempPath = join(dir, SegmentPreallocator.temporaryName);
     try {
-      await this.#space.run(policy, () => file.writeAt(bytes, 0));
-      await this.#space.run(policy, () => fs.rename(tempPath, join(dir, name)));
+      await this.#spaceManager.run(policy, () => file.writeAt(bytes, 0));
+      await this.#spaceManager.run(policy, () => fs.rename(tempPath, join(dir, name)));
     } catch (error) {
       await file.close();
       // Discard the taken file and prepare a new one, so that the space checks resume.
-      if (error instanceof NoSpaceError) this.#pipeline.prepareNext();
+      if (error instanceof NoSpaceError) this.#preallocator.prepareNext();
       throw error;
     }
     await fs.syncDirectory(dir);
@@ -278,7 +278,7 @@ export class Wal {
     this.#sequence = chain.sequence;
     this.#crc = chain.crc;
     await previousFile.close();
-    this.#pipeline.prepareNext();
+    this.#preallocator.prepareNext();
   }
 
   /**
@@ -287,11 +287,11 @@ export class Wal {
    */
   async #takeSegment(): Promise<DiskFile> {
     const { segmentBytes, reserveBytes } = this.#options;
-    let file = await this.#pipeline.take();
+    let file = await this.#preallocator.take();
     let bytes = Math.min(segmentBytes, reserveBytes);
     const bytesMin = Math.min(bytes, segmentBytesMin);
     for (; file === undefined && bytes > 0 && bytes >= bytesMin; bytes = Math.floor(bytes / 2)) {
-      file = await this.#pipeline.take(bytes);
+      file = await this.#preallocator.take(bytes);
     }
     if (file !== undefined) return file;
     throw new NoSpaceError('E_NO_SPACE', 'there is no space for another segment');

@@ -28,7 +28,7 @@ export type EtcdFiles = {
  * Exports the snapshot or data directory at `from` as files that a real etcd can import. Writes
  * them to `dir`, which must already exist.
  */
-export async function writeForEtcd(
+export async function exportForEtcd(
   from: string,
   dir: string,
   deps: { readonly clock: Clock; readonly logger: Logger },
@@ -43,7 +43,7 @@ export async function writeForEtcd(
   const nodes = allNodes.filter(({ path }) => path.startsWith(`${keysPrefix}/`));
   if (nodes.length === 0) return { snapshot, v2Keys: undefined, hasV2Users };
   const path = join(dir, 'v2-keys.json');
-  const text = `${JSON.stringify({ Root: buildSavedTree(nodes) })}\n`;
+  const text = `${JSON.stringify({ Root: buildLegacySnapshotTree(nodes) })}\n`;
   await writeFile(path, text, { mode: 0o600, flush: true });
   return { snapshot, v2Keys: { path, hidden: findHiddenPaths(nodes) }, hasV2Users };
 }
@@ -87,17 +87,17 @@ async function writeSnapshot(v3: V3Machine, path: string): Promise<void> {
 }
 
 /** A node in the snapshot format of etcd 0.4. */
-type SavedNode = {
+type LegacySnapshotNode = {
   readonly Value?: string;
   readonly ExpireTime?: string;
-  readonly Children?: Record<string, SavedNode>;
+  readonly Children?: Record<string, LegacySnapshotNode>;
 };
 
 /**
  * Builds the tree that `etcdctl import` reads. That command ignores directory TTLs. So if a
  * directory expires before a key inside it, the key gets the directory's expiration.
  */
-function buildSavedTree(nodes: readonly PlainNode[]): SavedNode {
+function buildLegacySnapshotTree(nodes: readonly PlainNode[]): LegacySnapshotNode {
   const root = { Children: emptyChildren(), earliestExpiration: Infinity };
   const dirs = new Map([[keysPrefix, root]]);
   for (const { path, value, expiration = Infinity } of nodes) {
@@ -117,8 +117,8 @@ function buildSavedTree(nodes: readonly PlainNode[]): SavedNode {
 }
 
 /** Creates an empty map of child nodes. It has no prototype, because a key may be named `__proto__`. */
-function emptyChildren(): Record<string, SavedNode> {
-  return Object.create(null) as Record<string, SavedNode>;
+function emptyChildren(): Record<string, LegacySnapshotNode> {
+  return Object.create(null) as Record<string, LegacySnapshotNode>;
 }
 
 function findHiddenPaths(nodes: readonly PlainNode[]): readonly string[] {

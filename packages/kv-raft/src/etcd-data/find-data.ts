@@ -41,7 +41,7 @@ const mebibyte = 1024 * 1024;
  * accepts. The result may point into `workDir`, an empty directory that the caller must keep until
  * the data is read. Rejects with EtcdDataError.
  */
-export async function findData(path: string, workDir: string): Promise<string> {
+export async function locateImportSource(path: string, workDir: string): Promise<string> {
   try {
     return statSync(path).isDirectory()
       ? findDataDir(path, workDir)

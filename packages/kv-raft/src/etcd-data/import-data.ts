@@ -10,12 +10,12 @@ import type { Clock, Logger } from '@corral/kit';
 import type { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { usersPath } from '../auth/auth-data.js';
 import { keysPrefix } from '../member/common/backend.js';
-import { firstTerm } from '../member/state/members.js';
+import { bootstrapTerm } from '../member/state/members.js';
 import { EtcdDataError } from './errors.js';
-import { findData } from './find-data.js';
+import { locateImportSource } from './find-data.js';
 import { readInitialData, v3SnapshotFileName } from './initial-data.js';
 import type { InitialData } from './initial-data.js';
-import { createMemberFromContent } from './new-member.js';
+import { createMemberFromState } from './new-member.js';
 import { isEtcdData } from './detect.js';
 import { rejectRunningEtcd } from './import-checks.js';
 import { resolveMemberDirs } from './state.js';
@@ -59,7 +59,7 @@ export async function importData(path: string, deps: Dependencies): Promise<Impo
   mkdirSync(tmpdir(), { recursive: true });
   const workDir = mkdtempSync(join(tmpdir(), 'corral-data-'));
   try {
-    const dataPath = await findData(path, workDir);
+    const dataPath = await locateImportSource(path, workDir);
     const isFromEtcd = isEtcdData({ dataDir: dataPath });
     const mtimeBefore = isFromEtcd ? latestMtime(dataPath) : 0;
     if (isFromEtcd) rejectRunningEtcd({ dataDir: dataPath });
@@ -151,7 +151,7 @@ async function writeSeedDir(
   deps: Dependencies,
 ): Promise<void> {
   const id = '1';
-  const meta = { index: Math.max(index, 1), term: firstTerm, voters: [id] };
+  const meta = { index: Math.max(index, 1), term: bootstrapTerm, voters: [id] };
   const identity = { clusterId: id, memberId: id };
-  await createMemberFromContent({ dataDir: dir, ...deps }, { identity, meta, store, v3 });
+  await createMemberFromState({ dataDir: dir, ...deps }, { identity, meta, store, v3 });
 }

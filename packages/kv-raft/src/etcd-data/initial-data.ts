@@ -14,12 +14,12 @@ import { readMember } from '../disk/read-member.js';
 import { Applier } from '../member/state/applier.js';
 import { clusterPrefix } from '../member/common/backend.js';
 import { defaultWatchHistory } from '../config/limits.js';
-import { firstTerm } from '../member/state/members.js';
+import { bootstrapTerm } from '../member/state/members.js';
 import type { Members } from '../member/state/members.js';
 import { addMemberChange, encodeInitialSnapshot } from './new-member.js';
-import type { InitialContent } from './new-member.js';
+import type { InitialMemberState } from './new-member.js';
 import { isEtcdData } from './detect.js';
-import { EtcdState, formatEtcdName, readEtcdData, toMajorMinor } from './state.js';
+import { EtcdV2State, formatEtcdName, readEtcdData, toMajorMinor } from './state.js';
 import { readV3Data } from './v3-data.js';
 
 export type InitialData = {
@@ -86,20 +86,20 @@ function readSnapshotOrigin(snapshot: string): string {
 }
 
 /** Builds the initial state for the member described by `plan`. */
-export function buildInitialContent(
+export function buildInitialMemberState(
   { index, store, members, v3 }: InitialData,
   plan: BootstrapPlan & { readonly kind: 'new' },
-): InitialContent {
+): InitialMemberState {
   for (const { id, peerUrls } of plan.members) members.applyChange(addMemberChange(id, peerUrls));
   const voters = plan.members.map(({ id }) => id);
-  const meta = { index: Math.max(index, voters.length), term: firstTerm, voters };
+  const meta = { index: Math.max(index, voters.length), term: bootstrapTerm, voters };
   const content = { meta, store, v3 };
   const clusterId = clusterIdWithData(plan.clusterId, encodeInitialSnapshot(content));
   return { identity: { clusterId, memberId: plan.memberId }, ...content };
 }
 
 function emptyInitialData(): InitialData {
-  const { store, members } = new EtcdState();
+  const { store, members } = new EtcdV2State();
   return { index: 0, store, members, v3: undefined, origin: 'etcd' };
 }
 

@@ -5,7 +5,7 @@ import type { Entry } from '@corral/raft';
 import type { ServerConfig } from '../config/config.js';
 import { createMember } from '../disk/data-dir.js';
 import type { DataDirOptions, NewMember } from '../disk/data-dir.js';
-import { encodeChangeContext, firstTerm } from '../member/state/members.js';
+import { encodeChangeContext, bootstrapTerm } from '../member/state/members.js';
 import type { BootstrapPlan } from '../bootstrap/plan.js';
 
 export class InitialDataError extends CodedError<'E_INITIAL_DATA'> {}
@@ -38,8 +38,8 @@ async function initializeFromData(
   { path, bumpRevision, enableV3 }: Omit<InitConfig, 'initialData'> & { readonly path: string },
 ): Promise<void> {
   const { clock, logger } = options;
-  const { buildInitialContent, readInitialData } = await import('./initial-data.js');
-  const { createMemberFromContent } = await import('./new-member.js');
+  const { buildInitialMemberState, readInitialData } = await import('./initial-data.js');
+  const { createMemberFromState } = await import('./new-member.js');
   const data = await readInitialData(path, { skipsHash: false, bumpRevision, clock, logger }).catch(
     (error: unknown) => {
       throw new InitialDataError(
@@ -57,7 +57,7 @@ async function initializeFromData(
       { details: { path } },
     );
   }
-  await createMemberFromContent(options, buildInitialContent(data, plan));
+  await createMemberFromState(options, buildInitialMemberState(data, plan));
   logger.info('initializing the cluster from existing data', { path, v2Index: data.store.index });
 }
 
@@ -70,8 +70,14 @@ function buildInitialLog(plan: MemberPlan): NewMember {
   const entries = plan.members.map(({ id, peerUrls }, i): Entry => {
     const context = encodeChangeContext({ peerUrls, session: 0, sequence: 0 });
     const change = { kind: 'add', node: id, context } as const;
-    return { index: i + 1, term: firstTerm, kind: 'membership', data: new Uint8Array(0), change };
+    return {
+      index: i + 1,
+      term: bootstrapTerm,
+      kind: 'membership',
+      data: new Uint8Array(0),
+      change,
+    };
   });
-  const hardState = { term: firstTerm, vote: undefined, commit: entries.length };
+  const hardState = { term: bootstrapTerm, vote: undefined, commit: entries.length };
   return { identity, hardState, entries };
 }

@@ -8,7 +8,7 @@ import { clusterId, memberId } from '../member/common/ids.js';
 import { createMember } from '../disk/data-dir.js';
 import type { DataDirOptions } from '../disk/data-dir.js';
 import type { Member } from '../member/common/backend.js';
-import type { Machine } from '../member/state/machine.js';
+import type { StateMachine } from '../member/state/machine.js';
 import { clusterVersionCommand, encodeChangeContext } from '../member/state/members.js';
 import type { Identity } from '../disk/storage.js';
 import { clusterVersion } from '../config/version.js';
@@ -32,21 +32,21 @@ export async function createFromEtcd(
   replaceMembers(data, nodeId, urls);
   const [index, term] = [Math.max(1, data.index), Math.max(1, data.term)];
   const meta = { index, term, voters: [nodeId] };
-  await createMemberFromContent(options, { identity, meta, store: data.state.store, v3: data.v3 });
+  await createMemberFromState(options, { identity, meta, store: data.state.store, v3: data.v3 });
   return identity;
 }
 
-export type InitialContent = {
+export type InitialMemberState = {
   readonly identity: Identity;
   readonly meta: SnapshotMeta;
   readonly store: Store;
-  readonly v3: Pick<Machine, 'beginSnapshot'> | undefined;
+  readonly v3: Pick<StateMachine, 'beginSnapshot'> | undefined;
 };
 
 /** Creates a member whose log consists of a single snapshot of `content`. */
-export async function createMemberFromContent(
+export async function createMemberFromState(
   options: DataDirOptions,
-  content: InitialContent,
+  content: InitialMemberState,
 ): Promise<void> {
   const { identity, meta } = content;
   const chunks = encodeInitialSnapshot(content);
@@ -59,7 +59,7 @@ export function encodeInitialSnapshot({
   meta,
   store,
   v3,
-}: Omit<InitialContent, 'identity'>): Iterable<Uint8Array> {
+}: Omit<InitialMemberState, 'identity'>): Iterable<Uint8Array> {
   const extraSections =
     v3 === undefined ? [] : [{ tag: 'v3' as const, source: v3.beginSnapshot() }];
   const state = { index: meta.index, sessions: [] };

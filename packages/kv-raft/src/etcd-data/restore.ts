@@ -7,12 +7,12 @@ import type { Clock, Logger } from '@corral/kit';
 import { planNewCluster } from '../bootstrap/plan.js';
 import type { ServerConfig } from '../config/config.js';
 import { inspectDataDir } from '../disk/data-dir.js';
-import { acquireDataDir } from '../disk/acquire-data-dir.js';
+import { acquireDataDirLock } from '../disk/acquire-data-dir.js';
 import type { Identity } from '../disk/storage.js';
 import { EtcdDataError } from './errors.js';
-import { buildInitialContent, readInitialData } from './initial-data.js';
+import { buildInitialMemberState, readInitialData } from './initial-data.js';
 import type { InitialDataOptions } from './initial-data.js';
-import { createMemberFromContent } from './new-member.js';
+import { createMemberFromState } from './new-member.js';
 
 export type RestoreOptions = InitialDataOptions & {
   /** A snapshot, a backup, or a member's data directory, which may be in use. */
@@ -46,15 +46,15 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Identity
   if (walDir !== undefined) requireEmptyDir('wal-dir', walDir);
   if (!skipsHash) requireHash(path);
   const data = await readInitialData(path, { skipsHash, bumpRevision, clock, logger });
-  const content = buildInitialContent(data, plan);
+  const content = buildInitialMemberState(data, plan);
 
   const newDirs = [dataDir, walDir].filter((dir) => dir !== undefined && !existsSync(dir));
   const diskOptions = { dataDir, walDir, clock, logger, pid };
-  const lock = await acquireDataDir(diskOptions);
+  const lock = await acquireDataDirLock(diskOptions);
   try {
     // A concurrent restore may have finished first.
     if (inspectDataDir(dataDir).content !== 'empty') throw dirExistsError('data-dir', dataDir);
-    await createMemberFromContent(diskOptions, content).catch((error: unknown) => {
+    await createMemberFromState(diskOptions, content).catch((error: unknown) => {
       rmSync(join(dataDir, 'member.tmp'), { recursive: true, force: true });
       for (const dir of newDirs) rmSync(dir ?? '', { recursive: true, force: true });
       throw error;

@@ -80,11 +80,11 @@ type QueueJson = {
 };
 type EventJson = {
   readonly action: Event['action'];
-  readonly node: ViewJson;
-  readonly prevNode?: ViewJson;
+  readonly node: NodeViewJson;
+  readonly prevNode?: NodeViewJson;
   readonly refresh?: boolean;
 };
-type ViewJson = {
+type NodeViewJson = {
   readonly key: string;
   readonly value?: string;
   readonly dir?: boolean;
@@ -137,7 +137,7 @@ function toEvent({ action, node, prevNode, refresh = false }: EventJson): Event 
   };
 }
 
-function toNodeView(view: ViewJson): NodeView {
+function toNodeView(view: NodeViewJson): NodeView {
   const { key, value, dir = false, expiration, modifiedIndex, createdIndex } = view;
   const expirationMs = expiration === undefined ? undefined : parseGoTime(expiration);
   return {

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import { DiskError } from '../disk/errors.js';
-import { acquireDataDir } from '../disk/acquire-data-dir.js';
+import { acquireDataDirLock } from '../disk/acquire-data-dir.js';
 import type { StartOptions } from '../bootstrap/start-options.js';
 import { EtcdDataError } from './errors.js';
 import { createFromEtcd } from './new-member.js';
@@ -20,7 +20,7 @@ import {
 } from './import-checks.js';
 import type { ImportRecord } from './import-checks.js';
 import { hasV3Data, resolveMemberDirs, formatEtcdName, readEtcdData } from './state.js';
-import type { EtcdData, ReadV3 } from './state.js';
+import type { EtcdData, V3DataReader } from './state.js';
 
 /** The file in the new directory that records how much of etcd's log was imported. */
 const importRecordName = 'taken-over.json';
@@ -64,7 +64,7 @@ export async function importEtcdDataDir(options: StartOptions): Promise<MemberDi
  * Loads the reader for etcd's v3 data. Returns undefined if the v3 API is disabled, because the
  * member could not use that data.
  */
-async function loadV3Reader({ config, clock }: StartOptions): Promise<ReadV3 | undefined> {
+async function loadV3Reader({ config, clock }: StartOptions): Promise<V3DataReader | undefined> {
   if (!config.enableV3) return undefined;
   const { readV3Data } = await import('./v3-data.js');
   return (path, entries) => readV3Data(path, entries, clock);
@@ -83,7 +83,7 @@ async function createImportedMember(
   const newMember = { peerUrls: config.initialAdvertisePeerUrls, token: `corral ${data.memberId}` };
   let lock: { release(): void } | undefined;
   try {
-    lock = await acquireDataDir(diskOptions);
+    lock = await acquireDataDirLock(diskOptions);
     const record = JSON.stringify(createImportRecord(config, data));
     writeFileSync(join(dataDir, importRecordName), record, { mode: 0o600, flush: true });
     await createFromEtcd(diskOptions, data, newMember);

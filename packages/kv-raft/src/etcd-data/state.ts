@@ -42,14 +42,14 @@ const confChange = new MessageType('ConfChange', {
 });
 const changeType = { add: 0, remove: 1, update: 2, addLearner: 3 } as const;
 
-export class EtcdState {
+export class EtcdV2State {
   readonly store = new Store({
     namespaces: [clusterPrefix, keysPrefix],
     historyMax: defaultWatchHistory,
   });
   readonly members = new Members(this.store);
   /** The number of v3 requests seen. They are not applied here, because the v3 API has a separate store. */
-  v3Requests = 0;
+  v3RequestCount = 0;
 
   apply(entry: EtcdEntry): void {
     if (entry.type === entryType.normal) this.#applyRequest(entry.data);
@@ -60,7 +60,7 @@ export class EtcdState {
   #applyRequest(data: Buffer): void {
     const request = readEtcdRequest(data);
     if (request === undefined) return;
-    if (request.kind === 'v3') this.v3Requests += 1;
+    if (request.kind === 'v3') this.v3RequestCount += 1;
     else if (request.kind === 'expire') this.store.expire(request.now);
     else if (!this.#isForUnknownMember(request)) {
       this.store.apply(request);
@@ -115,7 +115,7 @@ export class EtcdState {
 }
 
 export type EtcdData = {
-  readonly state: EtcdState;
+  readonly state: EtcdV2State;
   /** The member that owns the directory. In a backup, this ID matches none of the members. */
   readonly memberId: string;
   readonly members: readonly Member[];
@@ -131,7 +131,7 @@ export type EtcdData = {
 };
 
 /** Reads the v3 database at `path`, and applies the log entries that it does not contain yet. */
-export type ReadV3 = (path: string, entries: readonly EtcdEntry[]) => V3Machine;
+export type V3DataReader = (path: string, entries: readonly EtcdEntry[]) => V3Machine;
 
 /** Shortens a version such as "3.4.27" to "3.4". */
 export function toMajorMinor(version = ''): string | undefined {
@@ -151,7 +151,7 @@ export function formatEtcdName({ version }: Pick<EtcdData, 'version'>): string {
 export async function readEtcdData(
   dirs: MemberDirs,
   logger: Logger,
-  readV3?: ReadV3,
+  readV3?: V3DataReader,
 ): Promise<EtcdData> {
   try {
     return await readFiles(dirs, logger, readV3);
@@ -173,7 +173,7 @@ export async function readEtcdData(
 async function readFiles(
   dirs: MemberDirs,
   logger: Logger,
-  readV3: ReadV3 | undefined,
+  readV3: V3DataReader | undefined,
 ): Promise<EtcdData> {
   const { wal, snap } = resolveMemberDirs(dirs);
   // Check the version first, because a newer etcd's files may look corrupt. For example, 3.8 writes
@@ -192,7 +192,7 @@ async function readFiles(
       log.torn,
     );
   }
-  const state = new EtcdState();
+  const state = new EtcdV2State();
   if (snapshot !== undefined) state.store.load(snapshot.content);
   state.members.reload();
   applyAll(state, log, wal);
@@ -200,7 +200,7 @@ async function readFiles(
   const version = toMajorMinor(state.members.clusterVersion);
   rejectNewerVersion(dirs, version);
   const database = findDatabase(snap, snapshot?.index ?? 0);
-  const hasV3 = state.v3Requests > 0 || hasV3Data(database);
+  const hasV3 = state.v3RequestCount > 0 || hasV3Data(database);
   if (hasV3 && readV3 === undefined) {
     logger.warn(
       `${dirs.dataDir} also contains v3 keys, which are not imported: read them with ` +
@@ -297,7 +297,7 @@ function rejectNewerVersion({ dataDir }: MemberDirs, version: string | undefined
   );
 }
 
-function applyAll(state: EtcdState, log: EtcdLog, walDir: string): void {
+function applyAll(state: EtcdV2State, log: EtcdLog, walDir: string): void {
   for (const entry of log.entries) {
     try {
       state.apply(entry);

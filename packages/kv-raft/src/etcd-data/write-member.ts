@@ -12,7 +12,7 @@ import { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { segmentName } from '../disk/segment.js';
 import { snapshotName } from '../disk/snapshot-file.js';
 import { clusterId, memberId } from '../member/common/ids.js';
-import { firstTerm } from '../member/state/members.js';
+import { bootstrapTerm } from '../member/state/members.js';
 import { recordType } from './log-reader.js';
 import { encodeWalFile, encodeMessage } from './log-writer.js';
 
@@ -24,7 +24,7 @@ export type NewEtcdMember = {
   readonly token: string;
 };
 
-const memberChangeEntry = 1;
+const confChangeEntryType = 1;
 
 /** Creates an empty v3 state, for exporting a source that has only v2 data. */
 export function createEmptyV3Machine(clock: Clock): V3Machine {
@@ -48,7 +48,7 @@ export async function writeEtcdMember(
   for (const dir of [wal, snap]) await mkdir(dir, { recursive: true, mode: 0o700 });
   const node = members.find(({ name }) => name === localName)?.id ?? 0n;
   const cluster = BigInt(`0x${clusterId(members.map(({ id }) => id.toString(16)))}`);
-  const position = { index: members.length, term: firstTerm };
+  const position = { index: members.length, term: bootstrapTerm };
   const mode = 0o600;
   await writeFile(join(wal, segmentName(0, 0)), encodeInitialLog(members, { node, cluster }), {
     mode,
@@ -77,7 +77,7 @@ function encodeInitialLog(members: Members, { node, cluster }: Ids): Buffer {
   const commit = members.length;
   const entries = members.map((member, i) => {
     const change = encodeMessage({ 1: 0, 2: 0, 3: member.id, 4: formatMemberJson(member) });
-    const entry = { 1: memberChangeEntry, 2: firstTerm, 3: i + 1, 4: change };
+    const entry = { 1: confChangeEntryType, 2: bootstrapTerm, 3: i + 1, 4: change };
     return { type: recordType.entry, data: encodeMessage(entry) };
   });
   const voters = encodeConfState(members);
@@ -85,8 +85,11 @@ function encodeInitialLog(members: Members, { node, cluster }: Ids): Buffer {
     { type: recordType.metadata, data: encodeMessage({ 1: node, 2: cluster }) },
     { type: recordType.snapshot, data: encodeMessage({ 1: 0, 2: 0 }) },
     ...entries,
-    { type: recordType.state, data: encodeMessage({ 1: firstTerm, 2: members[0]?.id, 3: commit }) },
-    { type: recordType.snapshot, data: encodeMessage({ 1: commit, 2: firstTerm, 3: voters }) },
+    {
+      type: recordType.state,
+      data: encodeMessage({ 1: bootstrapTerm, 2: members[0]?.id, 3: commit }),
+    },
+    { type: recordType.snapshot, data: encodeMessage({ 1: commit, 2: bootstrapTerm, 3: voters }) },
   ]);
 }
 

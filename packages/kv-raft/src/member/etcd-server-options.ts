@@ -3,9 +3,9 @@
 import type { Clock, Logger } from '@corral/kit';
 import type { RaftConfig, RaftNode } from '@corral/raft';
 import type { Backend } from './common/backend.js';
-import type { Machine } from './state/machine.js';
+import type { StateMachine } from './state/machine.js';
 import type { MemberMetrics } from './common/member-metrics.js';
-import type { Failover } from '../config/failover.js';
+import type { FailoverMode } from '../config/failover.js';
 import type { RecoveredState, Storage } from '../disk/storage.js';
 import type { PeerAddress, Transport, TransportEvents } from '../peer/transport.js';
 
@@ -33,11 +33,11 @@ export type EtcdServerOptions = {
   readonly learnersMax?: number | undefined;
   /** How quorum reads are served: with ReadIndex, or as one log entry per read, as in etcd 2.3. */
   readonly quorumRead: 'index' | 'log';
-  readonly failover: Failover;
+  readonly failover: FailoverMode;
   /** How many past events are kept so that a watch can start at an earlier index. Defaults to 1,000, as in etcd. */
   readonly historyMax?: number;
   /** The v3 state machine. Without it, this member tells its peers that it supports only v2. */
-  readonly v3?: Machine | undefined;
+  readonly v3?: StateMachine | undefined;
   /** The etcd version that this member reports at /version. Defaults to 2.3. */
   readonly version?: string | undefined;
   /** Identifies this process's proposals. Must be unique across all members and all their restarts. */

@@ -7,7 +7,7 @@ import { alreadyBootstrappedError } from './common/ids.js';
 import { Applier } from './state/applier.js';
 import type { ApplyListener } from './state/applier.js';
 import type { Backend } from './common/backend.js';
-import { EtcdReads } from './requests/etcd-reads.js';
+import { EtcdReadQueue } from './requests/etcd-reads.js';
 import {
   EtcdFailover,
   QuickFailover,
@@ -15,17 +15,17 @@ import {
   peerSilenceTimeoutMs,
 } from './requests/failover.js';
 import type { FailoverPolicy } from './requests/failover.js';
-import { ForwardedChanges } from './membership/forwarded-changes.js';
-import { FullDisk } from './raft/full-disk.js';
+import { ChangeForwarder } from './membership/forwarded-changes.js';
+import { DiskFullHandler } from './raft/full-disk.js';
 import { MemberBackend } from './member-backend.js';
 import { MemberChanges } from './membership/member-changes.js';
 import { transferLeadership } from './raft/leadership-transfer.js';
 import { ConnectionUptime } from './membership/connection-uptime.js';
 import { Housekeeping } from './housekeeping.js';
-import { LeaderReads } from './requests/leader-reads.js';
+import { ReadIndexRouter } from './requests/leader-reads.js';
 import { KnownPeers } from './membership/known-peers.js';
-import { Leadership, shouldCampaignFirst } from './raft/leadership.js';
-import { firstTerm } from './state/members.js';
+import { LeaderTracker, shouldCampaignFirst } from './raft/leadership.js';
+import { bootstrapTerm } from './state/members.js';
 import { pendingBytesMax, requestTimeoutMs } from './common/limits.js';
 import { Proposals } from './requests/proposals.js';
 import { Proposer } from './requests/proposer.js';
@@ -38,7 +38,7 @@ import type { RequestId } from '../disk/request-codec.js';
 import { Snapshotter } from './raft/snapshotter.js';
 import type { EtcdServerOptions } from './etcd-server-options.js';
 import { FeatureGate } from './membership/feature-gate.js';
-import { supportedLevel } from '../disk/entry-level.js';
+import { supportedFormatLevel } from '../disk/entry-level.js';
 import type { HostMessage, PeerDownReason, Transport, TransportEvents } from '../peer/transport.js';
 import { catchUpEntries } from '../disk/storage.js';
 import type { RecoveredState } from '../disk/storage.js';
@@ -61,15 +61,15 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
    * The queues of linearizable reads. The `etcd` failover mode has one for v2 and one for v3.
    * Otherwise both APIs share one queue.
    */
-  readonly #allReads: ReadonlySet<ReadQueue>;
+  readonly #readQueues: ReadonlySet<ReadQueue>;
   readonly #failover: FailoverPolicy;
-  readonly #changes: MemberChanges;
-  readonly #forwardedChanges: ForwardedChanges;
-  readonly #leaderReads: LeaderReads;
-  readonly #leadership: Leadership;
+  readonly #memberChanges: MemberChanges;
+  readonly #changeForwarder: ChangeForwarder;
+  readonly #readIndexRouter: ReadIndexRouter;
+  readonly #leadership: LeaderTracker;
   readonly #housekeeping: Housekeeping;
-  readonly #fullDisk: FullDisk;
-  readonly #gate: FeatureGate;
+  readonly #diskFullHandler: DiskFullHandler;
+  readonly #featureGate: FeatureGate;
   readonly #knownPeers: KnownPeers;
   /** When the current connection to each peer was established. */
   readonly #connectedSince = new Map<NodeId, number>();
@@ -115,13 +115,13 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#knownPeers.scanEntries(entries);
     const gate = new FeatureGate({
       self,
-      level: supportedLevel(options.v3),
+      level: supportedFormatLevel(options.v3),
       applier,
       term: () => this.#core.term,
       logger,
       onLevel: (level) => this.transport.requireLevel?.(level),
     });
-    this.#gate = gate;
+    this.#featureGate = gate;
     if (snapshot !== undefined) applier.restore(snapshot.meta, snapshot.chunks);
 
     // Create the Raft core and the peer transport.
@@ -129,7 +129,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     const state = { hardState, entries, snapshot: snapshot?.meta };
     const core = options.makeCore?.(config, state) ?? new RaftNode(config, state);
     this.#core = core;
-    const leadership = new Leadership({ self, clock, logger, soft: core.status() });
+    const leadership = new LeaderTracker({ self, clock, logger, soft: core.status() });
     this.#leadership = leadership;
     const transport = options.makeTransport(this);
     this.transport = transport;
@@ -145,15 +145,15 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       clock,
       timeoutMs,
       nextRound: () => (round += 1),
-      requestReadIndex: (readRound: number) => this.#leaderReads.requestReadIndex(readRound),
+      requestReadIndex: (readRound: number) => this.#readIndexRouter.requestReadIndex(readRound),
       appliedIndex: () => applier.appliedIndex,
       metrics,
     };
     const reads = new ReadBarrier({ ...readOptions, retryMs: timing.readRetryMs });
-    const etcdReads = options.failover === 'etcd' ? new EtcdReads(readOptions) : undefined;
+    const etcdReads = options.failover === 'etcd' ? new EtcdReadQueue(readOptions) : undefined;
     const v3Reads = etcdReads ?? reads;
-    this.#allReads = new Set([reads, v3Reads]);
-    this.#leaderReads = new LeaderReads({ core, transport, reads: this.#allReads });
+    this.#readQueues = new Set([reads, v3Reads]);
+    this.#readIndexRouter = new ReadIndexRouter({ core, transport, reads: this.#readQueues });
     const changes = new MemberChanges({
       self,
       core,
@@ -166,13 +166,13 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       learnersMax: options.learnersMax,
       timeoutMs,
       gate,
-      takeSequence: () => proposals.takeSequence(),
+      allocateSequence: () => proposals.allocateSequence(),
       schedule,
-      sendToLeader: (leader, request) => this.#forwardedChanges.send(leader, request),
+      sendToLeader: (leader, request) => this.#changeForwarder.send(leader, request),
       connected: (id) => transport.connected(id),
       uptimeMs: (id) => this.#connectionUptime.uptimeMs(id),
     });
-    this.#changes = changes;
+    this.#memberChanges = changes;
 
     // Set up request forwarding to the leader, and failover for when the leader is lost.
     const connectedSince = this.#connectedSince;
@@ -200,7 +200,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       isSaving: () => this.#host.isSaving,
       retryProposal: (sequence, isLocal) => this.#failover.retryProposal(sequence, isLocal),
     });
-    this.#forwardedChanges = new ForwardedChanges({ transport, changes });
+    this.#changeForwarder = new ChangeForwarder({ transport, changes });
 
     // Create the background tasks and the loop that drives the core.
     this.#housekeeping = new Housekeeping({
@@ -229,7 +229,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       snapshotter: this.#snapshotter,
       listener: this,
     });
-    this.#fullDisk = new FullDisk({
+    this.#diskFullHandler = new DiskFullHandler({
       storage,
       logger,
       host: this.#host,
@@ -251,7 +251,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
         return transport.isSilent?.(id) === true ? 'silent' : (connectedSince.get(id) ?? 'silent');
       },
       isPublished: () => this.#housekeeping.isPublished,
-      isDiskFull: () => this.#fullDisk.isFull,
+      isDiskFull: () => this.#diskFullHandler.isFull,
       isRestoring: () => this.#host.isRestoring,
       schedule,
     });
@@ -315,12 +315,12 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   onTick(): void {
     this.#proposer.resume();
     this.#proposals.expire((proposal) => this.#failover.classifyProposalTimeout(proposal));
-    for (const reads of this.#allReads) {
+    for (const reads of this.#readQueues) {
       reads.expire((startedAt) => this.#failover.classifyReadTimeout(startedAt));
     }
-    this.#changes.expire();
+    this.#memberChanges.expire();
     this.#housekeeping.tick(this.#core);
-    this.#fullDisk.tick();
+    this.#diskFullHandler.tick();
     this.#campaignEarly();
   }
 
@@ -332,15 +332,15 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     // new leader. Do not flush now, or they would be sent twice.
     if (hasNewLeader && this.#options.failover === 'quick') return;
     this.#proposer.flush();
-    for (const reads of this.#allReads) reads.flush();
+    for (const reads of this.#readQueues) reads.flush();
     // Hold back membership changes until the committed ones are applied. Otherwise a leader would
     // validate them against an outdated member list, and could add a removed member back as a
     // voter.
-    if (!this.#host.hasStaleMembership) this.#changes.flush();
+    if (!this.#host.hasStaleMembership) this.#memberChanges.flush();
   }
 
   onNewEntries(entries: readonly Entry[]): void {
-    this.#gate.scanEntries(entries);
+    this.#featureGate.scanEntries(entries);
     if (this.#knownPeers.scanEntries(entries)) this.onClusterData();
   }
 
@@ -350,34 +350,34 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     if (change.lost) this.#failover.onLeaderLost();
     if (!change.elected) return;
     this.#proposer.resume();
-    this.#housekeeping.announce(soft.leader);
+    this.#housekeeping.maybePublish(soft.leader);
     this.#failover.onLeaderElected();
     if (soft.leader === this.memberId) {
       this.stats.reset();
-      this.#housekeeping.startLeading();
+      this.#housekeeping.onBecameLeader();
     }
     this.#host.schedule();
   }
 
   onRead(id: number, index: number): void {
-    this.#leaderReads.onCoreResult(id, index);
+    this.#readIndexRouter.onCoreResult(id, index);
   }
 
   onReadFailed(id: number): void {
-    this.#leaderReads.onCoreResult(id, undefined);
+    this.#readIndexRouter.onCoreResult(id, undefined);
   }
 
   onApplied(): void {
     // Publish the name and client URLs now rather than at the next tick, because clients are
     // waiting for this member to become ready.
-    if (!this.#housekeeping.isPublished) this.#housekeeping.announce(this.#core.leader);
-    for (const reads of this.#allReads) reads.onApplied();
+    if (!this.#housekeeping.isPublished) this.#housekeeping.maybePublish(this.#core.leader);
+    for (const reads of this.#readQueues) reads.onApplied();
   }
 
   onRestored(): void {
     this.#proposals.onRestored();
-    this.#changes.onRestored();
-    this.#gate.scanEntries([]);
+    this.#memberChanges.onRestored();
+    this.#featureGate.scanEntries([]);
   }
 
   onFatal(error: unknown): void {
@@ -400,7 +400,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     if (removed !== undefined && removed !== this.memberId)
       this.#knownPeers.onMemberRemoved(removed);
     this.onClusterData();
-    this.#changes.onApplied(change);
+    this.#memberChanges.onApplied(change);
     if (removed !== this.memberId) return;
     this.#proposals.onRemoved();
     this.onRemoved();
@@ -436,16 +436,16 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
         this.#proposer.onRejected(message.requestIds, message.reason);
         break;
       case 'proposeChange':
-        this.#forwardedChanges.onRequest(from, message);
+        this.#changeForwarder.onRequest(from, message);
         break;
       case 'changeAnswer':
-        this.#forwardedChanges.onResponse(message);
+        this.#changeForwarder.onResponse(message);
         break;
       case 'readIndex':
-        this.#leaderReads.onPeerRequest(from, message.round);
+        this.#readIndexRouter.onPeerRequest(from, message.round);
         break;
       case 'readIndexAnswer':
-        this.#leaderReads.onLeaderResponse(message.round, message.index);
+        this.#readIndexRouter.onLeaderResponse(message.round, message.index);
         break;
       default:
         message satisfies never;
@@ -472,7 +472,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
    * term of the last entry, because a vote alone raises the current term.
    */
   onStartedBefore(): void {
-    if (this.#core.lastTerm <= firstTerm) this.onFatal(alreadyBootstrappedError(this.memberId));
+    if (this.#core.lastTerm <= bootstrapTerm) this.onFatal(alreadyBootstrappedError(this.memberId));
   }
 
   onPeerUp(node: NodeId, level?: number): void {
@@ -480,7 +480,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#connectedSince.set(node, this.#options.clock.now());
     this.#connectionUptime.onPeerUp(node);
     this.#exitedPeers.delete(node);
-    if (level !== undefined) this.#gate.onPeerUp(node, level);
+    if (level !== undefined) this.#featureGate.onPeerUp(node, level);
     this.#core.reportReachable(node);
     this.#campaignEarly();
     this.#host.schedule();
@@ -490,7 +490,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#options.logger.info('peer is gone', { peer: node, reason });
     this.#connectedSince.delete(node);
     this.#connectionUptime.onPeerDown(node, reason);
-    this.#gate.onPeerDown(node);
+    this.#featureGate.onPeerDown(node);
     this.stats.onUnreachable(node);
     this.#core.reportUnreachable(node);
     if (node === this.#core.leader) this.#failover.onLeaderUnreachable();
@@ -519,7 +519,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   };
 
   #failAll(): void {
-    const queues = [this.#proposals, ...this.#allReads, this.#changes];
+    const queues = [this.#proposals, ...this.#readQueues, this.#memberChanges];
     for (const queue of queues) queue.failAll('E_RAFT_STOPPED');
   }
 

@@ -3,12 +3,12 @@
 // each task.
 import type { NodeId, RaftNode } from '@corral/raft';
 import type { Applier } from './state/applier.js';
-import { clusterVersionCommand, firstTerm, publishCommand } from './state/members.js';
+import { clusterVersionCommand, bootstrapTerm, publishCommand } from './state/members.js';
 import type { Capabilities } from './state/members.js';
 import type { Proposals } from './requests/proposals.js';
 import { clusterVersion, serverVersion } from '../config/version.js';
 import type { EtcdServerOptions } from './etcd-server-options.js';
-import { entryLevel, supportedLevel } from '../disk/entry-level.js';
+import { formatLevel, supportedFormatLevel } from '../disk/entry-level.js';
 
 export type HousekeepingOptions = {
   readonly memberId: NodeId;
@@ -46,21 +46,21 @@ export class Housekeeping {
   }
 
   tick({ leader, role }: Pick<RaftNode, 'leader' | 'role'>): void {
-    this.announce(leader);
+    this.maybePublish(leader);
     if (role === 'leader') this.#expireKeys();
     if (role === 'leader') this.#raiseVersion();
     this.#logVersionChange();
   }
 
   /** Publishes this member's name and client URLs, unless the cluster state already has them. */
-  announce(leader: NodeId | undefined): void {
+  maybePublish(leader: NodeId | undefined): void {
     // Do not publish until this member has saved an entry from a leader. A published member that
     // restarts without such an entry is assumed to have lost its data.
-    if (leader !== undefined && this.#options.applier.appliedTerm > firstTerm) this.#publish();
+    if (leader !== undefined && this.#options.applier.appliedTerm > bootstrapTerm) this.#publish();
   }
 
   /** Called when this member becomes leader. Sets the initial cluster version if there is none. */
-  startLeading(): void {
+  onBecameLeader(): void {
     const { applier, proposals } = this.#options;
     // Stop waiting for proposals from an earlier term. They may be lost, and would take long to
     // time out.
@@ -108,7 +108,7 @@ export class Housekeeping {
   #publish(): void {
     const { memberId: id, applier, proposals, clusterId } = this.#options;
     const { name, advertiseClientUrls, v3, version = serverVersion, logger } = this.#serverOptions;
-    const capabilities = { level: supportedLevel(v3), version };
+    const capabilities = { level: supportedFormatLevel(v3), version };
     const localMember = applier.members.get(id);
     if (localMember === undefined) return;
     const sortedUrls = [...advertiseClientUrls].sort();
@@ -182,7 +182,7 @@ function sameCapabilities(
   published: Capabilities | undefined,
   { level, version }: Capabilities,
 ): boolean {
-  return published?.level === level && (level === entryLevel.v2 || published.version === version);
+  return published?.level === level && (level === formatLevel.v2 || published.version === version);
 }
 
 /** Returns the lowest version with its patch number set to 0, or undefined if any version is unknown. */

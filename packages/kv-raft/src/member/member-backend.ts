@@ -10,20 +10,20 @@ import type {
   Member,
   MemberOutcome,
   ProposalOutcome,
-  RaftView,
+  RaftSummary,
   SelfStats,
   WriteOutcome,
 } from './common/backend.js';
 import { runtimeMemberId } from './common/ids.js';
 import type { EtcdServerOptions } from './etcd-server-options.js';
 import { transferLeadershipTo } from './raft/leadership-transfer.js';
-import type { Leadership } from './raft/leadership.js';
+import type { LeaderTracker } from './raft/leadership.js';
 import type { MemberChanges } from './membership/member-changes.js';
 import type { Proposals } from './requests/proposals.js';
 import type { RaftStats } from './raft/raft-stats.js';
 import type { ReadOutcome, ReadQueue } from './requests/read-barrier.js';
 import type { Request, V3Command } from '../disk/request-codec.js';
-import { countersView, raftStatusView, selfStatsView } from './server-views.js';
+import { collectCounters, formatRaftStatus, buildSelfStats } from './server-views.js';
 import { serverVersion } from '../config/version.js';
 
 export type BackendComponents = {
@@ -34,7 +34,7 @@ export type BackendComponents = {
   readonly reads: ReadQueue;
   readonly v3Reads: ReadQueue;
   readonly changes: MemberChanges;
-  readonly leadership: Leadership;
+  readonly leadership: LeaderTracker;
   readonly stats: RaftStats;
   readonly linkTo: Backend['linkTo'];
   readonly isPublished: () => boolean;
@@ -76,7 +76,7 @@ export class MemberBackend implements Backend {
     return { server, cluster: this.#components.applier.members.clusterVersion };
   }
 
-  get raft(): RaftView {
+  get raft(): RaftSummary {
     const { role } = this.#components.core;
     const { leaderlessSince } = this.#components.leadership;
     return {
@@ -192,7 +192,7 @@ export class MemberBackend implements Backend {
       startTime: this.#startTime,
       leaderSince: this.#components.leadership.leaderSinceWallTime,
     };
-    return selfStatsView(identity, this.#components.stats);
+    return buildSelfStats(identity, this.#components.stats);
   }
 
   followerStats(): readonly FollowerStats[] {
@@ -201,7 +201,7 @@ export class MemberBackend implements Backend {
   }
 
   counters(): ReadonlyMap<string, number> {
-    return countersView({
+    return collectCounters({
       status: this.#components.core.status(),
       leaderChanges: this.#components.leadership.changeCount,
       pendingProposals: this.#components.proposals.size,
@@ -211,7 +211,7 @@ export class MemberBackend implements Backend {
   }
 
   raftStatus(): Readonly<Record<string, unknown>> {
-    return raftStatusView(this.#components.core.status());
+    return formatRaftStatus(this.#components.core.status());
   }
 
   setLogLevel(level: 'debug' | 'info' | 'warn' | 'error'): void {

@@ -8,7 +8,7 @@ import type { Storage } from '../disk/storage.js';
 const capitalize = (word: string): string => word.slice(0, 1).toUpperCase() + word.slice(1);
 
 /** The `raft.status` variable of `/debug/vars`, with etcd's field names. */
-export function raftStatusView(status: Status): Readonly<Record<string, unknown>> {
+export function formatRaftStatus(status: Status): Readonly<Record<string, unknown>> {
   const progress = Object.fromEntries(
     [...status.progress].map(([id, { match, next, state }]) => [
       id,
@@ -29,7 +29,7 @@ export function raftStatusView(status: Status): Readonly<Record<string, unknown>
 }
 
 /** Gauges and counters under etcd's metric names. Corral's own metrics start with `corral_`. */
-export function countersView(state: {
+export function collectCounters(state: {
   readonly status: Status;
   readonly leaderChanges: number;
   readonly pendingProposals: number;
@@ -53,7 +53,7 @@ export function countersView(state: {
 }
 
 /** The data of `/v2/stats/self`. Times are wall-clock milliseconds, and rates are per second. */
-export function selfStatsView(
+export function buildSelfStats(
   identity: Pick<SelfStats, 'name' | 'id' | 'startTime' | 'leaderSince'>,
   stats: RaftStats,
 ): SelfStats {

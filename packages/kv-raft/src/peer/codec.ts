@@ -10,7 +10,7 @@ import {
   writeUint64,
 } from '../disk/entry-codec.js';
 import type { HostMessage } from './transport.js';
-import { entryLevel } from '../disk/entry-level.js';
+import { formatLevel } from '../disk/entry-level.js';
 import { FrameError } from './frame.js';
 
 /** The type byte of each kind of frame. These values are part of the wire format. */
@@ -38,7 +38,7 @@ export const frameType = {
 } as const;
 
 /** An encoded frame. Its `parts` are written in sequence, without being copied. */
-export type Encoded = { readonly type: number; readonly parts: readonly Uint8Array[] };
+export type EncodedFrame = { readonly type: number; readonly parts: readonly Uint8Array[] };
 
 /** The first frame of a connection, sent by the dialer. */
 export type Hello = {
@@ -92,25 +92,27 @@ export type HelloRejectionReason =
 
 /** Builds the `level` field of a handshake. A v2-only member omits it, as older releases do. */
 export function encodeLevel(level: number): { readonly level?: number } {
-  return level > entryLevel.v2 ? { level } : {};
+  return level > formatLevel.v2 ? { level } : {};
 }
 
 /** Reads the entry level from a hello or its response. */
 export function decodeLevel({ level }: { readonly level?: unknown }): number {
-  return typeof level === 'number' ? level : entryLevel.v2;
+  return typeof level === 'number' ? level : formatLevel.v2;
 }
 
-const empty = new Uint8Array(0);
+const emptyBytes = new Uint8Array(0);
 
-export function encodeJson(type: number, value: Hello | HelloResponse): Encoded {
+export function encodeJson(type: number, value: Hello | HelloResponse): EncodedFrame {
   return { type, parts: [Buffer.from(JSON.stringify(value))] };
 }
 
 export function decodeHello(payload: Buffer): Hello {
   const hello = parseJson(payload) as Partial<Hello>;
-  if (typeof hello.from !== 'string' || typeof hello.to !== 'string') throw malformed('hello');
-  if (typeof hello.clusterId !== 'string') throw malformed('hello');
-  if (hello.snapshot !== undefined && !isSnapshotOffer(hello.snapshot)) throw malformed('hello');
+  if (typeof hello.from !== 'string' || typeof hello.to !== 'string')
+    throw malformedFrameError('hello');
+  if (typeof hello.clusterId !== 'string') throw malformedFrameError('hello');
+  if (hello.snapshot !== undefined && !isSnapshotOffer(hello.snapshot))
+    throw malformedFrameError('hello');
   return hello as Hello;
 }
 
@@ -129,12 +131,12 @@ function isIdList(ids: unknown): boolean {
 
 export function decodeHelloResponse(payload: Buffer): HelloResponse {
   const response = parseJson(payload) as Partial<HelloResponse>;
-  if (typeof response.ok !== 'boolean') throw malformed('handshake response');
+  if (typeof response.ok !== 'boolean') throw malformedFrameError('handshake response');
   return response as HelloResponse;
 }
 
 /** Encodes a Raft message. Snapshots are sent on separate connections. */
-export function encodeMessage(message: Exclude<Message, { kind: 'snapshot' }>): Encoded {
+export function encodeMessage(message: Exclude<Message, { kind: 'snapshot' }>): EncodedFrame {
   const { term } = message;
   switch (message.kind) {
     case 'voteRequest': {
@@ -152,7 +154,7 @@ export function encodeMessage(message: Exclude<Message, { kind: 'snapshot' }>): 
     }
     case 'append': {
       const head = pack([term, message.prevIndex, message.prevTerm, message.commit]);
-      const block = message.entries.length === 0 ? empty : encodeEntries(message.entries);
+      const block = message.entries.length === 0 ? emptyBytes : encodeEntries(message.entries);
       return { type: frameType.append, parts: [head, block] };
     }
     case 'appendReply': {
@@ -176,7 +178,7 @@ export function encodeMessage(message: Exclude<Message, { kind: 'snapshot' }>): 
   }
 }
 
-export function encodeHostMessage(message: HostMessage): Encoded {
+export function encodeHostMessage(message: HostMessage): EncodedFrame {
   switch (message.kind) {
     case 'propose':
     case 'handOn':
@@ -263,7 +265,7 @@ export function decodeHostMessage(type: number, payload: Buffer): HostMessage | 
     case frameType.proposalRefused: {
       const count = readUint64(readBytes(payload, 0, 8), 0);
       const requestIds: number[] = [];
-      if (8 + 8 * count > payload.length) throw malformed('proposal rejection');
+      if (8 + 8 * count > payload.length) throw malformedFrameError('proposal rejection');
       for (let i = 0; i < count; i += 1) requestIds.push(readUint64(payload, 8 + 8 * i));
       const reason = payload.toString('utf8', 8 + 8 * count);
       return { kind: 'proposalRefused', requestIds, reason };
@@ -318,7 +320,7 @@ function lengthPrefixed(data: Uint8Array): readonly Uint8Array[] {
   return [head, data];
 }
 
-function encodeNumbers(type: number, values: readonly number[]): Encoded {
+function encodeNumbers(type: number, values: readonly number[]): EncodedFrame {
   return { type, parts: [pack(values)] };
 }
 
@@ -331,13 +333,13 @@ function pack(values: readonly number[]): Buffer {
 type UnpackedFields = readonly [number, number, number, number, number];
 
 function unpack(payload: Buffer, count: number): UnpackedFields {
-  if (payload.length !== count * 8) throw malformed('message');
+  if (payload.length !== count * 8) throw malformedFrameError('message');
   const field = (i: number): number => (i < count ? readUint64(payload, i * 8) : 0);
   return [field(0), field(1), field(2), field(3), field(4)];
 }
 
 function readBytes(payload: Buffer, offset: number, length: number): Buffer {
-  if (offset + length > payload.length) throw malformed('message');
+  if (offset + length > payload.length) throw malformedFrameError('message');
   return payload.subarray(offset, offset + length);
 }
 
@@ -349,6 +351,6 @@ function parseJson(payload: Buffer): unknown {
   }
 }
 
-function malformed(subject: string): FrameError {
+function malformedFrameError(subject: string): FrameError {
   return new FrameError('E_PEER_FRAME', `a frame does not contain a well-formed ${subject}`);
 }

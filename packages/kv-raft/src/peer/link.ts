@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
-import type { Encoded } from './codec.js';
+import type { EncodedFrame } from './codec.js';
 import { frameType } from './codec.js';
 import { FrameReader, encodeFrameHeader } from './frame.js';
 import { handshakeTimeoutMs, discardSocket } from './handshake.js';
@@ -101,7 +101,7 @@ export class Link {
    * Sends frames. All frames of one event-loop iteration share one socket write, because each write
    * has a high fixed cost.
    */
-  send(frames: readonly Encoded[]): void {
+  send(frames: readonly EncodedFrame[]): void {
     if (this.#isClosed) return;
     const { socket, clock, metrics } = this.#options;
     this.#lastSentAt = clock.now();

@@ -6,7 +6,7 @@ import { backoff, errorMessage } from '@corral/kit';
 import type { Clock, DialOptions, Logger, Prng, Timer } from '@corral/kit';
 import type { NodeId } from '@corral/raft';
 import type { PeerAddress, PeerDownReason, PeerStats } from './transport.js';
-import type { Encoded, Hello, HelloResponse } from './codec.js';
+import type { EncodedFrame, Hello, HelloResponse } from './codec.js';
 import { encodeLevel } from './codec.js';
 import { dialPeer, discardSocket } from './handshake.js';
 import { v3Requirement } from '../disk/entry-level.js';
@@ -38,7 +38,7 @@ export type PeerConnectionOptions = {
   readonly onRemoved: () => void;
 };
 
-const redialFirstMs = 5;
+const redialInitialMs = 5;
 const redialMaxMs = 100;
 const clockDifferenceMaxMs = 1_000;
 /**
@@ -51,7 +51,7 @@ export class PeerConnection {
   readonly #options: PeerConnectionOptions;
   readonly #redialBackoff: { next(): number; reset(): void };
   #urls: readonly string[] = [];
-  #hasStarted = false;
+  #peerHasStarted = false;
   #nextUrlIndex = 0;
   #link: Link | undefined;
   #dialingSocket: Socket | undefined;
@@ -71,16 +71,21 @@ export class PeerConnection {
   #wentSilent = false;
   /** Whether this member has redialed without backoff after a failed dial. This is allowed once per disconnect. */
   #hasRedialedImmediately = false;
-  #upSince = 0;
+  #connectedAt = 0;
   #linkLevel = 0;
   /** The traffic totals of closed links. */
-  readonly #pastTraffic = { sentMessages: 0, sentBytes: 0, receivedMessages: 0, receivedBytes: 0 };
+  readonly #closedLinkTraffic = {
+    sentMessages: 0,
+    sentBytes: 0,
+    receivedMessages: 0,
+    receivedBytes: 0,
+  };
 
   constructor(options: PeerConnectionOptions) {
     this.#options = options;
     const { prng } = options;
     this.#redialBackoff = backoff({
-      firstMs: redialFirstMs,
+      firstMs: redialInitialMs,
       maxMs: redialMaxMs,
       jitter: 0.3,
       prng,
@@ -104,11 +109,11 @@ export class PeerConnection {
   setAddress({ peerUrls: urls, hasStarted = false }: Omit<PeerAddress, 'id'>): void {
     const previousUrls = this.#urls;
     this.#urls = urls;
-    this.#hasStarted = hasStarted;
+    this.#peerHasStarted = hasStarted;
     if (previousUrls.length === 0 && urls.length > 0 && this.#link === undefined) this.#dial();
   }
 
-  send(frames: readonly Encoded[]): void {
+  send(frames: readonly EncodedFrame[]): void {
     if (this.#link !== undefined) this.#link.send(frames);
     else for (const { type } of frames) this.#options.metrics?.recordFailure(type);
   }
@@ -152,7 +157,7 @@ export class PeerConnection {
     }
     const wallTime = this.#options.clock.wallTime();
     respond({ ok: true, wallTime, ...this.#handshakeFields(), ...abandonedDialField });
-    this.#adopt(socket, rest, level);
+    this.#attachLink(socket, rest, level);
   }
 
   /**
@@ -169,10 +174,10 @@ export class PeerConnection {
     return {
       id: this.#options.id,
       up: link !== undefined,
-      sentMessages: this.#pastTraffic.sentMessages + (link?.sentMessages ?? 0),
-      sentBytes: this.#pastTraffic.sentBytes + (link?.sentBytes ?? 0),
-      receivedMessages: this.#pastTraffic.receivedMessages + (link?.receivedMessages ?? 0),
-      receivedBytes: this.#pastTraffic.receivedBytes + (link?.receivedBytes ?? 0),
+      sentMessages: this.#closedLinkTraffic.sentMessages + (link?.sentMessages ?? 0),
+      sentBytes: this.#closedLinkTraffic.sentBytes + (link?.sentBytes ?? 0),
+      receivedMessages: this.#closedLinkTraffic.receivedMessages + (link?.receivedMessages ?? 0),
+      receivedBytes: this.#closedLinkTraffic.receivedBytes + (link?.receivedBytes ?? 0),
       failures: this.#failures,
     };
   }
@@ -186,7 +191,7 @@ export class PeerConnection {
   #handshakeFields(): Pick<Hello, 'level' | 'hasStarted'> {
     return {
       ...encodeLevel(this.#options.level),
-      ...(this.#hasStarted ? { hasStarted: true } : {}),
+      ...(this.#peerHasStarted ? { hasStarted: true } : {}),
     };
   }
 
@@ -239,7 +244,7 @@ export class PeerConnection {
           this.#warnOnClockDifference(result.clockDifferenceMs);
           if (result.hasStarted) this.#options.onStartedBefore();
           this.#peerAbandonedDial = result.abandonedDial;
-          this.#adopt(result.socket, result.rest, result.level);
+          this.#attachLink(result.socket, result.rest, result.level);
           return;
         }
         if (result.kind === 'outdated') {
@@ -263,7 +268,7 @@ export class PeerConnection {
           this.#options.onDown('lost');
         }
         if (result.kind === 'rejected') this.#onRejection(result.response);
-        if (result.kind === 'failed') this.#onFailure(url, result.reason);
+        if (result.kind === 'failed') this.#logDialFailure(url, result.reason);
         // If the peer was exiting, its listener is closed by now. Redial without a delay to find out.
         if (mayBeExiting && !this.#hasRedialedImmediately) {
           this.#hasRedialedImmediately = true;
@@ -316,13 +321,13 @@ export class PeerConnection {
   }
 
   /** Logs failed TLS dials, because a certificate problem will not go away on a retry. */
-  #onFailure(url: string, reason: string): void {
+  #logDialFailure(url: string, reason: string): void {
     if (!url.startsWith('https:') || this.#lastLoggedReason === reason) return;
     this.#lastLoggedReason = reason;
     this.#options.logger.warn('cannot connect to a peer', { url, reason });
   }
 
-  #adopt(socket: Socket, rest: Buffer, level: number): void {
+  #attachLink(socket: Socket, rest: Buffer, level: number): void {
     const { clock, electionTimeoutMs, silenceMs, metrics, onFrame, onPartialFrame, onUp, logger } =
       this.#options;
     const link: Link = new Link({
@@ -351,7 +356,7 @@ export class PeerConnection {
     this.#lastLoggedReason = '';
     this.#closedByPeer = false;
     this.#wentSilent = false;
-    this.#upSince = clock.now();
+    this.#connectedAt = clock.now();
     onUp(level);
     link.start(rest);
   }
@@ -368,7 +373,7 @@ export class PeerConnection {
     this.#hasRedialedImmediately = false;
     onDown(info.silent ? 'silent' : 'lost');
     // Back off if the connection closed right after it opened, to avoid a tight dial loop.
-    if (clock.now() - this.#upSince < redialMaxMs) {
+    if (clock.now() - this.#connectedAt < redialMaxMs) {
       this.#dialLater();
       return;
     }
@@ -378,10 +383,10 @@ export class PeerConnection {
   }
 
   #recordClosedLink(link: Link): void {
-    this.#pastTraffic.sentMessages += link.sentMessages;
-    this.#pastTraffic.sentBytes += link.sentBytes;
-    this.#pastTraffic.receivedMessages += link.receivedMessages;
-    this.#pastTraffic.receivedBytes += link.receivedBytes;
+    this.#closedLinkTraffic.sentMessages += link.sentMessages;
+    this.#closedLinkTraffic.sentBytes += link.sentBytes;
+    this.#closedLinkTraffic.receivedMessages += link.receivedMessages;
+    this.#closedLinkTraffic.receivedBytes += link.receivedBytes;
     this.#failures += 1;
   }
 }

@@ -29,10 +29,10 @@ import {
   encodeMessage,
   frameType,
 } from './codec.js';
-import type { Encoded, Hello, HelloResponse } from './codec.js';
+import type { EncodedFrame, Hello, HelloResponse } from './codec.js';
 import { encodeFrameHeader, magic } from './frame.js';
 import { discardSocket, readFirstFrame } from './handshake.js';
-import { entryLevel, v3Requirement } from '../disk/entry-level.js';
+import { formatLevel, v3Requirement } from '../disk/entry-level.js';
 import { PeerConnection } from './peer-connection.js';
 import { boundAddress } from './peer-listeners.js';
 import { PeerMetrics } from './peer-metrics.js';
@@ -85,7 +85,7 @@ export class PeerTransport implements Transport {
   #removed: ReadonlySet<NodeId> = new Set();
   #isClosed = false;
   /** The lowest entry level that peers must support. */
-  #levelMin: number = entryLevel.v2;
+  #levelMin: number = formatLevel.v2;
   #lastRejectionLoggedAt = -Infinity;
 
   constructor(options: PeerTransportOptions) {
@@ -112,7 +112,7 @@ export class PeerTransport implements Transport {
   }
 
   send(messages: readonly Message[]): void {
-    const perPeer = new Map<NodeId, Encoded[]>();
+    const perPeer = new Map<NodeId, EncodedFrame[]>();
     for (const message of messages) {
       if (message.kind === 'snapshot') {
         this.#sendSnapshot(message);

@@ -40,7 +40,7 @@ export async function sendSnapshot(options: {
   const onAbort = (): void => discardSocket(socket);
   signal.addEventListener('abort', onAbort, { once: true });
   socket.setTimeout(idleTimeoutMs, onAbort);
-  const stored = waitForStored(socket, connection.rest);
+  const stored = waitForSnapshotAck(socket, connection.rest);
   try {
     for await (const chunk of options.snapshots.read(options.meta)) {
       if (socket.destroyed) return false;
@@ -141,7 +141,7 @@ async function writeAll(
   for (const chunk of chunks.splice(0)) await writer.write(chunk);
 }
 
-function waitForStored(socket: Socket, rest: Buffer): Promise<boolean> {
+function waitForSnapshotAck(socket: Socket, rest: Buffer): Promise<boolean> {
   return new Promise((resolve) => {
     const reader = new FrameReader((type) => {
       if (type === frameType.snapshotStored) resolve(true);

@@ -1,6 +1,6 @@
 // Parsing of valid and malformed Authorization headers.
 import { describe, expect, it } from 'vitest';
-import { parseBasic } from '../../src/auth/basic.js';
+import { parseBasicAuth } from '../../src/auth/basic.js';
 
 function basicAuth(text: string | Buffer): string {
   return `Basic ${Buffer.from(text).toString('base64')}`;
@@ -18,7 +18,7 @@ describe('parseBasic', () => {
     [basicAuth('bob:a\0b'), { name: 'bob', password: 'a\0b' }],
     ['bASIC Ym9iOnB3', { name: 'bob', password: 'pw' }],
   ])('parses %j', (header, expected) => {
-    expect(parseBasic(header)).toEqual(expected);
+    expect(parseBasicAuth(header)).toEqual(expected);
   });
 
   it.each([
@@ -39,6 +39,6 @@ describe('parseBasic', () => {
     ['an overlong UTF-8 sequence', basicAuth(Buffer.from([0xc0, 0xba, 0x3a, 0x78]))],
     ['a lone surrogate', basicAuth(Buffer.from([0xed, 0xa0, 0x80, 0x3a]))],
   ])('rejects a header with %s', (_label, header) => {
-    expect(parseBasic(header)).toBeUndefined();
+    expect(parseBasicAuth(header)).toBeUndefined();
   });
 });

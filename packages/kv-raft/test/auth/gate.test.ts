@@ -1,8 +1,8 @@
 // Access decisions, including those made while users and roles change.
 import { describe, expect, it } from 'vitest';
 import { encodeRole, encodeUser } from '../../src/auth/auth-data.js';
-import { Gate } from '../../src/auth/gate.js';
-import { Passwords } from '../../src/auth/passwords.js';
+import { Authorizer } from '../../src/auth/gate.js';
+import { PasswordVerifier } from '../../src/auth/passwords.js';
 import { createAuthBackend, setKeyCommand } from '../support/auth-backend.js';
 import type { AuthBackend } from '../support/auth-backend.js';
 import { FakeHasher, fakeHash } from '../support/fake-hasher.js';
@@ -24,7 +24,7 @@ function setRole(name: string, ...patterns: string[]): ReturnType<typeof setKeyC
 }
 
 /** Auth is enabled. User bob may read /b*, and guests may read /g. */
-function createFixture(): { gate: Gate; backend: AuthBackend; hasher: FakeHasher } {
+function createFixture(): { gate: Authorizer; backend: AuthBackend; hasher: FakeHasher } {
   const backend = createAuthBackend();
   const hasher = new FakeHasher();
   backend.apply(setRole('b', '/b*'));
@@ -32,7 +32,10 @@ function createFixture(): { gate: Gate; backend: AuthBackend; hasher: FakeHasher
   backend.apply(setUser('bob', 'pw', 'gone', 'b'));
   backend.apply(setUser('root', 'r'));
   backend.apply(setKeyCommand('/2/enabled', 'true'));
-  const gate = new Gate(backend.auth, new Passwords(hasher, () => backend.auth.revision));
+  const gate = new Authorizer(
+    backend.auth,
+    new PasswordVerifier(hasher, () => backend.auth.revision),
+  );
   return { gate, backend, hasher };
 }
 
@@ -40,7 +43,7 @@ function basicAuth(name: string, password: string): string {
   return `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}`;
 }
 
-const readAccess = (key: string): Parameters<Gate['mayAccess']>[1] => {
+const readAccess = (key: string): Parameters<Authorizer['mayAccess']>[1] => {
   return { method: 'GET', key, recursive: false };
 };
 

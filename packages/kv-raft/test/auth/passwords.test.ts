@@ -1,18 +1,18 @@
 // Which passwords are passed to bcrypt, and which results are cached.
 import { describe, expect, it } from 'vitest';
-import { Passwords } from '../../src/auth/passwords.js';
+import { PasswordVerifier } from '../../src/auth/passwords.js';
 import { FakeHasher, fakeHash } from '../support/fake-hasher.js';
 
 function createFixture(): {
   hasher: FakeHasher;
-  passwords: Passwords;
+  passwords: PasswordVerifier;
   bumpRevision: () => void;
 } {
   const hasher = new FakeHasher();
   let revision = 1;
   return {
     hasher,
-    passwords: new Passwords(hasher, () => revision),
+    passwords: new PasswordVerifier(hasher, () => revision),
     bumpRevision: () => void (revision += 1),
   };
 }

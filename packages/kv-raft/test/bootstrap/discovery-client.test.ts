@@ -11,7 +11,7 @@ import {
 } from '@corral/server-kit/discovery';
 import type { DiscoveryOptions } from '@corral/server-kit/discovery';
 import { memberId } from '../../src/member/common/ids.js';
-import { exchange, sendForm, get, parseV2Response } from '../support/exchange.js';
+import { sendRawRequest, sendForm, get, parseV2Response } from '../support/exchange.js';
 import { startFakeHttp } from '../support/fake-http.js';
 import type { FakeResponse } from '../support/fake-http.js';
 import { startSingleMember, temporaryDirectory } from '../support/member.js';
@@ -300,7 +300,7 @@ describe('discovery against a real store', () => {
     const clusterPromise = waitForDiscoveredCluster(discoveryOptions(url, directory.path));
     const put = { method: 'PUT', path: '/v2/keys/tokens/T/1?value=n0=http://127.0.0.1:1' };
 
-    await exchange(store.url, put);
+    await sendRawRequest(store.url, put);
 
     expect([...(await clusterPromise)]).toEqual([['n0', ['http://127.0.0.1:1']]]);
     expect(parseV2Response(await get(url, '/v2/keys/tokens/T')).node?.nodes).toHaveLength(1);

@@ -5,20 +5,20 @@ import { join } from 'node:path';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { DataDirOptions } from '../../src/disk/data-dir.js';
-import { lockDirectory } from '../../src/disk/dir-lock.js';
+import { createPidLock } from '../../src/disk/dir-lock.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
-import { acquireDataDir } from '../../src/disk/acquire-data-dir.js';
+import { acquireDataDirLock } from '../../src/disk/acquire-data-dir.js';
 import { createStaleLock, runWithClock, disableSockets } from '../support/lock-holders.js';
 import { dataDirOptions } from '../support/storage-helpers.js';
 import { replaceBuiltin } from '../support/replace-builtin.js';
 import { createTestDir } from '../support/test-dir.js';
 
-type DirLock = Awaited<ReturnType<typeof acquireDataDir>>;
+type DirLock = Awaited<ReturnType<typeof acquireDataDirLock>>;
 
 const lockedError = { code: 'E_DATA_DIR_LOCKED' };
 
 async function acquire(dataDir: string, overrides: Partial<DataDirOptions> = {}): Promise<DirLock> {
-  const lock = await acquireDataDir(dataDirOptions(realDiskFs, { dataDir, ...overrides }));
+  const lock = await acquireDataDirLock(dataDirOptions(realDiskFs, { dataDir, ...overrides }));
   onTestFinished(() => lock.release());
   return lock;
 }
@@ -102,11 +102,11 @@ describe('locking a data directory', () => {
     disableSockets();
     const [firstDir, secondDir, walDir] = [createTestDir(), createTestDir(), createTestDir()];
     const paused = await acquire(firstDir, { walDir });
-    paused.confirm();
+    paused.assertHeld();
     const clock = new ManualClock();
     await runWithClock(clock, acquire(secondDir, { walDir, clock }));
 
-    expect(() => paused.confirm()).toThrow(
+    expect(() => paused.assertHeld()).toThrow(
       `no longer holds the lock on the data directory ${walDir}`,
     );
   });
@@ -125,13 +125,13 @@ describe('locking a data directory', () => {
 describe('compatibility with older versions that only know the PID lock', () => {
   it('never lets an older and a newer member hold the lock at the same time', async () => {
     const dataDir = createTestDir();
-    const legacyLock = lockDirectory(dataDir, process.pid);
+    const legacyLock = createPidLock(dataDir, process.pid);
 
     await expect(acquire(dataDir)).rejects.toMatchObject(lockedError);
     legacyLock.release();
     await acquire(dataDir);
 
-    expect(() => lockDirectory(dataDir, process.pid)).toThrow(expect.objectContaining(lockedError));
+    expect(() => createPidLock(dataDir, process.pid)).toThrow(expect.objectContaining(lockedError));
   });
 });
 

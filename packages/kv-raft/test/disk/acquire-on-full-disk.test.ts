@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it, vi } from 'vitest';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
-import { acquireDataDir } from '../../src/disk/acquire-data-dir.js';
+import { acquireDataDirLock } from '../../src/disk/acquire-data-dir.js';
 import { runWithClock, disableSockets } from '../support/lock-holders.js';
 import { systemError } from '../support/memory-disk.js';
 import { dataDirOptions } from '../support/storage-helpers.js';
@@ -66,7 +66,7 @@ async function startMember(
 ): Promise<StartResult> {
   const [clock, log] = [new ManualClock(), new RecordingLog()];
   const sleep = vi.spyOn(clock, 'sleep');
-  const acquirePromise = acquireDataDir(
+  const acquirePromise = acquireDataDirLock(
     dataDirOptions(realDiskFs, { dataDir, clock, logger: log }),
   );
   const countWarnings = (): number =>

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { silentLogger } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { claimDirectory } from '../../src/disk/claim.js';
-import type { Claim } from '../../src/disk/claim.js';
+import { acquireDirectoryLock } from '../../src/disk/claim.js';
+import type { DirectoryLock } from '../../src/disk/claim.js';
 import { createStaleLock, runWithClock, disableSockets } from '../support/lock-holders.js';
 import { systemError } from '../support/memory-disk.js';
 import { replaceBuiltin } from '../support/replace-builtin.js';
 import { createTestDir } from '../support/test-dir.js';
 
 type Claimant = {
-  readonly claim: Claim;
+  readonly claim: DirectoryLock;
   readonly clock: ManualClock;
   readonly lostErrors: unknown[];
 };
@@ -26,7 +26,13 @@ async function startClaimant(
 ): Promise<Claimant> {
   const [clock, lostErrors] = [new ManualClock(), [] as unknown[]];
   const onLost = (error: unknown): void => void lostErrors.push(error);
-  const claimPromise = claimDirectory(prefix, { dir, pid, clock, logger: silentLogger, onLost });
+  const claimPromise = acquireDirectoryLock(prefix, {
+    dir,
+    pid,
+    clock,
+    logger: silentLogger,
+    onLost,
+  });
   const claim = await runWithClock(clock, claimPromise, whileWaiting);
   onTestFinished(() => claim.release());
   return { claim, clock, lostErrors };
@@ -46,14 +52,14 @@ describe('a lock holder that proves it is alive with heartbeats', () => {
     disableSockets();
     const dir = createTestDir();
     const paused = await startClaimant(dir);
-    paused.claim.confirm();
+    paused.claim.assertHeld();
     const successor = await startClaimant(dir);
 
     await paused.clock.advance(ms);
     // So far only a heartbeat can have noticed the loss. `assertHeld` must notice it even if no time
     // has passed, because the clock may have been paused too.
     expect(paused.lostErrors).toHaveLength(ms === 0 ? 0 : 1);
-    expect(() => paused.claim.confirm()).toThrow('another process took over the directory');
+    expect(() => paused.claim.assertHeld()).toThrow('another process took over the directory');
     await paused.clock.advance(4_000);
 
     expect(paused.lostErrors).toMatchObject([{ code: 'E_DATA_DIR_LOCKED' }]);
@@ -61,7 +67,7 @@ describe('a lock holder that proves it is alive with heartbeats', () => {
     expect(readdirSync(dir), 'the files of the successor').toHaveLength(2);
     await successor.clock.advance(10_000);
     expect(successor.lostErrors).toEqual([]);
-    successor.claim.confirm();
+    successor.claim.assertHeld();
   });
 
   it('keeps the lock while it is alive, even if some heartbeats fail', async () => {
@@ -91,7 +97,7 @@ describe('a lock holder that proves it is alive with heartbeats', () => {
         return read(path);
       }) as typeof read;
     });
-    first.claim.confirm();
+    first.claim.assertHeld();
     shouldFail = false;
 
     first.claim.release();
@@ -108,7 +114,7 @@ it('never rechecks the lock if its holder proves liveness with a socket', async 
   rmSync(claimPath(dir));
 
   await clock.advance(10_000);
-  claim.confirm();
+  claim.assertHeld();
 
   expect(lostErrors).toEqual([]);
 });
@@ -118,7 +124,7 @@ describe('a directory whose lock holder was killed', () => {
     const dir = createTestDir();
     const successor = await startClaimant(dir, 8);
     const [marker = ''] = readdirSync(dir).filter((name) => name.endsWith('.socket'));
-    successor.claim.confirm();
+    successor.claim.assertHeld();
     rmSync(claimPath(dir));
     symlinkSync(marker, join(dir, `${await createStaleLock(dir)}.next`));
 

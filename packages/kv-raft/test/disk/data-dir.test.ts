@@ -3,7 +3,12 @@ import fs, { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { createMember, inspectDataDir, lockDataDir, openMember } from '../../src/disk/data-dir.js';
+import {
+  createMember,
+  inspectDataDir,
+  acquirePidLock,
+  openMember,
+} from '../../src/disk/data-dir.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { entries, entry, makeHardState, identity, formatEntries } from '../support/entries.js';
 import { MemoryDisk, systemError } from '../support/memory-disk.js';
@@ -23,7 +28,7 @@ function lock(
   pid = process.pid,
   logger = new RecordingLog(),
 ): { release(): void } {
-  return lockDataDir(dataDirOptions(realDiskFs, { dataDir, pid, logger }));
+  return acquirePidLock(dataDirOptions(realDiskFs, { dataDir, pid, logger }));
 }
 
 describe('data directory', () => {

@@ -3,7 +3,7 @@
 import fs, { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { lockDirectory, lockName } from '../../src/disk/dir-lock.js';
+import { createPidLock, lockName } from '../../src/disk/dir-lock.js';
 import { systemError } from '../support/memory-disk.js';
 import { replaceBuiltin } from '../support/replace-builtin.js';
 import { createTestDir } from '../support/test-dir.js';
@@ -20,12 +20,12 @@ function readHolder(dir: string): Record<string, unknown> {
 /** Writes a lock file called `name`, as if process `pid` had created it. */
 function writeLockFile(dir: string, name: string, pid: number, overrides: object = {}): void {
   const scratchDir = createTestDir();
-  lockDirectory(scratchDir, pid);
+  createPidLock(scratchDir, pid);
   writeFileSync(join(dir, name), JSON.stringify({ ...readHolder(scratchDir), ...overrides }));
 }
 
 function expectLockAcquired(dir: string): void {
-  const lock = lockDirectory(dir, process.pid);
+  const lock = createPidLock(dir, process.pid);
   expect(readHolder(dir)['pid']).toBe(process.pid);
   expect(readdirSync(dir)).toEqual([lockName]);
   lock.release();
@@ -34,7 +34,7 @@ function expectLockAcquired(dir: string): void {
 
 function expectLockRejected(dir: string, holderName = `process ${livePid}`): void {
   const filesBefore = readdirSync(dir);
-  expect(() => lockDirectory(dir, process.pid)).toThrow(
+  expect(() => createPidLock(dir, process.pid)).toThrow(
     `the data directory ${dir} is in use by ${holderName}. Stop that process first, or use a different data ` +
       'directory for this member',
   );
@@ -44,10 +44,10 @@ function expectLockRejected(dir: string, holderName = `process ${livePid}`): voi
 describe('lockDirectory', () => {
   it('rejects a second process, naming the holder, until the lock is released', () => {
     const dir = createTestDir();
-    const first = lockDirectory(dir, livePid);
+    const first = createPidLock(dir, livePid);
 
     expectLockRejected(dir);
-    expect(() => lockDirectory(dir, process.pid)).toThrow(
+    expect(() => createPidLock(dir, process.pid)).toThrow(
       expect.objectContaining({
         code: 'E_DATA_DIR_LOCKED',
         details: { folder: dir, pid: livePid },
@@ -61,7 +61,7 @@ describe('lockDirectory', () => {
 
   it('does not release a lock that another process now holds', () => {
     const dir = createTestDir();
-    const first = lockDirectory(dir, process.pid);
+    const first = createPidLock(dir, process.pid);
     writeLockFile(dir, lockName, livePid);
 
     first.release();
@@ -86,7 +86,7 @@ describe('lockDirectory', () => {
 
   it('takes over the lock of a zombie process', () => {
     const dir = createTestDir();
-    lockDirectory(dir, livePid);
+    createPidLock(dir, livePid);
     const path = `/proc/${livePid}/stat`;
     const zombieStat = readFileSync(path, 'utf8').replace(/\) \w /, ') Z ');
     replaceBuiltin(fs, 'readFileSync', (read) => {
@@ -170,7 +170,7 @@ describe('lockDirectory on a limited file system', () => {
   it.each(['EPERM', 'ENOTSUP', 'ENOSYS'])('works without hard links (%s)', (errno) => {
     const dir = createTestDir();
     failFsCall('linkSync', errno);
-    const first = lockDirectory(dir, livePid);
+    const first = createPidLock(dir, livePid);
 
     expectLockRejected(dir);
     first.release();
@@ -179,10 +179,10 @@ describe('lockDirectory on a limited file system', () => {
 
   it('skips the lock file on a full disk, but still fails if the directory is locked', () => {
     const [freeDir, heldDir] = [createTestDir(), createTestDir()];
-    lockDirectory(heldDir, livePid);
+    createPidLock(heldDir, livePid);
     failFsCall('writeFileSync', 'ENOSPC');
 
-    lockDirectory(freeDir, process.pid).release();
+    createPidLock(freeDir, process.pid).release();
 
     expectLockRejected(heldDir);
     expect(readdirSync(freeDir)).toEqual([]);
@@ -194,7 +194,7 @@ describe('lockDirectory on a limited file system', () => {
       const dir = createTestDir();
       failFsCall(call, 'EIO');
 
-      expect(() => lockDirectory(dir, process.pid)).toThrow('EIO');
+      expect(() => createPidLock(dir, process.pid)).toThrow('EIO');
       expect(readdirSync(dir)).toEqual([]);
     },
   );

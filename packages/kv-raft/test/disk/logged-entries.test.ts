@@ -2,7 +2,7 @@
 import { seededPrng } from '@corral/kit';
 import type { Entry } from '@corral/raft';
 import { expect, it } from 'vitest';
-import { LoggedEntries } from '../../src/disk/logged-entries.js';
+import { ReplayedEntries } from '../../src/disk/logged-entries.js';
 import { encodeEntries } from '../../src/disk/entry-codec.js';
 import { entries } from '../support/entries.js';
 
@@ -10,7 +10,7 @@ it('matches a plain array under random overwrites and resets', () => {
   for (let seed = 1; seed <= 60; seed += 1) {
     const prng = seededPrng(seed);
     let baseIndex = prng.below(5);
-    const logged = new LoggedEntries(baseIndex);
+    const logged = new ReplayedEntries(baseIndex);
     let model: Entry[] = [];
     for (let term = 1; term <= 20; term += 1) {
       if (prng.below(10) === 0) {
@@ -35,7 +35,7 @@ it('matches a plain array under random overwrites and resets', () => {
 });
 
 it('returns all entries after an index, and earlier ones only within the limits', () => {
-  const logged = new LoggedEntries(0);
+  const logged = new ReplayedEntries(0);
   const blocks = [1, 3, 5, 7, 9].map((firstIndex) =>
     encodeEntries(entries(firstIndex, firstIndex + 1, 1)),
   );
@@ -52,7 +52,7 @@ it('returns all entries after an index, and earlier ones only within the limits'
 });
 
 it('omits entries that a conflict or a snapshot replaced', () => {
-  const logged = new LoggedEntries(0);
+  const logged = new ReplayedEntries(0);
   for (const firstIndex of [1, 3, 5])
     logged.add(encodeEntries(entries(firstIndex, firstIndex + 1, 1)));
 
@@ -66,7 +66,7 @@ it('omits entries that a conflict or a snapshot replaced', () => {
 });
 
 it('rejects a block that would leave a gap', () => {
-  const logged = new LoggedEntries(7);
+  const logged = new ReplayedEntries(7);
   expect(() => logged.add(encodeEntries(entries(9, 9, 1)))).toThrow('entry 9 does not follow 7');
   logged.add(encodeEntries(entries(8, 9, 1)));
 
@@ -84,7 +84,7 @@ it.each([
   const content = Buffer.concat(blocks);
   const segment = Buffer.alloc(content.length + unusedBytes);
   segment.set(content);
-  const logged = new LoggedEntries(0);
+  const logged = new ReplayedEntries(0);
   let offset = 0;
   for (const { length } of blocks) logged.add(segment.subarray(offset, (offset += length)));
 
@@ -94,7 +94,7 @@ it.each([
 });
 
 it('decodes only the needed blocks, and does not re-encode their entries', () => {
-  const logged = new LoggedEntries(0);
+  const logged = new ReplayedEntries(0);
   const oldBlock = Buffer.from(encodeEntries(entries(1, 3, 1)));
   for (const block of [oldBlock, encodeEntries(entries(4, 6, 1))]) logged.add(block);
   oldBlock.fill(0xff);

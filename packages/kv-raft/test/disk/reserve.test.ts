@@ -1,6 +1,6 @@
 // Tests the disk space that a member reserves for a full disk.
 import { expect, it } from 'vitest';
-import { Reserve } from '../../src/disk/reserve.js';
+import { ReserveFile } from '../../src/disk/reserve.js';
 import { MemoryDisk } from '../support/memory-disk.js';
 
 const path = '/reserve';
@@ -15,7 +15,7 @@ it('writes a durable reserve of random bytes, replacing a leftover temporary fil
   const disk = new MemoryDisk();
   await writeFile(disk, '/reserve.tmp', Buffer.from('left'));
 
-  expect(await new Reserve(disk, '/', 4096).fill()).toBe(true);
+  expect(await new ReserveFile(disk, '/', 4096).fill()).toBe(true);
 
   const content = disk.bytes(path);
   expect(content).toHaveLength(4096);
@@ -31,7 +31,7 @@ it.each([
   const disk = new MemoryDisk();
   await writeFile(disk, path, content);
 
-  expect(await new Reserve(disk, '/', 4096).fill()).toBe(true);
+  expect(await new ReserveFile(disk, '/', 4096).fill()).toBe(true);
 
   expect(disk.bytes(path).equals(content)).toBe(isKept);
   expect(disk.openFiles.size).toBe(0);
@@ -45,7 +45,7 @@ it.each([
   if (oldContent !== undefined) await writeFile(disk, path, oldContent);
   disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
 
-  expect(await new Reserve(disk, '/', 4096).fill()).toBe(oldContent !== undefined);
+  expect(await new ReserveFile(disk, '/', 4096).fill()).toBe(oldContent !== undefined);
 
   expect(await disk.list('/')).toEqual(oldContent === undefined ? [] : ['reserve']);
 });
@@ -53,14 +53,14 @@ it.each([
 it('creates no file for a reserve of 0 bytes', async () => {
   const disk = new MemoryDisk();
 
-  expect(await new Reserve(disk, '/', 0).fill()).toBe(true);
+  expect(await new ReserveFile(disk, '/', 0).fill()).toBe(true);
 
   expect(await disk.list('/')).toEqual([]);
 });
 
 it('reports freed space only for the first release, even during a fill', async () => {
   const disk = new MemoryDisk();
-  const reserve = new Reserve(disk, '/', 4096);
+  const reserve = new ReserveFile(disk, '/', 4096);
   void reserve.fill();
 
   expect([await reserve.release(), await reserve.release()]).toEqual([true, false]);

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import { SegmentPipeline } from '../../src/disk/segment.js';
+import { SegmentPreallocator } from '../../src/disk/segment.js';
 import { MemoryDisk } from '../support/memory-disk.js';
 
-const path = `/wal/${SegmentPipeline.temporaryName}`;
+const path = `/wal/${SegmentPreallocator.temporaryName}`;
 
-async function createPipeline(disk: MemoryDisk, segmentBytes = 4096): Promise<SegmentPipeline> {
+async function createPipeline(disk: MemoryDisk, segmentBytes = 4096): Promise<SegmentPreallocator> {
   await disk.makeDirectory('/wal');
-  return new SegmentPipeline({
+  return new SegmentPreallocator({
     fs: disk,
     dir: '/wal',
     segmentBytes,

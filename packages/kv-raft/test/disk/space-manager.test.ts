@@ -1,7 +1,7 @@
 // Tests when `SpaceManager` stops reporting the disk as full.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { Reserve } from '../../src/disk/reserve.js';
+import { ReserveFile } from '../../src/disk/reserve.js';
 import { SpaceManager } from '../../src/disk/space-manager.js';
 import { MemoryDisk, systemError } from '../support/memory-disk.js';
 
@@ -13,7 +13,7 @@ function createSpaceManager(disk: MemoryDisk): {
   const [clock, states] = [new ManualClock(), [] as string[]];
   const onSpace = (state: string): void => void states.push(state);
   return {
-    space: new SpaceManager({ clock, reserve: new Reserve(disk, '/', 4096), onSpace }),
+    space: new SpaceManager({ clock, reserve: new ReserveFile(disk, '/', 4096), onSpace }),
     clock,
     states,
   };

@@ -3,7 +3,7 @@
 import type { SnapshotInProgress } from '@corral/store';
 import { describe, expect, it, vi } from 'vitest';
 import {
-  StateReader,
+  StateSnapshotReader,
   startStateSnapshot,
   hasExtraSections,
 } from '../../src/disk/state-snapshot.js';
@@ -33,7 +33,7 @@ function toStrings(chunks: Iterable<Uint8Array>): string[] {
 describe('state snapshots', () => {
   it('uses format 1 for v2-only state, and allows empty chunks', () => {
     const chunks = drain(startStateSnapshot(state, fakeMachineSnapshot('a', '', 'b')));
-    const reader = new StateReader(chunks);
+    const reader = new StateSnapshotReader(chunks);
 
     expect(hasExtraSections(chunks[0]!)).toBe(false);
     expect(reader.header).toEqual({ format: 1, ...state });
@@ -47,7 +47,7 @@ describe('state snapshots', () => {
       { tag: 'v2', source: fakeMachineSnapshot('f') },
     ] as const;
     const chunks = drain(startStateSnapshot(state, fakeMachineSnapshot('a', 'b'), extraSections));
-    const reader = new StateReader(chunks);
+    const reader = new StateSnapshotReader(chunks);
 
     expect(hasExtraSections(chunks[0]!)).toBe(true);
     expect(reader.header).toEqual({ format: 2, ...state });
@@ -90,7 +90,7 @@ describe('state snapshots', () => {
     ],
   ])('rejects a snapshot that %s', (_, chunks, message) => {
     const read = (): unknown => {
-      const reader = new StateReader(chunks.map((chunk) => Buffer.from(chunk)));
+      const reader = new StateSnapshotReader(chunks.map((chunk) => Buffer.from(chunk)));
       return [toStrings(reader.firstSection()), ...reader.remainingSections()];
     };
 

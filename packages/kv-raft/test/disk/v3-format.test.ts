@@ -3,7 +3,7 @@
 import type { Entry } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { Applier } from '../../src/member/state/applier.js';
-import { supportedLevel } from '../../src/disk/entry-level.js';
+import { supportedFormatLevel } from '../../src/disk/entry-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { noopListener, takeSnapshot } from '../support/applier-helpers.js';
 import { Counter, addCommand } from '../support/counter-machine.js';
@@ -128,5 +128,5 @@ describe('the WAL format level', () => {
 });
 
 it('supports only WAL format 1 without the v3 API, and all formats with it', () => {
-  expect([supportedLevel(undefined), supportedLevel({})]).toEqual([1, 3]);
+  expect([supportedFormatLevel(undefined), supportedFormatLevel({})]).toEqual([1, 3]);
 });

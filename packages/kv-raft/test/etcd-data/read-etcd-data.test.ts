@@ -129,7 +129,7 @@ describe.each([2, 3] as const)('reading the log of etcd %s', (version) => {
       '/queue/00000000000000000007=job 7 7',
       '/w=w 8 8',
     ]);
-    expect([data.state.store.index, data.state.v3Requests, data.index]).toEqual([12, 1, 18]);
+    expect([data.state.store.index, data.state.v3RequestCount, data.index]).toEqual([12, 1, 18]);
     expect(data.members.map(({ id }) => id)).toEqual([memberId.toString(16)]);
   });
 

@@ -19,7 +19,7 @@ import {
   startWithDataDir,
   writeFixture,
 } from '../support/etcd-data.js';
-import { exchange, sendForm, get, parseV2Response } from '../support/exchange.js';
+import { sendRawRequest, sendForm, get, parseV2Response } from '../support/exchange.js';
 import type { V2Node } from '../support/exchange.js';
 import { V3Client } from '../support/v3-client.js';
 import { cleanEnvironment, hasEtcd, hasEtcdctl, startEtcd } from '../support/programs.js';
@@ -68,7 +68,7 @@ describe.runIf(hasEtcd)('importing from a real etcd 3.4', { concurrent: true }, 
         `${watchPath}${before.tree.nodes![0]!.createdIndex! + 1}`,
       );
       const aliceHeaders = { Authorization: `Basic ${Buffer.from('alice:pw').toString('base64')}` };
-      const userResponse = await exchange(url, {
+      const userResponse = await sendRawRequest(url, {
         method: 'GET',
         path: '/v2/auth/users/alice',
         headers: aliceHeaders,
@@ -122,7 +122,7 @@ describe.runIf(hasEtcd)('importing from a real etcd 3.4', { concurrent: true }, 
     for (let i = 0; i < count; i += 1) {
       const [key, value] = [`k${i}`, 'v'.repeat(100)].map((text) => btoa(text));
       const body = JSON.stringify({ key, value });
-      await exchange(etcd.url, { method: 'POST', path: '/v3/kv/put', body });
+      await sendRawRequest(etcd.url, { method: 'POST', path: '/v3/kv/put', body });
     }
     await etcd.stop('SIGTERM');
     const log = new RecordingLog();

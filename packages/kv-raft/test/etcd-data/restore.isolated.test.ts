@@ -6,10 +6,10 @@ import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it, vi } from 'vitest';
 import { V3Machine } from '../../src/api/v3/machine/v3-machine.js';
 import { inUseError } from '../../src/disk/errors.js';
-import type { acquireDataDir } from '../../src/disk/acquire-data-dir.js';
+import type { acquireDataDirLock } from '../../src/disk/acquire-data-dir.js';
 import type * as InitialData from '../../src/etcd-data/initial-data.js';
 import { restoreSnapshot } from '../../src/etcd-data/restore.js';
-import { EtcdState } from '../../src/etcd-data/state.js';
+import { EtcdV2State } from '../../src/etcd-data/state.js';
 import { createTestDir } from '../support/test-dir.js';
 
 const otherRestore = vi.hoisted(() => ({ file: '', isRunning: false }));
@@ -17,7 +17,7 @@ const otherRestore = vi.hoisted(() => ({ file: '', isRunning: false }));
 vi.mock('../../src/etcd-data/initial-data.js', async (importOriginal) => ({
   ...(await importOriginal<typeof InitialData>()),
   readInitialData: (() => {
-    const { store, members } = new EtcdState();
+    const { store, members } = new EtcdV2State();
     const v3 = new V3Machine({ clock: new ManualClock(), defer: () => undefined });
     return Promise.resolve({ index: 0, store, members, v3, origin: 'etcd' });
   }) satisfies typeof InitialData.readInitialData,
@@ -29,8 +29,8 @@ vi.mock('../../src/disk/acquire-data-dir.js', () => ({
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, 'theirs');
     if (otherRestore.isRunning) return Promise.reject(inUseError(dataDir, 'process 7', 7));
-    return Promise.resolve({ confirm: () => undefined, release: () => undefined });
-  }) satisfies typeof acquireDataDir,
+    return Promise.resolve({ assertHeld: () => undefined, release: () => undefined });
+  }) satisfies typeof acquireDataDirLock,
 }));
 
 it.each([

@@ -15,7 +15,7 @@ import { seededPrng, silentLogger, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { backUp } from '../../src/backup/backup.js';
-import { acquireDataDir } from '../../src/disk/acquire-data-dir.js';
+import { acquireDataDirLock } from '../../src/disk/acquire-data-dir.js';
 import { segmentName } from '../../src/disk/segment.js';
 import { snapshotName } from '../../src/disk/snapshot-file.js';
 import { createFromEtcd } from '../../src/etcd-data/new-member.js';
@@ -205,7 +205,7 @@ it('does not back up into a directory that another process holds', async () => {
   const [dataDir, backupDir] = [join(dir, 'real'), join(dir, 'copy')];
   unpackFixture(dataDir);
   const deps = { clock: systemClock, logger: silentLogger, pid: process.pid };
-  const lock = await acquireDataDir({ dataDir: backupDir, ...deps });
+  const lock = await acquireDataDirLock({ dataDir: backupDir, ...deps });
   onTestFinished(() => lock.release());
 
   const backupPromise = backUp({

@@ -4,7 +4,7 @@ import { Agent, request as httpRequest } from 'node:http';
 import { connect } from 'node:net';
 import { poll, systemClock } from '@corral/kit';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { exchange } from '../support/exchange.js';
+import { sendRawRequest } from '../support/exchange.js';
 import { startSingleMember } from '../support/member.js';
 import type { TestMember } from '../support/member.js';
 
@@ -13,7 +13,7 @@ let member: TestMember;
 beforeEach(async () => {
   member = await startSingleMember();
   const put = (path: string, body = ''): Promise<{ readonly status: number }> =>
-    exchange(member.url, { method: 'PUT', path, body });
+    sendRawRequest(member.url, { method: 'PUT', path, body });
   const created = await put('/v2/auth/users/root', '{"user":"root","password":"right"}');
   const enabled = await put('/v2/auth/enable');
   expect([created.status, enabled.status]).toEqual([201, 200]);

@@ -8,7 +8,7 @@ import { Housekeeping } from '../../src/member/housekeeping.js';
 import { clusterVersionCommand, publishCommand } from '../../src/member/state/members.js';
 import type { ProposalOutcome } from '../../src/member/common/backend.js';
 import type { Proposals } from '../../src/member/requests/proposals.js';
-import { entryLevel } from '../../src/disk/entry-level.js';
+import { formatLevel } from '../../src/disk/entry-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import type { Request } from '../../src/disk/request-codec.js';
 import { noopListener } from '../support/applier-helpers.js';
@@ -55,7 +55,7 @@ class Fixture {
 
   /** Simulates the peer b2 publishing its version and client URLs. */
   publishPeer(version: string, clientUrls: readonly string[] = []): void {
-    const capabilities = { level: entryLevel.learners, version };
+    const capabilities = { level: formatLevel.learners, version };
     this.apply(publishCommand({ id: 'b2', name: 'two', clientUrls, capabilities }));
   }
 
@@ -121,11 +121,11 @@ describe("publishing a member's attributes", () => {
   it.each([
     ['the name', { name: 'other' }],
     ['the list of client URLs', { clientUrls: ['http://a:2379'] }],
-    ['the version', { capabilities: { level: entryLevel.learners, version: '3.4.0' } }],
-    ['the entry level', { capabilities: { level: entryLevel.v3, version: '3.5.0' } }],
+    ['the version', { capabilities: { level: formatLevel.learners, version: '3.4.0' } }],
+    ['the entry level', { capabilities: { level: formatLevel.v3, version: '3.5.0' } }],
   ])('is repeated if %s has changed since the last run', async (_label, previous) => {
     const fixture = new Fixture({ v3: new Counter(), version: '3.5.0' });
-    const capabilities = { level: entryLevel.learners, version: '3.5.0' };
+    const capabilities = { level: formatLevel.learners, version: '3.5.0' };
     const clientUrls = [...localClientUrls].sort();
     fixture.apply(publishCommand({ id: 'a1', name: 'one', clientUrls, capabilities, ...previous }));
 
@@ -165,12 +165,12 @@ describe("publishing a member's attributes", () => {
 describe('the cluster version', () => {
   it('is initialized by a new leader only while it is unset', async () => {
     const fixture = new Fixture();
-    fixture.housekeeping.startLeading();
+    fixture.housekeeping.onBecameLeader();
     const failedAttempt = await fixture.settle(false);
     const messagesAfterFailure = fixture.messages;
-    fixture.housekeeping.startLeading();
+    fixture.housekeeping.onBecameLeader();
     const retry = await fixture.settle();
-    fixture.housekeeping.startLeading();
+    fixture.housekeeping.onBecameLeader();
 
     expect([failedAttempt, messagesAfterFailure, retry]).toEqual([
       ['/0/version 2.3.0'],
@@ -241,7 +241,7 @@ describe('the cluster version', () => {
     fixture.tick('leader');
     await fixture.settle();
     fixture.tick('leader');
-    fixture.housekeeping.startLeading();
+    fixture.housekeeping.onBecameLeader();
     fixture.tick('leader');
     const proposals = await fixture.settle(false);
     fixture.tick('leader');
@@ -282,7 +282,7 @@ describe('key expiry', () => {
     const pendingCount = (await fixture.settle(false)).length;
     await fixture.clock.advance(500);
     fixture.tick('leader');
-    fixture.housekeeping.startLeading();
+    fixture.housekeeping.onBecameLeader();
     await fixture.clock.advance(500);
     fixture.tick('leader');
 

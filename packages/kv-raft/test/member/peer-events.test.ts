@@ -2,7 +2,7 @@
 // requests to the leader.
 import { describe, expect, it } from 'vitest';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import { entryLevel } from '../../src/disk/entry-level.js';
+import { formatLevel } from '../../src/disk/entry-level.js';
 import { publishCommand } from '../../src/member/state/members.js';
 import { Counter } from '../support/counter-machine.js';
 import { entry, counterEntry, removalEntry, setEntry } from '../support/entries.js';
@@ -85,9 +85,9 @@ describe("a member's updates to its transport", () => {
     await member.receiveEntries([counterEntry(4)]);
 
     expect([restarted.requiredLevels, before, member.requiredLevels]).toEqual([
-      [entryLevel.v3],
+      [formatLevel.v3],
       [],
-      [entryLevel.v3],
+      [formatLevel.v3],
     ]);
   });
 

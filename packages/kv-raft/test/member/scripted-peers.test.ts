@@ -1,7 +1,7 @@
 // Tests a single member whose peers are scripted: request timeouts, the effects of leader changes,
 // snapshots and disk failures, and shutdown.
 import { describe, expect, it } from 'vitest';
-import { entryLevel } from '../../src/disk/entry-level.js';
+import { formatLevel } from '../../src/disk/entry-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { Applier } from '../../src/member/state/applier.js';
 import { Counter, addCommand } from '../support/counter-machine.js';
@@ -236,7 +236,7 @@ describe('a member during leadership changes', () => {
     const writeV3 = () => peek(member.server.backend.writeV3(addCommand(1)));
     await member.becomeLeader();
     await member.receive({ ...appendAck, term: 6, index: 4 });
-    await member.connectPeer('b2', entryLevel.v2);
+    await member.connectPeer('b2', formatLevel.v2);
     const whileConnected = await writeV3();
     await member.disconnectPeer('b2');
 
@@ -250,8 +250,8 @@ describe('a member during leadership changes', () => {
   it('rejects v3 commands if the leader itself supports only v2', async () => {
     const member = new MemberHarness();
     await member.becomeLeader();
-    await member.connectPeer('b2', entryLevel.learners);
-    await member.connectPeer('c3', entryLevel.learners);
+    await member.connectPeer('b2', formatLevel.learners);
+    await member.connectPeer('c3', formatLevel.learners);
 
     const outcome = await peek(member.server.backend.writeV3(addCommand(1)));
 
@@ -395,7 +395,7 @@ describe('a snapshot from the leader', () => {
     await installLeaderSnapshot(member);
 
     expect(member.peerLists.at(-1)?.map(({ id }) => id)).toEqual(['b2']);
-    expect([member.removedIds, member.requiredLevels]).toEqual([['c3'], [entryLevel.v3]]);
+    expect([member.removedIds, member.requiredLevels]).toEqual([['c3'], [formatLevel.v3]]);
   });
 
   it('may contain a pending write, so a later removal reports its outcome as unknown', async () => {

@@ -1,7 +1,7 @@
 // Tests the Raft status and counters that a member reports at /debug/vars and /metrics.
 import type { Status } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
-import { countersView, raftStatusView } from '../../src/member/server-views.js';
+import { collectCounters, formatRaftStatus } from '../../src/member/server-views.js';
 
 const leaderless: Status = {
   id: 'a1',
@@ -62,7 +62,7 @@ describe('raftStatusView', () => {
       },
     ],
   ])('formats the status of %s with etcd’s field names', (_label, status, expected) => {
-    expect(raftStatusView(status)).toEqual({ ...common, ...expected });
+    expect(formatRaftStatus(status)).toEqual({ ...common, ...expected });
   });
 });
 
@@ -87,7 +87,7 @@ describe('countersView', () => {
     };
 
     const counters = [leader, leaderless].map((status) =>
-      Object.fromEntries(countersView({ ...state, status })),
+      Object.fromEntries(collectCounters({ ...state, status })),
     );
 
     expect(counters).toEqual([

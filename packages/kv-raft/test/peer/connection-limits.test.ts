@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { poll, systemClock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { exchange } from '../support/exchange.js';
+import { sendRawRequest } from '../support/exchange.js';
 import { dialRaw, helloBytes } from '../support/raw-peer.js';
 import type { RawConnection } from '../support/raw-peer.js';
 import { startPeer } from '../support/real-peers.js';
@@ -79,7 +79,7 @@ describe('HTTP on the peer port', () => {
     const slow = await dialRaw(a.port);
     slow.socket.write('GET /members HT');
     const idle = await dialRaw(a.port);
-    const fastRequest = exchange(a.url, { method: 'GET', path: '/members' });
+    const fastRequest = sendRawRequest(a.url, { method: 'GET', path: '/members' });
     expect((await fastRequest).status).toBe(404);
 
     await clock.advance(9_999);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { silentLogger, systemClock } from '@corral/kit';
 import { runBackup } from '../../src/backup/backup-command.js';
-import { lockDataDir, openMember } from '../../src/disk/data-dir.js';
+import { acquirePidLock, openMember } from '../../src/disk/data-dir.js';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import { sendForm, get, listMembers, parseV2Response } from '../support/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
@@ -46,7 +46,7 @@ it('backs up a running member with etcdctl, without disturbing it', async () => 
     logger: silentLogger,
     pid: process.pid,
   };
-  const lock = lockDataDir(options);
+  const lock = acquirePidLock(options);
   const opened = await openMember(options, () => lock.release());
   await opened.storage.close();
   const entryTexts = opened.recovered.entries.map(({ data }) =>

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import { unpackFixture, readV2State } from '../support/etcd-data.js';
-import { exchange, listMembers } from '../support/exchange.js';
+import { sendRawRequest, listMembers } from '../support/exchange.js';
 import { EtcdLogWriter, memberChange } from '../support/etcd-files.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { corralEtcdctl, run } from '../support/programs.js';
@@ -44,7 +44,7 @@ it('names the imported directories, not etcd’s originals, when the member is r
   const [member] = await listMembers(firstConfig!.url);
   const headers = { 'Content-Type': 'application/json' };
   const body = JSON.stringify({ peerURLs: [secondConfig!.peerUrl] });
-  await exchange(firstConfig!.url, { method: 'POST', path: '/v2/members', headers, body });
+  await sendRawRequest(firstConfig!.url, { method: 'POST', path: '/v2/members', headers, body });
   await using secondMember = spawnEtcd2([
     ...secondConfig!.args,
     '-initial-cluster-state',
@@ -53,7 +53,7 @@ it('names the imported directories, not etcd’s originals, when the member is r
   await secondMember.waitForLog('published');
 
   const removeRequest = { method: 'DELETE', path: `/v2/members/${member!.id}` };
-  const response = await exchange(secondConfig!.url, removeRequest);
+  const response = await sendRawRequest(secondConfig!.url, removeRequest);
 
   expect([response.status, response.body]).toEqual([204, '']);
   expect(await removedMember.waitForLog('the data-dir used by this member')).toMatchObject({

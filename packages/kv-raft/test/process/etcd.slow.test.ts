@@ -6,7 +6,7 @@ import { freePorts } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
-import { exchange, get } from '../support/exchange.js';
+import { sendRawRequest, get } from '../support/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
 import { createTestDir } from '../support/test-dir.js';
 import { V3Client } from '../support/v3-client.js';
@@ -80,7 +80,7 @@ describe('etcd with a configuration file', () => {
     expect((await get(metricsUrl, '/health?serializable=true')).status).toBe(200);
     const livez = await get(metricsUrl, '/livez');
     expect([livez.body, livez.headers['x-content-type-options']]).toEqual(['ok\n', 'nosniff']);
-    const headResponse = await exchange(metricsUrl, { method: 'HEAD', path: '/livez' });
+    const headResponse = await sendRawRequest(metricsUrl, { method: 'HEAD', path: '/livez' });
     expect([headResponse.status, headResponse.headers['allow']]).toEqual([405, 'GET']);
     expect((await get(metricsUrl, '/readyz?verbose')).body).toBe(`${verboseChecks}ok\n`);
     expect((await get(metricsUrl, '/readyz/none')).status).toBe(404);

@@ -7,7 +7,13 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { etcd2Bin, createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
-import { exchange, sendForm, get, listMembers, parseV2Response } from '../support/exchange.js';
+import {
+  sendRawRequest,
+  sendForm,
+  get,
+  listMembers,
+  parseV2Response,
+} from '../support/exchange.js';
 import { waitForStartup, singleMemberArgs, temporaryDirectory } from '../support/member.js';
 
 describe('etcd2 startup errors', () => {
@@ -199,9 +205,9 @@ describe('etcd2 shutdown', () => {
       const id = memberList.find((member) => member.name === name)!.id;
 
       const removeRequest = { method: 'DELETE', path: `/v2/members/${id}` };
-      const response = await exchange(memberConfigs[0]!.url, removeRequest);
+      const response = await sendRawRequest(memberConfigs[0]!.url, removeRequest);
       const exitCode = await removedMember.waitForExit();
-      const secondResponse = await exchange(memberConfigs[0]!.url, removeRequest);
+      const secondResponse = await sendRawRequest(memberConfigs[0]!.url, removeRequest);
 
       expect(response.status).toBe(204);
       expect(exitCode).toBe(code);

@@ -15,13 +15,13 @@ import { silentLogger, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runBackup } from '../../src/backup/backup-command.js';
-import { writeForEtcd } from '../../src/etcd-data/export-to-etcd.js';
+import { exportForEtcd } from '../../src/etcd-data/export-to-etcd.js';
 import { runRestore } from '../../src/etcd-data/restore-command.js';
 import { writeV2Data, readV2State, startWithDataDir } from '../support/etcd-data.js';
 import type { V2State } from '../support/etcd-data.js';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { MemberConfig } from '../support/etcd2.js';
-import { exchange, sendForm, get, parseV2Response } from '../support/exchange.js';
+import { sendRawRequest, sendForm, get, parseV2Response } from '../support/exchange.js';
 import type { V2Node } from '../support/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { hasEtcd, hasEtcdctl, corralEtcdctl, run, startEtcd } from '../support/programs.js';
@@ -151,7 +151,11 @@ describe('seeding a new cluster', () => {
     const putResponse = await sendForm(lastUrl, 'PUT', '/v2/keys/later', 'value=1');
     const aliceHeaders = { Authorization: `Basic ${btoa('alice:pw')}` };
     const path = '/v2/auth/users/alice';
-    const userResponse = await exchange(lastUrl, { method: 'GET', path, headers: aliceHeaders });
+    const userResponse = await sendRawRequest(lastUrl, {
+      method: 'GET',
+      path,
+      headers: aliceHeaders,
+    });
     expect(backupExitCode).toBe(0);
     expect(parseV2Response(putResponse).node!.createdIndex).toBeGreaterThan(v2Before.index);
     expect(JSON.parse(userResponse.body)).toMatchObject({
@@ -166,7 +170,7 @@ describe('seeding a new cluster', () => {
       const dir = join(directory.path, 'for-etcd');
       mkdirSync(dir);
       const deps = { clock: systemClock, logger: silentLogger };
-      const files = await writeForEtcd(join(directory.path, 'copy'), dir, deps);
+      const files = await exportForEtcd(join(directory.path, 'copy'), dir, deps);
       const dataDir = join(directory.path, 'etcd');
       const flags = ['snapshot', 'restore', files.snapshot!, '--data-dir', dataDir];
       expect(await run('etcdctl', flags, { ETCDCTL_API: '3' })).toMatchObject({ code: 0 });
@@ -179,7 +183,7 @@ describe('seeding a new cluster', () => {
       const laterDir = join(dir, 'later');
       mkdirSync(laterDir);
       const clock = { ...systemClock, wallTime: () => systemClock.wallTime() + 3_100_000_000_000 };
-      await writeForEtcd(join(directory.path, 'copy'), laterDir, { ...deps, clock });
+      await exportForEtcd(join(directory.path, 'copy'), laterDir, { ...deps, clock });
 
       using client = new V3Client(etcd.url);
       // `etcdctl import` ignores directory TTLs, so the export gives a key its directory's expiration.

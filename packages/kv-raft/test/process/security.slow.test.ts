@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { once } from 'node:events';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { exchange, formType, get } from '../support/exchange.js';
+import { sendRawRequest, formType, get } from '../support/exchange.js';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
 import { canSpawnEtcd2 } from '../support/process-cluster.js';
@@ -48,7 +48,7 @@ async function sendPartialRequest(url: string, text: string): Promise<Socket> {
 describe.runIf(canSpawnEtcd2)('member security', () => {
   it('makes its files inaccessible to other users, whatever the umask', async () => {
     const { url, dir } = await startMember(0o000);
-    await exchange(url, { method: 'PUT', path: '/v2/keys/a?value=1' });
+    await sendRawRequest(url, { method: 'PUT', path: '/v2/keys/a?value=1' });
 
     const fileModes = listModes(join(dir, 'one'));
 
@@ -60,7 +60,7 @@ describe.runIf(canSpawnEtcd2)('member security', () => {
     const { member, url } = await startMember();
     const canary = 'canary-7f3a9c';
     const putJson = (path: string, body: unknown) =>
-      exchange(url, {
+      sendRawRequest(url, {
         method: 'PUT',
         path,
         headers: { 'Content-Type': 'application/json' },
@@ -69,7 +69,7 @@ describe.runIf(canSpawnEtcd2)('member security', () => {
     const basicAuth = (password: string) =>
       `Basic ${Buffer.from(`root:${password}`).toString('base64')}`;
 
-    await exchange(url, {
+    await sendRawRequest(url, {
       method: 'PUT',
       path: '/config/local/log',
       body: '{"Level":"DEBUG"}',
@@ -82,15 +82,19 @@ describe.runIf(canSpawnEtcd2)('member security', () => {
     );
     const created = await putJson('/v2/auth/users/root', { user: 'root', password: canary });
     const mismatched = await putJson('/v2/auth/users/root', { user: 'other', password: canary });
-    await exchange(url, { method: 'PUT', path: '/v2/auth/enable' });
+    await sendRawRequest(url, { method: 'PUT', path: '/v2/auth/enable' });
     const headers = { Authorization: basicAuth(canary) };
-    const authorized = await exchange(url, { method: 'GET', path: '/v2/auth/users/root', headers });
-    const unauthorized = await exchange(url, {
+    const authorized = await sendRawRequest(url, {
+      method: 'GET',
+      path: '/v2/auth/users/root',
+      headers,
+    });
+    const unauthorized = await sendRawRequest(url, {
       method: 'GET',
       path: '/v2/auth/users/root',
       headers: { Authorization: basicAuth(`${canary}-wrong`) },
     });
-    const malformed = await exchange(url, {
+    const malformed = await sendRawRequest(url, {
       method: 'GET',
       path: '/v2/keys/a',
       headers: { Authorization: `Basic ${canary}` },
@@ -102,7 +106,7 @@ describe.runIf(canSpawnEtcd2)('member security', () => {
         '/v2/stats/self',
         '/v2/stats/store',
         '/v2/keys/?recursive=true',
-      ].map((path) => exchange(url, { method: 'GET', path, headers })),
+      ].map((path) => sendRawRequest(url, { method: 'GET', path, headers })),
     );
 
     expect([created.status, authorized.status, unauthorized.status]).toEqual([201, 200, 401]);
@@ -130,7 +134,7 @@ describe.runIf(canSpawnEtcd2)('member security', () => {
       ),
     );
 
-    const putResponse = await exchange(url, { method: 'PUT', path: '/v2/keys/b?value=1' });
+    const putResponse = await sendRawRequest(url, { method: 'PUT', path: '/v2/keys/b?value=1' });
     const getResponse = await get(url, '/v2/keys/b');
     const unfinishedKey = await get(url, '/v2/keys/a');
 

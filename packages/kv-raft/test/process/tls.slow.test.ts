@@ -1,7 +1,7 @@
 // Tests TLS in the built program. The other TLS tests run the sources, which load their modules
 // differently.
 import { readFileSync } from 'node:fs';
-import { Connections } from '@corral/etcd-client';
+import { HttpTransport } from '@corral/etcd-client';
 import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
@@ -16,7 +16,7 @@ it.runIf(hasOpenssl)('serves clients over TLS from the built etcd2', async () =>
   const args = memberConfig!.args.map((arg) => (arg === memberConfig!.url ? url : arg));
   await using etcd2 = spawnEtcd2([...args, '-cert-file', cert, '-key-file', key]);
   await etcd2.waitForLog('ready to serve client requests');
-  const connections = new Connections({ ca: [readFileSync(ca.cert, 'utf8')] });
+  const connections = new HttpTransport({ ca: [readFileSync(ca.cert, 'utf8')] });
 
   const versionRequest = { method: 'GET', path: '/version', timeoutMs: 20_000 } as const;
   const result = await connections.exchange(url, versionRequest);

@@ -7,7 +7,7 @@ import { poll, systemClock } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { MemberConfig } from '../support/etcd2.js';
-import { exchange, listMembers } from '../support/exchange.js';
+import { sendRawRequest, listMembers } from '../support/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, stopChild, hasEtcd } from '../support/programs.js';
 import { V3Client } from '../support/v3-client.js';
@@ -105,7 +105,7 @@ async function runScenario([a, b, stopped]: readonly MemberConfig[], client: V3C
   const path = `/v2/members/${idOf(b!)}`;
   return {
     'remove a running member': await remove(b!),
-    'remove a running member through v2': (await exchange(a!.url, { method: 'DELETE', path }))
+    'remove a running member through v2': (await sendRawRequest(a!.url, { method: 'DELETE', path }))
       .status,
     'add a member': await describeOutcome(
       client.call('memberAdd', { peerUrls: ['http://127.0.0.1:9'] }),

@@ -5,7 +5,7 @@
 // previous one.
 // $ida and $peera stand for the ID and peer URL of "a", and $new for the ID of the member that was
 // added last.
-import { exchange, get, listMembers } from '../support/exchange.js';
+import { sendRawRequest, get, listMembers } from '../support/exchange.js';
 import type { RawResponse, ListedMember } from '../support/exchange.js';
 import { formatShape } from './masks.js';
 import type { Sequence } from './sequence.js';
@@ -50,7 +50,7 @@ export class ClusterPlayer {
     const [, url = this.#url, path = ''] = /^(http:\/\/[^/]+)?(.*)$/.exec(target) ?? [];
     const headers = { 'Content-Type': type ?? 'application/x-www-form-urlencoded' };
     const request = { method, path, ...(body === undefined ? {} : { headers, body }) };
-    const response = await exchange(url, request);
+    const response = await sendRawRequest(url, request);
     if (method === 'POST' && response.status === 201) {
       this.#placeholders.set('$new', (JSON.parse(response.body) as ListedMember).id);
     }

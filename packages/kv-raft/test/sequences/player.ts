@@ -2,7 +2,13 @@
 // removed afterward, so that one server can serve them all.
 import { Agent } from 'node:http';
 import type { IncomingMessage } from 'node:http';
-import { exchange, formType, get, open, parseV2Response } from '../support/exchange.js';
+import {
+  sendRawRequest,
+  formType,
+  get,
+  openRawRequest,
+  parseV2Response,
+} from '../support/exchange.js';
 import type { RawResponse, RawRequest } from '../support/exchange.js';
 import { formatBody, formatHead, formatShape } from './masks.js';
 import type { Scope } from './masks.js';
@@ -35,11 +41,11 @@ export class Player {
     const [{ id, peerURLs }] = memberList.members;
     const write = async (count: number): Promise<void> => {
       for (let i = 0; i < count; i += 1) {
-        await exchange(url, { method: 'PUT', path: '/v2/keys/before?value=x', agent });
+        await sendRawRequest(url, { method: 'PUT', path: '/v2/keys/before?value=x', agent });
       }
     };
     await Promise.all(Array.from({ length: 10 }, () => write(writes / 10)));
-    if (writes > 0) await exchange(url, { method: 'DELETE', path: '/v2/keys/before' });
+    if (writes > 0) await sendRawRequest(url, { method: 'DELETE', path: '/v2/keys/before' });
     return new Player(url, { id, peerUrl: peerURLs[0] });
   }
 
@@ -62,7 +68,7 @@ export class Player {
     } finally {
       run.close();
       const path = `/v2/keys${directory}?recursive=true`;
-      await exchange(this.#url, { method: 'DELETE', path, agent });
+      await sendRawRequest(this.#url, { method: 'DELETE', path, agent });
     }
     return responses;
   }
@@ -99,7 +105,10 @@ class SequenceRun {
         this.#watches.get(name)?.response.destroy();
         return [];
       case 'shape': {
-        const response = await exchange(this.#url, { method: name, path: this.#resolvePath(path) });
+        const response = await sendRawRequest(this.#url, {
+          method: name,
+          path: this.#resolvePath(path),
+        });
         return [formatHead(response, this.#scope), formatShape(response.body)];
       }
       default:
@@ -112,14 +121,14 @@ class SequenceRun {
   }
 
   async #send(line: string, headerLines: readonly string[]): Promise<string[]> {
-    const response = await exchange(this.#url, this.#parseRequest(line, headerLines));
+    const response = await sendRawRequest(this.#url, this.#parseRequest(line, headerLines));
     this.#trackState(response);
     const body = formatBody(response.body, this.#scope);
     return [formatHead(response, this.#scope), ...(body === '' ? [] : [body])];
   }
 
   async #watch(name: string, path: string): Promise<string[]> {
-    const response = await open(this.#url, { method: 'GET', path });
+    const response = await openRawRequest(this.#url, { method: 'GET', path });
     response.on('error', () => undefined);
     this.#watches.set(name, { response, lines: readLines(response) });
     const head = {
@@ -183,7 +192,7 @@ class SequenceRun {
 }
 
 async function fetchStoreIndex(url: string): Promise<number> {
-  const response = await exchange(url, { method: 'HEAD', path: '/v2/keys', agent });
+  const response = await sendRawRequest(url, { method: 'HEAD', path: '/v2/keys', agent });
   return Number(response.headers['x-etcd-index']);
 }
 

@@ -4,7 +4,7 @@
 import type { Entry } from '@corral/raft';
 import type { SnapshotInProgress } from '@corral/store';
 import { LongCommand } from '../../src/member/state/machine.js';
-import type { Machine } from '../../src/member/state/machine.js';
+import type { StateMachine } from '../../src/member/state/machine.js';
 import { decodeV3Command, isValidRequest } from '../../src/disk/request-codec.js';
 import type { V3Command } from '../../src/disk/request-codec.js';
 
@@ -18,7 +18,7 @@ export function slowAddCommand(amount: number): V3Command {
   return { type: 2, bytes: Buffer.from([amount]) };
 }
 
-export class Counter implements Machine {
+export class Counter implements StateMachine {
   readonly tag = 'v3';
   content: CounterState = { total: 0, terms: [] };
 

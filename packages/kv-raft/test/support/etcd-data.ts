@@ -7,7 +7,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { poll, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import type { RunningMember } from '../../src/server.js';
-import { exchange, sendForm, get } from './exchange.js';
+import { sendRawRequest, sendForm, get } from './exchange.js';
 import type { V2Response, V2Node } from './exchange.js';
 import { singleMemberArgs, startFromArgs } from './member.js';
 
@@ -46,7 +46,7 @@ export async function writeV2Data(url: string, rounds: number): Promise<void> {
   };
   const putJson = (path: string, body: unknown): Promise<unknown> => {
     const headers = { 'Content-Type': 'application/json' };
-    return exchange(url, { method: 'PUT', path, headers, body: JSON.stringify(body) });
+    return sendRawRequest(url, { method: 'PUT', path, headers, body: JSON.stringify(body) });
   };
   await put('gone', 'value=soon&ttl=1');
   for (let i = 0; i < rounds * 10; i += 1) await put(`app/many/k${i % 7}`, `value=v${i}`);
@@ -60,7 +60,7 @@ export async function writeV2Data(url: string, rounds: number): Promise<void> {
   await put('_hidden', 'value=h');
   await sendForm(url, 'POST', '/v2/keys/queue', 'value=job-1');
   await sendForm(url, 'POST', '/v2/keys/queue', 'value=job-2');
-  await exchange(url, { method: 'DELETE', path: '/v2/keys/app/many?recursive=true' });
+  await sendRawRequest(url, { method: 'DELETE', path: '/v2/keys/app/many?recursive=true' });
   await put('app/many/again', 'value=1');
   const kv = { read: ['/app/*'], write: ['/app/*'] };
   await putJson('/v2/auth/users/root', { user: 'root', password: 'secret' });

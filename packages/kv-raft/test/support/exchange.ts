@@ -1,14 +1,14 @@
 // Helpers for sending HTTP requests to a member, and the types of v2 API responses.
-import { exchange } from '@corral/etcd-client/testing';
+import { sendRawRequest } from '@corral/etcd-client/testing';
 import type { RawResponse } from '@corral/etcd-client/testing';
 
-export { exchange, readResponse, open } from '@corral/etcd-client/testing';
+export { sendRawRequest, readResponse, openRawRequest } from '@corral/etcd-client/testing';
 export type { RawResponse, RawRequest } from '@corral/etcd-client/testing';
 
 export const formType = 'application/x-www-form-urlencoded';
 
 export function get(baseUrl: string, path: string): Promise<RawResponse> {
-  return exchange(baseUrl, { method: 'GET', path });
+  return sendRawRequest(baseUrl, { method: 'GET', path });
 }
 
 /** Sends a request with a form-encoded body. */
@@ -18,7 +18,7 @@ export function sendForm(
   path: string,
   body: string | Buffer,
 ): Promise<RawResponse> {
-  return exchange(baseUrl, { method, path, headers: { 'Content-Type': formType }, body });
+  return sendRawRequest(baseUrl, { method, path, headers: { 'Content-Type': formType }, body });
 }
 
 export function parseV2Response(response: RawResponse): V2Response {

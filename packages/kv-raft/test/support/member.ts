@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
 import { poll, randomPrng, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
-import type { Program } from '@corral/server-kit';
+import type { ProgramSpec } from '@corral/server-kit';
 import { readConfig } from '../../src/config/config.js';
 import { etcd2 } from '../../src/config/flags.js';
 import { startMember } from '../../src/server.js';
 import type { RunningMember } from '../../src/server.js';
 import type { StartOptions } from '../../src/bootstrap/start-options.js';
-import { exchange } from './exchange.js';
+import { sendRawRequest } from './exchange.js';
 
 export type TestMember = AsyncDisposable & {
   readonly url: string;
@@ -35,7 +35,7 @@ export function startOptions(
   args: readonly string[],
   log: RecordingLog,
   overrides: Partial<StartOptions> = {},
-  program: Program = etcd2,
+  program: ProgramSpec = etcd2,
 ): StartOptions {
   const parsed = readConfig(args, {}, program);
   if (parsed.kind === 'exit') throw new Error(`bad flags in a test: ${parsed.stderr}`);
@@ -60,7 +60,7 @@ export async function startFromArgs(
   args: readonly string[],
   log = new RecordingLog(),
   overrides: Partial<StartOptions> = {},
-  program: Program = etcd2,
+  program: ProgramSpec = etcd2,
 ): Promise<RunningMember> {
   const member = await startMember(startOptions(args, log, overrides, program));
   if (member.kind !== 'member') throw new Error('started as a proxy');
@@ -93,7 +93,7 @@ export function singleMemberArgs(dataDir: string, peerUrl = 'http://127.0.0.1:23
 /** Starts a single-member cluster, and waits for its startup writes. */
 export async function startSingleMember(
   args: readonly string[] = [],
-  program: Program = etcd2,
+  program: ProgramSpec = etcd2,
 ): Promise<TestMember> {
   const directory = await temporaryDirectory();
   const log = new RecordingLog();
@@ -119,7 +119,10 @@ export async function startSingleMember(
  * Starts a member that all tests of the file or `describe` block share. The result is empty until
  * `beforeAll` has run.
  */
-export function sharedMember(args: readonly string[] = [], program: Program = etcd2): TestMember {
+export function sharedMember(
+  args: readonly string[] = [],
+  program: ProgramSpec = etcd2,
+): TestMember {
   const member = {} as TestMember;
   beforeAll(async () => {
     Object.assign(member, await startSingleMember(args, program));
@@ -137,7 +140,7 @@ async function stopAndCleanUp(member: RunningMember, directory: AsyncDisposable)
 export async function waitForStartup(url: string): Promise<void> {
   await poll(
     async () => {
-      const response = await exchange(url, { method: 'HEAD', path: '/v2/keys' }).catch(
+      const response = await sendRawRequest(url, { method: 'HEAD', path: '/v2/keys' }).catch(
         () => undefined,
       );
       return Number(response?.headers['x-etcd-index'] ?? 0) >= 3 ? true : undefined;

@@ -8,7 +8,7 @@ import {
   encodeHostMessage,
   encodeMessage,
 } from '../../src/peer/codec.js';
-import type { Encoded } from '../../src/peer/codec.js';
+import type { EncodedFrame } from '../../src/peer/codec.js';
 import type {
   HostMessage,
   PeerAddress,
@@ -172,7 +172,7 @@ export class MemoryTransport implements Transport {
     return Promise.resolve();
   }
 
-  #deliver(to: NodeId, message: Message | HostMessage, { type, parts }: Encoded): void {
+  #deliver(to: NodeId, message: Message | HostMessage, { type, parts }: EncodedFrame): void {
     if (!this.#connectedPeers.has(to) || this.#network.shouldDrop(message, this.#self, to)) return;
     const payload = Buffer.concat(parts);
     this.#network.scheduleDelivery(this.#self, to, () => {

@@ -6,7 +6,7 @@ import type { Clock, DialOptions, TlsFiles } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import type { NodeId } from '@corral/raft';
 import { formatListenUrl } from '@corral/server-kit';
-import { entryLevel } from '../../src/disk/entry-level.js';
+import { formatLevel } from '../../src/disk/entry-level.js';
 import { boundAddress, bindPeerListeners } from '../../src/peer/peer-listeners.js';
 import { PeerTransport } from '../../src/peer/peer-transport.js';
 import { MemorySnapshots } from './memory-snapshots.js';
@@ -67,7 +67,7 @@ export async function startPeer(
     },
     electionTimeoutMs: options.electionTimeoutMs ?? 5_000,
     silenceMs: options.silenceMs,
-    level: options.level ?? entryLevel.v2,
+    level: options.level ?? formatLevel.v2,
   });
   onTestFinished(() => transport.close());
   const [server] = servers;

@@ -4,7 +4,7 @@ import { silentLogger } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import type { Entry, Message, Ready, Role, SnapshotMeta } from '@corral/raft';
 import { RaftHost } from '../../src/member/raft/raft-host.js';
-import type { HostListener, HostedCore, HostedState } from '../../src/member/raft/raft-host.js';
+import type { HostListener, HostRaftNode, HostApplier } from '../../src/member/raft/raft-host.js';
 import { entry, makeHardState, identity } from './entries.js';
 import { MemoryStorage } from './memory-storage.js';
 import { makeReady } from './ready.js';
@@ -14,7 +14,7 @@ const formatKinds = (messages: readonly Message[]): string =>
   messages.map(({ kind }) => kind).join();
 
 /** A fake replicated state. An entry with the text "long" takes three steps to apply. */
-class FakeState implements HostedState {
+class FakeState implements HostApplier {
   appliedIndex = 0;
   /** Whether restoring a snapshot takes two steps instead of one. */
   yieldsInRestore = true;
@@ -56,7 +56,7 @@ export class ScriptedHost {
   readonly clock = new ManualClock();
   readonly storage = new MemoryStorage(identity, [], makeHardState(0));
   readonly state = new FakeState(this.lines);
-  readonly core: HostedCore & { leader: string | undefined; role: Role };
+  readonly core: HostRaftNode & { leader: string | undefined; role: Role };
   readonly host: RaftHost;
   /** The `Ready` objects that the fake core will return, in order. */
   readonly #readys: Ready[] = [];

@@ -9,7 +9,7 @@ import type { Command } from '@corral/store';
 import type { WriteOutcome } from '../../src/member/common/backend.js';
 import { EtcdServer } from '../../src/member/etcd-server.js';
 import type { EtcdServerOptions } from '../../src/member/etcd-server-options.js';
-import type { Machine } from '../../src/member/state/machine.js';
+import type { StateMachine } from '../../src/member/state/machine.js';
 import { memberEntry } from './entries.js';
 import { MemoryNetwork } from './memory-network.js';
 import { MemoryStorage } from './memory-storage.js';
@@ -26,7 +26,7 @@ export const tickMs = 100;
 
 type ClusterOptions = Partial<EtcdServerOptions> & {
   /** Creates a member's v3 state machine, each time the member starts. */
-  readonly makeV3?: (id: NodeId, clock: Clock) => Machine | undefined;
+  readonly makeV3?: (id: NodeId, clock: Clock) => StateMachine | undefined;
 };
 
 export function setCommand(key: string, value = 'x'): Command {

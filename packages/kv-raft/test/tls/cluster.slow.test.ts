@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
-import { Connections, EtcdClient, fetchCluster } from '@corral/etcd-client';
+import { HttpTransport, EtcdClient, fetchCluster } from '@corral/etcd-client';
 import { RecordingLog, freePorts, createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import type { TestAuthority, CertFiles } from '@corral/kit/testing';
 import { runProxy } from '@corral/proxy';
@@ -193,7 +193,7 @@ describe.runIf(hasOpenssl)('an https-only cluster', () => {
     const proxy = await runProxy(startOptions(args, new RecordingLog()), [a.peerUrl]);
     fixture.cleanups.push(() => proxy.close());
     const proxyClient = createClient(fixture, proxy.urls);
-    const anonymousClient = new Connections({ ca: readPems(fixture).ca });
+    const anonymousClient = new HttpTransport({ ca: readPems(fixture).ca });
     fixture.cleanups.push(() => {
       anonymousClient.close();
       return Promise.resolve();

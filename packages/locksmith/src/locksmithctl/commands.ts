@@ -1,9 +1,9 @@
 // The commands that use the reboot lock. Each returns its exit code.
 import { errorMessage, escapeControls, shellQuote } from '@corral/kit';
 import type { LockStatus } from '../reboot-lock.js';
-import type { Context } from './context.js';
+import type { CommandContext } from './context.js';
 
-const longHeldMs = 30 * 60_000;
+const unlockHintAfterMs = 30 * 60_000;
 
 /** Each command's error message prefix, used when it fails to read or change the lock. */
 export const errorPrefixes: Readonly<Record<string, string>> = {
@@ -15,40 +15,40 @@ export const errorPrefixes: Readonly<Record<string, string>> = {
   'send-need-reboot': 'Error announcing the reboot',
 };
 
-export async function status(context: Context): Promise<number> {
+export async function status(context: CommandContext): Promise<number> {
   const { lock, signal, stdout, stderr } = context;
   const { available, max, holders, problem } = await lock.status({ signal });
   stdout(`Available: ${available}\nMax: ${max}\n`);
   const ids = holders.map(({ id }) => `${escapeControls(id)}\n`);
   if (ids.length > 0) stdout(`\nMACHINE ID\n${ids.join('')}`);
   // Print the holders' metadata to stderr, because scripts read one ID per line from stdout.
-  for (const holder of holders) stderr(formatHolderNote(holder, context));
+  for (const holder of holders) stderr(formatHolderMetadata(holder, context));
   if (problem === undefined) return 0;
   stderr(`${problem}\n`);
   return 1;
 }
 
-function formatHolderNote(
-  { id, note }: LockStatus['holders'][number],
-  { clock, group }: Pick<Context, 'clock' | 'group'>,
+function formatHolderMetadata(
+  { id, note: metadata }: LockStatus['holders'][number],
+  { clock, group }: Pick<CommandContext, 'clock' | 'group'>,
 ): string {
-  if (note === undefined) return '';
-  const ageMs = Math.max(0, clock.wallTime() - note.since);
+  if (metadata === undefined) return '';
+  const ageMs = Math.max(0, clock.wallTime() - metadata.since);
   const minutes = Math.floor(ageMs / 60_000);
   const age = minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)} h`;
   const groupFlag = group === '' ? '' : ` -group ${shellQuote(group)}`;
   const unlockHint = `. If it does not come back: locksmithctl${groupFlag} unlock ${shellQuote(id)}`;
-  const line = `${id} has held the lock for ${age}: ${note.reason}${ageMs < longHeldMs ? '' : unlockHint}`;
+  const line = `${id} has held the lock for ${age}: ${metadata.reason}${ageMs < unlockHintAfterMs ? '' : unlockHint}`;
   return `${escapeControls(line)}\n`;
 }
 
-export async function lock(context: Context): Promise<number> {
+export async function lock(context: CommandContext): Promise<number> {
   const id = resolveMachineId(context);
   if (id === undefined) return 1;
   return (await acquire(id, 'locksmithctl lock', context)) === undefined ? 1 : 0;
 }
 
-export async function unlock(context: Context): Promise<number> {
+export async function unlock(context: CommandContext): Promise<number> {
   const id = resolveMachineId(context);
   if (id === undefined) return 1;
   if (await context.lock.unlock(id, { signal: context.signal })) return 0;
@@ -56,7 +56,13 @@ export async function unlock(context: Context): Promise<number> {
   return 1;
 }
 
-export async function setMax({ lock, signal, args, stdout, stderr }: Context): Promise<number> {
+export async function setMax({
+  lock,
+  signal,
+  args,
+  stdout,
+  stderr,
+}: CommandContext): Promise<number> {
   const [text = ''] = args;
   if (args.length !== 1) {
     stderr('New maximum value must be set.\n');
@@ -72,7 +78,7 @@ export async function setMax({ lock, signal, args, stdout, stderr }: Context): P
   return 0;
 }
 
-export async function reboot(context: Context): Promise<number> {
+export async function reboot(context: CommandContext): Promise<number> {
   const { isRoot, signal, stderr, runProgram } = context;
   if (!isRoot) {
     stderr('Must be root to initiate reboot.\n');
@@ -105,7 +111,7 @@ export async function reboot(context: Context): Promise<number> {
 async function acquire(
   id: string,
   reason: string,
-  { lock, signal, stderr }: Context,
+  { lock, signal, stderr }: CommandContext,
 ): Promise<'taken' | 'held' | undefined> {
   const result = await lock.lock(id, reason, { signal });
   if (result.kind === 'full') {
@@ -120,7 +126,7 @@ async function acquire(
  * Returns the machine ID from the arguments, or else this machine's. Prints an error and returns
  * undefined if there is none.
  */
-function resolveMachineId({ args, machineId, stderr }: Context): string | undefined {
+function resolveMachineId({ args, machineId, stderr }: CommandContext): string | undefined {
   const id = args[0] ?? machineId() ?? '';
   if (id !== '') return id;
   stderr(args.length > 0 ? 'The machine-id is empty\n' : 'Cannot read machine-id\n');

@@ -18,7 +18,7 @@ export type Io = {
   readonly runProgram: (args: readonly string[]) => Promise<number>;
 };
 
-export type Context = Io & {
+export type CommandContext = Io & {
   readonly lock: RebootLock;
   readonly group: string;
   readonly args: readonly string[];

@@ -4,13 +4,13 @@ import { connect, describeConnectionError } from '../connect.js';
 import { LocksmithError } from '../errors.js';
 import { RebootLock } from '../reboot-lock.js';
 import { saveStatus } from '../status-file.js';
-import { idleUpdate } from '../update-status.js';
+import { idleUpdateStatus } from '../update-status.js';
 import { readCommandLine } from './command-line.js';
 import type { ParsedCommandLine } from './command-line.js';
 import { errorPrefixes, lock, reboot, setMax, status, unlock } from './commands.js';
-import type { Context, Io } from './context.js';
+import type { CommandContext, Io } from './context.js';
 
-const handlers: Readonly<Record<string, (context: Context) => Promise<number>>> = {
+const handlers: Readonly<Record<string, (context: CommandContext) => Promise<number>>> = {
   lock,
   reboot,
   'set-max': setMax,
@@ -41,7 +41,10 @@ async function runCommand(
 ): Promise<number> {
   const handler = handlers[command];
   if (handler === undefined) {
-    saveStatus(io.statusFile, { ...idleUpdate, operation: 'UPDATE_STATUS_UPDATED_NEED_REBOOT' });
+    saveStatus(io.statusFile, {
+      ...idleUpdateStatus,
+      operation: 'UPDATE_STATUS_UPDATED_NEED_REBOOT',
+    });
     return 0;
   }
   const group = options.get('group') ?? '';

@@ -19,7 +19,7 @@ export class Coordinator {
    * Becomes the only coordinator for `dir`. Rejects with LocksmithError (E_COORDINATOR) if another
    * one is running.
    */
-  static async claim(dir: string, strategy: string): Promise<Coordinator> {
+  static async acquire(dir: string, strategy: string): Promise<Coordinator> {
     mkdirSync(dir, { recursive: true });
     // Use a listening socket as the lock. After a crash nobody listens on it, so it is easier to
     // recognize as stale than a PID file.

@@ -10,7 +10,7 @@ import type { UpdateSource } from './update-source.js';
 /** The machine that locksmithd reboots. */
 export interface Machine {
   /** Warns the logged-in users. Resolves to false if there are none. */
-  warnLogins(message: string): Promise<boolean>;
+  warnLoggedInUsers(message: string): Promise<boolean>;
   /** Starts a reboot. Rejects if that fails. */
   reboot(): Promise<void>;
 }
@@ -18,7 +18,7 @@ export interface Machine {
 export type DaemonOptions = RebootSlotOptions & {
   readonly updates: UpdateSource;
   readonly machine: Machine;
-  readonly onState: (state: CoordinatorState) => void;
+  readonly onStateChange: (state: CoordinatorState) => void;
 };
 
 const loginGraceMs = 5 * 60_000;
@@ -31,23 +31,23 @@ const rebootTimeoutMs = 7 * 24 * 3_600_000;
  * the signal aborts. Releases the lock on exit, unless a reboot was started.
  */
 export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Promise<void> {
-  const { updates, machine, clock, logger, onState } = options;
+  const { updates, machine, clock, logger, onStateChange } = options;
   const slot = new RebootSlot(options);
   let isRebooting = false;
   try {
     for (;;) {
-      onState('running');
+      onStateChange('running');
       // Release any lock still held from before the last reboot, because other machines may be
       // waiting for it.
       await slot.release(signal);
       await updates.waitFor(needsReboot, signal);
-      onState('reboot-planned');
+      onStateChange('reboot-planned');
       if (!(await waitUntilReadyToReboot(options, slot, signal))) {
         logger.info('A reboot is no longer needed.');
         continue;
       }
       isRebooting = true;
-      onState('rebooting');
+      onStateChange('rebooting');
       const problem = await machine.reboot().then(() => undefined, errorMessage);
       // The shutdown may kill the reboot command itself. So if this process has been told to stop,
       // ignore the command's failure.
@@ -85,7 +85,7 @@ async function waitUntilReadyToReboot(
     // Repeat if the reboot window closed during the grace period for logged-in users.
     do {
       await slot.acquire(abortSignal);
-      if (await machine.warnLogins(`System reboot in ${loginGraceMs / 60_000} minutes!`)) {
+      if (await machine.warnLoggedInUsers(`System reboot in ${loginGraceMs / 60_000} minutes!`)) {
         logger.info(`Logins detected, delaying reboot for ${loginGraceMs / 60_000} minutes.`);
         await clock.sleep(loginGraceMs, { signal: abortSignal });
       }

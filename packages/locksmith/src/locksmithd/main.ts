@@ -13,7 +13,7 @@ for (const name of ['SIGINT', 'SIGTERM'] as const) {
 }
 
 const machine: Machine = {
-  async warnLogins(message) {
+  async warnLoggedInUsers(message) {
     // If `who` is not installed, assume that there is nobody to warn.
     const { stdout } = await execFileAsync('who').catch(() => ({ stdout: '' }));
     if (stdout.trim() === '') return false;

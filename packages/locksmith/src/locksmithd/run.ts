@@ -46,7 +46,7 @@ export async function runLocksmithd(args: readonly string[], io: Io): Promise<nu
       logger.info('Reboot strategy is "off" - locksmithd is exiting.');
       return 0;
     }
-    await run(parsed.settings, io);
+    await startDaemon(parsed.settings, io);
     logger.error('Tried to reboot but did not!');
     return 1;
   } catch (error) {
@@ -60,10 +60,10 @@ export async function runLocksmithd(args: readonly string[], io: Io): Promise<nu
   }
 }
 
-async function run({ strategy, window, options }: Settings, io: Io): Promise<void> {
+async function startDaemon({ strategy, window, options }: Settings, io: Io): Promise<void> {
   const { clock, logger, signal, machine, statusFile } = io;
   logWindow(window, io);
-  const coordinator = await Coordinator.claim(dirname(statusFile), strategy);
+  const coordinator = await Coordinator.acquire(dirname(statusFile), strategy);
   let etcd: EtcdClient | undefined;
   try {
     const updates = new UpdateStatusWatcher({ path: statusFile, clock, logger });
@@ -79,8 +79,11 @@ async function run({ strategy, window, options }: Settings, io: Io): Promise<voi
     const lock = useLock ? candidateLock : undefined;
     const machineId = io.machineId() ?? '';
     if (lock && machineId === '') throw new Error('Failed to set up lock: Cannot read machine-id');
-    const onState = coordinator.setState.bind(coordinator);
-    await runDaemon({ window, lock, machineId, updates, machine, clock, logger, onState }, signal);
+    const onStateChange = coordinator.setState.bind(coordinator);
+    await runDaemon(
+      { window, lock, machineId, updates, machine, clock, logger, onStateChange },
+      signal,
+    );
   } finally {
     etcd?.close();
     coordinator.close();

@@ -6,7 +6,7 @@ import { dirname } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { loadStatus } from '../status-file.js';
-import { idleUpdate } from '../update-status.js';
+import { idleUpdateStatus } from '../update-status.js';
 import type { UpdateStatus } from '../update-status.js';
 
 type Operation = UpdateStatus['operation'];
@@ -47,7 +47,7 @@ export class UpdateStatusWatcher implements UpdateSource {
       return operation;
     } catch (error) {
       this.#logIfChanged('Cannot get update engine status', { error: errorMessage(error) });
-      return idleUpdate.operation;
+      return idleUpdateStatus.operation;
     }
   }
 

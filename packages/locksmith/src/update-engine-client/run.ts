@@ -2,7 +2,7 @@
 // writing the update status file.
 import { errorMessage, goFlagsMessage, parseGoBoolean, parseGoFlags } from '@corral/kit';
 import { loadStatus, saveStatus } from '../status-file.js';
-import { idleUpdate, formatUpdateStatus } from '../update-status.js';
+import { idleUpdateStatus, formatUpdateStatus } from '../update-status.js';
 
 export type Io = {
   readonly stdout: (text: string) => void;
@@ -51,7 +51,7 @@ export function runUpdateEngineClient(args: readonly string[], io: Io): number {
     return 1;
   }
   try {
-    if (isSet('reset_status')) saveStatus(io.statusFile, idleUpdate);
+    if (isSet('reset_status')) saveStatus(io.statusFile, idleUpdateStatus);
     if (isSet('status')) io.stdout(formatUpdateStatus(loadStatus(io.statusFile)));
   } catch (error) {
     io.stderr(`update_engine_client: ${errorMessage(error)}\n`);

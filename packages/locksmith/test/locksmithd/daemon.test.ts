@@ -1,7 +1,7 @@
 // Tests locksmithd's main loop against a real lock: when it reboots the machine, and when it holds
 // the lock.
 import { seededPrng, systemClock } from '@corral/kit';
-import { ManualClock, refusingUrl } from '@corral/kit/testing';
+import { ManualClock, connectionRefusedUrl } from '@corral/kit/testing';
 import { EtcdClient } from '@corral/etcd-client';
 import { RebootLock } from '@corral/locksmith';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -179,7 +179,7 @@ describe('locksmithd main loop', () => {
   });
 
   it('retries while etcd is unreachable, and logs the error only once', async () => {
-    const endpoints = [await refusingUrl(), await refusingUrl()];
+    const endpoints = [await connectionRefusedUrl(), await connectionRefusedUrl()];
     const unreachableClient = new EtcdClient({ endpoints, timeoutMs: 20 });
     onTestFinished(() => unreachableClient.close());
     let client = unreachableClient;

@@ -4,8 +4,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { randomPrng, systemClock } from '@corral/kit';
-import { ManualClock, RecordingLog, refusingUrl } from '@corral/kit/testing';
-import { RebootLock, idleUpdate } from '@corral/locksmith';
+import { ManualClock, RecordingLog, connectionRefusedUrl } from '@corral/kit/testing';
+import { RebootLock, idleUpdateStatus } from '@corral/locksmith';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Coordinator } from '../../src/locksmithd/coordinator.js';
 import { readSettings } from '../../src/locksmithd/settings.js';
@@ -15,7 +15,10 @@ import { saveStatus } from '../../src/status-file.js';
 import { useCluster } from '../support/cluster.js';
 
 const cluster = useCluster();
-const needRebootStatus = { ...idleUpdate, operation: 'UPDATE_STATUS_UPDATED_NEED_REBOOT' } as const;
+const needRebootStatus = {
+  ...idleUpdateStatus,
+  operation: 'UPDATE_STATUS_UPDATED_NEED_REBOOT',
+} as const;
 
 type RunningDaemon = {
   readonly dir: string;
@@ -55,7 +58,7 @@ function startLocksmithd(
     signal: stopController.signal,
     machineId: () => 'self',
     machine: {
-      warnLogins: () => Promise.resolve(false),
+      warnLoggedInUsers: () => Promise.resolve(false),
       reboot: () => {
         reboots += 1;
         return Promise.resolve();
@@ -132,7 +135,7 @@ describe('locksmithd exit codes', () => {
       1,
       "unable to become 'update coordinator': another locksmithd is running",
     ]);
-    const claimPromise = Coordinator.claim(first.dir, 'reboot');
+    const claimPromise = Coordinator.acquire(first.dir, 'reboot');
     await expect(claimPromise).rejects.toMatchObject({ code: 'E_COORDINATOR' });
   });
 
@@ -154,7 +157,7 @@ describe('locksmithd exit codes', () => {
     ]);
     // Claiming succeeds only if the failed daemon closed its coordinator socket. An open socket
     // would keep its process alive.
-    (await Coordinator.claim(withMissingCa.dir, 'reboot')).close();
+    (await Coordinator.acquire(withMissingCa.dir, 'reboot')).close();
   });
 });
 
@@ -165,7 +168,7 @@ it('replaces the stale coordinator socket of a killed process', async () => {
   spawnSync(process.execPath, ['-e', listenScript]);
   expect(existsSync(path)).toBe(true);
 
-  const coordinator = await Coordinator.claim(dir, 'reboot');
+  const coordinator = await Coordinator.acquire(dir, 'reboot');
 
   coordinator.close();
 });
@@ -220,7 +223,7 @@ describe('locksmithd strategies', () => {
     const clock = { ...systemClock, now: () => systemClock.now() * 50 };
     const withEtcd = startLocksmithd({ ...environment, LOCKSMITHD_ENDPOINT });
     const withoutEtcd = startLocksmithd(
-      { ...environment, LOCKSMITHD_ENDPOINT: await refusingUrl() },
+      { ...environment, LOCKSMITHD_ENDPOINT: await connectionRefusedUrl() },
       { clock },
     );
 

@@ -70,7 +70,7 @@ export function startDaemon(
     ? new RebootLock({ etcd, clock: systemClock, prng: seededPrng(1) })
     : undefined;
   const machine = {
-    warnLogins: () => Promise.resolve(options.hasLogins === true),
+    warnLoggedInUsers: () => Promise.resolve(options.hasLogins === true),
     reboot: () => {
       reboots += 1;
       return options.reboot?.() ?? Promise.resolve();
@@ -79,7 +79,7 @@ export function startDaemon(
   const window = parseWindow(...(options.window ?? ['', '']));
   const onState = (state: string): void => void states.push(state);
   const daemonPromise = runDaemon(
-    { window, lock, machineId, clock, logger, updates, machine, onState },
+    { window, lock, machineId, clock, logger, updates, machine, onStateChange: onState },
     stopController.signal,
   ).catch((error: unknown) => {
     if (!stopController.signal.aborted) throw error;

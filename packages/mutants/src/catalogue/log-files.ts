@@ -64,7 +64,7 @@ export const logFiles: readonly Mutant[] = [
     rule: 'S5',
     does: 'zeroes a sector that contains persisted records before appending to it',
     file: 'kv-raft/src/disk/wal.ts',
-    from: 'await this.#space.run(policy, () => this.#file.writeAt(bytes, this.#offset));',
+    from: 'await this.#spaceManager.run(policy, () => this.#file.writeAt(bytes, this.#offset));',
     to:
       'const begin = this.#offset - (this.#offset % 512);\n' +
       '    const saved = await this.#file.readAt(this.#offset - begin, begin);\n' +
@@ -158,7 +158,7 @@ export const logFiles: readonly Mutant[] = [
     does: 'retries a failed sync and trusts the result',
     seenIn: 'PostgreSQL (fsyncgate)',
     file: 'kv-raft/src/disk/wal.ts',
-    from: 'await this.#space.run(policy, () => this.#file.writeAt(bytes, this.#offset));',
+    from: 'await this.#spaceManager.run(policy, () => this.#file.writeAt(bytes, this.#offset));',
     to: 'await this.#file.writeAt(bytes, this.#offset).catch(() => this.#file.sync());',
     judge: 'tests',
     tests: 'kv-raft/test/disk/wal.test.ts',
@@ -189,7 +189,7 @@ export const logFiles: readonly Mutant[] = [
     rule: 'S14',
     does: 'rejoins under its old identity after its disk was wiped',
     file: 'kv-raft/src/member/etcd-server.ts',
-    from: 'if (this.#core.lastTerm <= firstTerm) this.onFatal(alreadyBootstrappedError(this.memberId));',
+    from: 'if (this.#core.lastTerm <= bootstrapTerm) this.onFatal(alreadyBootstrappedError(this.memberId));',
     to: '',
     aim: 'disk',
     violates: /a member that lost its data does not vote|a member goes on/,

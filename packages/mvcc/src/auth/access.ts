@@ -13,7 +13,7 @@ import type {
 import type { AuthStore } from './auth-store.js';
 import type { Requester, AuthError, AccessType } from './records.js';
 
-export class Access {
+export class PermissionChecker {
   readonly #auth: AuthStore;
   readonly #getLease: (id: bigint) => Lease | undefined;
 

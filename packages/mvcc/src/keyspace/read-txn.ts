@@ -5,7 +5,7 @@ import { rangeInParts } from './range.js';
 import { errorResult } from '../requests/errors.js';
 import type { Result } from '../requests/errors.js';
 import { planInParts, validatePlan } from './transaction.js';
-import type { Plan } from './transaction.js';
+import type { TxnPlan } from './transaction.js';
 import type { ResponseOp, TxnRequest, TxnResponse } from '../requests/requests.js';
 
 export function* readTxnInParts(
@@ -22,7 +22,7 @@ export function* readTxnInParts(
 
 function* readPlanInParts(
   keyspace: Keyspace,
-  plan: Plan,
+  plan: TxnPlan,
   currentRevision: number,
   budget: StepBudget,
 ): Incremental<TxnResponse> {

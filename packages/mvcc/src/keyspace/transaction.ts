@@ -19,12 +19,12 @@ import type {
   TxnResponse,
 } from '../requests/requests.js';
 
-export type Plan = {
+export type TxnPlan = {
   readonly succeeded: boolean;
-  readonly steps: readonly Step[];
+  readonly steps: readonly PlannedOperation[];
 };
 /** One operation of the chosen branch. If it is a transaction, `nested` is its plan. */
-type Step = { readonly operation: RequestOp; readonly nested: Plan | undefined };
+type PlannedOperation = { readonly operation: RequestOp; readonly nested: TxnPlan | undefined };
 
 /** Maximum number of comparisons and operations in a transaction that takes the fast path. */
 const shortTxnSizeMax = 16;
@@ -35,13 +35,13 @@ export function* planInParts(
   request: TxnRequest,
   revision: number,
   budget: StepBudget,
-): Incremental<Plan> {
+): Incremental<TxnPlan> {
   let succeeded = true;
   for (const compare of request.compare) {
     succeeded = yield* evaluateCompare(keyspace, compare, revision, budget);
     if (!succeeded) break;
   }
-  const steps: Step[] = [];
+  const steps: PlannedOperation[] = [];
   for (const operation of succeeded ? request.success : request.failure) {
     const { requestTxn } = operation;
     const nested = requestTxn && (yield* planInParts(keyspace, requestTxn, revision, budget));
@@ -97,7 +97,7 @@ type Revisions = Pick<Keyspace, 'revision' | 'compactRevision'>;
 /** Returns the first error in the plan. Errors of puts take precedence over errors of reads. */
 export function validatePlan(
   keyspace: Keyspace,
-  plan: Plan,
+  plan: TxnPlan,
   revisions: Revisions = keyspace,
 ): MvccError | undefined {
   return (
@@ -121,7 +121,7 @@ export function validateRevision(revisions: Revisions, revision: number): MvccEr
  * Estimates a plan's cost in steps: its operations plus the keys that they may touch. Stops
  * counting once the total exceeds `workMax`.
  */
-export function estimateWork(keyspace: Keyspace, plan: Plan, workMax: number): number {
+export function estimateWork(keyspace: Keyspace, plan: TxnPlan, workMax: number): number {
   let work = 0;
   for (const { operation, nested } of plan.steps) {
     const { requestDeleteRange: deletion, requestRange: read } = operation;
@@ -141,7 +141,7 @@ export function estimateWork(keyspace: Keyspace, plan: Plan, workMax: number): n
 /** Executes a plan. Any changes are written at `options.revision`. */
 export function* runPlanInParts(
   keyspace: Keyspace,
-  plan: Plan,
+  plan: TxnPlan,
   options: WriteOptions,
   budget = new StepBudget(options.stepsMax),
 ): Incremental<TxnResponse> {
@@ -195,7 +195,7 @@ function everyOperation(
 }
 
 function findFirstError(
-  plan: Plan,
+  plan: TxnPlan,
   validate: (operation: RequestOp) => MvccError | undefined,
 ): MvccError | undefined {
   for (const { operation, nested } of plan.steps) {

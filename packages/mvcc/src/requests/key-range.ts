@@ -9,11 +9,11 @@ export type KeyRange = {
 };
 
 /** The `rangeEnd` that selects all keys from `key` onward. */
-export const openEnd: Bytes = '\0';
+export const unboundedRangeEnd: Bytes = '\0';
 
 export function keyRange(key: Bytes, rangeEnd: Bytes): KeyRange {
   if (rangeEnd === '') return { from: key, to: `${key}\0` };
-  return { from: key, to: rangeEnd === openEnd ? undefined : rangeEnd };
+  return { from: key, to: rangeEnd === unboundedRangeEnd ? undefined : rangeEnd };
 }
 
 export function isInRange({ from, to }: KeyRange, key: Bytes): boolean {

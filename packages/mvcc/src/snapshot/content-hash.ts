@@ -1,10 +1,10 @@
 // Hashes everything that is readable up to a revision, to detect diverged members. The hashes of
 // the versions are summed, so the order in which they are visited does not matter.
 import { ByteWriter } from '@corral/store/bytes';
-import { ContentWalk } from './content-walk.js';
+import { VersionWalker } from './content-walk.js';
 import { hash32 } from './hash32.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
-import { writeHead, writeVersion } from './snapshot-format.js';
+import { writeHeader, writeVersion } from './snapshot-format.js';
 import type { Version } from '../keyspace/version.js';
 
 /**
@@ -17,8 +17,8 @@ export function* contentHash(
   versionsMax: number,
 ): Generator<undefined, number> {
   const record = new ByteWriter();
-  const walk = new ContentWalk(keyspace, revision);
-  writeHead(record, walk);
+  const walk = new VersionWalker(keyspace, revision);
+  writeHeader(record, walk);
   let sum = hash32(record.written());
   let remaining = versionsMax;
   const addVersion = (version?: Version): boolean => {

@@ -11,7 +11,7 @@ import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Bytes } from '../requests/requests.js';
 import type { Version } from '../keyspace/version.js';
 
-export class ContentWalk {
+export class VersionWalker {
   readonly revision: number;
   readonly compactRevision: number;
   readonly #keyspace: Keyspace;

@@ -1,5 +1,5 @@
 // Lists all readable versions, for export to another storage format.
-import { ContentWalk } from './content-walk.js';
+import { VersionWalker } from './content-walk.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { StepBudget } from '../keyspace/incremental.js';
 import type { Incremental } from '../keyspace/incremental.js';
@@ -8,7 +8,7 @@ import type { Version } from '../keyspace/version.js';
 
 /** Returns the versions in write order, yielding every `versionsMax` versions. */
 export function* listVersions(keyspace: Keyspace, versionsMax: number): Incremental<Version[]> {
-  const walk = new ContentWalk(keyspace, keyspace.revision);
+  const walk = new VersionWalker(keyspace, keyspace.revision);
   const baseVersions: Version[] = [];
   const changes: Version[] = [];
   const budget = new StepBudget(versionsMax);

@@ -11,17 +11,17 @@ export const frameHeaderBytes = 8;
 
 export const recordTag = { head: 1, lease: 2, version: 3, end: 4 } as const;
 
-export type HeadRecord = { readonly revision: number; readonly compactRevision: number };
+export type HeaderRecord = { readonly revision: number; readonly compactRevision: number };
 export type LeaseRecord = Omit<Lease, 'keys'>;
 export type EndRecord = { readonly versions: number; readonly bytes: number };
 
-export function writeHead(writer: ByteWriter, head: HeadRecord): void {
+export function writeHeader(writer: ByteWriter, header: HeaderRecord): void {
   writer.byte(recordTag.head);
-  writer.integer(head.revision);
-  writer.integer(head.compactRevision + 1);
+  writer.integer(header.revision);
+  writer.integer(header.compactRevision + 1);
 }
 
-export function readHead(reader: ByteReader): HeadRecord {
+export function readHeader(reader: ByteReader): HeaderRecord {
   return { revision: reader.integer(), compactRevision: reader.integer() - 1 };
 }
 

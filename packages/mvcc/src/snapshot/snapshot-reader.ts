@@ -11,7 +11,7 @@ import {
   frameHeaderBytes,
   preamble,
   readEnd,
-  readHead,
+  readHeader,
   readLease,
   readVersion,
   recordTag,
@@ -28,7 +28,7 @@ export function* readSnapshot(chunks: Iterable<Uint8Array>): Incremental<Keyspac
   if (preambleBytes[magicLength] !== preamble[magicLength]) {
     return throwDamaged(`version ${preambleBytes[magicLength] ?? 0} is not supported`);
   }
-  const loader = new Loader();
+  const loader = new KeyspaceLoader();
   while (!loader.isFinished) {
     const header = source.take(frameHeaderBytes) ?? throwTruncated();
     const view = new DataView(header.buffer, header.byteOffset, header.byteLength);
@@ -45,23 +45,23 @@ export function* readSnapshot(chunks: Iterable<Uint8Array>): Incremental<Keyspac
 }
 
 /** Loads snapshot records into a keyspace. */
-class Loader {
+class KeyspaceLoader {
   keyspace = new Keyspace();
   isFinished = false;
-  #hasHead = false;
+  #hasHeader = false;
   #revision = 0;
-  #versions = 0;
+  #versionCount = 0;
 
   read(reader: ByteReader): void {
     const tag = reader.byte();
     if (this.isFinished) return throwDamaged('there is a record after its end');
-    if ((tag === recordTag.head) === this.#hasHead) {
+    if ((tag === recordTag.head) === this.#hasHeader) {
       return throwDamaged('its header is misplaced');
     }
     switch (tag) {
       case recordTag.head: {
-        const { revision, compactRevision } = readHead(reader);
-        this.#hasHead = true;
+        const { revision, compactRevision } = readHeader(reader);
+        this.#hasHeader = true;
         this.#revision = revision;
         this.keyspace = new Keyspace(compactRevision);
         return;
@@ -84,7 +84,7 @@ class Loader {
 
   #load(kv: KeyValue): void {
     const { compactRevision, revision, log, index } = this.keyspace;
-    this.#versions += 1;
+    this.#versionCount += 1;
     if (kv.modRevision < compactRevision) {
       const isFirst = index.get(kv.key) === undefined;
       if (!isFirst || kv.version === 0)
@@ -107,7 +107,7 @@ class Loader {
     this.keyspace.finishLoading();
     const { revision, bytes } = this.keyspace;
     if (revision !== this.#revision) return throwDamaged('its history ends too early');
-    if (this.#versions !== end.versions || bytes !== end.bytes) {
+    if (this.#versionCount !== end.versions || bytes !== end.bytes) {
       return throwDamaged('its content does not match its final record');
     }
   }

@@ -1,13 +1,13 @@
 // Incrementally writes a snapshot of the store as of the writer's creation, while writes continue.
 import { ByteWriter } from '@corral/store/bytes';
-import { ContentWalk } from './content-walk.js';
+import { VersionWalker } from './content-walk.js';
 import { hash32 } from './hash32.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import {
   frameHeaderBytes,
   preamble,
   writeEnd,
-  writeHead,
+  writeHeader,
   writeLease,
   writeVersion,
 } from './snapshot-format.js';
@@ -17,18 +17,18 @@ import type { Version } from '../keyspace/version.js';
 const bytesPerSkip = 16;
 
 export class SnapshotWriter {
-  readonly #walk: ContentWalk;
+  readonly #walk: VersionWalker;
   readonly #bytes: number;
   readonly #writer = new ByteWriter();
   readonly #releaseCompaction: () => void;
-  #versions = 0;
+  #versionCount = 0;
   #isStarted = false;
   #isFinished = false;
 
   constructor(keyspace: Keyspace) {
-    this.#walk = new ContentWalk(keyspace, keyspace.revision);
+    this.#walk = new VersionWalker(keyspace, keyspace.revision);
     this.#bytes = keyspace.bytes;
-    writeHead(this.#writer, this.#walk);
+    writeHeader(this.#writer, this.#walk);
     for (const lease of keyspace.leases.all()) writeLease(this.#writer, lease);
     this.#releaseCompaction = keyspace.holdCompaction();
   }
@@ -41,12 +41,12 @@ export class SnapshotWriter {
       if (version === undefined) skipped += bytesPerSkip;
       else {
         writeVersion(this.#writer, version);
-        this.#versions += 1;
+        this.#versionCount += 1;
       }
       return this.#writer.length + skipped < maxBytes;
     };
     if (!this.#walk.resume(write)) {
-      writeEnd(this.#writer, { versions: this.#versions, bytes: this.#bytes });
+      writeEnd(this.#writer, { versions: this.#versionCount, bytes: this.#bytes });
       this.finish();
     }
     return this.#takeFrame();

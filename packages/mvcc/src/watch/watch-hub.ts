@@ -70,7 +70,7 @@ type WatcherState = {
   notifiedRevision: number;
 };
 
-type Group = { readonly filter: WatchFilter; readonly watchers: Set<WatcherState> };
+type WatcherGroup = { readonly filter: WatchFilter; readonly watchers: Set<WatcherState> };
 
 export class WatchHub {
   #keyspace: Keyspace;
@@ -78,9 +78,9 @@ export class WatchHub {
   #notifiedPosition: number;
   /** The revision currently being delivered, or 0 if there is none. */
   #notifyingRevision = 0;
-  readonly #groups = new Map<string, Group>();
-  readonly #keyGroups = new Map<string, Set<Group>>();
-  readonly #rangeGroups = new Set<Group>();
+  readonly #groups = new Map<string, WatcherGroup>();
+  readonly #keyGroups = new Map<string, Set<WatcherGroup>>();
+  readonly #rangeGroups = new Set<WatcherGroup>();
 
   constructor(keyspace: Keyspace) {
     this.#keyspace = keyspace;
@@ -98,7 +98,7 @@ export class WatchHub {
       nextRevision,
       notifiedRevision: 0,
     };
-    if (nextRevision >= next) this.#join(watcher);
+    if (nextRevision >= next) this.#joinGroup(watcher);
     const getNextRevision = (): number => this.#nextRevisionOf(watcher);
     return {
       get nextRevision() {
@@ -107,11 +107,11 @@ export class WatchHub {
       get isBehind() {
         return watcher.state === 'behind';
       },
-      pause: () => this.#leave(watcher, 'behind'),
+      pause: () => this.#leaveGroup(watcher, 'behind'),
       read: (maxBytes) => runToCompletion(this.#read(watcher, maxBytes, defaultStepsMax)),
       readInParts: (maxBytes, stepsMax = defaultStepsMax) =>
         this.#read(watcher, maxBytes, stepsMax),
-      close: () => this.#leave(watcher, 'closed'),
+      close: () => this.#leaveGroup(watcher, 'closed'),
     };
   }
 
@@ -154,7 +154,7 @@ export class WatchHub {
   #markRangeWatchersLagging(revision: number): void {
     const watchers = [...this.#rangeGroups].flatMap((group) => [...group.watchers]);
     const affected = watchers.filter(({ nextRevision }) => nextRevision <= revision);
-    for (const watcher of affected) this.#leave(watcher, 'behind');
+    for (const watcher of affected) this.#leaveGroup(watcher, 'behind');
     for (const watcher of affected) if (watcher.state === 'behind') watcher.listener.onBehind();
   }
 
@@ -172,11 +172,11 @@ export class WatchHub {
   replaceKeyspace(keyspace: Keyspace): void {
     const watchers = [...this.#groups.values()].flatMap((group) => [...group.watchers]);
     // Leave the groups first, so that each next revision is computed from the old keyspace.
-    for (const watcher of watchers) this.#leave(watcher, 'behind');
+    for (const watcher of watchers) this.#leaveGroup(watcher, 'behind');
     this.#keyspace = keyspace;
     this.#notifiedPosition = keyspace.log.end;
     const isBehind = ({ nextRevision }: WatcherState): boolean => nextRevision <= keyspace.revision;
-    for (const watcher of watchers) if (!isBehind(watcher)) this.#join(watcher);
+    for (const watcher of watchers) if (!isBehind(watcher)) this.#joinGroup(watcher);
     for (const watcher of watchers) {
       if (watcher.state === 'behind' && isBehind(watcher)) watcher.listener.onBehind();
     }
@@ -199,7 +199,7 @@ export class WatchHub {
     watcher.nextRevision = Math.max(watcher.nextRevision, batch.nextRevision);
     // A snapshot may have been restored during the read, adding later revisions.
     const isLive = watcher.nextRevision > this.#keyspace.revision;
-    if (isLive) this.#join(watcher);
+    if (isLive) this.#joinGroup(watcher);
     return { kind: 'events', events: batch.events, isLive };
   }
 
@@ -216,8 +216,8 @@ export class WatchHub {
   }
 
   /** Maps each group to the changes that match its filter, omitting groups with no match. */
-  #matchGroups(changes: readonly Version[]): Map<Group, Version[]> {
-    const matches = new Map<Group, Version[]>();
+  #matchGroups(changes: readonly Version[]): Map<WatcherGroup, Version[]> {
+    const matches = new Map<WatcherGroup, Version[]>();
     for (const version of changes) {
       for (const group of this.#keyGroups.get(version.key) ?? [])
         addIfMatching(matches, group, version);
@@ -226,7 +226,7 @@ export class WatchHub {
     return matches;
   }
 
-  #join(watcher: WatcherState): void {
+  #joinGroup(watcher: WatcherState): void {
     const { filter } = watcher;
     watcher.state = 'live';
     let group = this.#groups.get(filter.id);
@@ -239,7 +239,7 @@ export class WatchHub {
     group.watchers.add(watcher);
   }
 
-  #leave(watcher: WatcherState, state: 'behind' | 'closed'): void {
+  #leaveGroup(watcher: WatcherState, state: 'behind' | 'closed'): void {
     if (watcher.state === 'closed') return;
     const { filter } = watcher;
     watcher.nextRevision = this.#nextRevisionOf(watcher);
@@ -253,7 +253,7 @@ export class WatchHub {
     if (siblings?.size === 0) this.#keyGroups.delete(filter.range.from);
   }
 
-  #groupsForKey(key: string): Set<Group> {
+  #groupsForKey(key: string): Set<WatcherGroup> {
     const groups = this.#keyGroups.get(key) ?? new Set();
     this.#keyGroups.set(key, groups);
     return groups;
@@ -271,7 +271,11 @@ function isClosed({ state }: WatcherState): boolean {
   return state === 'closed';
 }
 
-function addIfMatching(matches: Map<Group, Version[]>, group: Group, version: Version): void {
+function addIfMatching(
+  matches: Map<WatcherGroup, Version[]>,
+  group: WatcherGroup,
+  version: Version,
+): void {
   if (!matchesFilter(group.filter, version)) return;
   const versions = matches.get(group);
   if (versions === undefined) matches.set(group, [version]);

@@ -1,7 +1,7 @@
 // Utilities shared by all Raft simulations, regardless of the host.
 export { RaftChecker } from './raft-checker.js';
 export type { DurableLog, MemberView } from './raft-checker.js';
-export { Verdicts, Violation } from './verdicts.js';
+export { CheckResults, Violation } from './verdicts.js';
 export { extendLogHash, mixHash } from './hash.js';
 export { EventHeap } from './event-heap.js';
 export type { TimedEvent } from './event-heap.js';
@@ -23,3 +23,7 @@ export type {
   /** @deprecated Use `TimedEvent`. */
   TimedEvent as Timed,
 } from './event-heap.js';
+export {
+  /** @deprecated Use `CheckResults`. */
+  CheckResults as Verdicts,
+} from './verdicts.js';

@@ -6,7 +6,7 @@ import type { RaftNode } from '../node.js';
 import type { Ready } from '../ready.js';
 import { extendLogHash } from './hash.js';
 import { MembershipTracker, formatMembers } from './membership-tracker.js';
-import type { Verdicts } from './verdicts.js';
+import type { CheckResults } from './verdicts.js';
 
 /** What a member's disk is known to contain. The member's messages are checked against it. */
 export type DurableLog = {
@@ -50,13 +50,13 @@ type CommittedEntry = { readonly chain: number; readonly term: number };
 
 export class RaftChecker {
   readonly committed: CommittedEntry[] = [{ chain: 0, term: 0 }];
-  readonly #verdicts: Verdicts;
+  readonly #results: CheckResults;
   readonly #preVote: boolean;
   readonly #leaders = new Map<number, NodeId>();
   /** The log of each term's leader, keyed by term. */
   readonly #leaderLogs = new Map<number, LeaderLog>();
   /** Prefix hashes, keyed by index and term. */
-  readonly #prefixes = new Map<number, number>();
+  readonly #prefixHashes = new Map<number, number>();
   readonly #votes = new Map<string, NodeId>();
   /** For each candidate and term, the members that granted a pre-vote. */
   readonly #preVoteGrants = new Map<string, Set<NodeId>>();
@@ -66,8 +66,8 @@ export class RaftChecker {
   #lastChangeIndex = 0;
 
   /** `preVote` must match the members' `RaftConfig.preVote`. */
-  constructor(verdicts: Verdicts, { preVote = true }: { readonly preVote?: boolean } = {}) {
-    this.#verdicts = verdicts;
+  constructor(results: CheckResults, { preVote = true }: { readonly preVote?: boolean } = {}) {
+    this.#results = results;
     this.#preVote = preVote;
   }
 
@@ -79,7 +79,7 @@ export class RaftChecker {
       this.#members.recordPrefix({ index: entry.index, chain }, entry);
       this.#members.recordCommit({ index: entry.index, chain });
       this.committed.push({ chain, term: entry.term });
-      this.#prefixes.set(entryKey(entry.index, entry.term), chain);
+      this.#prefixHashes.set(entryKey(entry.index, entry.term), chain);
     }
   }
 
@@ -103,7 +103,7 @@ export class RaftChecker {
     if (snapshot !== undefined) chain[snapshot.index] = this.committed[snapshot.index]?.chain ?? 0;
     const last = entries.at(-1);
     if (last !== undefined) {
-      const matches = this.#prefixes.get(entryKey(last.index, last.term)) === chain[last.index];
+      const matches = this.#prefixHashes.get(entryKey(last.index, last.term)) === chain[last.index];
       const invariant = 'a restart finds the log as it was';
       this.#expect(matches, invariant, () => `${id} has a different entry at ${last.index}`);
     }
@@ -152,8 +152,8 @@ export class RaftChecker {
     this.#leaders.set(leaderTerm, id);
     this.#leaderLogs.set(leaderTerm, { chain: view.chain.slice(), lastIndex: view.lastIndex });
     view.crowned = { term: leaderTerm, committed: this.committed.length - 1 };
-    this.#verdicts.count('elections');
-    this.#verdicts.tell(`${id} leads in term ${leaderTerm}`);
+    this.#results.count('elections');
+    this.#results.tell(`${id} leads in term ${leaderTerm}`);
   }
 
   /** Checks the log entries and the commit index of a Ready. */
@@ -222,7 +222,7 @@ export class RaftChecker {
       );
       if (view.term === term) this.#checkAcknowledgement(view, message);
     } else if (message.kind === 'snapshot') {
-      this.#verdicts.count('snapshots sent');
+      this.#results.count('snapshots sent');
     }
   }
 
@@ -245,7 +245,7 @@ export class RaftChecker {
   }
 
   #expect(condition: boolean, invariant: string, message: () => string): void {
-    this.#verdicts.expect(condition, invariant, message);
+    this.#results.expect(condition, invariant, message);
   }
 
   #recordPreVote(candidate: NodeId, term: number, grantor: NodeId): void {
@@ -286,7 +286,7 @@ export class RaftChecker {
     const isCommitted = committed !== undefined;
     this.#expect(isCommitted, 'snapshots hold committed entries', () => `${id}: ${index}`);
     this.#expect(index > view.commit, 'old snapshots are ignored', () => `${id}: ${index}`);
-    this.#verdicts.count('snapshots installed');
+    this.#results.count('snapshots installed');
     view.chain = [];
     view.terms = [];
     view.chain[index] = committed?.chain ?? 0;
@@ -300,7 +300,7 @@ export class RaftChecker {
     const { id, chain } = view;
     const { index, term } = entry;
     if (index <= view.lastIndex) {
-      this.#verdicts.count('overwritten entries');
+      this.#results.count('overwritten entries');
       const isUncommitted = index > view.commit;
       this.#expect(isUncommitted, 'committed entries stay', () => `${id} overwrites ${index}`);
       const isLeader = view.leads !== undefined && view.crowned === undefined;
@@ -322,8 +322,8 @@ export class RaftChecker {
     }
     if (entry.change !== undefined) view.changes.push(index);
     const key = entryKey(index, term);
-    const expectedHash = this.#prefixes.get(key);
-    if (expectedHash === undefined) this.#prefixes.set(key, hash);
+    const expectedHash = this.#prefixHashes.get(key);
+    if (expectedHash === undefined) this.#prefixHashes.set(key, hash);
     else
       this.#expect(
         expectedHash === hash,
@@ -356,7 +356,7 @@ export class RaftChecker {
       this.#expect(hash !== undefined, 'what is committed is held', () => `${id} lacks ${index}`);
       this.committed.push({ chain: hash ?? 0, term });
       this.#members.recordCommit({ index, chain: hash ?? 0 });
-      this.#verdicts.count('committed entries');
+      this.#results.count('committed entries');
     }
     if (isFirstToCommit) this.#checkQuorum(view, commit);
     const matches = chain[commit] === this.committed[commit]?.chain;
@@ -379,8 +379,8 @@ export class RaftChecker {
     );
     if (last <= this.#lastChangeIndex) return;
     this.#lastChangeIndex = last;
-    this.#verdicts.count('membership changes');
-    this.#verdicts.tell(`the members are ${members} from entry ${last} on`);
+    this.#results.count('membership changes');
+    this.#results.tell(`the members are ${members} from entry ${last} on`);
   }
 
   /**

@@ -13,7 +13,7 @@ export class Violation extends Error {
   }
 }
 
-export class Verdicts {
+export class CheckResults {
   first: Violation | undefined;
   /** Coverage counters: how often each event of interest, such as an election, has occurred in this run. */
   readonly counts = new Map<string, number>();

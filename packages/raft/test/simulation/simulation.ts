@@ -5,7 +5,13 @@
 import { seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { Entry, MembershipChange, NodeId, RaftNode } from '../../src/index.js';
-import { EventHeap, RaftChecker, Verdicts, Violation, mixHash } from '../../src/testing/index.js';
+import {
+  EventHeap,
+  RaftChecker,
+  CheckResults,
+  Violation,
+  mixHash,
+} from '../../src/testing/index.js';
 import type { TimedEvent } from '../../src/testing/index.js';
 import { Member } from './member.js';
 import { Nemesis } from './nemesis.js';
@@ -33,7 +39,7 @@ export class Simulation {
   readonly RaftNode: RaftNodeClass;
   readonly prng: Prng;
   readonly options: SimOptions;
-  readonly verdicts = new Verdicts();
+  readonly verdicts = new CheckResults();
   readonly checker: RaftChecker;
   readonly network: Network;
   readonly members: readonly Member[];

@@ -1,6 +1,6 @@
 // What a client does, in the words of the v2 API and of the store behind it: an action becomes a request or a
 // command, an answer what the client may conclude from it.
-import type { Action, Outcome, Version } from '@corral/checker';
+import type { Action, Outcome, KeyVersion } from '@corral/checker';
 import type { WriteOutcome } from '@corral/kv-raft/parts';
 import type { Command, Event } from '@corral/store';
 import type { HttpAnswer, HttpRequest } from '../network/http.js';
@@ -45,8 +45,8 @@ export function outcomeOfAnswer(
   body: string,
 ): Outcome {
   const answer = JSON.parse(body) as Partial<{
-    node: Version;
-    prevNode: Version;
+    node: KeyVersion;
+    prevNode: KeyVersion;
     errorCode: number;
   }>;
   const index = Number(headers.get('x-etcd-index'));
@@ -98,7 +98,7 @@ export function outcomeOf(outcome: WriteOutcome): Outcome {
   return { kind: 'refused', reason, index: outcome.error.index };
 }
 
-function versionOf(node: Version | Event['prevNode']): Version | undefined {
+function versionOf(node: KeyVersion | Event['prevNode']): KeyVersion | undefined {
   if (node?.value === undefined) return undefined;
   const { value, modifiedIndex, createdIndex } = node;
   return { value, modifiedIndex, createdIndex };

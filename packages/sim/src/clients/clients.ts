@@ -1,5 +1,5 @@
 // Clients: each asks one thing at a time, of a member of its choice, and remembers what it was told.
-import type { Action, Operation, Outcome, Version } from '@corral/checker';
+import type { Action, Operation, Outcome, KeyVersion } from '@corral/checker';
 import type { Prng } from '@corral/kit';
 import type { ClientJudge } from '../judges/client-judge.js';
 import type { Cluster, Machine } from '../machine/machine.js';
@@ -60,7 +60,7 @@ export class Clients {
     let client = this.#nextIdentity();
     let home = prng.below(machines.length);
     /** What it saw last of each key. */
-    const seen = new Map<string, Version>();
+    const seen = new Map<string, KeyVersion>();
     const next = (): void => {
       if (this.#stopped) return;
       if (prng.next() < 0.2) home = prng.below(machines.length);
@@ -77,7 +77,7 @@ export class Clients {
     this.#world.later(options.thinkMs * prng.next(), next);
   }
 
-  #choose(prng: Prng, seen: Version | undefined): Action {
+  #choose(prng: Prng, seen: KeyVersion | undefined): Action {
     const value = this.#nextValue();
     const draw = prng.next();
     if (draw < 0.3) return { kind: 'get', quorum: true };

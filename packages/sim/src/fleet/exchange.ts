@@ -1,6 +1,6 @@
 // How a client of the store sends its requests over the simulated network. A connection is refused, silent or
 // reset as TCP has it; what a cut holds up arrives when it ends.
-import type { Exchange, HttpFailure, HttpRequest, HttpResult } from '@corral/etcd-client';
+import type { Transport, HttpFailure, HttpRequest, HttpResult } from '@corral/etcd-client';
 import type { Timer } from '@corral/kit';
 import type { Cluster, Machine } from '../machine/machine.js';
 import { request as ask } from '../network/http.js';
@@ -22,7 +22,7 @@ export interface UsedCluster extends Cluster {
   answers(answered: Answered): void;
 }
 
-export class SimExchange implements Exchange {
+export class SimExchange implements Transport {
   readonly #world: UsedCluster;
   readonly #host: string;
   readonly #process: SimProcess;

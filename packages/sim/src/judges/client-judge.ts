@@ -1,7 +1,7 @@
 // What clients were told, against what was applied. Answers carry indexes of the store, so each can be
 // placed in the one order of all changes at once: no search is needed while the world runs.
-import type { Action, Outcome, Version } from '@corral/checker';
-import type { Verdicts } from '@corral/raft/testing';
+import type { Action, Outcome, KeyVersion } from '@corral/checker';
+import type { CheckResults } from '@corral/raft/testing';
 import type { StoreJudge } from './store-judge.js';
 
 export type Asked = {
@@ -15,11 +15,11 @@ export type Asked = {
 
 export class ClientJudge {
   readonly #store: StoreJudge;
-  readonly #verdicts: Verdicts;
+  readonly #verdicts: CheckResults;
   /** The highest index that an acknowledgement or a linearizable read has shown. */
   floor = 0;
 
-  constructor(store: StoreJudge, verdicts: Verdicts) {
+  constructor(store: StoreJudge, verdicts: CheckResults) {
     this.#store = store;
     this.#verdicts = verdicts;
   }
@@ -73,7 +73,7 @@ export class ClientJudge {
   }
 
   /** The key was as told at some moment between question and answer. */
-  #read({ who, key, floor }: Asked, node: Version | undefined): void {
+  #read({ who, key, floor }: Asked, node: KeyVersion | undefined): void {
     const rule = 'quorum reads are linearizable';
     const newest = this.#store.lastChange(key, floor);
     if (node !== undefined) {
@@ -96,7 +96,7 @@ export class ClientJudge {
   }
 
   /** A plain read may be old, but is of a state that was there. */
-  #oldRead({ who, key }: Asked, node: Version | undefined): void {
+  #oldRead({ who, key }: Asked, node: KeyVersion | undefined): void {
     if (node === undefined) return;
     const { modifiedIndex, value } = node;
     const event = this.#store.event(modifiedIndex);

@@ -2,7 +2,7 @@
 // every promise that the member makes, and for what it must find after a crash.
 import { findPublisher } from '@corral/kv-raft/parts';
 import type { Entry, HardState, NodeId, Recovered, SnapshotMeta } from '@corral/raft';
-import type { DurableLog, Verdicts } from '@corral/raft/testing';
+import type { DurableLog, CheckResults } from '@corral/raft/testing';
 import type { RecoveredState, SaveBatch, Storage } from '@corral/kv-raft/parts';
 
 /** The end of a log, with the vote. Equal index and term mean an equal log (log matching). */
@@ -105,7 +105,7 @@ export class Durable implements DurableLog {
 
 /** What a member finds is what was durable, or that and some of what was on its way. */
 export function checkTail(
-  verdicts: Verdicts,
+  verdicts: CheckResults,
   id: string,
   { hardState: { term, vote }, entries, snapshot }: Recovered,
   tails: readonly Tail[],

@@ -1,11 +1,11 @@
 // What all members have to agree on: the store's events, one per index. The first member that applies
 // an index settles it; the others, watchers and clients are compared with that.
 import type { Operation } from '@corral/checker';
-import type { Verdicts } from '@corral/raft/testing';
+import type { CheckResults } from '@corral/raft/testing';
 import type { Event, Store } from '@corral/store';
 
 export class StoreJudge {
-  readonly #verdicts: Verdicts;
+  readonly #verdicts: CheckResults;
   readonly #wallTimeMax: () => number;
   /** By store index; refreshes and hidden keys leave holes. */
   readonly #events: (Event | undefined)[] = [];
@@ -17,7 +17,7 @@ export class StoreJudge {
   readonly #hashes = new Map<number, string>();
 
   /** `wallTimeMax` is the latest time that any member's clock has shown. */
-  constructor(verdicts: Verdicts, wallTimeMax: () => number) {
+  constructor(verdicts: CheckResults, wallTimeMax: () => number) {
     this.#verdicts = verdicts;
     this.#wallTimeMax = wallTimeMax;
   }

@@ -1,7 +1,7 @@
 // How much a member does in one turn of its event loop, while all others wait. Steps are counted, not time: a step
 // is a version of a key that the store looks at, changes or frees. So the rule holds on a machine of any speed.
 import { countVisits } from '@corral/mvcc/testing';
-import type { Verdicts } from '@corral/raft/testing';
+import type { CheckResults } from '@corral/raft/testing';
 import type { SimProcess } from '../time/process.js';
 
 /** Long work pauses after 5,000 steps. What comes beside it in the same turn is short. */
@@ -10,11 +10,11 @@ const stepsMax = 12_000;
 const bytesMax = 1024 * 1024;
 
 export class TurnJudge implements Disposable {
-  readonly #verdicts: Verdicts;
+  readonly #verdicts: CheckResults;
   readonly #end: () => void;
   #steps = 0;
 
-  constructor(verdicts: Verdicts) {
+  constructor(verdicts: CheckResults) {
     this.#verdicts = verdicts;
     this.#end = countVisits(() => (this.#steps += 1));
   }

@@ -5,7 +5,7 @@ import { rpcs, writeJson } from '@corral/etcd3';
 import type { MessageType } from '@corral/etcd3';
 import type { Event, KeyValue, MvccStore } from '@corral/mvcc';
 import { NaiveStore } from '@corral/mvcc/testing';
-import type { Verdicts } from '@corral/raft/testing';
+import type { CheckResults } from '@corral/raft/testing';
 
 /** The calls that are judged; the naive store has a method of the same name for each. */
 export type JudgedCall = 'put' | 'deleteRange' | 'range' | 'txn';
@@ -18,7 +18,7 @@ export const largeKeys = { key: 'large/', rangeEnd: 'large0' };
 const everything = { key: '\0', rangeEnd: '\0', startRevision: 0, prevKv: false, filters: [] };
 
 export class V3Judge {
-  readonly #verdicts: Verdicts;
+  readonly #verdicts: CheckResults;
   /** The changes of each revision, from 2 on. */
   readonly #changes: (readonly KeyValue[])[] = [];
   /** The keys that there were at each revision. */
@@ -36,7 +36,7 @@ export class V3Judge {
    * member, and before anybody hears what came of it.
    */
   constructor(
-    verdicts: Verdicts,
+    verdicts: CheckResults,
     { onChange, later }: { onChange: (kv: KeyValue) => void; later: (run: () => void) => void },
   ) {
     this.#verdicts = verdicts;

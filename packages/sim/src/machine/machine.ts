@@ -7,7 +7,7 @@ import {
   MemberLifecycle,
   createMember,
   openMember,
-  prepareV3,
+  createV3Components,
   readV3Settings,
 } from '@corral/kv-raft/parts';
 import type {
@@ -24,7 +24,7 @@ import type {
 } from '@corral/kv-raft/parts';
 import { RaftNode } from '@corral/raft';
 import type { Message, NodeId, Ready } from '@corral/raft';
-import type { RaftChecker, Verdicts, MemberView } from '@corral/raft/testing';
+import type { RaftChecker, CheckResults, MemberView } from '@corral/raft/testing';
 import { SimDisk } from '../disk/disk.js';
 import { Durable, checkTail } from '../judges/durable.js';
 import type { Tail } from '../judges/durable.js';
@@ -48,7 +48,7 @@ export interface Cluster {
   readonly prng: Prng;
   readonly loop: Loop;
   readonly network: Network;
-  readonly verdicts: Verdicts;
+  readonly verdicts: CheckResults;
   readonly machines: readonly Machine[];
   /** The leader of the highest term, as far as anybody leads. */
   readonly leader: Machine | undefined;
@@ -346,12 +346,12 @@ export class Machine {
   }
 
   /** Learners come by the v3 API, which members have to know for them. */
-  #prepareV3(process: SimProcess): ReturnType<typeof prepareV3> | undefined {
+  #prepareV3(process: SimProcess): ReturnType<typeof createV3Components> | undefined {
     const { options } = this.#world;
     const isServed = options.v3 === true || options.everyMs.membership !== undefined;
     const v3 = !isServed
       ? undefined
-      : prepareV3({
+      : createV3Components({
           settings: v3Settings,
           electionMs: electionMsOf(options),
           // Starts no worker until somebody has a password.

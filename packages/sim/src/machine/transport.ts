@@ -8,7 +8,7 @@ import {
   encodeMessage,
 } from '@corral/kv-raft/parts';
 import type {
-  Encoded,
+  EncodedFrame,
   HostMessage,
   PeerAddress,
   PeerDownReason,
@@ -123,7 +123,7 @@ export class SimTransport implements Transport {
     return peer;
   }
 
-  #write(to: NodeId, { type, parts }: Encoded): void {
+  #write(to: NodeId, { type, parts }: EncodedFrame): void {
     const socket = this.#peers.get(to)?.socket;
     if (socket !== undefined) socket.send(type, Buffer.concat(parts));
   }

@@ -5,7 +5,7 @@ import { checkHistory } from '@corral/checker';
 import { errorMessage, seededPrng, systemErrorCode } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { DiskError, peerSilenceTimeoutMs } from '@corral/kv-raft/parts';
-import { RaftChecker, Verdicts, Violation } from '@corral/raft/testing';
+import { RaftChecker, CheckResults, Violation } from '@corral/raft/testing';
 import { Clients } from '../clients/clients.js';
 import { LargeDirectory } from '../clients/large-directory.js';
 import { Leases } from '../clients/leases.js';
@@ -61,7 +61,7 @@ export class World implements Supervisor {
   readonly loop = new Loop();
   readonly prng: Prng;
   readonly options: SimOptions;
-  readonly verdicts = new Verdicts((text) => this.tell(text));
+  readonly verdicts = new CheckResults((text) => this.tell(text));
   readonly judge: {
     readonly raft: RaftChecker;
     readonly store: StoreJudge;

@@ -5,8 +5,8 @@
 import type { StoreError } from './errors.js';
 import type { Event } from '../tree/event.js';
 
-type Target = { readonly path: string };
-type Content = {
+type CommandPath = { readonly path: string };
+type WriteFields = {
   readonly value: string;
   readonly dir: boolean;
   /** Epoch milliseconds, or undefined for a permanent node. */
@@ -14,7 +14,7 @@ type Content = {
   /** Changes only the expiration. The value is kept and watchers are not notified. */
   readonly refresh: boolean;
 };
-type Compare = {
+type CompareFields = {
   /** The value to compare against, or undefined to skip the comparison. */
   readonly prevValue: string | undefined;
   /** The index to compare against, or 0 to skip the comparison. */
@@ -22,13 +22,13 @@ type Compare = {
 };
 
 export type Command =
-  | (Target & Content & { readonly kind: 'set' })
+  | (CommandPath & WriteFields & { readonly kind: 'set' })
   /** With `unique`, a generated, ordered name is appended to the path (POST). */
-  | (Target & Content & { readonly kind: 'create'; readonly unique: boolean })
-  | (Target & Content & { readonly kind: 'update' })
-  | (Target & Content & Compare & { readonly kind: 'compareAndSwap' })
-  | (Target & { readonly kind: 'delete'; readonly dir: boolean; readonly recursive: boolean })
-  | (Target & Compare & { readonly kind: 'compareAndDelete' })
+  | (CommandPath & WriteFields & { readonly kind: 'create'; readonly unique: boolean })
+  | (CommandPath & WriteFields & { readonly kind: 'update' })
+  | (CommandPath & WriteFields & CompareFields & { readonly kind: 'compareAndSwap' })
+  | (CommandPath & { readonly kind: 'delete'; readonly dir: boolean; readonly recursive: boolean })
+  | (CommandPath & CompareFields & { readonly kind: 'compareAndDelete' })
   /** Removes all nodes that expire at or before `now` (epoch milliseconds on the leader's clock). */
   | { readonly kind: 'expire'; readonly now: number };
 

@@ -19,7 +19,7 @@ export type Change = {
   readonly kind: 'change';
   readonly event: Event;
   /** The directory that was removed, if watchers below it must be notified. */
-  readonly detached: TreeNode | undefined;
+  readonly removedDirectory: TreeNode | undefined;
   /** The names of the removed directory's descendants. */
   readonly removedNames: RemovedNames | undefined;
 };
@@ -185,7 +185,7 @@ function removeNode(
   return {
     kind: 'change',
     event: createEvent(action, nodeView, prevNode, index, false, false),
-    detached: prevNode.dir ? node : undefined,
+    removedDirectory: prevNode.dir ? node : undefined,
     removedNames,
   };
 }
@@ -228,7 +228,7 @@ function createChange(
   return {
     kind: 'change',
     event: createEvent(action, node, prevNode, index, refresh, created),
-    detached: undefined,
+    removedDirectory: undefined,
     removedNames: undefined,
   };
 }

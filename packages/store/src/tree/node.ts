@@ -77,11 +77,11 @@ export class TtlEntry {
   /** Epoch milliseconds. */
   expiration: number;
   /** The entry's position in `TtlHeap`, or -1 if it has been removed from it. */
-  slot: number;
+  heapIndex: number;
 
   constructor(node: TreeNode, expiration: number, slot: number) {
     this.node = node;
     this.expiration = expiration;
-    this.slot = slot;
+    this.heapIndex = slot;
   }
 }

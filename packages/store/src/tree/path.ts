@@ -60,7 +60,7 @@ export function compareNames(left: string, right: string): number {
  * Returns a copy of `name` that shares no memory with it. In V8, a substring keeps its parent
  * string alive, so a short name could retain the whole request that it came from.
  */
-export function detachString(name: string): string {
+export function copyString(name: string): string {
   // Skip short names, because V8 already copies substrings below 13 code units. Also skip very long
   // ones, which would need a huge argument list.
   if (name.length < 13 || name.length > 1024) return name;

@@ -53,7 +53,7 @@ export class ReadViewRegistry {
     if (layer === undefined || node.epoch >= this.epoch || layer.contents.has(node)) return;
     const { value, createdIndex, modifiedIndex, expiration } = node;
     layer.contents.set(node, { value, createdIndex, modifiedIndex, expiration });
-    this.#chargeBytes(value);
+    this.#countSavedBytes(value);
   }
 
   /** Saves `node` and its subtree. Call it before removing the node from its directory. */
@@ -64,15 +64,15 @@ export class ReadViewRegistry {
     const removed = layer.removed.get(parent);
     if (removed === undefined) layer.removed.set(parent, [node]);
     else removed.push(node);
-    this.#chargeBytes(node.value);
+    this.#countSavedBytes(node.value);
   }
 
   /** Counts a descendant of a removed directory toward the memory limit, because open views keep it alive. */
-  chargeRemovedDescendant(node: TreeNode): void {
-    if (node.epoch < this.epoch) this.#chargeBytes(node.value);
+  countRemovedDescendant(node: TreeNode): void {
+    if (node.epoch < this.epoch) this.#countSavedBytes(node.value);
   }
 
-  #chargeBytes(value = ''): void {
+  #countSavedBytes(value = ''): void {
     if (this.#newestLayer === undefined) return;
     this.#savedBytes += entryOverheadBytes + value.length;
     for (;;) {

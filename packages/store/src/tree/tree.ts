@@ -2,7 +2,7 @@
 // before every change. The command semantics are in writes.ts.
 import { TreeNode, builtinEpoch } from './node.js';
 import type { NodeContent } from './node.js';
-import { childKey, detachString, splitPath } from './path.js';
+import { childKey, copyString, splitPath } from './path.js';
 import { ReadViewRegistry } from './read-views.js';
 import { RemovedNames } from './removed-names.js';
 import { TtlHeap } from './ttl-heap.js';
@@ -18,7 +18,7 @@ export class Tree {
    * The nodes that have an expiration. The descendants of a removed directory stay here until they
    * are cleaned up, and `nextToExpire` skips them.
    */
-  readonly expiring = new TtlHeap();
+  readonly ttlHeap = new TtlHeap();
   readonly readViews = new ReadViewRegistry(readViewBytesMax);
   readonly #readOnlyNodes = new Set<TreeNode>();
   /** Removed directories whose cleanup has not finished. */
@@ -87,7 +87,7 @@ export class Tree {
 
   /** Adds a new node. An undefined `value` creates a directory. */
   add(parent: TreeNode, name: string, value: string | undefined, index: number): TreeNode {
-    return this.#attach(parent, detachString(name), value, index, this.readViews.epoch);
+    return this.#attach(parent, copyString(name), value, index, this.readViews.epoch);
   }
 
   /**
@@ -120,7 +120,7 @@ export class Tree {
     if (value === undefined) node.children = new Map<string, TreeNode>();
     node.createdIndex = index;
     node.modifiedIndex = index;
-    if (node.ttl !== undefined) this.expiring.reorder(node.ttl);
+    if (node.ttl !== undefined) this.ttlHeap.reorder(node.ttl);
   }
 
   /** Sets a file's value and keeps its `createdIndex`. */
@@ -135,23 +135,23 @@ export class Tree {
     if (expiration === undefined && node.ttl === undefined) return;
     this.readViews.saveContent(node);
     if (expiration === undefined) {
-      if (node.ttl !== undefined) this.expiring.remove(node.ttl);
+      if (node.ttl !== undefined) this.ttlHeap.remove(node.ttl);
       node.ttl = undefined;
     } else if (node.ttl === undefined) {
-      node.ttl = this.expiring.add(node, expiration);
+      node.ttl = this.ttlHeap.add(node, expiration);
     } else {
       node.ttl.expiration = expiration;
-      this.expiring.reorder(node.ttl);
+      this.ttlHeap.reorder(node.ttl);
     }
   }
 
   /** Returns the node that expires first, skipping removed nodes. */
   nextToExpire(): TreeNode | undefined {
     for (;;) {
-      const entry = this.expiring.peek();
+      const entry = this.ttlHeap.peek();
       if (entry === undefined || this.#pendingCleanups.length === 0) return entry?.node;
       if (this.#isAttached(entry.node)) return entry.node;
-      this.expiring.remove(entry);
+      this.ttlHeap.remove(entry);
     }
   }
 
@@ -162,19 +162,19 @@ export class Tree {
   detach(node: TreeNode): RemovedNames | undefined {
     this.readViews.saveRemoved(node);
     node.parent?.children?.delete(node.name);
-    if (node.ttl !== undefined) this.expiring.remove(node.ttl);
+    if (node.ttl !== undefined) this.ttlHeap.remove(node.ttl);
     if (node.children === undefined || node.children.size === 0) return undefined;
     const names = RemovedNames.fromDirectory(node, (descendant) => {
-      if (descendant.ttl !== undefined && descendant.ttl.slot >= 0)
-        this.expiring.remove(descendant.ttl);
-      this.readViews.chargeRemovedDescendant(descendant);
+      if (descendant.ttl !== undefined && descendant.ttl.heapIndex >= 0)
+        this.ttlHeap.remove(descendant.ttl);
+      this.readViews.countRemovedDescendant(descendant);
     });
     if (!names.step(nodesPerStep)) this.#pendingCleanups.push(names);
     return names;
   }
 
   /** Does one step of the deferred cleanup after large removals. Returns true if none is left. */
-  tidy(): boolean {
+  cleanUpStep(): boolean {
     if (this.#pendingCleanups[0]?.step(nodesPerStep) === true) this.#pendingCleanups.shift();
     return this.#pendingCleanups.length === 0;
   }

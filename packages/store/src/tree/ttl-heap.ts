@@ -37,42 +37,42 @@ export class TtlHeap {
   remove(entry: TtlEntry): void {
     const last = this.#entries.pop();
     if (last !== undefined && last !== entry) {
-      this.#setSlot(last, entry.slot);
+      this.#setSlot(last, entry.heapIndex);
       this.reorder(last);
     }
-    entry.slot = -1;
+    entry.heapIndex = -1;
   }
 
   #siftUp(entry: TtlEntry): void {
-    let { slot } = entry;
-    while (slot > 0) {
-      const parent = this.#entries[(slot - 1) >> 1];
+    let { heapIndex } = entry;
+    while (heapIndex > 0) {
+      const parent = this.#entries[(heapIndex - 1) >> 1];
       if (parent === undefined || !isBefore(entry, parent)) break;
-      const freedSlot = parent.slot;
-      this.#setSlot(parent, slot);
-      slot = freedSlot;
+      const freedSlot = parent.heapIndex;
+      this.#setSlot(parent, heapIndex);
+      heapIndex = freedSlot;
     }
-    this.#setSlot(entry, slot);
+    this.#setSlot(entry, heapIndex);
   }
 
   #siftDown(entry: TtlEntry): void {
-    let { slot } = entry;
+    let { heapIndex } = entry;
     for (;;) {
-      const left = this.#entries[2 * slot + 1];
-      const right = this.#entries[2 * slot + 2];
+      const left = this.#entries[2 * heapIndex + 1];
+      const right = this.#entries[2 * heapIndex + 2];
       if (left === undefined) break;
       const child = right !== undefined && isBefore(right, left) ? right : left;
       if (!isBefore(child, entry)) break;
-      const freedSlot = child.slot;
-      this.#setSlot(child, slot);
-      slot = freedSlot;
+      const freedSlot = child.heapIndex;
+      this.#setSlot(child, heapIndex);
+      heapIndex = freedSlot;
     }
-    this.#setSlot(entry, slot);
+    this.#setSlot(entry, heapIndex);
   }
 
   #setSlot(entry: TtlEntry, slot: number): void {
     this.#entries[slot] = entry;
-    entry.slot = slot;
+    entry.heapIndex = slot;
   }
 }
 

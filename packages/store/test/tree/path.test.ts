@@ -6,7 +6,7 @@ import {
   compareNames,
   isHiddenName,
   baseName,
-  detachString,
+  copyString,
   parentPath,
   splitPath,
 } from '../../src/tree/path.js';
@@ -84,7 +84,7 @@ describe('detachString', () => {
   it('returns an equal string at any length', () => {
     for (const length of [0, 1, 12, 13, 100, 1024, 1025, 5000]) {
       const text = 'aé😀'.repeat(length).slice(0, length);
-      expect(detachString(text)).toBe(text);
+      expect(copyString(text)).toBe(text);
     }
   });
 });

@@ -65,6 +65,6 @@ describe('TtlHeap', () => {
     const entry = heap.add(createNode(1), 55);
     heap.remove(entry);
 
-    expect([entry.expiration, entry.slot, heap.size]).toEqual([55, -1, 0]);
+    expect([entry.expiration, entry.heapIndex, heap.size]).toEqual([55, -1, 0]);
   });
 });

@@ -1,5 +1,5 @@
 // Histories as a check gives them: those of workloads that ran side by side as one, and from zero on.
-import type { History, LockHold } from '@corral/checker';
+import type { History, LockAttempt } from '@corral/checker';
 
 /** Those of workloads that ran side by side. Clients get numbers of their own. The marks are those of the first: all have seen the same cluster. */
 export function joinHistories([first, ...others]: readonly [History, ...History[]]): History {
@@ -42,7 +42,7 @@ export function fromZero(history: History): History {
   };
 }
 
-function shifted(hold: LockHold, zero: number): LockHold {
+function shifted(hold: LockAttempt, zero: number): LockAttempt {
   const { renewedAt, leftAt, seenAt, goneAt } = hold;
   return {
     ...hold,

@@ -5,15 +5,15 @@ import {
   checkHistory,
   checkLocks,
   checkWatch,
-  lostWrites,
-  writeGaps,
+  findLostWrites,
+  findWriteGaps,
 } from '@corral/checker';
 import type {
   History,
   LockVerdict,
   Operation,
   Verdict,
-  Version,
+  KeyVersion,
   WatchVerdict,
   WriteGap,
 } from '@corral/checker';
@@ -66,7 +66,7 @@ export function judge(history: History): Judgement {
     unread,
     unknown: count('unknown'),
     notTaken: count('not-taken'),
-    gap: writeGaps(history, 1)[0],
+    gap: findWriteGaps(history, 1)[0],
   };
 }
 
@@ -111,7 +111,7 @@ export function describeLost(lost: readonly Operation[]): string {
 /** What the last look at each key says of the acknowledged writes before it. */
 function lookBack(history: History): Pick<Judgement, 'lost' | 'unread'> {
   const last = lastLooks(history);
-  const final = new Map<string, Version>();
+  const final = new Map<string, KeyVersion>();
   for (const [key, { outcome }] of last) {
     if (outcome.kind === 'ok' && outcome.node !== undefined) final.set(key, outcome.node);
   }
@@ -123,7 +123,7 @@ function lookBack(history: History): Pick<Judgement, 'lost' | 'unread'> {
     if (isBefore || outcome.kind === 'unknown') looked.push(operation);
     else if (outcome.kind === 'ok' && action.kind !== 'get') unread += 1;
   }
-  return { lost: lostWrites({ ...history, operations: looked }, final), unread };
+  return { lost: findLostWrites({ ...history, operations: looked }, final), unread };
 }
 
 /** The last linearizable read of each key that got an answer. */

@@ -1,6 +1,6 @@
 // A check of a cluster that is not ours: clients at work, faults by the user's own command or none at all, and
 // nothing left behind.
-import type { Mark } from '@corral/checker';
+import type { TimelineEvent } from '@corral/checker';
 import { ClusterError } from '@corral/kit';
 import { checkNumbers } from '../check/options.js';
 import type { CheckOptions } from '../check/options.js';
@@ -58,7 +58,7 @@ export async function checkEndpoints(
     waitFor,
     look: () => cluster.look(),
     members: facts.members,
-    note: (mark: Mark) => cluster.note(mark),
+    note: (mark: TimelineEvent) => cluster.note(mark),
   };
   const nemesis = command === undefined ? undefined : new OwnNemesis(command, world, options);
   cluster.heal = async () => nemesis?.heal();

@@ -1,7 +1,7 @@
 // A cluster that is not ours, as a check sees it. It writes below one folder of its own, and never breaks
 // anything itself.
 import { randomBytes } from 'node:crypto';
-import type { Mark } from '@corral/checker';
+import type { TimelineEvent } from '@corral/checker';
 import { ClusterError, PollTimeoutError, errorMessage, poll, systemClock } from '@corral/kit';
 import type { CheckedCluster } from '../check/checked-cluster.js';
 import { compareStores } from '../converged.js';
@@ -88,7 +88,7 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
     return this.#observer.look();
   }
 
-  note(mark: Mark): void {
+  note(mark: TimelineEvent): void {
     this.#observer.add(mark);
   }
 

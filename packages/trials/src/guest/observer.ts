@@ -1,6 +1,6 @@
 // Looks at the members of a cluster that is not ours, again and again, and notes what happens to them:
 // elections, and members that do not answer.
-import type { Mark } from '@corral/checker';
+import type { TimelineEvent } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
@@ -19,12 +19,12 @@ type Watched = {
   seen: Seen | undefined;
   /** Looks that have ended. */
   looks: number;
-  silence: { -readonly [Key in keyof Mark]: Mark[Key] } | undefined;
+  silence: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] } | undefined;
 };
 
 export class Observer {
   readonly #watched: readonly Watched[];
-  readonly #marks: Mark[] = [];
+  readonly #marks: TimelineEvent[] = [];
   readonly #end = new AbortController();
   readonly #looking: Promise<unknown>;
   #waiting: (() => void)[] = [];
@@ -42,11 +42,11 @@ export class Observer {
   }
 
   /** By their beginning. */
-  get marks(): readonly Mark[] {
+  get marks(): readonly TimelineEvent[] {
     return this.#marks.toSorted((a, b) => a.at - b.at);
   }
 
-  add(mark: Mark): void {
+  add(mark: TimelineEvent): void {
     this.#marks.push(mark);
   }
 

@@ -1,6 +1,6 @@
 // Faults that the user's own command causes, told to it by what etcd and Jepsen users know: `start` and `stop`.
 import { relative, resolve } from 'node:path';
-import type { Mark } from '@corral/checker';
+import type { TimelineEvent } from '@corral/checker';
 import { ClusterError, hasErrorCode, seededPrng, systemClock } from '@corral/kit';
 import { healthyText } from '../check/nemesis.js';
 import type { Play } from '../check/nemesis.js';
@@ -21,13 +21,13 @@ export type NemesisWorld = {
   readonly look: () => Promise<ClusterView>;
   /** In the order in which the user gave them. */
   readonly members: readonly GuestMember[];
-  readonly note: (mark: Mark) => void;
+  readonly note: (mark: TimelineEvent) => void;
 };
 
 /** A fault that `start` may have caused. */
 type Broken = {
   readonly variables: Readonly<Record<string, string>>;
-  readonly mark: { -readonly [Key in keyof Mark]: Mark[Key] };
+  readonly mark: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] };
 };
 
 export class OwnNemesis {

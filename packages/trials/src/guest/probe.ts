@@ -1,5 +1,5 @@
 // One member of a cluster that is not ours, asked how it is: nothing of this changes anything.
-import { Connections } from '@corral/etcd-client';
+import { HttpTransport } from '@corral/etcd-client';
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
@@ -70,11 +70,11 @@ class V3Probe implements Probe {
 
 class V2Probe implements Probe {
   readonly #url: string;
-  readonly #connections: Connections;
+  readonly #connections: HttpTransport;
 
   constructor(url: string, access: StoreAccess) {
     this.#url = url;
-    this.#connections = new Connections(access);
+    this.#connections = new HttpTransport(access);
   }
 
   async look(): Promise<Seen> {

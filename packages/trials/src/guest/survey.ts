@@ -1,5 +1,5 @@
 // Finds out by reading alone which servers are at the endpoints of a cluster that is not ours.
-import { Connections, explainMissingV2 } from '@corral/etcd-client';
+import { HttpTransport, explainMissingV2 } from '@corral/etcd-client';
 import type { HttpResponse } from '@corral/etcd-client';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { StoreAccess } from '../store/store-api.js';
@@ -42,7 +42,7 @@ export async function survey(
 
 /** Gives the reason where no etcd answers. */
 async function lookAt(url: string, access: StoreAccess): Promise<Found | string> {
-  const connections = new Connections({ ...access, dialTimeoutMs: answerMs });
+  const connections = new HttpTransport({ ...access, dialTimeoutMs: answerMs });
   try {
     const asked = await get(connections, url, '/version');
     if (asked instanceof Error) return explainSilence(url, asked.message);
@@ -59,7 +59,7 @@ async function lookAt(url: string, access: StoreAccess): Promise<Found | string>
 }
 
 async function get(
-  connections: Connections,
+  connections: HttpTransport,
   url: string,
   path: string,
 ): Promise<HttpResponse | Error> {

@@ -1,5 +1,5 @@
 // The seam between trials and the API of a store: what clients ask of it, and what a member holds.
-import type { Action, Outcome, Version } from '@corral/checker';
+import type { Action, Outcome, KeyVersion } from '@corral/checker';
 import type { EtcdClientOptions } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 
@@ -28,7 +28,7 @@ export type StoreClientOptions = StoreAccess & {
 };
 
 /** All keys of one folder, as one moment had them. */
-export type Listing = { readonly keys: ReadonlyMap<string, Version>; readonly index: number };
+export type Listing = { readonly keys: ReadonlyMap<string, KeyVersion>; readonly index: number };
 
 /** A client of one cluster. It asks each endpoint once, until one takes the request. */
 export interface StoreClient {

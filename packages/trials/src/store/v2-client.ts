@@ -1,6 +1,6 @@
 // The v2 API as trials use it. The end of a request proves an answer, a refusal that speaks of the state, a
 // request that was never taken, or nothing at all: its record must never say more than that.
-import type { Action, Version } from '@corral/checker';
+import type { Action, KeyVersion } from '@corral/checker';
 import { EtcdApiError, EtcdClient, isEtcdError } from '@corral/etcd-client';
 import type { EtcdNode, KeyResponse } from '@corral/etcd-client';
 import { failureOf } from './failure.js';
@@ -49,7 +49,7 @@ export class V2Client implements StoreClient {
     try {
       const { node, etcdIndex } = await this.#client.keys.get(folder, { quorum: true, timeoutMs });
       const keys = node.nodes.filter(({ dir }) => !dir).map((one) => [one.key, versionOf(one)]);
-      return { keys: new Map(keys as [string, Version][]), index: etcdIndex };
+      return { keys: new Map(keys as [string, KeyVersion][]), index: etcdIndex };
     } catch (error) {
       if (!isEtcdError(error, 100)) throw error;
       return { keys: new Map(), index: error.index };
@@ -97,7 +97,7 @@ async function resultOf(action: Action, ask: () => Promise<KeyResponse>): Promis
   }
 }
 
-function versionOf({ value = '', modifiedIndex, createdIndex }: EtcdNode): Version {
+function versionOf({ value = '', modifiedIndex, createdIndex }: EtcdNode): KeyVersion {
   return { value, modifiedIndex, createdIndex };
 }
 

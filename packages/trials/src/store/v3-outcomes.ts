@@ -1,6 +1,6 @@
 // Answers of the v3 API as the history has them: a revision is an index, and create revisions are left out, since a
 // put keeps them where v2's set does not.
-import type { Outcome, Version } from '@corral/checker';
+import type { Outcome, KeyVersion } from '@corral/checker';
 import type { KeyValue } from '@corral/etcd-client/v3';
 import type { Performed } from './store-api.js';
 
@@ -25,6 +25,6 @@ export function written(value: string, modRevision: number): Found {
   return { value, modRevision };
 }
 
-export function versionOf({ value, modRevision }: Found): Version {
+export function versionOf({ value, modRevision }: Found): KeyVersion {
   return { value, modifiedIndex: modRevision, createdIndex: 0 };
 }

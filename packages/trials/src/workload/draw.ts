@@ -1,6 +1,6 @@
 // What clients do next, drawn from a seed: same seed, same requests of each client, whatever the
 // timing. Only what a compare expects depends on what was seen before.
-import type { Action, Version } from '@corral/checker';
+import type { Action, KeyVersion } from '@corral/checker';
 import type { Prng } from '@corral/kit';
 import { ClusterError } from '@corral/kit';
 
@@ -68,7 +68,7 @@ export class Draws {
   readonly #keys: KeySpace;
   readonly #prng: Prng;
   readonly #table: readonly { readonly kind: WorkKind; readonly below: number }[];
-  readonly #latest: (key: string) => Version | undefined;
+  readonly #latest: (key: string) => KeyVersion | undefined;
   readonly #value: () => string;
 
   constructor(options: {
@@ -76,7 +76,7 @@ export class Draws {
     readonly mix: Mix;
     readonly prng: Prng;
     /** The newest version of a key that any client has seen. */
-    readonly latest: (key: string) => Version | undefined;
+    readonly latest: (key: string) => KeyVersion | undefined;
     /** A value that no other write has. */
     readonly value: () => string;
   }) {

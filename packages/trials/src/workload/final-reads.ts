@@ -1,7 +1,7 @@
 // The last word on every key that a workload touched: without it a write that nobody read again could
 // be lost unseen. A listing is taken linearizably, and counts as one read of each of its keys; what it
 // shows and nobody is known to have written counts, too.
-import type { Operation, Version } from '@corral/checker';
+import type { Operation, KeyVersion } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';
 import type { Place } from './draw.js';
@@ -43,7 +43,7 @@ export async function readAll(
 
 type Listing = {
   readonly folder: string;
-  readonly nodes: Map<string, Version>;
+  readonly nodes: Map<string, KeyVersion>;
   readonly index: number;
   readonly invokedAt: number;
   readonly returnedAt: number;

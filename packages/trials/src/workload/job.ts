@@ -1,5 +1,5 @@
 // The seam between clients that work and what they do: plain keys here, a queue in queue.ts, locks in lock.ts.
-import type { Action, LockHold, Operation } from '@corral/checker';
+import type { Action, LockAttempt, Operation } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { Performed, StoreClient } from '../store/store-api.js';
@@ -28,7 +28,7 @@ export interface Job {
   /** All keys that were touched, folder by folder. */
   places(operations: readonly Operation[]): Iterable<Place>;
   /** The locks that clients took, as far as they know. */
-  readonly holds?: readonly LockHold[];
+  readonly holds?: readonly LockAttempt[];
   /** After the last answer: waits for what ends by itself. Never rejects. */
   drain?(client: StoreClient, withinMs: number): Promise<void>;
 }

@@ -1,6 +1,6 @@
 // Clients that take locks by lease and write under their guard. Now and then one renews its lease no more and writes
 // on: until the lease has ended it may, and never again once another client holds the lock.
-import type { LockHold } from '@corral/checker';
+import type { LockAttempt } from '@corral/checker';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { ClusterError, poll, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
@@ -31,7 +31,7 @@ export class LockJob implements Job {
     this.#value = value;
   }
 
-  get holds(): readonly LockHold[] {
+  get holds(): readonly LockAttempt[] {
     return this.#stays.map(({ record }) => record);
   }
 

@@ -1,5 +1,5 @@
 // The work that the options of a workload ask for.
-import type { Version } from '@corral/checker';
+import type { KeyVersion } from '@corral/checker';
 import { ClusterError } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { Draws, KeySpace, checkMix } from './draw.js';
@@ -24,7 +24,7 @@ export function checkApi({ keys, watchers = 0 }: WorkloadOptions, api: ApiName):
 export function makeJob(
   { keys = 6, mix }: Pick<WorkloadOptions, 'keys' | 'mix'>,
   directory: string,
-  latest: (key: string) => Version | undefined,
+  latest: (key: string) => KeyVersion | undefined,
 ): Job {
   let values = 0;
   const value = (): string => {

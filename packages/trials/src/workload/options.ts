@@ -1,5 +1,5 @@
 // The options of a workload, and what it needs to know of its cluster.
-import type { Mark } from '@corral/checker';
+import type { TimelineEvent } from '@corral/checker';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
 import type { KeyCount, Mix } from './draw.js';
@@ -49,7 +49,7 @@ export type WorkloadWorld = {
   /** Where the cluster does not take everybody. */
   readonly access?: StoreAccess;
   /** Events of the cluster meanwhile, for those who read the history. */
-  readonly marks?: () => readonly Mark[];
+  readonly marks?: () => readonly TimelineEvent[];
   /** Resolves when `marks` has all that has happened by now. */
   readonly catchUp?: () => Promise<void>;
 };

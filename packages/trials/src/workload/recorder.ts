@@ -1,7 +1,7 @@
 // The record of a workload while it grows: operations, counts, and who waits for progress. It
 // keeps what a history needs and nothing else, so that a million operations fit into memory: versions
 // that several clients saw are one object.
-import type { Operation, Version } from '@corral/checker';
+import type { Operation, KeyVersion } from '@corral/checker';
 
 /** Of what clients were told, the newest for people. */
 const failuresMax = 20;
@@ -18,7 +18,7 @@ export type Counts = {
 
 export class Recorder {
   #operations: Operation[] = [];
-  readonly #latest = new Map<string, Version>();
+  readonly #latest = new Map<string, KeyVersion>();
   readonly #waiting = new Set<{ readonly at: number; readonly reached: () => void }>();
   readonly #failures: string[] = [];
   readonly #remembers: boolean;
@@ -56,7 +56,7 @@ export class Recorder {
     return this.#lastClient;
   }
 
-  latest(key: string): Version | undefined {
+  latest(key: string): KeyVersion | undefined {
     return this.#latest.get(key);
   }
 
@@ -101,7 +101,7 @@ export class Recorder {
     const { key, outcome } = operation;
     if (outcome.kind !== 'ok' || !this.#remembers) return operation;
     const known = this.#latest.get(key);
-    const share = (version: Version | undefined): Version | undefined =>
+    const share = (version: KeyVersion | undefined): KeyVersion | undefined =>
       isSame(version, known) ? known : version;
     const node = share(outcome.node);
     const previous = share(outcome.previous);
@@ -113,7 +113,7 @@ export class Recorder {
 }
 
 /** All three: two members that tell one index with two values must both be on record. */
-function isSame(a: Version | undefined, b: Version | undefined): boolean {
+function isSame(a: KeyVersion | undefined, b: KeyVersion | undefined): boolean {
   return (
     a?.modifiedIndex === b?.modifiedIndex &&
     a?.createdIndex === b?.createdIndex &&

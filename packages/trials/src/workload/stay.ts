@@ -1,5 +1,5 @@
 // One stay of a client in the queue for a lock, and what is known of it.
-import type { LockHold } from '@corral/checker';
+import type { LockAttempt } from '@corral/checker';
 import type { Place } from '../store/v3-lock.js';
 import type { Session } from './session.js';
 
@@ -15,7 +15,7 @@ export class Stay {
   #goneAt: number | undefined;
   #seenAt: number;
   /** Those of the session when the key was gone: it may go on with other keys. */
-  #renewals: Pick<LockHold, 'renewedAt' | 'leftAt'> | undefined;
+  #renewals: Pick<LockAttempt, 'renewedAt' | 'leftAt'> | undefined;
 
   constructor(client: number, place: Place, session: Session, seenAt: number) {
     this.#client = client;
@@ -54,7 +54,7 @@ export class Stay {
     this.#renewals = { renewedAt, leftAt };
   }
 
-  get record(): LockHold {
+  get record(): LockAttempt {
     const { renewedAt, leftAt } = this.#renewals ?? this.session;
     const { lock, createRevision } = this.place;
     const facts = {

@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Mark } from '@corral/checker';
+import type { TimelineEvent } from '@corral/checker';
 import { ClusterError, isAlive, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Nemesis } from '../../src/check/nemesis.js';
@@ -24,7 +24,7 @@ async function strikeBy(command: string, lost?: string) {
   const folder = mkdtempSync(join(tmpdir(), 'corral-nemesis-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const log = join(folder, 'nemesis.log');
-  const marks: Mark[] = [];
+  const marks: TimelineEvent[] = [];
   const late = new ClusterError('E_TIMEOUT', 'waited');
   const isWhole = (): boolean => lost === undefined || marks.length === 0;
   const nodes = view.nodes.map((node) => (node.name === lost ? { ...node, raft: null } : node));
@@ -32,7 +32,7 @@ async function strikeBy(command: string, lost?: string) {
     waitFor: { healthy: () => (isWhole() ? Promise.resolve(view) : Promise.reject(late)) },
     look: () => Promise.resolve({ ...view, nodes }),
     members,
-    note: (mark: Mark) => void marks.push(mark),
+    note: (mark: TimelineEvent) => void marks.push(mark),
   };
   const options = { seed: 7, timeMs: 1 };
   const environment = { PATH: process.env['PATH'] };

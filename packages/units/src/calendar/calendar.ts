@@ -1,8 +1,8 @@
 // Parses the calendar expressions of OnCalendar=. (systemd.time(7), CALENDAR EVENTS)
-import { isZone } from './zone-time.js';
+import { isValidTimeZone } from './zone-time.js';
 
 /** One element of a comma-separated list, which matches the values from `first` to `last` in steps of `step`. */
-export type Span = {
+export type ValueRange = {
   readonly first: number;
   /** 0 for a single value. */
   readonly step: number;
@@ -10,23 +10,23 @@ export type Span = {
   readonly last: number | undefined;
 };
 
-export type Calendar = {
+export type CalendarSpec = {
   /** 0 is Sunday. */
   readonly weekdays: ReadonlySet<number>;
-  readonly years: readonly Span[];
-  readonly months: readonly Span[];
-  readonly days: readonly Span[];
+  readonly years: readonly ValueRange[];
+  readonly months: readonly ValueRange[];
+  readonly days: readonly ValueRange[];
   /** Whether `days` counts backward from the end of the month, where 1 is the last day. */
   readonly fromEnd: boolean;
-  readonly hours: readonly Span[];
-  readonly minutes: readonly Span[];
+  readonly hours: readonly ValueRange[];
+  readonly minutes: readonly ValueRange[];
   /** In microseconds. */
-  readonly seconds: readonly Span[];
+  readonly seconds: readonly ValueRange[];
   /** Undefined means the node's local time zone. */
   readonly zone: string | undefined;
 };
 
-const secondUs = 1_000_000;
+const microsPerSecond = 1_000_000;
 
 const shorthands: Readonly<Record<string, string>> = {
   minutely: '*:*',
@@ -46,13 +46,13 @@ const shorthands: Readonly<Record<string, string>> = {
 
 const dayNames = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'];
 /** Weekday numbers in the order that ranges use. The week starts on Monday, so Sat..Mon is invalid. */
-const week = [1, 2, 3, 4, 5, 6, 0];
+const weekdaysFromMonday = [1, 2, 3, 4, 5, 6, 0];
 
 const dayPattern = `(?:${dayNames.map((name) => `${name}|${name.slice(0, 3)}`).join('|')})`;
 const dayListPattern = `${dayPattern}(?:(?:\\.\\.|-)${dayPattern})?(?:,${dayPattern}(?:(?:\\.\\.|-)${dayPattern})?)*`;
 const numberPattern = '\\d{1,10}(?:\\.\\d{1,6})?';
-const spanPattern = `${numberPattern}(?:\\.\\.${numberPattern})?(?:/${numberPattern})?`;
-const listPattern = `(?:\\*|${spanPattern}(?:,${spanPattern})*)`;
+const rangePattern = `${numberPattern}(?:\\.\\.${numberPattern})?(?:/${numberPattern})?`;
+const listPattern = `(?:\\*|${rangePattern}(?:,${rangePattern})*)`;
 const calendarPattern = new RegExp(
   `^(?:(${dayListPattern})(?: +|$))?` +
     `(?:(?:(${listPattern})-)??(${listPattern})([-~])(${listPattern})(?: +|$))?` +
@@ -61,7 +61,7 @@ const calendarPattern = new RegExp(
 );
 
 /** Parses an expression such as "Mon *-*-* 04:00". Returns undefined if it is invalid. */
-export function parseCalendar(text: string): Calendar | undefined {
+export function parseCalendar(text: string): CalendarSpec | undefined {
   const { rest, zone } = splitZone(text);
   const epoch = /^@(\d{1,10})$/.exec(text)?.[1];
   if (epoch !== undefined) return parseCalendar(formatEpoch(Number(epoch)));
@@ -71,27 +71,27 @@ export function parseCalendar(text: string): Calendar | undefined {
   const fromEnd = daySeparator === '~' && dayOfMonth !== '*';
   const hasTime = hour !== undefined;
   const fields = {
-    weekdays: names === undefined ? new Set(week) : parseWeekdays(names),
-    years: parseList(year ?? '*', { from: 1970, to: 2199, isYear: true }),
-    months: parseList(month ?? '*', { from: 1, to: 12 }),
-    days: parseList(dayOfMonth ?? '*', { from: 1, to: fromEnd ? 28 : 31, fromEnd }),
-    hours: parseList(hour ?? '0', { from: 0, to: 23 }),
-    minutes: parseList(minute ?? '0', { from: 0, to: 59 }),
-    seconds: parseList(hasTime ? (second ?? '0') : '0', {
+    weekdays: names === undefined ? new Set(weekdaysFromMonday) : parseWeekdays(names),
+    years: parseField(year ?? '*', { from: 1970, to: 2199, isYear: true }),
+    months: parseField(month ?? '*', { from: 1, to: 12 }),
+    days: parseField(dayOfMonth ?? '*', { from: 1, to: fromEnd ? 28 : 31, fromEnd }),
+    hours: parseField(hour ?? '0', { from: 0, to: 23 }),
+    minutes: parseField(minute ?? '0', { from: 0, to: 59 }),
+    seconds: parseField(hasTime ? (second ?? '0') : '0', {
       from: 0,
-      to: 60 * secondUs - 1,
-      scale: secondUs,
+      to: 60 * microsPerSecond - 1,
+      scale: microsPerSecond,
     }),
   };
-  if (!isComplete(fields)) return undefined;
+  if (!areAllFieldsValid(fields)) return undefined;
   return { ...fields, fromEnd, zone };
 }
 
 type CalendarFields = {
-  readonly [Name in Exclude<keyof Calendar, 'fromEnd' | 'zone'>]: Calendar[Name];
+  readonly [Name in Exclude<keyof CalendarSpec, 'fromEnd' | 'zone'>]: CalendarSpec[Name];
 };
 
-function isComplete(fields: {
+function areAllFieldsValid(fields: {
   readonly [Name in keyof CalendarFields]: CalendarFields[Name] | undefined;
 }): fields is CalendarFields {
   return Object.values(fields).every((field) => field !== undefined);
@@ -102,7 +102,7 @@ function splitZone(text: string): { readonly rest: string; readonly zone?: strin
   const [, rest, name = ''] = /^(.*) ([A-Za-z][\w+-]*(?:\/[\w+-]+)*)$/s.exec(text) ?? [];
   if (rest === undefined) return { rest: text };
   if (name.toUpperCase() === 'UTC') return { rest, zone: 'UTC' };
-  return isZone(name) ? { rest, zone: name } : { rest: text };
+  return isValidTimeZone(name) ? { rest, zone: name } : { rest: text };
 }
 
 function formatEpoch(epochSeconds: number): string {
@@ -114,9 +114,11 @@ function parseWeekdays(text: string): ReadonlySet<number> | undefined {
   for (const range of text.toLowerCase().split(',')) {
     const [first = 0, last = first] = range
       .split(/\.\.|-/)
-      .map((name) => week.indexOf(dayNames.findIndex((dayName) => dayName.startsWith(name))));
+      .map((name) =>
+        weekdaysFromMonday.indexOf(dayNames.findIndex((dayName) => dayName.startsWith(name))),
+      );
     if (last < first) return undefined;
-    for (const weekday of week.slice(first, last + 1)) weekdays.add(weekday);
+    for (const weekday of weekdaysFromMonday.slice(first, last + 1)) weekdays.add(weekday);
   }
   return weekdays;
 }
@@ -134,16 +136,16 @@ type Bounds = {
 };
 
 /** Parses one field, such as "1,5..10/2" or "*". Returns undefined if a value is out of bounds. */
-function parseList(text: string, bounds: Bounds): readonly Span[] | undefined {
+function parseField(text: string, bounds: Bounds): readonly ValueRange[] | undefined {
   const { from, to, scale = 1, fromEnd = false } = bounds;
   if (text === '*') return [{ first: from, step: scale, last: to }];
   if (scale === 1 && /\d\.\d/.test(text)) return undefined;
-  const spans = text.split(',').map((spanText) => parseSpan(spanText, bounds));
-  if (!spans.every((span) => isWithin(span, bounds))) return undefined;
-  return fromEnd ? spans : spans.map((span) => ({ ...span, last: span.last ?? to }));
+  const ranges = text.split(',').map((rangeText) => parseValueRange(rangeText, bounds));
+  if (!ranges.every((range) => isWithinBounds(range, bounds))) return undefined;
+  return fromEnd ? ranges : ranges.map((range) => ({ ...range, last: range.last ?? to }));
 }
 
-function parseSpan(text: string, { scale = 1, isYear = false }: Bounds): Span {
+function parseValueRange(text: string, { scale = 1, isYear = false }: Bounds): ValueRange {
   const [range = '', step] = text.split('/');
   const [first = 0, last] = range.split('..').map((bound) => {
     const value = Math.round(Number(bound) * scale);
@@ -158,7 +160,10 @@ function parseSpan(text: string, { scale = 1, isYear = false }: Bounds): Span {
 }
 
 /** Whether the range lies within the bounds. A repeating range must also match at least two values. */
-function isWithin({ first, step, last }: Span, { from, to, fromEnd = false }: Bounds): boolean {
+function isWithinBounds(
+  { first, step, last }: ValueRange,
+  { from, to, fromEnd = false }: Bounds,
+): boolean {
   if (!(first >= from && first <= to && step <= to - from)) return false;
   if (last !== undefined) return last <= to && first + step <= last;
   return fromEnd ? first - step >= from : first + step <= to;

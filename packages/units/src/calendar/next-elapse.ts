@@ -1,5 +1,5 @@
 // Computes when a calendar expression next elapses. It has no side effects. (systemd.time(7))
-import type { Calendar, Span } from './calendar.js';
+import type { CalendarSpec, ValueRange } from './calendar.js';
 import { toInstant, toWallTime } from './zone-time.js';
 
 const dayMs = 86_400_000;
@@ -12,7 +12,7 @@ const lastDay = Date.UTC(2199, 11, 31) / dayMs;
  * undefined if there is none. `localZone` applies if the calendar has no time zone.
  */
 export function nextElapse(
-  calendar: Calendar,
+  calendar: CalendarSpec,
   afterMs: number,
   localZone: string,
 ): number | undefined {
@@ -30,7 +30,7 @@ export function nextElapse(
   }
 }
 
-function nextWallTime(calendar: Calendar, fromUs: number): number | undefined {
+function nextWallTime(calendar: CalendarSpec, fromUs: number): number | undefined {
   const dayUs = dayMs * 1000;
   const firstDay = Math.floor(fromUs / dayUs);
   for (let day = firstDay; day <= lastDay; day += 1) {
@@ -41,15 +41,15 @@ function nextWallTime(calendar: Calendar, fromUs: number): number | undefined {
   return undefined;
 }
 
-function matchesDay({ weekdays, years, months, days, fromEnd }: Calendar, date: Date): boolean {
+function matchesDay({ weekdays, years, months, days, fromEnd }: CalendarSpec, date: Date): boolean {
   const year = date.getUTCFullYear();
   const month = date.getUTCMonth();
   if (!weekdays.has(date.getUTCDay())) return false;
-  if (!includes(years, year) || !includes(months, month + 1)) return false;
-  if (!fromEnd) return includes(days, date.getUTCDate());
+  if (!matchesValue(years, year) || !matchesValue(months, month + 1)) return false;
+  if (!fromEnd) return matchesValue(days, date.getUTCDate());
   const daysInMonth = new Date(Date.UTC(year, month + 1, 0)).getUTCDate();
-  return includes(
-    days.map((span) => countFromMonthStart(span, daysInMonth)),
+  return matchesValue(
+    days.map((range) => toDaysFromMonthStart(range, daysInMonth)),
     date.getUTCDate(),
   );
 }
@@ -58,19 +58,22 @@ function matchesDay({ weekdays, years, months, days, fromEnd }: Calendar, date: 
  * Converts a range of days counted from the end of the month to ordinary days of the month. For
  * example, 1..3 becomes 29..31 in a 31-day month.
  */
-function countFromMonthStart({ first, step, last }: Span, daysInMonth: number): Span {
+function toDaysFromMonthStart({ first, step, last }: ValueRange, daysInMonth: number): ValueRange {
   const mirroredFirst = daysInMonth + 1 - first;
   return last === undefined
     ? { first: mirroredFirst, step, last }
     : { first: daysInMonth + 1 - last, step, last: mirroredFirst };
 }
 
-function includes(spans: readonly Span[], value: number): boolean {
-  return nextValue(spans, value) === value;
+function matchesValue(ranges: readonly ValueRange[], value: number): boolean {
+  return nextValue(ranges, value) === value;
 }
 
 /** Returns the first matching time at or after `fromUs`. Both are in microseconds since midnight. */
-function nextTimeOfDay({ hours, minutes, seconds }: Calendar, fromUs: number): number | undefined {
+function nextTimeOfDay(
+  { hours, minutes, seconds }: CalendarSpec,
+  fromUs: number,
+): number | undefined {
   let from = fromUs;
   for (;;) {
     const hour = nextValue(hours, Math.floor(from / hourUs));
@@ -89,9 +92,9 @@ function nextTimeOfDay({ hours, minutes, seconds }: Calendar, fromUs: number): n
 }
 
 /** Returns the smallest value in `ranges` that is at least `from`. */
-function nextValue(spans: readonly Span[], from: number): number | undefined {
+function nextValue(ranges: readonly ValueRange[], from: number): number | undefined {
   let next: number | undefined;
-  for (const { first, step, last } of spans) {
+  for (const { first, step, last } of ranges) {
     const steps = step === 0 ? 0 : Math.ceil(Math.max(0, from - first) / step);
     const value = first + steps * step;
     if (value < from || (last !== undefined && value > last)) continue;

@@ -59,7 +59,7 @@ function getFormat(zone: string): Intl.DateTimeFormat {
   return format;
 }
 
-export function isZone(name: string): boolean {
+export function isValidTimeZone(name: string): boolean {
   try {
     new Intl.DateTimeFormat('en', { timeZone: name });
     return true;
@@ -69,9 +69,9 @@ export function isZone(name: string): boolean {
 }
 
 /** Returns the node's time zone, taken from the target of its /etc/localtime link. (localtime(5)) */
-export function localZone(root: string): string {
+export function readLocalTimeZone(root: string): string {
   const name = /\/zoneinfo\/(.+)$/.exec(readLocaltimeLink(root) ?? '')?.[1];
-  return name !== undefined && isZone(name) ? name : 'UTC';
+  return name !== undefined && isValidTimeZone(name) ? name : 'UTC';
 }
 
 function readLocaltimeLink(root: string): string | undefined {

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { availableParallelism, release, totalmem } from 'node:os';
 import { globMatchesInRoot, globToRegExp } from '../files/glob.js';
-import { readNodeFile } from '../files/size-limit.js';
+import { readFileWithLimit } from '../files/size-limit.js';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import { parseBoolean } from '../files/unit-file.js';
 import { isFirstBoot } from './first-boot.js';
@@ -23,14 +23,17 @@ type CheckInput = {
   readonly root: string;
   readonly hostname: string;
 };
-type Check = {
-  readonly holds: (input: CheckInput) => boolean;
+type ConditionCheck = {
+  readonly isMet: (input: CheckInput) => boolean;
   /** Formats the outcome for a message, such as "/a is not a directory". `verb` is "is" or "is not". */
   readonly describe: (subject: string, verb: string) => string;
 };
 
 /** The supported checks, keyed by option name without the Condition or Assert prefix. */
-export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
+export const supportedConditions: ReadonlyMap<string, ConditionCheck> = new Map<
+  string,
+  ConditionCheck
+>([
   ['PathExists', pathCheck('there', pathExists)],
   ['PathExistsGlob', pathCheck('there', (_, { root, subject }) => matchesGlob(root, subject))],
   ['PathIsDirectory', pathCheck('a directory', (hostPath) => statSync(hostPath).isDirectory())],
@@ -99,26 +102,26 @@ export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
 ]);
 
 /** Checks that systemd supports, but that cannot be evaluated on a process node. */
-export const unsupportedChecks: ReadonlySet<string> = new Set(
+export const unsupportedConditions: ReadonlySet<string> = new Set(
   'NeedsUpdate Version CPUFeature Credential Firmware Null'.split(' '),
 );
 
 function pathCheck(
   description: string,
-  holds: (hostPath: string, input: CheckInput) => boolean,
-): Check {
+  isMet: (hostPath: string, input: CheckInput) => boolean,
+): ConditionCheck {
   return {
-    holds: (input) => holds(input.hostPath, input),
+    isMet: (input) => isMet(input.hostPath, input),
     describe: (subject, verb) => `${subject} ${verb} ${description}`,
   };
 }
 
 function valueCheck(
   description: string,
-  holds: (subject: string, input: CheckInput) => boolean,
-): Check {
+  isMet: (subject: string, input: CheckInput) => boolean,
+): ConditionCheck {
   return {
-    holds: (input) => holds(input.subject, input),
+    isMet: (input) => isMet(input.subject, input),
     describe: (subject, verb) => `${description} ${verb} ${subject}`,
   };
 }
@@ -127,9 +130,13 @@ function valueCheck(
  * Creates a check such as ConditionACPower=yes, which passes if the option's boolean value equals
  * the result of `isTrue`.
  */
-function booleanCheck(noun: string, description: string, isTrue: (root: string) => boolean): Check {
+function booleanCheck(
+  noun: string,
+  description: string,
+  isTrue: (root: string) => boolean,
+): ConditionCheck {
   return {
-    holds: ({ subject, root }) => parseBoolean(subject) === isTrue(root),
+    isMet: ({ subject, root }) => parseBoolean(subject) === isTrue(root),
     describe: (subject, verb) =>
       `${noun} ${(verb === 'is') === parseBoolean(subject) ? 'is' : 'is not'} ${description}`,
   };
@@ -247,7 +254,7 @@ function matchesOsRelease(text: string, root: string): boolean {
     .map((path) => resolveInRoot(root, path))
     .find((path) => existsSync(path));
   if (hostPath === undefined) return false;
-  const lines = readNodeFile(hostPath, 'os-release').toString().split('\n');
+  const lines = readFileWithLimit(hostPath, 'os-release').toString().split('\n');
   return text.split(/\s+/).every((comparison) => {
     const [, key = '', operator = '', expected = ''] =
       /^(\w+)(<=|>=|<|>|==?|!=)(.*)$/.exec(comparison) ?? [];

@@ -5,28 +5,29 @@ import { expandSpecifiers } from '../files/specifiers.js';
 import type { SpecifierValues } from '../files/specifiers.js';
 import { UnitError } from '../files/unit-file.js';
 import type { Assignment, Unit } from '../files/unit-file.js';
-import { checks, isHostSystemPath, unsupportedChecks } from './checks.js';
+import { supportedConditions, isHostSystemPath, unsupportedConditions } from './checks.js';
 
-export type CheckContext = {
+export type ConditionContext = {
   readonly root: string;
   readonly specifiers: Omit<SpecifierValues, 'unit'>;
 };
 
-const shippedUnitDir = '/usr/lib/systemd/system/';
+const vendorUnitDir = '/usr/lib/systemd/system/';
 
 /**
  * Returns the reason why the unit must not start, or undefined if its checks pass. A "!" prefix
  * negates a check. Of the checks prefixed with "|", at least one must pass. Throws UnitError
  * E_UNIT_UNSUPPORTED if the outcome depends on a check that a process node cannot evaluate.
  */
-export function findUnmetCheck(
+export function findUnmetCondition(
   unit: Unit,
   kind: 'Condition' | 'Assert',
-  context: CheckContext,
+  context: ConditionContext,
 ): string | undefined {
   let firstUnmetTrigger: string | UnitError | undefined;
   let isAnyTriggerMet = false;
-  const isKnown = (name: string): boolean => checks.has(name) || unsupportedChecks.has(name);
+  const isKnown = (name: string): boolean =>
+    supportedConditions.has(name) || unsupportedConditions.has(name);
   const keys = new Set(unit.assignments.map(({ key }) => key));
   for (const key of keys) {
     if (!key.startsWith(kind) || !isKnown(key.slice(kind.length))) continue;
@@ -52,9 +53,9 @@ function evaluateAssignment(
   { key, value, file, line }: Assignment,
   unit: string,
   name: string,
-  { root, specifiers }: CheckContext,
+  { root, specifiers }: ConditionContext,
 ): string | UnitError | undefined {
-  const check = checks.get(name);
+  const check = supportedConditions.get(name);
   if (check === undefined) {
     const reason = `${file}:${line}: ${key}= cannot be checked on a process node`;
     return new UnitError('E_UNIT_UNSUPPORTED', `${reason}; use --runtime docker`);
@@ -62,22 +63,22 @@ function evaluateAssignment(
   const [, flags = '', text = ''] = /^([|!]*)\s*(.*)$/.exec(value) ?? [];
   const subject = expandSpecifiers(text, { ...specifiers, unit }, `${file}:${line}`);
   const isNegated = flags.includes('!');
-  const isShippedUnit = file.startsWith(shippedUnitDir);
-  const hostPath = isShippedUnit
+  const isFromVendorUnit = file.startsWith(vendorUnitDir);
+  const hostPath = isFromVendorUnit
     ? resolveInRoot(root, subject)
     : resolveWithHostFallback(subject, root);
   const { hostname } = specifiers;
-  const holds = tryCheck(() => check.holds({ hostPath, subject, root, hostname }));
-  if (holds !== isNegated) return undefined;
+  const isMet = tryCheck(() => check.isMet({ hostPath, subject, root, hostname }));
+  if (isMet !== isNegated) return undefined;
   const description = check.describe(subject, isNegated ? 'is' : 'is not');
-  return isShippedUnit
+  return isFromVendorUnit
     ? `${description}: this component is not available on the node`
     : `${description}, so ${key}= is not met (${file}:${line})`;
 }
 
 /** Whether the unit ships with the node, as opposed to being provided by the user. */
-export function isShipped({ assignments }: Unit): boolean {
-  return assignments[0]?.file.startsWith(shippedUnitDir) === true;
+export function isVendorUnit({ assignments }: Unit): boolean {
+  return assignments[0]?.file.startsWith(vendorUnitDir) === true;
 }
 
 /**

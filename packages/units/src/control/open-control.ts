@@ -3,22 +3,22 @@
 import { existsSync } from 'node:fs';
 import { CallError, errorMessage, sendCall, systemErrorCode } from '@corral/kit';
 import type { Call } from '@corral/kit';
-import type { Persistence } from '../files/enable.js';
+import type { LinkScope } from '../files/enable.js';
 import { UnitError } from '../files/unit-file.js';
 import type { UnitErrorCode } from '../files/unit-file.js';
 import { systemctlUnitManager } from '../manager/systemctl.js';
 import type { UnitManager, UnitStatus } from '../manager/unit-manager.js';
-import { createCallCodec, watchCall } from './wire-format.js';
+import { createCallCodec, watchMethod } from './wire-format.js';
 import type { NodeControl } from './node-control.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-export const controlVariable = 'CORRAL_UNITS';
+export const controlSocketEnvVar = 'CORRAL_UNITS';
 /**
  * The control socket's path as seen from inside the node. It is the fallback for programs that do
  * not inherit CORRAL_UNITS.
  */
-export const controlSocket = '/run/corral/units/socket';
+export const defaultControlSocketPath = '/run/corral/units/socket';
 
 /**
  * Returns the unit manager of the node that this program runs on, given the program's
@@ -26,18 +26,18 @@ export const controlSocket = '/run/corral/units/socket';
  */
 export function localUnitManager(environment: Environment): UnitManager {
   const path = findControlSocket(environment);
-  return path === undefined ? systemctlUnitManager() : openControl(path).units;
+  return path === undefined ? systemctlUnitManager() : createControlClient(path).units;
 }
 
 /** Returns the path of the node's control socket, or undefined if systemd manages the units. */
 export function findControlSocket(environment: Environment): string | undefined {
-  const configuredPath = environment[controlVariable];
+  const configuredPath = environment[controlSocketEnvVar];
   if (configuredPath !== undefined && configuredPath !== '') return configuredPath;
-  return existsSync(controlSocket) ? controlSocket : undefined;
+  return existsSync(defaultControlSocketPath) ? defaultControlSocketPath : undefined;
 }
 
 /** Creates a client for the control socket at `path`. It does not connect until the first method call. */
-export function openControl(path: string): NodeControl {
+export function createControlClient(path: string): NodeControl {
   const request = async <T>(method: string, params: Call['params'] = {}): Promise<T> => {
     try {
       return ((await sendCall(path, () => ({ method, params }), {
@@ -50,8 +50,7 @@ export function openControl(path: string): NodeControl {
   return {
     units: {
       daemonReload: () => request('daemon-reload'),
-      enable: (unit, persistence) =>
-        request('link', { unit, lasting: formatPersistence(persistence) }),
+      enable: (unit, scope) => request('link', { unit, lasting: formatLinkScope(scope) }),
       command: (command, unit) => request('command', { command, unit }),
       load: (unit, text) => request('load', { unit, text }),
       unload: (unit) => request('unload', { unit }),
@@ -62,8 +61,8 @@ export function openControl(path: string): NodeControl {
       onChange: (listener) => {
         const controller = new AbortController();
         const onEvent = (unit: unknown): void => listener(unit as UnitStatus);
-        const watch = (): Call => ({ method: watchCall, params: {} });
-        const options = { onEvent, signal: controller.signal, form: createCallCodec(watchCall) };
+        const watch = (): Call => ({ method: watchMethod, params: {} });
+        const options = { onEvent, signal: controller.signal, form: createCallCodec(watchMethod) };
         // The watch fails when the node shuts down. Ignore the error, because the shutdown also
         // stops this program.
         sendCall(path, watch, options).catch(() => undefined);
@@ -71,14 +70,10 @@ export function openControl(path: string): NodeControl {
       },
     },
     files: {
-      enable: (unit, persistence) =>
-        request('enable', { unit, lasting: formatPersistence(persistence) }),
-      disable: (unit, persistence) =>
-        request('disable', { unit, lasting: formatPersistence(persistence) }),
-      mask: (unit, persistence) =>
-        request('mask', { unit, lasting: formatPersistence(persistence) }),
-      unmask: (unit, persistence) =>
-        request('unmask', { unit, lasting: formatPersistence(persistence) }),
+      enable: (unit, scope) => request('enable', { unit, lasting: formatLinkScope(scope) }),
+      disable: (unit, scope) => request('disable', { unit, lasting: formatLinkScope(scope) }),
+      mask: (unit, scope) => request('mask', { unit, lasting: formatLinkScope(scope) }),
+      unmask: (unit, scope) => request('unmask', { unit, lasting: formatLinkScope(scope) }),
       list: () => request('files'),
       stateOf: (unit) => request('file-state', { unit }),
       textsOf: (unit) => request('texts', { unit }),
@@ -91,7 +86,7 @@ export function openControl(path: string): NodeControl {
   };
 }
 
-function formatPersistence({ runtime }: Persistence): string {
+function formatLinkScope({ runtime }: LinkScope): string {
   return runtime ? 'runtime' : 'persistent';
 }
 

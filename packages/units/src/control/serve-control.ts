@@ -7,7 +7,7 @@ import { CallParams, errorMessage, serveCalls } from '@corral/kit';
 import type { CallContext, CallHandler, CallServer } from '@corral/kit';
 import { UnitError } from '../files/unit-file.js';
 import type { UnitStatus } from '../manager/unit-manager.js';
-import { createCallCodec, watchCall } from './wire-format.js';
+import { createCallCodec, watchMethod } from './wire-format.js';
 import type { NodeControl } from './node-control.js';
 
 type MethodHandler = (
@@ -17,24 +17,24 @@ type MethodHandler = (
 ) => Promise<unknown>;
 
 const unitParam = (params: CallParams): string => params.text('unit');
-const persistenceParam = (params: CallParams): { runtime: boolean } => ({
+const scopeParam = (params: CallParams): { runtime: boolean } => ({
   runtime: params.optionalText('lasting') === 'runtime',
 });
 
 const methodHandlers: ReadonlyMap<string, MethodHandler> = new Map<string, MethodHandler>([
   ['daemon-reload', ({ units }) => units.daemonReload()],
-  ['link', ({ units }, params) => units.enable(unitParam(params), persistenceParam(params))],
+  ['link', ({ units }, params) => units.enable(unitParam(params), scopeParam(params))],
   ['command', ({ units }, params) => units.command(params.text('command'), unitParam(params))],
   ['load', ({ units }, params) => units.load(unitParam(params), params.text('text'))],
   ['unload', ({ units }, params) => units.unload(unitParam(params))],
   ['start', ({ units }, params) => units.start(unitParam(params))],
   ['stop', ({ units }, params) => units.stop(unitParam(params))],
   ['states', ({ units }, params) => units.states(params.optionalTexts('units'))],
-  [watchCall, streamChanges],
-  ['enable', ({ files }, params) => files.enable(unitParam(params), persistenceParam(params))],
-  ['disable', ({ files }, params) => files.disable(unitParam(params), persistenceParam(params))],
-  ['mask', ({ files }, params) => files.mask(unitParam(params), persistenceParam(params))],
-  ['unmask', ({ files }, params) => files.unmask(unitParam(params), persistenceParam(params))],
+  [watchMethod, streamChanges],
+  ['enable', ({ files }, params) => files.enable(unitParam(params), scopeParam(params))],
+  ['disable', ({ files }, params) => files.disable(unitParam(params), scopeParam(params))],
+  ['mask', ({ files }, params) => files.mask(unitParam(params), scopeParam(params))],
+  ['unmask', ({ files }, params) => files.unmask(unitParam(params), scopeParam(params))],
   ['files', ({ files }) => files.list()],
   ['file-state', ({ files }, params) => files.stateOf(unitParam(params))],
   ['texts', ({ files }, params) => files.textsOf(unitParam(params))],

@@ -12,7 +12,7 @@ const paramNamesByCall = new Map<string, readonly string[]>([
 ]);
 const defaultParamNames = ['unit', 'lasting'];
 /** The only call that streams multiple responses. */
-export const watchCall = 'watch';
+export const watchMethod = 'watch';
 
 type WireRequest = { readonly call: string; readonly words: readonly unknown[] };
 type WireResponse = {
@@ -50,7 +50,7 @@ export function createCallCodec(method?: string): CallCodec {
     readLine(json): ResponseLine {
       const { value, error } = json as WireResponse;
       if (error !== undefined) return { kind: 'error', ...error, remedies: [], details: {} };
-      if (method === watchCall) return { kind: 'event', event: value };
+      if (method === watchMethod) return { kind: 'event', event: value };
       return { kind: 'result', result: value };
     },
   };

@@ -8,7 +8,7 @@ import { expandSpecifiers } from './specifiers.js';
 import type { Unit } from './unit-file.js';
 
 /** Selects where links go: under /run if `runtime` is set, otherwise under /etc. */
-export type Persistence = { readonly runtime: boolean };
+export type LinkScope = { readonly runtime: boolean };
 
 /** A link to `target` that was created. If `target` is absent, the link was removed. */
 export type LinkChange = { readonly link: string; readonly target?: string };
@@ -31,14 +31,14 @@ export type EnableResult =
 export function enableUnit(
   root: string,
   name: string,
-  persistence: Persistence,
+  scope: LinkScope,
   seen: ReadonlySet<string> = new Set(),
 ): EnableResult {
   const loaded = loadUnit(root, name);
   if (loaded.kind === 'masked') return { kind: 'skipped', reason: `${name} is masked` };
   if (loaded.kind === 'not-found') return { kind: 'skipped', reason: `unit ${name} not found` };
   const { unit, path: source } = loaded;
-  const dir = linkDir(persistence);
+  const dir = linkDir(scope);
   const wantedLinks: string[] = [];
   const installNames = (key: string): readonly string[] =>
     unit
@@ -63,7 +63,7 @@ export function enableUnit(
   const visited = new Set([...seen, name]);
   for (const alsoUnit of installNames('Also')) {
     if (visited.has(alsoUnit)) continue;
-    const result = enableUnit(root, alsoUnit, persistence, visited);
+    const result = enableUnit(root, alsoUnit, scope, visited);
     if (result.kind === 'skipped') continue;
     links.push(...result.links);
     createdLinks.push(...result.made);
@@ -105,23 +105,15 @@ export function makeLink(root: string, link: string, target: string): boolean {
  * Removes all links to the unit, regardless of who created them, and returns their paths. A link
  * that masks the unit is kept.
  */
-export function disableUnit(
-  root: string,
-  name: string,
-  persistence: Persistence,
-): readonly string[] {
-  const links = findLinksTo(root, name, persistence);
+export function disableUnit(root: string, name: string, scope: LinkScope): readonly string[] {
+  const links = findLinksTo(root, name, scope);
   for (const link of links) rmSync(resolveInRoot(root, link, { followLast: false }));
   return links;
 }
 
 /** Returns the sorted paths of the links to the unit. A link that masks the unit is not included. */
-export function findLinksTo(
-  root: string,
-  name: string,
-  persistence: Persistence,
-): readonly string[] {
-  const dir = linkDir(persistence);
+export function findLinksTo(root: string, name: string, scope: LinkScope): readonly string[] {
+  const dir = linkDir(scope);
   const hostPath = resolveInRoot(root, dir);
   if (!pathExists(hostPath)) return [];
   const links = readdirSync(hostPath, { withFileTypes: true, recursive: true }).flatMap((entry) => {
@@ -134,6 +126,6 @@ export function findLinksTo(
   return links.sort();
 }
 
-export function linkDir({ runtime }: Persistence): string {
+export function linkDir({ runtime }: LinkScope): string {
   return `${runtime ? '/run' : '/etc'}/systemd/system`;
 }

@@ -3,7 +3,7 @@
 import { lstatSync, mkdirSync, readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import { TextEncodingError, decodeText, errorMessage } from '@corral/kit';
-import { readNodeFile } from './size-limit.js';
+import { readFileWithLimit } from './size-limit.js';
 import { isFileName, pathExists, readLinkTarget, resolveInRoot } from './root-paths.js';
 import { Unit, UnitError, parseUnitFile } from './unit-file.js';
 
@@ -39,13 +39,13 @@ function readUnit(root: string, name: string): LoadedUnit {
   if (isMask(resolveInRoot(root, mainPath, { followLast: false }))) return { kind: 'masked' };
   const hostPath = resolveInRoot(root, mainPath);
   if (!pathExists(hostPath)) return { kind: 'not-found' };
-  const text = readText(hostPath, mainPath);
+  const text = readConfigText(hostPath, mainPath);
   if (text === '') return { kind: 'masked' };
   const ignored: string[] = [];
   const onIgnored = (warning: string): void => void ignored.push(warning);
   const assignments = parseUnitFile(text, mainPath, onIgnored);
   for (const dropIn of dropInPaths) {
-    const dropInText = readText(resolveInRoot(root, dropIn), dropIn);
+    const dropInText = readConfigText(resolveInRoot(root, dropIn), dropIn);
     for (const assignment of parseUnitFile(dropInText, dropIn, onIgnored))
       assignments.push(assignment);
   }
@@ -78,9 +78,9 @@ export function resolveAlias(root: string, name: string): string {
 }
 
 /** Reads a unit file or environment file, and detects its text encoding. `path` is the name to show in errors. */
-export function readText(hostPath: string, path: string): string {
+export function readConfigText(hostPath: string, path: string): string {
   try {
-    return decodeText(readNodeFile(hostPath, path));
+    return decodeText(readFileWithLimit(hostPath, path));
   } catch (cause) {
     if (!(cause instanceof TextEncodingError)) throw cause;
     throw new UnitError('E_UNIT_FILE', `${path}: ${cause.message}`, { cause });
@@ -93,7 +93,7 @@ export function hasDropIn(root: string, name: string, dropIn: string): boolean {
 }
 
 /** Returns the sorted names of the units linked in `NAME.wants` or `NAME.requires`, anywhere on the search path. */
-export function linkedUnits(root: string, name: string, kind: 'wants' | 'requires'): string[] {
+export function listLinkedUnits(root: string, name: string, kind: 'wants' | 'requires'): string[] {
   const names = new Set<string>();
   for (const path of searchPath) {
     for (const file of listDir(resolveInRoot(root, `${path}/${name}.${kind}`))) names.add(file);
@@ -139,7 +139,7 @@ function isMask(path: string): boolean {
 }
 
 /** Writes a unit file to /usr/lib/systemd/system under `root`, where the units that ship with a node live. */
-export function writeUnit(root: string, name: string, text: string): void {
+export function writeVendorUnit(root: string, name: string, text: string): void {
   const path = resolveInRoot(root, `/usr/lib/systemd/system/${name}`);
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, text);

@@ -10,7 +10,7 @@ const fileBytesMax = 4 * 1024 * 1024;
  * Reads a file, and throws UnitError E_UNIT_FILE if it exceeds the size limit. System errors are
  * passed through. `path` is the name to show in errors.
  */
-export function readNodeFile(hostPath: string, path: string): Buffer {
+export function readFileWithLimit(hostPath: string, path: string): Buffer {
   try {
     return readLimitedSync(hostPath, fileBytesMax);
   } catch (cause) {

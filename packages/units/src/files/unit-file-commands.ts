@@ -1,8 +1,8 @@
 // Lists and modifies the unit files under a root directory, as systemctl(1) does.
 import { lstatSync, readdirSync, rmSync } from 'node:fs';
 import { disableUnit, enableUnit, linkDir, findLinksTo, makeLink } from './enable.js';
-import type { Persistence, LinkChange } from './enable.js';
-import { findUnitFiles, loadUnit, readText, searchPath } from './load.js';
+import type { LinkScope, LinkChange } from './enable.js';
+import { findUnitFiles, loadUnit, readConfigText, searchPath } from './load.js';
 import { pathExists, readLinkTarget, resolveInRoot } from './root-paths.js';
 import { UnitError } from './unit-file.js';
 import type { Unit } from './unit-file.js';
@@ -22,10 +22,10 @@ export type UnitFileState =
 
 /** The unit file commands of systemctl(1). All methods reject with UnitError on failure. */
 export interface UnitFiles {
-  enable(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
-  disable(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
-  mask(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
-  unmask(unit: string, persistence: Persistence): Promise<readonly LinkChange[]>;
+  enable(unit: string, scope: LinkScope): Promise<readonly LinkChange[]>;
+  disable(unit: string, scope: LinkScope): Promise<readonly LinkChange[]>;
+  mask(unit: string, scope: LinkScope): Promise<readonly LinkChange[]>;
+  unmask(unit: string, scope: LinkScope): Promise<readonly LinkChange[]>;
   /** Lists all installed unit files, sorted by name. */
   list(): Promise<readonly { readonly name: string; readonly state: UnitFileState }[]>;
   /** Returns the state that `systemctl is-enabled` would print, or undefined if the unit has no file. */
@@ -41,20 +41,20 @@ const maskTarget = '/dev/null';
 
 export function openUnitFiles(root: string): UnitFiles {
   const withNameCheck =
-    <T>(operation: (unit: string, persistence: Persistence) => T) =>
-    (unit: string, persistence: Persistence): Promise<T> =>
+    <T>(operation: (unit: string, scope: LinkScope) => T) =>
+    (unit: string, scope: LinkScope): Promise<T> =>
       new Promise((resolve) => {
         checkUnitName(unit);
-        resolve(operation(unit, persistence));
+        resolve(operation(unit, scope));
       });
   return {
-    enable: withNameCheck((unit, persistence) => enable(root, unit, persistence)),
-    disable: withNameCheck((unit, persistence) => {
+    enable: withNameCheck((unit, scope) => enable(root, unit, scope)),
+    disable: withNameCheck((unit, scope) => {
       requireFile(root, unit);
-      return disableUnit(root, unit, persistence).map((link) => ({ link }));
+      return disableUnit(root, unit, scope).map((link) => ({ link }));
     }),
-    mask: withNameCheck((unit, persistence) => mask(root, unit, persistence)),
-    unmask: withNameCheck((unit, persistence) => unmask(root, unit, persistence)),
+    mask: withNameCheck((unit, scope) => mask(root, unit, scope)),
+    unmask: withNameCheck((unit, scope) => unmask(root, unit, scope)),
     stateOf: (unit) => withNameCheck(() => readFileState(root, unit))(unit, { runtime: false }),
     textsOf: (unit) => withNameCheck(() => readUnitTexts(root, unit))(unit, { runtime: false }),
     list: () =>
@@ -64,9 +64,9 @@ export function openUnitFiles(root: string): UnitFiles {
   };
 }
 
-function enable(root: string, unit: string, persistence: Persistence): readonly LinkChange[] {
+function enable(root: string, unit: string, scope: LinkScope): readonly LinkChange[] {
   requireFile(root, unit);
-  const result = enableUnit(root, unit, persistence);
+  const result = enableUnit(root, unit, scope);
   if (result.kind === 'enabled') return result.made;
   throw new UnitError(
     'E_UNIT_FILE',
@@ -79,8 +79,8 @@ function requireFile(root: string, unit: string): void {
   throw new UnitError('E_UNIT_FILE', `Unit file ${unit} does not exist.`);
 }
 
-function mask(root: string, unit: string, persistence: Persistence): readonly LinkChange[] {
-  const link = `${linkDir(persistence)}/${unit}`;
+function mask(root: string, unit: string, scope: LinkScope): readonly LinkChange[] {
+  const link = `${linkDir(scope)}/${unit}`;
   const hostPath = resolveInRoot(root, link, { followLast: false });
   if (pathExists(hostPath) && readLinkTarget(hostPath) !== maskTarget) {
     throw new UnitError('E_UNIT_FILE', `File ${link} already exists.`);
@@ -88,8 +88,8 @@ function mask(root: string, unit: string, persistence: Persistence): readonly Li
   return makeLink(root, link, maskTarget) ? [{ link, target: maskTarget }] : [];
 }
 
-function unmask(root: string, unit: string, persistence: Persistence): readonly LinkChange[] {
-  const link = `${linkDir(persistence)}/${unit}`;
+function unmask(root: string, unit: string, scope: LinkScope): readonly LinkChange[] {
+  const link = `${linkDir(scope)}/${unit}`;
   const hostPath = resolveInRoot(root, link, { followLast: false });
   if (readLinkTarget(hostPath) !== maskTarget) return [];
   rmSync(hostPath);
@@ -113,10 +113,10 @@ function readFileState(root: string, unit: string): UnitFileState | undefined {
     if (links.some((link) => link !== directLink)) return runtime ? 'enabled-runtime' : 'enabled';
     if (links.length > 0) return runtime ? 'linked-runtime' : 'linked';
   }
-  return unlinkedState(root, unit);
+  return readStateWithoutLinks(root, unit);
 }
 
-function unlinkedState(root: string, name: string): UnitFileState {
+function readStateWithoutLinks(root: string, name: string): UnitFileState {
   let unit: Unit;
   try {
     const loaded = loadUnit(root, name);
@@ -138,7 +138,8 @@ function readUnitTexts(
     const hostPath = resolveInRoot(root, path);
     return {
       path,
-      text: pathExists(hostPath) && lstatSync(hostPath).isFile() ? readText(hostPath, path) : '',
+      text:
+        pathExists(hostPath) && lstatSync(hostPath).isFile() ? readConfigText(hostPath, path) : '',
     };
   });
 }

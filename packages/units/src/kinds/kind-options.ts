@@ -3,7 +3,7 @@ import type { Assignment, Unit } from '../files/unit-file.js';
 import { isUnitName, unitType } from '../files/unit-name.js';
 import type { OptionValues } from '../options/option-values.js';
 
-export type KindOptions = {
+export type UnitParseContext = {
   readonly unit: Unit;
   readonly values: OptionValues;
   /** Expands %-specifiers. `location` is shown in errors. */
@@ -16,8 +16,8 @@ export type KindOptions = {
  * `names` are the option names. Values for which `read` returns undefined are skipped. An empty
  * assignment to any of the options resets the whole list.
  */
-export function readList<T>(
-  { unit }: KindOptions,
+export function readSharedList<T>(
+  { unit }: UnitParseContext,
   section: string,
   names: Readonly<Record<string, unknown>>,
   read: (assignment: Assignment) => T | undefined,
@@ -33,8 +33,8 @@ export function readList<T>(
 }
 
 /** Returns the unit that a timer, path or socket unit starts. Defaults to the service of the same name. */
-export function triggeredUnitName(
-  { unit, expand, onIgnored }: KindOptions,
+export function readTriggeredUnitName(
+  { unit, expand, onIgnored }: UnitParseContext,
   section: string,
   key = 'Unit',
 ): string {

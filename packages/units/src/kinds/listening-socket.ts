@@ -94,7 +94,7 @@ function setBlocking(fd: number): Promise<void> {
 }
 
 /** Whether the kernel reports pending connections or data on any of the sockets. (proc(5), /proc/net) */
-export function hasTraffic(sockets: readonly ListeningSocket[]): boolean {
+export function hasPendingInput(sockets: readonly ListeningSocket[]): boolean {
   const tables = new Map<string, readonly (readonly string[])[]>();
   return sockets.some(({ kind, inode }) => {
     const rows = tables.get(kind) ?? readTable(kind);

@@ -5,20 +5,21 @@ import type { Unit } from '../files/unit-file.js';
 import { unitType } from '../files/unit-name.js';
 import { ignoredOptionWarnings } from '../options/known-options.js';
 import { OptionValues } from '../options/option-values.js';
-import type { KindOptions } from './kind-options.js';
-import type { PassiveUnitFile, Watcher, WatcherContext } from './passive-unit.js';
+import type { UnitParseContext } from './kind-options.js';
+import type { PassiveUnitConfig, TriggerWatcher, TriggerWatcherContext } from './passive-unit.js';
 import { readPathUnit } from './path.js';
 import { readSocketUnit } from './socket.js';
 import { readTimerUnit } from './timer.js';
 
-export const passiveKinds: ReadonlyMap<string, (options: KindOptions) => PassiveUnitFile> = new Map(
-  [
-    ['path', readPathUnit],
-    ['socket', readSocketUnit],
-    ['target', () => ({ createWatcher: targetWatcher })],
-    ['timer', readTimerUnit],
-  ],
-);
+export const passiveUnitParsers: ReadonlyMap<
+  string,
+  (options: UnitParseContext) => PassiveUnitConfig
+> = new Map([
+  ['path', readPathUnit],
+  ['socket', readSocketUnit],
+  ['target', () => ({ createWatcher: createTargetWatcher })],
+  ['timer', readTimerUnit],
+]);
 
 /**
  * Parses a path, socket, target or timer unit, and returns undefined for other types. Reports
@@ -28,8 +29,8 @@ export function readPassiveUnit(
   unit: Unit,
   specifiers: Omit<SpecifierValues, 'unit'>,
   onIgnored: (warning: string) => void,
-): PassiveUnitFile | undefined {
-  const read = passiveKinds.get(unitType(unit.name));
+): PassiveUnitConfig | undefined {
+  const read = passiveUnitParsers.get(unitType(unit.name));
   if (read === undefined) return undefined;
   ignoredOptionWarnings(unit).forEach(onIgnored);
   const values = new OptionValues(unit, onIgnored);
@@ -42,7 +43,7 @@ export function readPassiveUnit(
  * Creates the no-op watcher of a target unit, which exists only to pull in its Wants= and Requires=
  * dependencies.
  */
-function targetWatcher({ state }: WatcherContext): Watcher {
+function createTargetWatcher({ state }: TriggerWatcherContext): TriggerWatcher {
   return {
     start: () => {
       state.set('active', 'active', { reason: undefined });

@@ -2,7 +2,7 @@
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { JobResult, Trigger } from '../manager/unit-manager.js';
-import type { PassedSocket } from '../services/command-builder.js';
+import type { InheritedSocket } from '../services/command-builder.js';
 import { ServiceState } from '../services/service-state.js';
 import type { OnServiceChange } from '../services/service-state.js';
 import type { RunningUnit } from './running-unit.js';
@@ -11,10 +11,10 @@ import type { RunningUnit } from './running-unit.js';
  * When a unit last started and stopped, on the monotonic clock. Timer units are scheduled relative
  * to these times.
  */
-export type Activity = {
+export type UnitRunHistory = {
   readonly isUp: boolean;
   /** How many times the unit has started. */
-  readonly count: number;
+  readonly startCount: number;
   /** Undefined if the unit has not started since boot. */
   readonly startedAt: number | undefined;
   /** Undefined if the unit has not stopped since boot. */
@@ -24,7 +24,7 @@ export type Activity = {
 /** The interface through which a timer, path or socket unit observes and starts the unit that it triggers. */
 export interface TriggeredUnit {
   readonly name: string;
-  readonly activity: Activity;
+  readonly runHistory: UnitRunHistory;
   /** Starts the unit. Resolves with an error message if the unit cannot be started. Never rejects. */
   start(): Promise<string | undefined>;
   /** Calls `listener` whenever the unit's state may have changed. Returns a function that unsubscribes. */
@@ -32,7 +32,7 @@ export interface TriggeredUnit {
 }
 
 /** The dependencies of a `TriggerWatcher`. */
-export type WatcherContext = {
+export type TriggerWatcherContext = {
   readonly name: string;
   readonly state: ServiceState;
   readonly triggered: TriggeredUnit;
@@ -45,14 +45,14 @@ export type WatcherContext = {
   readonly address: string | undefined;
 };
 
-export type PassiveUnitFile = {
+export type PassiveUnitConfig = {
   /** The name of the unit that this one triggers, if any. */
-  readonly triggers?: string;
-  readonly createWatcher: (context: WatcherContext) => Watcher;
+  readonly triggeredUnitName?: string;
+  readonly createWatcher: (context: TriggerWatcherContext) => TriggerWatcher;
 };
 
 /** The behavior of a passive unit while it is active. The watcher sets the unit's sub-states itself. */
-export interface Watcher {
+export interface TriggerWatcher {
   /** Starts watching. If this rejects, the unit enters the failed state. */
   start(): Promise<void>;
   stop(): void;
@@ -60,14 +60,14 @@ export interface Watcher {
   pause(): void;
   resume(): void;
   /** When the timer elapses next and when it last did. Only timer units have this. */
-  readonly times?: Omit<Trigger, 'unit'>;
-  readonly passedSockets?: readonly PassedSocket[] | undefined;
+  readonly elapseTimes?: Omit<Trigger, 'unit'>;
+  readonly passedSockets?: readonly InheritedSocket[] | undefined;
 }
 
 type PassiveUnitOptions = {
   readonly name: string;
-  readonly triggers: string | undefined;
-  readonly createWatcher: (state: ServiceState) => Watcher;
+  readonly triggeredUnitName: string | undefined;
+  readonly createWatcher: (state: ServiceState) => TriggerWatcher;
   readonly clock: Clock;
   /** The unit's log. */
   readonly journal: Logger;
@@ -77,9 +77,9 @@ type PassiveUnitOptions = {
 export class PassiveUnit implements RunningUnit {
   readonly state: ServiceState;
   readonly pid = undefined;
-  readonly pidInside = undefined;
+  readonly namespacePid = undefined;
   readonly #options: PassiveUnitOptions;
-  readonly #watcher: Watcher;
+  readonly #watcher: TriggerWatcher;
   #starting: Promise<void> = Promise.resolve();
   #stopping: Promise<void> | undefined;
 
@@ -94,12 +94,15 @@ export class PassiveUnit implements RunningUnit {
   }
 
   get trigger(): Trigger | undefined {
-    const { triggers } = this.#options;
-    if (triggers === undefined) return undefined;
-    return { unit: triggers, ...(this.state.active === 'active' ? this.#watcher.times : {}) };
+    const { triggeredUnitName } = this.#options;
+    if (triggeredUnitName === undefined) return undefined;
+    return {
+      unit: triggeredUnitName,
+      ...(this.state.active === 'active' ? this.#watcher.elapseTimes : {}),
+    };
   }
 
-  get passedSockets(): readonly PassedSocket[] | undefined {
+  get passedSockets(): readonly InheritedSocket[] | undefined {
     return this.#watcher.passedSockets;
   }
 

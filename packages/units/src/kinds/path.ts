@@ -6,11 +6,11 @@ import { resolveWithHostFallback } from '../conditions/conditions.js';
 import { globMatchesInRoot } from '../files/glob.js';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import { UnitError } from '../files/unit-file.js';
-import { readList, triggeredUnitName } from './kind-options.js';
-import type { KindOptions } from './kind-options.js';
-import type { PassiveUnitFile } from './passive-unit.js';
+import { readSharedList, readTriggeredUnitName } from './kind-options.js';
+import type { UnitParseContext } from './kind-options.js';
+import type { PassiveUnitConfig } from './passive-unit.js';
 import { PollingWatcher } from './polling-watcher.js';
-import type { PolledEvents } from './polling-watcher.js';
+import type { PolledEventSource } from './polling-watcher.js';
 
 type WatchedPath = {
   /**
@@ -29,9 +29,9 @@ const eventByOption: Readonly<Record<string, WatchedPath['event']>> = {
   PathModified: 'modified',
 };
 
-export function readPathUnit(options: KindOptions): PassiveUnitFile {
+export function readPathUnit(options: UnitParseContext): PassiveUnitConfig {
   const { unit, values, expand, onIgnored } = options;
-  const paths = readList(options, 'Path', eventByOption, ({ key, value, file, line }) => {
+  const paths = readSharedList(options, 'Path', eventByOption, ({ key, value, file, line }) => {
     const path = expand(value, `${file}:${line}`);
     const event = eventByOption[key];
     if (event !== undefined && path.startsWith('/')) return { event, path };
@@ -45,9 +45,9 @@ export function readPathUnit(options: KindOptions): PassiveUnitFile {
   const mode = values.mode('DirectoryMode', 'Path') ?? 0o755;
   const dirMode = values.boolean('MakeDirectory', false, 'Path') ? mode : undefined;
   return {
-    triggers: triggeredUnitName(options, 'Path'),
+    triggeredUnitName: readTriggeredUnitName(options, 'Path'),
     createWatcher: (context) =>
-      new PollingWatcher(new PathEvents(paths, dirMode, context.root), context),
+      new PollingWatcher(new PathEventSource(paths, dirMode, context.root), context),
   };
 }
 
@@ -57,7 +57,7 @@ export function readPathUnit(options: KindOptions): PassiveUnitFile {
  */
 type Fingerprints = { last: string; stable: string };
 
-class PathEvents implements PolledEvents {
+class PathEventSource implements PolledEventSource {
   readonly waitingSubState = 'waiting';
   readonly pollIntervalMs = 200;
   readonly #paths: readonly WatchedPath[];
@@ -95,7 +95,7 @@ class PathEvents implements PolledEvents {
   }
 
   wouldFireAgain(): boolean {
-    return this.#paths.some((path) => isStateEvent(path) && this.#hasFired(path));
+    return this.#paths.some((path) => isLevelTriggered(path) && this.#hasFired(path));
   }
 
   /**
@@ -144,7 +144,7 @@ class PathEvents implements PolledEvents {
    * also covers the direct children.
    */
   #fingerprint(watched: WatchedPath): string {
-    if (isStateEvent(watched)) return '';
+    if (isLevelTriggered(watched)) return '';
     try {
       const hostPath = resolveWithHostFallback(watched.path, this.#root);
       return [hostPath, ...listDir(hostPath).map((name) => join(hostPath, name))]
@@ -156,7 +156,7 @@ class PathEvents implements PolledEvents {
   }
 }
 
-function isStateEvent({ event }: WatchedPath): boolean {
+function isLevelTriggered({ event }: WatchedPath): boolean {
   return event !== 'changed' && event !== 'modified';
 }
 

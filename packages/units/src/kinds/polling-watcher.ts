@@ -1,14 +1,14 @@
 // Polls for an event on behalf of an active unit, and starts the triggered unit when the event
 // occurs. Polling is suspended while the triggered unit runs.
 import type { Timer } from '@corral/kit';
-import type { PassedSocket } from '../services/command-builder.js';
-import type { Watcher, WatcherContext } from './passive-unit.js';
+import type { InheritedSocket } from '../services/command-builder.js';
+import type { TriggerWatcher, TriggerWatcherContext } from './passive-unit.js';
 
-export interface PolledEvents {
+export interface PolledEventSource {
   /** The unit's sub-state while it is polling. */
   readonly waitingSubState: 'waiting' | 'listening';
   readonly pollIntervalMs: number;
-  readonly passedSockets?: readonly PassedSocket[];
+  readonly passedSockets?: readonly InheritedSocket[];
   /** Prepares for the first poll. If this throws, the unit enters the failed state. */
   open(): void | Promise<void>;
   close?(): void;
@@ -28,32 +28,32 @@ export interface PolledEvents {
  */
 const slowPollDelayFactor = 20;
 
-export class PollingWatcher implements Watcher {
-  readonly #events: PolledEvents;
-  readonly #context: WatcherContext;
+export class PollingWatcher implements TriggerWatcher {
+  readonly #source: PolledEventSource;
+  readonly #context: TriggerWatcherContext;
   #timer: Timer | undefined;
   #isStarting = false;
   #unsubscribe: () => void = () => undefined;
 
-  constructor(events: PolledEvents, context: WatcherContext) {
-    this.#events = events;
+  constructor(source: PolledEventSource, context: TriggerWatcherContext) {
+    this.#source = source;
     this.#context = context;
   }
 
-  get passedSockets(): readonly PassedSocket[] | undefined {
-    return this.#events.passedSockets;
+  get passedSockets(): readonly InheritedSocket[] | undefined {
+    return this.#source.passedSockets;
   }
 
   async start(): Promise<void> {
-    await this.#events.open();
+    await this.#source.open();
     this.#unsubscribe = this.#context.triggered.onChange(() => this.#onTriggeredChange());
-    this.#wait(0);
+    this.#schedulePoll(0);
   }
 
   stop(): void {
     this.#unsubscribe();
     this.#timer?.cancel();
-    this.#events.close?.();
+    this.#source.close?.();
   }
 
   pause(): void {
@@ -61,36 +61,36 @@ export class PollingWatcher implements Watcher {
   }
 
   resume(): void {
-    if (this.#context.state.sub === this.#events.waitingSubState) this.#poll();
+    if (this.#context.state.sub === this.#source.waitingSubState) this.#poll();
   }
 
   #onTriggeredChange(): void {
     const { state, triggered } = this.#context;
     if (this.#isStarting || state.active !== 'active') return;
-    if (triggered.activity.isUp !== (state.sub === 'running')) this.#wait();
+    if (triggered.runHistory.isUp !== (state.sub === 'running')) this.#schedulePoll();
   }
 
-  #wait(delayMs = this.#events.pollIntervalMs): void {
+  #schedulePoll(delayMs = this.#source.pollIntervalMs): void {
     const { clock, state, triggered } = this.#context;
     this.#timer?.cancel();
-    if (triggered.activity.isUp) {
+    if (triggered.runHistory.isUp) {
       state.set('active', 'running', { reason: undefined });
       return;
     }
-    this.#events.reset?.();
-    state.set('active', this.#events.waitingSubState, { reason: undefined });
+    this.#source.reset?.();
+    state.set('active', this.#source.waitingSubState, { reason: undefined });
     this.#timer = clock.setTimer(delayMs, () => this.#poll());
   }
 
   #poll(): void {
     const { clock } = this.#context;
     const startedAt = clock.now();
-    if (this.#events.poll()) {
+    if (this.#source.poll()) {
       void this.#startTriggered();
       return;
     }
     const delayMs = Math.max(
-      this.#events.pollIntervalMs,
+      this.#source.pollIntervalMs,
       (clock.now() - startedAt) * slowPollDelayFactor,
     );
     this.#timer = clock.setTimer(delayMs, () => this.#poll());
@@ -100,15 +100,15 @@ export class PollingWatcher implements Watcher {
     const { state, triggered } = this.#context;
     state.set('active', 'running', { reason: undefined });
     this.#isStarting = true;
-    const rejection = await triggered.start();
+    const startError = await triggered.start();
     this.#isStarting = false;
-    if (state.active !== 'active' || triggered.activity.isUp) return;
-    if (rejection === undefined || this.#events.wouldFireAgain?.() === false) {
-      this.#wait();
+    if (state.active !== 'active' || triggered.runHistory.isUp) return;
+    if (startError === undefined || this.#source.wouldFireAgain?.() === false) {
+      this.#schedulePoll();
       return;
     }
     // The event is still pending and the unit cannot start. Fail instead of retrying forever.
     this.stop();
-    state.set('failed', 'failed', { result: 'resources', reason: rejection });
+    state.set('failed', 'failed', { result: 'resources', reason: startError });
   }
 }

@@ -1,6 +1,6 @@
 // The interface through which the supervisor controls a started unit of any type.
 import type { JobResult, Trigger } from '../manager/unit-manager.js';
-import type { PassedSocket } from '../services/command-builder.js';
+import type { InheritedSocket } from '../services/command-builder.js';
 import type { ServiceState } from '../services/service-state.js';
 
 export interface RunningUnit {
@@ -8,13 +8,13 @@ export interface RunningUnit {
   /** The main process's ID on the host. */
   readonly pid: number | undefined;
   /** The main process's ID inside the node. */
-  readonly pidInside: number | undefined;
+  readonly namespacePid: number | undefined;
   /** True while a stop is in progress. A new start waits for it to finish. */
   readonly isStopping: boolean;
   /** The unit that this one starts when its event occurs. */
   readonly trigger?: Trigger | undefined;
   /** The sockets to pass to the triggered service. */
-  readonly passedSockets?: readonly PassedSocket[] | undefined;
+  readonly passedSockets?: readonly InheritedSocket[] | undefined;
   /** Resolves once the unit has become active, or has failed to. */
   start(): Promise<JobResult>;
   stop(): Promise<void>;

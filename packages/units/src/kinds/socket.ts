@@ -7,14 +7,14 @@ import { resolveInRoot } from '../files/root-paths.js';
 import { UnitError } from '../files/unit-file.js';
 import type { Assignment } from '../files/unit-file.js';
 import { findAccount } from '../processes/accounts.js';
-import type { PassedSocket } from '../services/command-builder.js';
-import { readList, triggeredUnitName } from './kind-options.js';
-import type { KindOptions } from './kind-options.js';
-import { hasTraffic, openSocket, uniqueSocketName } from './listening-socket.js';
+import type { InheritedSocket } from '../services/command-builder.js';
+import { readSharedList, readTriggeredUnitName } from './kind-options.js';
+import type { UnitParseContext } from './kind-options.js';
+import { hasPendingInput, openSocket, uniqueSocketName } from './listening-socket.js';
 import type { ListeningSocket } from './listening-socket.js';
-import type { PassiveUnitFile, WatcherContext } from './passive-unit.js';
+import type { PassiveUnitConfig, TriggerWatcherContext } from './passive-unit.js';
 import { PollingWatcher } from './polling-watcher.js';
-import type { PolledEvents } from './polling-watcher.js';
+import type { PolledEventSource } from './polling-watcher.js';
 
 type SocketAddress = { readonly location: string; readonly text: string } & (
   | {
@@ -56,11 +56,11 @@ type SocketOptions = {
  */
 const socketsMax = 6;
 
-export function readSocketUnit(options: KindOptions): PassiveUnitFile {
+export function readSocketUnit(options: UnitParseContext): PassiveUnitConfig {
   const { unit, values, expand } = options;
   const read = (assignment: Assignment): SocketAddress =>
     readAddress(assignment, expand(assignment.value));
-  const addresses = readList(options, 'Socket', listenOptions, read);
+  const addresses = readSharedList(options, 'Socket', listenOptions, read);
   if (addresses.length === 0) {
     const message = `${unit.name} has nothing to listen on: it needs ListenStream= or ListenDatagram=`;
     throw new UnitError('E_UNIT_FILE', message);
@@ -92,8 +92,8 @@ export function readSocketUnit(options: KindOptions): PassiveUnitFile {
     isRemovedOnStop: values.boolean('RemoveOnStop', false, 'Socket'),
   };
   return {
-    triggers: triggeredUnitName(options, 'Socket', 'Service'),
-    createWatcher: (context) => new PollingWatcher(new SocketEvents(socket, context), context),
+    triggeredUnitName: readTriggeredUnitName(options, 'Socket', 'Service'),
+    createWatcher: (context) => new PollingWatcher(new SocketEventSource(socket, context), context),
   };
 }
 
@@ -129,25 +129,25 @@ function unsupportedError(location: string, key: string, value: string, reason: 
   return new UnitError('E_UNIT_UNSUPPORTED', message);
 }
 
-class SocketEvents implements PolledEvents {
+class SocketEventSource implements PolledEventSource {
   readonly waitingSubState = 'listening';
   readonly pollIntervalMs = 50;
   readonly #options: SocketOptions;
-  readonly #context: WatcherContext;
+  readonly #context: TriggerWatcherContext;
   #sockets: readonly ListeningSocket[] = [];
 
-  constructor(options: SocketOptions, context: WatcherContext) {
+  constructor(options: SocketOptions, context: TriggerWatcherContext) {
     this.#options = options;
     this.#context = context;
   }
 
-  get passedSockets(): readonly PassedSocket[] {
+  get passedSockets(): readonly InheritedSocket[] {
     return this.#sockets.map(({ fd }) => ({ fd, name: this.#options.name }));
   }
 
   async open(): Promise<void> {
     const { triggered } = this.#context;
-    if (triggered.activity.isUp) {
+    if (triggered.runHistory.isUp) {
       throw new Error(
         `${triggered.name} is already running and cannot receive the sockets: stop it first`,
       );
@@ -179,7 +179,7 @@ class SocketEvents implements PolledEvents {
   }
 
   poll(): boolean {
-    return hasTraffic(this.#sockets);
+    return hasPendingInput(this.#sockets);
   }
 
   async #open(address: SocketAddress): Promise<ListeningSocket> {

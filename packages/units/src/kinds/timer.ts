@@ -6,19 +6,19 @@ import { dirname } from 'node:path';
 import { randomPrng } from '@corral/kit';
 import type { Timer as ClockTimer } from '@corral/kit';
 import { parseCalendar } from '../calendar/calendar.js';
-import type { Calendar } from '../calendar/calendar.js';
+import type { CalendarSpec } from '../calendar/calendar.js';
 import { nextElapse } from '../calendar/next-elapse.js';
-import { localZone } from '../calendar/zone-time.js';
+import { readLocalTimeZone } from '../calendar/zone-time.js';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import { UnitError, parseTimeSpan } from '../files/unit-file.js';
 import type { Assignment } from '../files/unit-file.js';
 import type { Trigger } from '../manager/unit-manager.js';
-import { readList, triggeredUnitName } from './kind-options.js';
-import type { KindOptions } from './kind-options.js';
-import type { PassiveUnitFile, Watcher, WatcherContext } from './passive-unit.js';
+import { readSharedList, readTriggeredUnitName } from './kind-options.js';
+import type { UnitParseContext } from './kind-options.js';
+import type { PassiveUnitConfig, TriggerWatcher, TriggerWatcherContext } from './passive-unit.js';
 
 type Schedule =
-  | { readonly base: 'calendar'; readonly calendar: Calendar }
+  | { readonly base: 'calendar'; readonly calendar: CalendarSpec }
   | { readonly base: 'active' | 'boot' | 'unit-active' | 'unit-inactive'; readonly ms: number };
 
 type TimerSettings = {
@@ -40,9 +40,9 @@ const baseByOption: Readonly<Record<string, Schedule['base']>> = {
   OnUnitInactiveSec: 'unit-inactive',
 };
 
-export function readTimerUnit(options: KindOptions): PassiveUnitFile {
+export function readTimerUnit(options: UnitParseContext): PassiveUnitConfig {
   const { unit, values, onIgnored } = options;
-  const schedules = readList(options, 'Timer', baseByOption, (assignment) => {
+  const schedules = readSharedList(options, 'Timer', baseByOption, (assignment) => {
     const schedule = readSchedule(assignment);
     const example = assignment.key === 'OnCalendar' ? 'daily or Mon..Fri 8:00' : '5 or 1min 30s';
     if (schedule === undefined) {
@@ -55,7 +55,7 @@ export function readTimerUnit(options: KindOptions): PassiveUnitFile {
     const message = `${unit.name} never elapses: it needs OnCalendar=, OnActiveSec= or another time`;
     throw new UnitError('E_UNIT_FILE', message);
   }
-  const timer: TimerSettings = {
+  const settings: TimerSettings = {
     schedules,
     // AccuracySec= is ignored. The timer fires exactly on time, which satisfies any accuracy.
     randomDelayMaxMs: values.timeSpan([['Timer', 'RandomizedDelaySec']], 0),
@@ -64,8 +64,8 @@ export function readTimerUnit(options: KindOptions): PassiveUnitFile {
     remainsAfterElapse: values.boolean('RemainAfterElapse', true, 'Timer'),
   };
   return {
-    triggers: triggeredUnitName(options, 'Timer'),
-    createWatcher: (context) => new TimerWatcher(timer, context),
+    triggeredUnitName: readTriggeredUnitName(options, 'Timer'),
+    createWatcher: (context) => new TimerWatcher(settings, context),
   };
 }
 
@@ -94,9 +94,9 @@ const wallClockCheckMs = 60_000;
 /** The minimum interval of a repeating timer, so that an interval of zero does not cause a busy loop. */
 const intervalMinMs = 100;
 
-class TimerWatcher implements Watcher {
-  readonly #timer: TimerSettings;
-  readonly #context: WatcherContext;
+class TimerWatcher implements TriggerWatcher {
+  readonly #settings: TimerSettings;
+  readonly #context: TriggerWatcherContext;
   #startedAt: Timestamp;
   #lastElapse: Timestamp | undefined;
   /** The one-shot schedules (OnActiveSec=, OnBootSec=) that have already fired. */
@@ -106,16 +106,16 @@ class TimerWatcher implements Watcher {
     monotonic: Infinity,
     wall: Infinity,
   };
-  #alarm: ClockTimer | undefined;
+  #clockTimer: ClockTimer | undefined;
   #unsubscribe: () => void = () => undefined;
 
-  constructor(timer: TimerSettings, context: WatcherContext) {
-    this.#timer = timer;
+  constructor(settings: TimerSettings, context: TriggerWatcherContext) {
+    this.#settings = settings;
     this.#context = context;
     this.#startedAt = this.#timestamp();
   }
 
-  get times(): Omit<Trigger, 'unit'> {
+  get elapseTimes(): Omit<Trigger, 'unit'> {
     const { monotonic, wall } = this.#timestamp();
     const next = Math.min(this.#nextElapse.wall, wall + this.#nextElapse.monotonic - monotonic);
     return { next: Number.isFinite(next) ? next : undefined, last: this.#lastElapse?.wall };
@@ -123,7 +123,7 @@ class TimerWatcher implements Watcher {
 
   start(): Promise<void> {
     this.#startedAt = this.#timestamp();
-    if (this.#timer.isPersistent) this.#lastElapse = this.#readStamp();
+    if (this.#settings.isPersistent) this.#lastElapse = this.#readStampFile();
     this.#unsubscribe = this.#context.triggered.onChange(() => this.#onTriggeredChange());
     this.#schedule();
     return Promise.resolve();
@@ -131,11 +131,11 @@ class TimerWatcher implements Watcher {
 
   stop(): void {
     this.#unsubscribe();
-    this.#alarm?.cancel();
+    this.#clockTimer?.cancel();
   }
 
   pause(): void {
-    this.#alarm?.cancel();
+    this.#clockTimer?.cancel();
   }
 
   resume(): void {
@@ -151,12 +151,12 @@ class TimerWatcher implements Watcher {
   #onTriggeredChange(): void {
     const { state, triggered } = this.#context;
     if (state.active !== 'active') return;
-    if (state.sub !== 'running' || !triggered.activity.isUp) this.#schedule();
+    if (state.sub !== 'running' || !triggered.runHistory.isUp) this.#schedule();
   }
 
   #schedule(): void {
     const { state, triggered } = this.#context;
-    const { schedules, remainsAfterElapse } = this.#timer;
+    const { schedules, remainsAfterElapse } = this.#settings;
     const now = this.#timestamp();
     const times = schedules.map((schedule) => this.#nextTime(schedule, now));
     const delay = this.#randomDelayMs();
@@ -164,7 +164,7 @@ class TimerWatcher implements Watcher {
       monotonic: Math.min(...times.map((time) => time.monotonic ?? Infinity)) + delay,
       wall: Math.min(...times.map((time) => time.wall ?? Infinity)) + delay,
     };
-    this.#alarm?.cancel();
+    this.#clockTimer?.cancel();
     if (this.#nextElapse.monotonic !== Infinity || this.#nextElapse.wall !== Infinity) {
       state.set('active', 'waiting', { reason: undefined });
       this.#arm();
@@ -188,10 +188,10 @@ class TimerWatcher implements Watcher {
     if (this.#expired.has(schedule)) return {};
     if (schedule.base === 'calendar') {
       const afterMs = (this.#lastElapse ?? this.#startedAt).wall;
-      const wall = nextElapse(schedule.calendar, afterMs, localZone(root));
+      const wall = nextElapse(schedule.calendar, afterMs, readLocalTimeZone(root));
       return wall === undefined ? {} : { wall };
     }
-    const { startedAt, stoppedAt } = triggered.activity;
+    const { startedAt, stoppedAt } = triggered.runHistory;
     const { base, ms } = schedule;
     if (base === 'active' || base === 'boot') {
       const dueAt = (base === 'boot' ? bootedAt : this.#startedAt.monotonic) + ms;
@@ -208,7 +208,7 @@ class TimerWatcher implements Watcher {
   }
 
   #randomDelayMs(): number {
-    const { isDelayFixed, randomDelayMaxMs } = this.#timer;
+    const { isDelayFixed, randomDelayMaxMs } = this.#settings;
     const { name, machineId } = this.#context;
     if (randomDelayMaxMs === 0) return 0;
     if (!isDelayFixed) return randomPrng().next() * randomDelayMaxMs;
@@ -225,7 +225,7 @@ class TimerWatcher implements Watcher {
     );
     const isCalendar = this.#nextElapse.wall !== Infinity;
     const delayMs = Math.max(0, isCalendar ? Math.min(remainingMs, wallClockCheckMs) : remainingMs);
-    this.#alarm = clock.setTimer(delayMs, () => this.#checkDue());
+    this.#clockTimer = clock.setTimer(delayMs, () => this.#checkDue());
   }
 
   #checkDue(): void {
@@ -239,7 +239,7 @@ class TimerWatcher implements Watcher {
     this.#lastElapse = this.#timestamp();
     this.#nextElapse = { monotonic: Infinity, wall: Infinity };
     try {
-      if (this.#timer.isPersistent) this.#writeStamp(this.#lastElapse.wall);
+      if (this.#settings.isPersistent) this.#writeStampFile(this.#lastElapse.wall);
     } catch {
       // The write can fail, for example on a full disk. At worst, the timer fires an extra time
       // after the next boot.
@@ -260,14 +260,14 @@ class TimerWatcher implements Watcher {
    * Reads the time of the last elapse from the stamp file of a Persistent= timer. On first
    * activation, creates the file with the current time.
    */
-  #readStamp(): Timestamp {
+  #readStampFile(): Timestamp {
     const { wall } = this.#startedAt;
-    if (!pathExists(this.#stampPath)) this.#writeStamp(wall);
+    if (!pathExists(this.#stampPath)) this.#writeStampFile(wall);
     const last = Math.min(statSync(this.#stampPath).mtimeMs, wall);
     return { monotonic: -Infinity, wall: last };
   }
 
-  #writeStamp(wall: number): void {
+  #writeStampFile(wall: number): void {
     mkdirSync(dirname(this.#stampPath), { recursive: true });
     writeFileSync(this.#stampPath, '');
     utimesSync(this.#stampPath, wall / 1000, wall / 1000);

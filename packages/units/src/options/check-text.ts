@@ -6,18 +6,18 @@ import { parseCalendar } from '../calendar/calendar.js';
 import { Unit, UnitError, parseTimeSpan, parseUnitFile } from '../files/unit-file.js';
 import type { Assignment } from '../files/unit-file.js';
 import { unitType } from '../files/unit-name.js';
-import { splitWords } from './command-line.js';
+import { splitQuotedWords } from './command-line.js';
 import {
   findInvalidUnitNames,
-  isCheck,
-  isKnownCheck,
+  isConditionOption,
+  isKnownCondition,
   suggestOptionFix,
   sectionsForType,
   describeUnknownSection,
 } from './known-options.js';
 import type { Sections } from './known-options.js';
 import {
-  actionOptions,
+  powerActionOptions,
   unsupportedSections,
   removedOptions,
   supportedOptions,
@@ -120,8 +120,8 @@ function checkAssignment(assignment: Assignment, sections: Sections): readonly U
   const problem = (message: string, hint?: string): readonly UnitProblem[] => [
     { kind: 'option', line, part: key, message, ...(hint === undefined ? {} : { hint }) },
   ];
-  if (isCheck(section, key)) {
-    if (isKnownCheck(key.replace(/^(Condition|Assert)/, ''))) return [];
+  if (isConditionOption(section, key)) {
+    if (isKnownCondition(key.replace(/^(Condition|Assert)/, ''))) return [];
     return problem(`${key}= is ignored: systemd has no such condition`);
   }
   if (!isKnownOption(assignment, sections)) {
@@ -148,7 +148,7 @@ function checkAssignment(assignment: Assignment, sections: Sections): readonly U
 function isKnownOption({ section, key }: Assignment, sections: Sections): boolean {
   if (sections[section]?.has(key) === true) return true;
   if (
-    [ignorableOptions, actionOptions, unsupportedOptions, removedOptions].some((options) =>
+    [ignorableOptions, powerActionOptions, unsupportedOptions, removedOptions].some((options) =>
       options.has(key),
     )
   )
@@ -159,7 +159,7 @@ function isKnownOption({ section, key }: Assignment, sections: Sections): boolea
 
 function trySplitWords(value: string): readonly string[] | undefined {
   try {
-    return splitWords(value);
+    return splitQuotedWords(value);
   } catch {
     return undefined;
   }

@@ -20,7 +20,7 @@ type Word = { readonly text: string; readonly isQuoted: boolean };
  * Splits at whitespace. Quotes group words, and C escapes work both inside and outside them. Throws
  * on an unclosed quote.
  */
-export function splitWords(text: string): string[] {
+export function splitQuotedWords(text: string): string[] {
   return tokenize(text).map((word) => word.text);
 }
 
@@ -113,7 +113,7 @@ function readCommand(words: readonly Word[], text: string, location: string): Ex
  * - `$X` is replaced only as a whole argument, and expands to zero or more arguments.
  * - `$$` is a literal dollar sign.
  */
-export function expandWords(
+export function expandVariables(
   words: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
 ): string[] {
@@ -135,7 +135,7 @@ export function expandWords(
  */
 function splitLeniently(text: string): string[] {
   try {
-    return splitWords(text);
+    return splitQuotedWords(text);
   } catch {
     return text.split(/\s+/).filter((word) => word !== '');
   }
@@ -149,7 +149,7 @@ export function parseEnvironment(
   text: string,
   expand: (word: string) => string = (word) => word,
 ): readonly (readonly [string, string])[] {
-  return splitWords(text).flatMap((raw) => {
+  return splitQuotedWords(text).flatMap((raw) => {
     const word = expand(raw);
     const equals = word.indexOf('=');
     const isValidName = /^[A-Za-z_]\w*$/.test(word.slice(0, Math.max(0, equals)));

@@ -4,7 +4,7 @@ import { constants } from 'node:os';
 import type { OptionValues } from './option-values.js';
 
 /** Keyed by exit code. */
-export const statusNames: Readonly<Record<number, string>> = {
+export const exitStatusNames: Readonly<Record<number, string>> = {
   0: 'SUCCESS',
   1: 'FAILURE',
   2: 'INVALIDARGUMENT',
@@ -89,7 +89,7 @@ export function readExitStatuses(values: OptionValues, key: string): ReadonlySet
 
 function parseStatus(word: string): string | undefined {
   if (/^\d{1,3}$/.test(word)) return Number(word) < 256 ? String(Number(word)) : undefined;
-  const code = Object.entries(statusNames).find(([, name]) => name === word)?.[0];
+  const code = Object.entries(exitStatusNames).find(([, name]) => name === word)?.[0];
   if (code !== undefined) return code;
   const signal = word.startsWith('SIG') ? word : `SIG${word}`;
   return signal in constants.signals ? signal : undefined;

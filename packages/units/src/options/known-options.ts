@@ -1,18 +1,18 @@
 // Checks a unit's options against those that the supervisor supports. As in systemd, an unknown
 // option is ignored with a warning. An unsupported option is an error if ignoring it would change
 // the unit's behavior.
-import { checks, unsupportedChecks } from '../conditions/checks.js';
+import { supportedConditions, unsupportedConditions } from '../conditions/checks.js';
 import { UnitError, continuationHint } from '../files/unit-file.js';
 import type { Assignment, Unit } from '../files/unit-file.js';
 import { isUnitName, unitType } from '../files/unit-name.js';
 import {
-  actionOptions,
-  harmlessValues,
+  powerActionOptions,
+  defaultEquivalentValues,
   supportedOptions,
   ignorableOptions,
   unsupportedOptions,
 } from './option-names.js';
-import { isRelation } from './relations.js';
+import { isDependencyOption } from './relations.js';
 
 export type Sections = Readonly<Record<string, ReadonlySet<string>>>;
 
@@ -52,17 +52,17 @@ export function ignoredOptionWarnings(unit: Unit): readonly string[] {
       throw new UnitError('E_UNIT_UNSUPPORTED', `${location}: [${section}] ${key}= ${reason}`);
     } else if (
       isUnsupported(assignment) ||
-      (actionOptions.has(key) && ['', 'none'].includes(assignment.value))
+      (powerActionOptions.has(key) && ['', 'none'].includes(assignment.value))
     ) {
       // No warning is needed, because the option was reset later or its value has no effect.
     } else if (options.has(key)) {
       for (const { message } of findInvalidUnitNames(assignment))
         warnings.push(`${location}: ${message}`);
-    } else if (!isCheck(section, key)) {
+    } else if (!isConditionOption(section, key)) {
       warnings.push(
         `${location}: ${describeUnknownOption(assignment, unit.assignments[index - 1], sections)}`,
       );
-    } else if (!isKnownCheck(key.replace(/^(Condition|Assert)/, ''))) {
+    } else if (!isKnownCondition(key.replace(/^(Condition|Assert)/, ''))) {
       warnings.push(`${location}: ${key}= is ignored: systemd has no such condition`);
     }
   });
@@ -83,14 +83,14 @@ function isUnsupported({ section, key }: Assignment): boolean {
  */
 function isInEffect(unit: Unit, { section, key }: Assignment): boolean {
   const value = unit.get(section, key);
-  return value !== undefined && harmlessValues.get(key)?.test(value) !== true;
+  return value !== undefined && defaultEquivalentValues.get(key)?.test(value) !== true;
 }
 
-export function isKnownCheck(name: string): boolean {
-  return checks.has(name) || unsupportedChecks.has(name);
+export function isKnownCondition(name: string): boolean {
+  return supportedConditions.has(name) || unsupportedConditions.has(name);
 }
 
-export function isCheck(section: string, key: string): boolean {
+export function isConditionOption(section: string, key: string): boolean {
   return section === 'Unit' && /^(Condition|Assert)[A-Z]/.test(key);
 }
 
@@ -110,7 +110,7 @@ function describeUnknownOption(
 ): string {
   const option = `${key}= in [${section}] is ignored`;
   if (ignorableOptions.has(key)) return `${option}: process nodes do not support it`;
-  if (actionOptions.has(key))
+  if (powerActionOptions.has(key))
     return `${option}: a unit cannot shut down or reboot a process node this way`;
   if (!/^[A-Za-z]+$/.test(key))
     return `"${key}=${value}" is ignored: it is not an option${continuationHint(previous)}`;
@@ -147,7 +147,7 @@ export function findInvalidUnitNames({
   key,
   value,
 }: Assignment): readonly { readonly name: string; readonly message: string }[] {
-  if (section !== 'Unit' || !isRelation(key) || value === '') return [];
+  if (section !== 'Unit' || !isDependencyOption(key) || value === '') return [];
   return value
     .split(/\s+/)
     .filter((name) => !name.includes('%') && !isUnitName(name))

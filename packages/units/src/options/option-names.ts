@@ -96,7 +96,7 @@ export const ignorableOptions: ReadonlySet<string> = new Set(
  * Options that reboot or shut down the machine. Process nodes ignore them, with a warning unless
  * the value is `none`.
  */
-export const actionOptions: ReadonlySet<string> = new Set(
+export const powerActionOptions: ReadonlySet<string> = new Set(
   splitNames('StartLimitAction FailureAction SuccessAction JobTimeoutAction'),
 );
 
@@ -143,7 +143,7 @@ export const serviceOnlyOptions: ReadonlySet<string> = new Set(
 );
 
 /** The values that are accepted for otherwise unsupported options, because they match the default behavior. */
-export const harmlessValues: ReadonlyMap<string, RegExp> = new Map([
+export const defaultEquivalentValues: ReadonlyMap<string, RegExp> = new Map([
   ['ExitType', /^main$/],
   ['OnClockChange', /^(no|n|false|f|off|0)$/i],
   ['OnTimezoneChange', /^(no|n|false|f|off|0)$/i],

@@ -5,7 +5,7 @@ import type { SpecifierValues } from '../files/specifiers.js';
 import type { Unit } from '../files/unit-file.js';
 import { isUnitName } from '../files/unit-name.js';
 
-const relationOptions = [
+const dependencyOptions = [
   'After',
   'Before',
   'Requires',
@@ -21,11 +21,11 @@ const relationOptions = [
   'PropagatesStopTo',
   'StopPropagatedFrom',
 ] as const;
-export type Relation = (typeof relationOptions)[number];
-export type Relations = Readonly<Record<Relation, readonly string[]>>;
+export type DependencyOption = (typeof dependencyOptions)[number];
+export type UnitDependencies = Readonly<Record<DependencyOption, readonly string[]>>;
 
 /** Old spellings that systemd still accepts. */
-const legacyNames: Readonly<Partial<Record<string, Relation>>> = {
+const legacyNames: Readonly<Partial<Record<string, DependencyOption>>> = {
   BindTo: 'BindsTo',
   PropagateReloadTo: 'PropagatesReloadTo',
   PropagateReloadFrom: 'ReloadPropagatedFrom',
@@ -33,27 +33,30 @@ const legacyNames: Readonly<Partial<Record<string, Relation>>> = {
   RequisiteOverridable: 'Requisite',
 };
 
-export const noRelations = Object.fromEntries(
-  relationOptions.map((option) => [option, []]),
+export const noDependencies = Object.fromEntries(
+  dependencyOptions.map((option) => [option, []]),
 ) as unknown as {
-  readonly [Name in Relation]: readonly never[];
+  readonly [Name in DependencyOption]: readonly never[];
 };
 
 /** Reads a unit's dependency options. As in systemd, entries that are not valid unit names are ignored. */
-export function readRelations(unit: Unit, specifiers: Omit<SpecifierValues, 'unit'>): Relations {
-  const relations: Record<Relation, readonly string[]> = { ...noRelations };
-  for (const option of relationOptions) {
+export function readDependencies(
+  unit: Unit,
+  specifiers: Omit<SpecifierValues, 'unit'>,
+): UnitDependencies {
+  const dependencies: Record<DependencyOption, readonly string[]> = { ...noDependencies };
+  for (const option of dependencyOptions) {
     const aliases = Object.keys(legacyNames).filter((name) => legacyNames[name] === option);
     const names = [option, ...aliases].flatMap((name) => unit.names('Unit', name));
-    relations[option] = names
+    dependencies[option] = names
       .map((name) => tryExpand(name, { ...specifiers, unit: unit.name }))
       .filter(isUnitName);
   }
-  return relations;
+  return dependencies;
 }
 
-export function isRelation(option: string): boolean {
-  return (relationOptions as readonly string[]).includes(option) || option in legacyNames;
+export function isDependencyOption(option: string): boolean {
+  return (dependencyOptions as readonly string[]).includes(option) || option in legacyNames;
 }
 
 /** Expands the specifiers in `name`. Returns an empty string if one is unknown. */

@@ -5,8 +5,11 @@ import { readFileSync } from 'node:fs';
 import { parseTimeSpan } from '../files/unit-file.js';
 import type { OptionValues } from './option-values.js';
 
-type Kind = 'count' | 'bytes' | 'seconds' | 'microseconds';
-type Limit = { readonly kind: Kind; /** The label in /proc/self/limits. */ readonly label: string };
+type LimitUnit = 'count' | 'bytes' | 'seconds' | 'microseconds';
+type Limit = {
+  readonly kind: LimitUnit;
+  /** The label in /proc/self/limits. */ readonly label: string;
+};
 
 /** Keyed by the option name without its Limit prefix. prlimit(1) uses the same names. */
 const limits: Readonly<Record<string, Limit>> = {
@@ -81,7 +84,7 @@ function readLimit(key: string, limit: Limit, values: OptionValues): string | un
   return `${format(soft)}:${format(hard)}`;
 }
 
-function parseAmount(text: string, kind: Kind): number | undefined {
+function parseAmount(text: string, kind: LimitUnit): number | undefined {
   if (text === 'infinity') return Infinity;
   if (kind === 'seconds' || kind === 'microseconds') {
     // A number without a unit is in seconds for LimitCPU=, and in microseconds for LimitRTTIME=.

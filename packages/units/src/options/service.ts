@@ -2,7 +2,7 @@
 // are reported with their line. (systemd.service(5), systemd.kill(5), systemd.exec(5))
 import { UnitError, parseBoolean } from '../files/unit-file.js';
 import type { Assignment, OnIgnored, Unit } from '../files/unit-file.js';
-import { parseExecLine, splitWords } from './command-line.js';
+import { parseExecLine, splitQuotedWords } from './command-line.js';
 import type { ExecLine } from './command-line.js';
 import { readExitStatuses } from './exit-statuses.js';
 import { ignoredOptionWarnings } from './known-options.js';
@@ -134,7 +134,7 @@ export function readService(unit: Unit, onIgnored: OnIgnored = () => undefined):
     pidFile: readPidFile(unit),
     guessMainPid: values.boolean('GuessMainPID', true),
     ...readNotifyOptions(type, values),
-    environment: values.list('Environment', splitWords),
+    environment: values.list('Environment', splitQuotedWords),
     environmentFiles: unit.list('Service', 'EnvironmentFile').map(({ value }) => value),
     unsetEnvironment: unit.names('Service', 'UnsetEnvironment'),
     workingDirectory: unit.get('Service', 'WorkingDirectory'),
@@ -177,7 +177,7 @@ function readCommands(unit: Unit): Commands {
 function readCommand({ key, value, file, line }: Assignment): readonly ExecLine[] {
   const location = `${file}:${line}`;
   try {
-    splitWords(value);
+    splitQuotedWords(value);
   } catch (cause) {
     const hint = 'to continue a value on the next line, end the line with \\';
     const message = `${location}: a quote in ${key}= is never closed (${hint}): ${value}`;

@@ -1,6 +1,6 @@
 // Looks up the accounts for User= and Group= in a root directory. (passwd(5), group(5),
 // systemd.exec(5))
-import { readNodeFile } from '../files/size-limit.js';
+import { readFileWithLimit } from '../files/size-limit.js';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import { ExecError } from './exec-error.js';
 
@@ -58,7 +58,7 @@ function findUser(root: string, user: string): Account {
 function findEntry(root: string, file: string, nameOrId: string): readonly string[] | undefined {
   const hostPath = resolveInRoot(root, file);
   if (!pathExists(hostPath)) return undefined;
-  const lines = readNodeFile(hostPath, file)
+  const lines = readFileWithLimit(hostPath, file)
     .toString()
     .split('\n')
     .map((line) => line.split(':'))

@@ -11,7 +11,7 @@ export type NotifySocket = { close(): void };
 const perl = ['/usr/bin/perl', '/bin/perl'].find((path) => existsSync(path));
 
 /** The reason why notify sockets are unavailable on this machine, or undefined if they are available. */
-export const notifyProblem =
+export const notifyUnavailableReason =
   perl === undefined
     ? 'services cannot send notifications, because Node.js has no Unix datagram sockets and this machine has ' +
       'no /usr/bin/perl; install perl'

@@ -3,9 +3,9 @@
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 
 /** The two IDs of a running program: `pid` on the host, and `inside` in the program's PID namespace. */
-export type ProgramIds = { readonly pid: number; readonly inside: number };
+export type NamespacedPid = { readonly pid: number; readonly inside: number };
 
-export type ListedProcess = ProgramIds & {
+export type ProcessInfo = NamespacedPid & {
   readonly parent: number;
   readonly group: number;
 };
@@ -17,11 +17,11 @@ export type ListedProcess = ProgramIds & {
  */
 const attemptsWithoutDelay = 100;
 const attemptsMax = 300;
-const sleepCell = new Int32Array(new SharedArrayBuffer(4));
+const sleepBuffer = new Int32Array(new SharedArrayBuffer(4));
 
 /** Finds the processes that were started with this INVOCATION_ID in their environment. Excludes zombies. */
-export function findInvocationProcesses(invocation: string): readonly ListedProcess[] {
-  const marker = `INVOCATION_ID=${invocation}`;
+export function findInvocationProcesses(invocationId: string): readonly ProcessInfo[] {
+  const marker = `INVOCATION_ID=${invocationId}`;
   return listPids().flatMap((pid) => {
     const entry = readEnvironment(pid).includes(marker) ? readProcess(pid) : undefined;
     return entry === undefined ? [] : [entry];
@@ -39,7 +39,7 @@ function readEnvironment(pid: number): readonly string[] {
     if (text !== '') return text.split('\0');
     if (hasNoEnvironment(pid)) return [];
     // Sleep, because the process may be waiting for the CPU that this loop occupies.
-    if (attempt >= attemptsWithoutDelay) Atomics.wait(sleepCell, 0, 0, 1);
+    if (attempt >= attemptsWithoutDelay) Atomics.wait(sleepBuffer, 0, 0, 1);
   }
   return [];
 }
@@ -62,23 +62,21 @@ function hasNoEnvironment(pid: number): boolean {
 }
 
 /** Returns a process's parent ID and group ID, or undefined if it has exited. */
-export function readParentAndGroup(
-  pid: number,
-): Pick<ListedProcess, 'parent' | 'group'> | undefined {
+export function readParentAndGroup(pid: number): Pick<ProcessInfo, 'parent' | 'group'> | undefined {
   const [state, parent, group] = readStatFields(pid);
   if (state === undefined || state === 'Z' || state === 'X') return undefined;
   return { parent: Number(parent), group: Number(group) };
 }
 
-function readProcess(pid: number): ListedProcess | undefined {
+function readProcess(pid: number): ProcessInfo | undefined {
   const ids = readParentAndGroup(pid);
   if (ids === undefined) return undefined;
   const namespacePids = /^NSpid:(.*)$/m
     .exec(readProcFile(pid, 'status') ?? '')?.[1]
     ?.trim()
     .split(/\s+/);
-  const inside = Number(namespacePids?.at(-1) ?? pid);
-  return { pid, inside, ...ids };
+  const namespacePid = Number(namespacePids?.at(-1) ?? pid);
+  return { pid, inside: namespacePid, ...ids };
 }
 
 /**
@@ -87,12 +85,12 @@ function readProcess(pid: number): ListedProcess | undefined {
  */
 export function findInSameNamespace(
   referencePid: number,
-  inside: number,
-): ListedProcess | undefined {
+  namespacePid: number,
+): ProcessInfo | undefined {
   const namespace = readPidNamespace(referencePid);
   if (namespace === undefined) return undefined;
   const isMatch = (pid: number): boolean =>
-    readPidNamespace(pid) === namespace && readProcess(pid)?.inside === inside;
+    readPidNamespace(pid) === namespace && readProcess(pid)?.inside === namespacePid;
   const hostPid = listPids().find(isMatch);
   return hostPid === undefined ? undefined : readProcess(hostPid);
 }

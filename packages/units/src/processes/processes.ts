@@ -9,7 +9,7 @@ import { ExecError } from './exec-error.js';
 import { openNotifySocket } from './notify-socket.js';
 import type { NotifySocket } from './notify-socket.js';
 import { listPids, findInvocationProcesses, readParentAndGroup } from './process-table.js';
-import type { ListedProcess, ProgramIds } from './process-table.js';
+import type { ProcessInfo, NamespacedPid } from './process-table.js';
 
 export type ProcessRequest = {
   readonly file: string;
@@ -77,13 +77,13 @@ export type StartedProcess = {
   readonly begun?: Promise<void>;
 };
 
-export interface Processes {
+export interface ProcessManager {
   start(request: ProcessRequest): StartedProcess;
   /**
    * Given the ID of a wrapper process, returns the IDs of the program that it runs. Returns
    * undefined if there is no wrapper, or the program is not running yet.
    */
-  programOf?(pid: number): ProgramIds | undefined;
+  programOf?(pid: number): NamespacedPid | undefined;
   /** Signals every process in a group. Does nothing if the group no longer exists. */
   signalGroup(group: number, signal: NodeJS.Signals): void;
   /** Signals one process. Does nothing if it no longer exists. */
@@ -93,20 +93,20 @@ export interface Processes {
   /** Whether the process is still running. A zombie does not count. */
   isProcessAlive(pid: number): boolean;
   /** Lists the running processes of one invocation of a unit, regardless of their group. */
-  processesOf?(invocation: string): readonly ListedProcess[];
+  processesOf?(invocationId: string): readonly ProcessInfo[];
   /**
    * Finds a process by its ID in the units' PID namespace. Not implemented if units run in the
    * host's namespace.
    */
-  find?(inside: number): ListedProcess | undefined;
+  find?(namespacePid: number): ProcessInfo | undefined;
   /** Opens a datagram socket at a host path, for notifications from the units' programs (sd_notify(3)). */
   listen(path: string, onNotification: (text: string) => void): Promise<NotifySocket>;
 }
 
 /** What systemd reports for a program that could not be executed (EXIT_EXEC). */
-export const exitExec = 203;
+export const execFailedExitCode = 203;
 
-export const machineProcesses: Processes = {
+export const hostProcessManager: ProcessManager = {
   start(request) {
     const { onReady } = request;
     return startProcess(request, onReady && ((pipe) => watchForReady(pipe, onReady)));
@@ -181,7 +181,7 @@ export function startProcess(
     onPipe?.(child.stdio.at(-1) as Duplex);
     const exited = new Promise<ProcessExit>((resolve) => {
       child.once('error', (error) =>
-        resolve({ code: exitExec, signal: null, problem: error.message }),
+        resolve({ code: execFailedExitCode, signal: null, problem: error.message }),
       );
       child.once('exit', (code, signal) => resolve({ code, signal }));
     });

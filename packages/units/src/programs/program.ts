@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage, errorMessage, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { NodeControl } from '../control/node-control.js';
-import { findControlSocket, openControl } from '../control/open-control.js';
+import { findControlSocket, createControlClient } from '../control/open-control.js';
 import { globToRegExp } from '../files/glob.js';
 import { isUnitName } from '../files/unit-name.js';
 
@@ -26,7 +26,7 @@ export function createProgramContext({
   const path = findControlSocket(env);
   if (path === undefined) return undefined;
   return {
-    control: openControl(path),
+    control: createControlClient(path),
     hostname: hostname(),
     clock: systemClock,
     stdout: (text) => void stdout.write(text),

@@ -1,13 +1,17 @@
 // Turns an Exec line into a process request, by resolving its environment, specifiers, variables,
 // program and working directory. (systemd.exec(5))
 import { relative } from 'node:path';
-import { heldPipeVariable } from '@corral/kit';
-import { readText } from '../files/load.js';
+import { ownerPipeVariable } from '@corral/kit';
+import { readConfigText } from '../files/load.js';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import { expandSpecifiers } from '../files/specifiers.js';
 import type { SpecifierValues } from '../files/specifiers.js';
 import { UnitError } from '../files/unit-file.js';
-import { expandWords, parseEnvironment, parseEnvironmentFile } from '../options/command-line.js';
+import {
+  expandVariables,
+  parseEnvironment,
+  parseEnvironmentFile,
+} from '../options/command-line.js';
 import type { ExecLine } from '../options/command-line.js';
 import type { Service } from '../options/service.js';
 import {
@@ -23,7 +27,7 @@ import { ExecError } from '../processes/exec-error.js';
 import type { ProcessRequest } from '../processes/processes.js';
 
 /** Translates the paths, arguments and environment in a unit file to their equivalents on the host. */
-export type ProcessMapping = {
+export type HostMapping = {
   /** The IP address on which the node's socket units listen. Without it, only Unix sockets work. */
   readonly address?: string;
   readonly specifiers: Omit<SpecifierValues, 'unit'>;
@@ -58,11 +62,11 @@ export type ProcessMapping = {
    * The mapping for programs that run inside the node's root directory. Omitted if every program
    * runs directly on the host.
    */
-  readonly inside?: InsideMapping;
+  readonly inside?: ChrootMapping;
 };
 
 /** The mapping for programs that run inside the node's root, where the unit's paths apply unchanged. */
-export type InsideMapping = {
+export type ChrootMapping = {
   runsInside(path: string, args: readonly string[]): boolean;
   /**
    * Explains why a program cannot run, either inside the root or on the host. Returns undefined if
@@ -78,7 +82,7 @@ export type InsideMapping = {
 };
 
 /** An open socket that a program inherits when it starts. (sd_listen_fds(3)) */
-export type PassedSocket = {
+export type InheritedSocket = {
   /** The descriptor in the supervisor's process. */
   readonly fd: number;
   readonly name: string;
@@ -89,9 +93,9 @@ type CommandBuilderOptions = {
   readonly service: Service;
   readonly root: string;
   readonly logFile: string;
-  readonly mapping: ProcessMapping;
+  readonly mapping: HostMapping;
   /** Returns the listening sockets that the main program inherits. Other commands get none. */
-  readonly sockets?: () => readonly PassedSocket[];
+  readonly sockets?: () => readonly InheritedSocket[];
 };
 
 /** Builds the process requests for one unit's commands. Environment files are reread for every command. */
@@ -102,7 +106,7 @@ export class CommandBuilder {
     this.#options = options;
   }
 
-  isOwnServer(line: ExecLine): boolean {
+  isCorralServer(line: ExecLine): boolean {
     return this.#options.mapping.isOwnServer(this.expand(line.path));
   }
 
@@ -117,8 +121,8 @@ export class CommandBuilder {
   createDirectories(): void {
     const { service, root, mapping } = this.#options;
     if (service.folders.length === 0) return;
-    const isInside = mapping.inside !== undefined && !this.ignoresUser;
-    const account = isInside
+    const isInChroot = mapping.inside !== undefined && !this.ignoresUser;
+    const account = isInChroot
       ? findAccount(root, this.#expandOptional(service.user), this.#expandOptional(service.group))
       : undefined;
     createDirectories(this.#directories(), root, account);
@@ -163,13 +167,13 @@ export class CommandBuilder {
   ): ProcessRequest {
     const { name, mapping } = this.#options;
     const path = this.expand(line.path);
-    const { inside } = mapping;
+    const { inside: chroot } = mapping;
     const unitEnvironment = this.#environment(this.#withHostNotifySocket(extraEnvironment));
     const unitArgs = this.#expandArgs(line, unitEnvironment);
-    const problem = inside?.problem(path, unitArgs);
+    const problem = chroot?.problem(path, unitArgs);
     if (problem !== undefined) throw new UnitError('E_UNIT_UNSUPPORTED', `${name}: ${problem}`);
-    if (inside?.runsInside(path, unitArgs) === true)
-      return this.#buildInside(line, path, inside, extraEnvironment);
+    if (chroot?.runsInside(path, unitArgs) === true)
+      return this.#buildInChroot(line, path, chroot, extraEnvironment);
     const workingDirectory = this.#workingDirectory();
     const environment = mapping.mapEnvironment(unitEnvironment, workingDirectory);
     const executable = mapping.resolveExecutable(path);
@@ -181,7 +185,7 @@ export class CommandBuilder {
     const processEnvironment = mapping.passOn?.(environment, path) ?? environment;
     const program = { path, environment: processEnvironment };
     const args = mapping.mapWords?.(unmappedArgs, workingDirectory, program) ?? unmappedArgs;
-    if (onReady !== undefined) processEnvironment[heldPipeVariable] = '3';
+    if (onReady !== undefined) processEnvironment[ownerPipeVariable] = '3';
     return {
       file: executable.file,
       words: [...executable.words, ...args],
@@ -193,15 +197,15 @@ export class CommandBuilder {
     };
   }
 
-  #buildInside(
+  #buildInChroot(
     line: ExecLine,
     path: string,
-    inside: InsideMapping,
+    chroot: ChrootMapping,
     extraEnvironment: Readonly<Record<string, string>>,
   ): ProcessRequest {
     const { root } = this.#options;
     const account = this.#accountFor(line);
-    const environment = inside.mapEnvironment(this.#environment(extraEnvironment, account));
+    const environment = chroot.mapEnvironment(this.#environment(extraEnvironment, account));
     return {
       file: path,
       words: this.#expandArgs(line, environment),
@@ -240,7 +244,7 @@ export class CommandBuilder {
 
   #expandArgs(line: ExecLine, environment: Readonly<Record<string, string>>): readonly string[] {
     const args = line.words.map((word) => this.expand(word));
-    return line.expands ? expandWords(args, environment) : args;
+    return line.expands ? expandVariables(args, environment) : args;
   }
 
   #accountFor(line: ExecLine): Account {
@@ -285,7 +289,7 @@ export class CommandBuilder {
           `${message}. Create it, or write -${path} if it is optional`,
         );
       }
-      for (const [name, value] of parseEnvironmentFile(readText(hostPath, path))) {
+      for (const [name, value] of parseEnvironmentFile(readConfigText(hostPath, path))) {
         environment[name] = value;
       }
     }

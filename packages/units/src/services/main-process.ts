@@ -3,15 +3,15 @@
 // WatchdogSec=; sd_notify(3))
 import { errorMessage } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
-import { readNodeFile } from '../files/size-limit.js';
+import { readFileWithLimit } from '../files/size-limit.js';
 import { resolveInRoot } from '../files/root-paths.js';
 import { UnitError } from '../files/unit-file.js';
 import type { ExecLine } from '../options/command-line.js';
 import type { Service } from '../options/service.js';
 import { parseNotification } from '../processes/notify-socket.js';
 import type { NotifySocket } from '../processes/notify-socket.js';
-import type { ListedProcess } from '../processes/process-table.js';
-import type { ProcessExit, Processes } from '../processes/processes.js';
+import type { ProcessInfo } from '../processes/process-table.js';
+import type { ProcessExit, ProcessManager } from '../processes/processes.js';
 import type { CommandBuilder } from './command-builder.js';
 import { CommandFailedError, StartupProtocolError } from './command-errors.js';
 import type { ServiceCommands } from './service-commands.js';
@@ -26,7 +26,7 @@ type MainProcessOptions = {
   readonly builder: CommandBuilder;
   readonly commands: ServiceCommands;
   readonly processes: ServiceProcesses;
-  readonly listen: Processes['listen'];
+  readonly listen: ProcessManager['listen'];
   readonly clock: Clock;
   readonly onExit: (exit: ProcessExit) => void;
   /** Receives the service's STATUS= text. */
@@ -51,14 +51,14 @@ export class MainProcess {
   }
 
   /** Opens the notify socket. Call this before the first command, because any command may send notifications. */
-  async listen(invocation: string): Promise<void> {
+  async listen(invocationId: string): Promise<void> {
     const { service, root, builder, commands, listen } = this.#options;
     this.close();
     const runToken = {};
     this.#runToken = runToken;
     const [line] = service.execStart;
-    if (!service.hasNotifySocket || line === undefined || builder.isOwnServer(line)) return;
-    const path = `/run/systemd/notify.${invocation.slice(0, 12)}`;
+    if (!service.hasNotifySocket || line === undefined || builder.isCorralServer(line)) return;
+    const path = `/run/systemd/notify.${invocationId.slice(0, 12)}`;
     let socket: NotifySocket;
     try {
       socket = await listen(resolveInRoot(root, path), (text) => this.#onNotification(text));
@@ -107,7 +107,7 @@ export class MainProcess {
       this.#markReady = () => resolve('ready');
     });
     const markReady = (): void => this.#markReady();
-    const isCorralServer = builder.isOwnServer(line);
+    const isCorralServer = builder.isCorralServer(line);
     const {
       pid,
       exited,
@@ -145,14 +145,14 @@ export class MainProcess {
    * Guesses the main process of a forking service that has no PID file. The guess succeeds if
    * exactly one process has a parent outside the service.
    */
-  #guessMain(): ListedProcess | undefined {
+  #guessMain(): ProcessInfo | undefined {
     const { service, processes } = this.#options;
     const running = processes.list();
     const roots = running.filter(({ parent }) => !running.some(({ pid }) => pid === parent));
     return service.guessMainPid && roots.length === 1 ? roots[0] : undefined;
   }
 
-  async #readPidFile(signal: AbortSignal): Promise<ListedProcess | undefined> {
+  async #readPidFile(signal: AbortSignal): Promise<ProcessInfo | undefined> {
     const { service, root, processes, builder, clock } = this.#options;
     const path = builder.expand(service.pidFile ?? '');
     // Give up only after two consecutive polls find no processes. A single poll can miss a parent
@@ -176,7 +176,11 @@ export class MainProcess {
     if (status !== undefined) onStatus(status);
     const mainPid = Number(notification.get('MAINPID') ?? NaN);
     const main = Number.isInteger(mainPid) ? processes.find(mainPid) : undefined;
-    if (main !== undefined && main.pid !== processes.program?.pid && main.pid !== processes.main) {
+    if (
+      main !== undefined &&
+      main.pid !== processes.program?.pid &&
+      main.pid !== processes.mainPid
+    ) {
       processes.setMain(processes.adopt(main), onExit);
     }
     if (notification.get('WATCHDOG') === '1') this.#armWatchdog();
@@ -195,7 +199,7 @@ export class MainProcess {
 
 function readPid(hostPath: string): number | undefined {
   try {
-    const text = readNodeFile(hostPath, hostPath).toString().trim();
+    const text = readFileWithLimit(hostPath, hostPath).toString().trim();
     return /^\d+$/.test(text) ? Number(text) : undefined;
   } catch {
     return undefined;

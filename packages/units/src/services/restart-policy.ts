@@ -49,7 +49,7 @@ export function exitToResult(exit: ProcessExit): ServiceResult {
 }
 
 /** Whether Restart= calls for a restart after an exit that was not requested. */
-export function mayRestart(
+export function shouldRestart(
   service: Service,
   result: ServiceResult,
   exit: ProcessExit | undefined,
@@ -85,7 +85,7 @@ function isListed({ code, signal }: ProcessExit, statuses: ReadonlySet<string>):
 }
 
 /** Allows at most `startLimitBurst` starts within `startLimitMs`. An interval of 0 disables the limit. */
-export class StartLimit {
+export class StartRateLimiter {
   #starts: readonly number[] = [];
 
   /** Records a start, or returns false if it would exceed the limit. Rejected starts do not count. */

@@ -5,12 +5,12 @@ import type { Clock, Logger, Timer } from '@corral/kit';
 import type { JobResult } from '../manager/unit-manager.js';
 import { UnitError } from '../files/unit-file.js';
 import type { Service } from '../options/service.js';
-import type { ProcessExit, Processes } from '../processes/processes.js';
+import type { ProcessExit, ProcessManager } from '../processes/processes.js';
 import type { CommandBuilder } from './command-builder.js';
 import { CommandFailedError, describeExit, errorToResult } from './command-errors.js';
 import { MainProcess } from './main-process.js';
-import { isCleanExit, mayRestart, exitToResult } from './restart-policy.js';
-import type { ServiceResult, StartLimit } from './restart-policy.js';
+import { isCleanExit, shouldRestart, exitToResult } from './restart-policy.js';
+import type { ServiceResult, StartRateLimiter } from './restart-policy.js';
 import { ServiceCommands, exitVariables } from './service-commands.js';
 import { ServiceProcesses } from './service-processes.js';
 import { ServiceState } from './service-state.js';
@@ -21,14 +21,14 @@ type RunningServiceOptions = {
   readonly service: Service;
   readonly root: string;
   readonly builder: CommandBuilder;
-  readonly processes: Processes;
-  readonly startLimit: StartLimit;
+  readonly processes: ProcessManager;
+  readonly startLimit: StartRateLimiter;
   readonly clock: Clock;
   readonly logger: Logger;
   /** The unit's log. */
   readonly journal: Logger;
   /** A remark that appears as the service's status reason while it is active. */
-  readonly note: string | undefined;
+  readonly activeStatusNote: string | undefined;
   readonly onChange: OnServiceChange;
 };
 
@@ -63,9 +63,9 @@ export class RunningService {
   #cleanup: Promise<void> = Promise.resolve();
 
   constructor(options: RunningServiceOptions) {
-    const { clock, note, onChange, processes, service } = options;
+    const { clock, activeStatusNote, onChange, processes, service } = options;
     this.#options = options;
-    this.state = new ServiceState(clock, note, onChange);
+    this.state = new ServiceState(clock, activeStatusNote, onChange);
     this.#processes = new ServiceProcesses(processes, service, clock);
     const shouldRun = (): boolean => this.#isStartRequested;
     const dependencies = { ...options, processes: this.#processes };
@@ -91,12 +91,12 @@ export class RunningService {
 
   /** The host PID of the main process, or of the actual program if the main process is a wrapper. */
   get pid(): number | undefined {
-    return this.#processes.program?.pid ?? this.#processes.main;
+    return this.#processes.program?.pid ?? this.#processes.mainPid;
   }
 
   /** The main process's PID inside the node, which commands see as $MAINPID. */
-  get pidInside(): number | undefined {
-    return this.#processes.program?.inside ?? this.#processes.main;
+  get namespacePid(): number | undefined {
+    return this.#processes.program?.inside ?? this.#processes.mainPid;
   }
 
   /**
@@ -105,7 +105,7 @@ export class RunningService {
    */
   async start(): Promise<JobResult> {
     this.#isStartRequested = true;
-    const { name, service, clock, startLimit, note, journal } = this.#options;
+    const { name, service, clock, startLimit, activeStatusNote, journal } = this.#options;
     if (!startLimit.tryStart(clock.now(), service)) {
       // Include the last exit reason, which explains why the service kept restarting.
       const prefix = this.#lastExitReason === undefined ? '' : `${this.#lastExitReason}; `;
@@ -114,7 +114,7 @@ export class RunningService {
       return 'failed';
     }
     const firstSubState = service.execStartPre.length > 0 ? 'start-pre' : 'start';
-    this.state.set('activating', firstSubState, { reason: note });
+    this.state.set('activating', firstSubState, { reason: activeStatusNote });
     await this.#cleanup;
     if (!this.#shouldRun()) return 'canceled';
     if (service.type === 'oneshot') journal.info(`Starting ${name}...`);
@@ -158,9 +158,9 @@ export class RunningService {
   async #runCommands(): Promise<boolean> {
     const { service, builder } = this.#options;
     const commands = this.#commands;
-    const invocation = commands.startInvocation(this.#startController.signal);
+    const invocationId = commands.startInvocation(this.#startController.signal);
     builder.createDirectories();
-    await this.#main.listen(invocation);
+    await this.#main.listen(invocationId);
     const unmetReason = await this.#checkExecCondition();
     if (unmetReason !== undefined) {
       this.#handleTermination('exec-condition', unmetReason);
@@ -201,16 +201,16 @@ export class RunningService {
    * started once its process runs, even if it exits at once.
    */
   #finishStart(): JobResult {
-    const { name, service, note, journal, clock } = this.#options;
+    const { name, service, activeStatusNote, journal, clock } = this.#options;
     const earlyExit = this.#exitDuringStart;
-    const reason = this.#status ?? note;
+    const reason = this.#status ?? activeStatusNote;
     journal.info(`${service.type === 'oneshot' ? 'Finished' : 'Started'} ${name}.`);
     if (earlyExit !== undefined && !(service.remainAfterExit && isCleanExit(earlyExit, service))) {
       this.#onExit(earlyExit);
       return isCleanExit(earlyExit, service) ? 'done' : 'failed';
     }
     if (service.type === 'oneshot' && !service.remainAfterExit) {
-      this.#handleTermination('success', note, { hasStarted: true });
+      this.#handleTermination('success', activeStatusNote, { hasStarted: true });
       return 'done';
     }
     const hasExited = service.type === 'oneshot' || earlyExit !== undefined;
@@ -228,7 +228,7 @@ export class RunningService {
     const { service, clock, journal, name } = this.#options;
     if (
       !this.#isStartRequested ||
-      this.#processes.main === undefined ||
+      this.#processes.mainPid === undefined ||
       this.#killCause !== undefined
     )
       return;
@@ -301,7 +301,7 @@ export class RunningService {
     const { active, sub } = this.state;
     if (active !== 'active' || execReload.length === 0) return 'failed';
     this.state.set('reloading', 'reload');
-    const isDone = await this.#commands.runWithin(timeoutStartMs, execReload);
+    const isDone = await this.#commands.runWithTimeout(timeoutStartMs, execReload);
     // The service may have exited or been stopped during the reload.
     if (this.state.sub === 'reload') this.state.set(active, sub);
     return isDone ? 'done' : 'failed';
@@ -314,7 +314,7 @@ export class RunningService {
   async #runStopCommands(result: ServiceResult): Promise<void> {
     const { execStop, timeoutStopMs } = this.#options.service;
     const variables = exitVariables(result, this.#processes.mainExit);
-    await this.#commands.runWithin(timeoutStopMs, execStop, variables, this.#onStopTimeout);
+    await this.#commands.runWithTimeout(timeoutStopMs, execStop, variables, this.#onStopTimeout);
   }
 
   /** Sends SIGKILL to all remaining processes immediately. The service is not restarted. */
@@ -377,7 +377,7 @@ export class RunningService {
     { hasStarted = false, isPermanent = false } = {},
   ): void {
     const { service, builder } = this.#options;
-    const willRestart = !isPermanent && mayRestart(service, result, this.#processes.mainExit);
+    const willRestart = !isPermanent && shouldRestart(service, result, this.#processes.mainExit);
     this.#lastExitReason = description;
     this.#runtimeTimer?.cancel();
     // As in systemd, ExecStop= also runs when a started service exits cleanly on its own.
@@ -406,7 +406,12 @@ export class RunningService {
   async #runStopPost(result: ServiceResult): Promise<void> {
     const { execStopPost, timeoutStopMs } = this.#options.service;
     const variables = exitVariables(result, this.#processes.mainExit);
-    await this.#commands.runWithin(timeoutStopMs, execStopPost, variables, this.#onStopTimeout);
+    await this.#commands.runWithTimeout(
+      timeoutStopMs,
+      execStopPost,
+      variables,
+      this.#onStopTimeout,
+    );
     await this.#terminateProcesses();
   }
 

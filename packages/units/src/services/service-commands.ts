@@ -40,10 +40,10 @@ export class ServiceCommands {
   /** Prepares a new invocation (one start of the service), and returns its ID. `signal` aborts the start. */
   startInvocation(signal: AbortSignal): string {
     this.#startSignal = signal;
-    const invocation = randomUUID().replaceAll('-', '');
-    this.#sharedEnvironment = { INVOCATION_ID: invocation };
+    const invocationId = randomUUID().replaceAll('-', '');
+    this.#sharedEnvironment = { INVOCATION_ID: invocationId };
     this.#isClosed = false;
-    return invocation;
+    return invocationId;
   }
 
   /** Prevents any command from starting until the next invocation, including commands that are already waiting. */
@@ -70,7 +70,7 @@ export class ServiceCommands {
    * at the first failure, and records it in the unit's log. A command that is still running after
    * `limitMs` in total is killed.
    */
-  async runWithin(
+  async runWithTimeout(
     limitMs: number,
     lines: readonly ExecLine[],
     extraEnvironment: Environment = {},
@@ -134,7 +134,7 @@ export class ServiceCommands {
   ): StartedProcess {
     const { builder, processes } = this.#options;
     if (this.#isClosed) throw new Error('canceled');
-    const main = processes.program?.inside ?? processes.main;
+    const main = processes.program?.inside ?? processes.mainPid;
     const mainPidVariable = main === undefined ? {} : { MAINPID: String(main) };
     try {
       return processes.start(

@@ -2,11 +2,11 @@
 // process groups. (systemd.kill(5))
 import type { Clock } from '@corral/kit';
 import type { Service } from '../options/service.js';
-import type { ListedProcess, ProgramIds } from '../processes/process-table.js';
+import type { ProcessInfo, NamespacedPid } from '../processes/process-table.js';
 import type {
   ProcessExit,
   ProcessRequest,
-  Processes,
+  ProcessManager,
   StartedProcess,
 } from '../processes/processes.js';
 
@@ -26,11 +26,11 @@ type MainHandle = {
   readonly pid: number | undefined;
   readonly exited: Promise<ProcessExit>;
   /** Set only for an adopted process, that is, one that the supervisor did not spawn. */
-  readonly ids?: ProgramIds;
+  readonly ids?: NamespacedPid;
 };
 
 export class ServiceProcesses {
-  readonly #processes: Processes;
+  readonly #processes: ProcessManager;
   readonly #service: Service;
   readonly #clock: Clock;
   /** The process groups that may still have members. Each maps to a promise that resolves when its leader exits. */
@@ -39,18 +39,18 @@ export class ServiceProcesses {
    * The INVOCATION_ID of the last start. The service's processes inherit it, so they can be found
    * in the process table.
    */
-  #invocation = '';
+  #invocationId = '';
   #main: MainHandle | undefined;
   #mainExit: ProcessExit | undefined;
 
-  constructor(processes: Processes, service: Service, clock: Clock) {
+  constructor(processes: ProcessManager, service: Service, clock: Clock) {
     this.#processes = processes;
     this.#service = service;
     this.#clock = clock;
   }
 
   /** The PID of the main process, while it is running. */
-  get main(): number | undefined {
+  get mainPid(): number | undefined {
     return this.#main?.pid;
   }
 
@@ -60,7 +60,7 @@ export class ServiceProcesses {
   }
 
   /** The IDs of the service's actual program, if the main process is a wrapper or was adopted. */
-  get program(): ProgramIds | undefined {
+  get program(): NamespacedPid | undefined {
     const { pid, ids } = this.#main ?? {};
     return ids ?? (pid === undefined ? undefined : this.#processes.programOf?.(pid));
   }
@@ -68,7 +68,7 @@ export class ServiceProcesses {
   start(request: ProcessRequest): StartedProcess {
     const started = this.#processes.start(request);
     if (started.pid !== undefined) this.#groups.set(started.pid, started.exited);
-    this.#invocation = request.environment['INVOCATION_ID'] ?? '';
+    this.#invocationId = request.environment['INVOCATION_ID'] ?? '';
     return started;
   }
 
@@ -91,7 +91,7 @@ export class ServiceProcesses {
    * Tracks a process that the supervisor did not spawn, such as a forked daemon. Its exit is
    * detected by polling, so its exit status is unknown.
    */
-  adopt(process: ListedProcess): MainHandle {
+  adopt(process: ProcessInfo): MainHandle {
     this.#groups.set(process.group, Promise.resolve());
     const exited = this.#pollUntil(
       () => !this.#processes.isProcessAlive(process.pid),
@@ -110,22 +110,25 @@ export class ServiceProcesses {
   }
 
   /** Lists the running processes of the last invocation. */
-  list(): readonly ListedProcess[] {
-    if (this.#invocation === '') return [];
-    return this.#processes.processesOf?.(this.#invocation) ?? [];
+  list(): readonly ProcessInfo[] {
+    if (this.#invocationId === '') return [];
+    return this.#processes.processesOf?.(this.#invocationId) ?? [];
   }
 
   /** Whether no process of the last invocation is running. False if processes cannot be listed. */
   get isEmpty(): boolean {
-    return this.#processes.processesOf?.(this.#invocation).length === 0;
+    return this.#processes.processesOf?.(this.#invocationId).length === 0;
   }
 
   /**
    * Finds a process by its ID in the units' PID namespace. Looks among the service's own processes
    * first, and then in the whole namespace.
    */
-  find(inside: number): ListedProcess | undefined {
-    return this.list().find((entry) => entry.inside === inside) ?? this.#processes.find?.(inside);
+  find(namespacePid: number): ProcessInfo | undefined {
+    return (
+      this.list().find((entry) => entry.inside === namespacePid) ??
+      this.#processes.find?.(namespacePid)
+    );
   }
 
   /** Signals every process of the service, including those that have left its process groups. */
@@ -140,7 +143,7 @@ export class ServiceProcesses {
   }
 
   signalMain(signal: NodeJS.Signals): void {
-    if (this.main !== undefined) this.#processes.signalProcess(this.main, signal);
+    if (this.mainPid !== undefined) this.#processes.signalProcess(this.mainPid, signal);
   }
 
   /** Sends `signal` (SIGKILL by default) to all processes immediately. Resolves with false if any survive. */
@@ -214,7 +217,7 @@ export class ServiceProcesses {
   #liveGroups(): readonly number[] {
     // A main process that we spawned reports its own exit, so its group counts as alive until then.
     // Other groups are polled.
-    const child = this.#main?.ids === undefined ? this.main : undefined;
+    const child = this.#main?.ids === undefined ? this.mainPid : undefined;
     for (const group of [...this.#groups.keys()]) {
       if (group !== child && !this.#processes.isGroupAlive(group)) this.#groups.delete(group);
     }

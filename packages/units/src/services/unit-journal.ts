@@ -5,11 +5,11 @@ import { closeSync, fstatSync, openSync, readSync, writeSync } from 'node:fs';
 import { constants } from 'node:os';
 import { jsonLogger } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import { statusNames } from '../options/exit-statuses.js';
+import { exitStatusNames } from '../options/exit-statuses.js';
 import type { ProcessExit } from '../processes/processes.js';
 import { exitToResult } from './restart-policy.js';
 
-export function unitJournal(logFile: string, clock: Clock): Logger {
+export function createUnitJournal(logFile: string, clock: Clock): Logger {
   const write = (line: string): void => appendLine(logFile, line);
   return jsonLogger({ clock, write, fields: { pkg: 'units' } });
 }
@@ -25,7 +25,7 @@ export function formatExitStatus(exit: ProcessExit): string {
   if (signal === null) {
     return code === null
       ? 'code=unknown'
-      : `code=exited, status=${code}/${statusNames[code] ?? 'n/a'}`;
+      : `code=exited, status=${code}/${exitStatusNames[code] ?? 'n/a'}`;
   }
   const outcome = exitToResult(exit) === 'core-dump' ? 'dumped' : 'killed';
   return `code=${outcome}, status=${constants.signals[signal]}/${signal.replace('SIG', '')}`;

@@ -1,6 +1,6 @@
 // Plans which units start when a node boots, from its targets and the commands in its cloud-config.
 import { recordBoot } from '../conditions/first-boot.js';
-import { hasDropIn, linkedUnits } from '../files/load.js';
+import { hasDropIn, listLinkedUnits } from '../files/load.js';
 
 /** A systemctl(1) command for a unit. */
 export type UnitCommand = { readonly command: string; readonly unit: string };
@@ -39,8 +39,8 @@ export function planBoot(
 ): BootPlan {
   recordBoot(root);
   const wanted = bootTargets.flatMap((target) => [
-    ...linkedUnits(root, target, 'wants'),
-    ...linkedUnits(root, target, 'requires'),
+    ...listLinkedUnits(root, target, 'wants'),
+    ...listLinkedUnits(root, target, 'requires'),
   ]);
   wanted.push(...(options.wanted ?? configuredUnits(root)));
   const commandStates = statesAfterCommands(commands);

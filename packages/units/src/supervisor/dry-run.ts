@@ -7,7 +7,7 @@ import type { BootOptions, UnitCommand } from './boot.js';
 import { inspectNodeUnit, planStart } from './start-plan.js';
 import type { NodeUnitSource } from './start-plan.js';
 import { decideStart } from './start-verdict.js';
-import type { StartVerdict } from './start-verdict.js';
+import type { StartDecision } from './start-verdict.js';
 
 export type DryRunUnit = {
   readonly name: string;
@@ -28,40 +28,41 @@ export function dryRunBoot(
     ...new Set([...wanted, ...sequential].map((name) => resolveAlias(node.root, name))),
   ];
   const plan = planStart(names, node);
-  const verdicts = new Map<string, StartVerdict | undefined>();
-  const getVerdict = (name: string): StartVerdict | undefined => {
-    if (verdicts.has(name)) return verdicts.get(name);
+  const decisions = new Map<string, StartDecision | undefined>();
+  const getDecision = (name: string): StartDecision | undefined => {
+    if (decisions.has(name)) return decisions.get(name);
     // Mark the unit as visited, so that a dependency cycle yields no decision instead of recursing
     // forever.
-    verdicts.set(name, undefined);
+    decisions.set(name, undefined);
     const after = plan.get(name)?.After ?? [];
-    const verdict = decideStart(node, name, inspectNodeUnit(node, name), {
-      resultOf: (other) => (after.includes(other) ? verdictToResult(getVerdict(other)) : undefined),
+    const decision = decideStart(node, name, inspectNodeUnit(node, name), {
+      resultOf: (other) =>
+        after.includes(other) ? decisionToResult(getDecision(other)) : undefined,
       isActive: (other) =>
         plan.has(other)
-          ? isUp(getVerdict(other))
+          ? isUp(getDecision(other))
           : inspectNodeUnit(node, other).kind === 'placeholder',
     });
-    verdicts.set(name, verdict);
-    return verdict;
+    decisions.set(name, decision);
+    return decision;
   };
   return [...plan.keys()].flatMap((name): DryRunUnit[] => {
-    const verdict = getVerdict(name);
-    if (verdict === undefined || verdict.kind === 'already-active') return [];
+    const decision = getDecision(name);
+    if (decision === undefined || decision.kind === 'already-active') return [];
     const { warnings = [] } = inspectNodeUnit(node, name);
-    if (verdict.kind === 'start') return [{ name, state: 'starts', warnings }];
-    const { kind: state, reason } = verdict;
+    if (decision.kind === 'start') return [{ name, state: 'starts', warnings }];
+    const { kind: state, reason } = decision;
     return [
       { name, state, reason, warnings: warnings.filter((warning) => !reason.includes(warning)) },
     ];
   });
 }
 
-function isUp(verdict: StartVerdict | undefined): boolean {
-  return verdict?.kind === 'start' || verdict?.kind === 'already-active';
+function isUp(decision: StartDecision | undefined): boolean {
+  return decision?.kind === 'start' || decision?.kind === 'already-active';
 }
 
-function verdictToResult(verdict: StartVerdict | undefined): JobResult | undefined {
-  if (verdict?.kind === 'skipped') return 'skipped';
-  return verdict?.kind === 'failed' ? verdict.result : undefined;
+function decisionToResult(decision: StartDecision | undefined): JobResult | undefined {
+  if (decision?.kind === 'skipped') return 'skipped';
+  return decision?.kind === 'failed' ? decision.result : undefined;
 }

@@ -1,22 +1,22 @@
 // Loads a unit and decides whether the supervisor can run it. A unit is either startable, a
 // placeholder target that is always active, missing, skipped or broken.
-import { isShipped, findUnmetCheck } from '../conditions/conditions.js';
-import type { CheckContext } from '../conditions/conditions.js';
+import { isVendorUnit, findUnmetCondition } from '../conditions/conditions.js';
+import type { ConditionContext } from '../conditions/conditions.js';
 import { loadUnit, resolveAlias } from '../files/load.js';
 import { UnitError } from '../files/unit-file.js';
 import type { Unit } from '../files/unit-file.js';
 import { unitType } from '../files/unit-name.js';
-import { passiveKinds, readPassiveUnit } from '../kinds/passive-kinds.js';
-import type { PassiveUnitFile } from '../kinds/passive-unit.js';
+import { passiveUnitParsers, readPassiveUnit } from '../kinds/passive-kinds.js';
+import type { PassiveUnitConfig } from '../kinds/passive-unit.js';
 import type { LoadState } from '../manager/unit-manager.js';
 import type { ExecLine } from '../options/command-line.js';
 import { readService } from '../options/service.js';
 import type { Service } from '../options/service.js';
-import { notifyProblem } from '../processes/notify-socket.js';
+import { notifyUnavailableReason } from '../processes/notify-socket.js';
 
 type Definition =
   | { readonly kind: 'service'; readonly service: Service }
-  | { readonly kind: 'passive'; readonly file: PassiveUnitFile };
+  | { readonly kind: 'passive'; readonly config: PassiveUnitConfig };
 
 /** A unit that can be started. */
 export type StartableUnit = Definition & { readonly unit: Unit };
@@ -27,7 +27,7 @@ export type UnitInspection = (
   | { readonly kind: 'placeholder' }
   | { readonly kind: 'not-found'; readonly reason: string }
   /** `isConditionUnmet` is true if a user's unit is skipped because one of its Condition… options is not met. */
-  | { readonly kind: 'skipped'; readonly reason: string; readonly isUnmet?: boolean }
+  | { readonly kind: 'skipped'; readonly reason: string; readonly isConditionUnmet?: boolean }
   | { readonly kind: 'failed'; readonly reason: string }
 ) & {
   /** Warnings about ignored settings. Absent if the unit's files were not read. */
@@ -42,7 +42,7 @@ export type UnitLoadInfo = {
   readonly path?: string;
 };
 
-export type InspectContext = CheckContext & { isOwnServer(path: string): boolean };
+export type InspectContext = ConditionContext & { isCorralServer(path: string): boolean };
 
 /** The unit types that process nodes do not support, with the reason. */
 const unsupportedTypeReasons: ReadonlyMap<string, string> = new Map([
@@ -78,7 +78,7 @@ function unsupportedNameReason(name: string): string | undefined {
     return 'process nodes have no Docker daemon; use --runtime docker';
   }
   const type = unitType(name);
-  if (type === 'service' || passiveKinds.has(type)) return undefined;
+  if (type === 'service' || passiveUnitParsers.has(type)) return undefined;
   return unsupportedTypeReasons.get(type) ?? `the embedded supervisor does not run ${type} units`;
 }
 
@@ -121,10 +121,16 @@ function readDefinition(
   { root, specifiers }: InspectContext,
   onIgnored: (warning: string) => void,
 ): Definition {
-  const file = readPassiveUnit(unit, specifiers, onIgnored);
-  if (file === undefined) return { kind: 'service', service: readService(unit, onIgnored) };
-  const triggers = file.triggers === undefined ? undefined : resolveAlias(root, file.triggers);
-  return { kind: 'passive', file: triggers === undefined ? file : { ...file, triggers } };
+  const config = readPassiveUnit(unit, specifiers, onIgnored);
+  if (config === undefined) return { kind: 'service', service: readService(unit, onIgnored) };
+  const triggeredUnitName =
+    config.triggeredUnitName === undefined
+      ? undefined
+      : resolveAlias(root, config.triggeredUnitName);
+  return {
+    kind: 'passive',
+    config: triggeredUnitName === undefined ? config : { ...config, triggeredUnitName },
+  };
 }
 
 /**
@@ -136,10 +142,10 @@ function checkStartable(
   definition: Definition | UnitError,
   context: InspectContext,
 ): UnitInspection {
-  const unmetCondition = findUnmetCheck(unit, 'Condition', context);
+  const unmetCondition = findUnmetCondition(unit, 'Condition', context);
   if (unmetCondition !== undefined)
-    return { kind: 'skipped', reason: unmetCondition, isUnmet: !isShipped(unit) };
-  const failedAssertion = findUnmetCheck(unit, 'Assert', context);
+    return { kind: 'skipped', reason: unmetCondition, isConditionUnmet: !isVendorUnit(unit) };
+  const failedAssertion = findUnmetCondition(unit, 'Assert', context);
   if (failedAssertion !== undefined)
     return { kind: 'failed', reason: `assertion failed: ${failedAssertion}` };
   if (definition instanceof UnitError) throw definition;
@@ -157,17 +163,19 @@ function findMissingFeature(
   const { service } = definition;
   // Commands with the "-" prefix may fail, so they do not block the unit. They run and log their
   // own error.
-  const containerCommand = startLines(service).find(
+  const containerCommand = startCommands(service).find(
     ({ path, ignoreFailure }) => /\/(docker|rkt)$/.test(path) && !ignoreFailure,
   );
   if (containerCommand !== undefined) {
     const reason = `it runs ${containerCommand.path}, but process nodes have no container engine`;
     return `${reason}; use --runtime docker${formatProgramLocation(unit, containerCommand.path)}`;
   }
-  if (service.type !== 'notify' || context.isOwnServer(service.execStart[0]?.path ?? '')) {
+  if (service.type !== 'notify' || context.isCorralServer(service.execStart[0]?.path ?? '')) {
     return undefined;
   }
-  return notifyProblem === undefined ? undefined : `Type=notify cannot work: ${notifyProblem}`;
+  return notifyUnavailableReason === undefined
+    ? undefined
+    : `Type=notify cannot work: ${notifyUnavailableReason}`;
 }
 
 /** Formats the file and line of the Exec… option that runs `path`, as a suffix for a message. */
@@ -178,7 +186,7 @@ function formatProgramLocation({ assignments }: Unit, path: string): string {
   return assignment === undefined ? '' : ` (${assignment.file}:${assignment.line})`;
 }
 
-function startLines(service: Service): readonly ExecLine[] {
+function startCommands(service: Service): readonly ExecLine[] {
   return [...service.execStartPre, ...service.execStart, ...service.execStartPost];
 }
 

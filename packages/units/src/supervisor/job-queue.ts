@@ -2,11 +2,11 @@
 // finished. (systemd.unit(5), Before= and After=; systemctl(1), list-jobs)
 import type { JobResult } from '../manager/unit-manager.js';
 import { orderUnits } from './ordering.js';
-import type { Order } from './ordering.js';
+import type { OrderingOptions } from './ordering.js';
 
 export type JobRequest = {
   readonly name: string;
-  readonly order: Order;
+  readonly order: OrderingOptions;
   readonly run: (isCanceled: () => boolean) => Promise<JobResult>;
 };
 
@@ -14,7 +14,7 @@ export class Job {
   readonly name: string;
   /** Resolves when the job has finished. Rejects only if `run` does. */
   readonly finished: Promise<JobResult>;
-  order: Order;
+  order: OrderingOptions;
   hasStarted = false;
   /** Undefined until the job has finished. */
   result: JobResult | undefined;
@@ -121,7 +121,7 @@ export class JobQueue {
   /** Computes which jobs wait for which. Jobs that are already running wait for nothing. */
   #ordering(): ReturnType<typeof orderUnits> {
     const hasStarted = (name: string): boolean => this.#jobs.get(name)?.hasStarted === true;
-    const orders = [...this.#jobs.values()].map(({ name, order }): [string, Order] => [
+    const orders = [...this.#jobs.values()].map(({ name, order }): [string, OrderingOptions] => [
       name,
       {
         After: hasStarted(name) ? [] : order.After,

@@ -1,9 +1,9 @@
 // Orders a set of units by After= and Before=, dropping the edges that would close a cycle. It has
 // no side effects. (systemd.unit(5))
-import type { Relations } from '../options/relations.js';
+import type { UnitDependencies } from '../options/relations.js';
 
 /** The ordering options of one unit. */
-export type Order = Pick<Relations, 'After' | 'Before'>;
+export type OrderingOptions = Pick<UnitDependencies, 'After' | 'Before'>;
 
 type Ordering = {
   /** For each unit, the units that come before it. */
@@ -16,7 +16,7 @@ type Ordering = {
  * Computes each unit's predecessors. References to units outside `units` are ignored, and the
  * result does not depend on the map's iteration order.
  */
-export function orderUnits(units: ReadonlyMap<string, Order>): Ordering {
+export function orderUnits(units: ReadonlyMap<string, OrderingOptions>): Ordering {
   const names = [...units.keys()].sort();
   const predecessors = new Map(names.map((name) => [name, new Set<string>()]));
   for (const name of names) {
@@ -50,9 +50,9 @@ export function orderUnits(units: ReadonlyMap<string, Order>): Ordering {
  * Returns extra After= dependencies that make the units in `list` start one at a time, in list
  * order. Explicit Before= and After= options take precedence over that order.
  */
-export function sequenceAsAfter(
+export function computeSequentialOrdering(
   list: readonly string[],
-  orders: ReadonlyMap<string, Order>,
+  orders: ReadonlyMap<string, OrderingOptions>,
 ): ReadonlyMap<string, readonly string[]> {
   const { predecessors } = orderUnits(orders);
   const seen = new Set<string>();

@@ -1,28 +1,28 @@
 // Computes which units a start involves: the requested ones, plus everything that they pull in
 // through Requires=, BindsTo= and Wants=. (systemd.unit(5))
-import { linkedUnits, loadUnit, resolveAlias } from '../files/load.js';
+import { listLinkedUnits, loadUnit, resolveAlias } from '../files/load.js';
 import type { Unit } from '../files/unit-file.js';
 import type { JobResult } from '../manager/unit-manager.js';
-import { noRelations, readRelations } from '../options/relations.js';
-import type { Relations } from '../options/relations.js';
-import type { ProcessMapping } from '../services/command-builder.js';
+import { noDependencies, readDependencies } from '../options/relations.js';
+import type { UnitDependencies } from '../options/relations.js';
+import type { HostMapping } from '../services/command-builder.js';
 import { getLoadInfo, inspectUnit } from './inspect.js';
 import type { UnitLoadInfo, InspectContext, UnitInspection, StartableUnit } from './inspect.js';
 
 export type NodeUnitSource = {
   readonly root: string;
-  readonly mapping: Pick<ProcessMapping, 'specifiers' | 'isOwnServer'>;
+  readonly mapping: Pick<HostMapping, 'specifiers' | 'isOwnServer'>;
 };
 
 /** The units that start together, each with its dependencies. */
-type Plan = ReadonlyMap<string, Relations>;
+type Plan = ReadonlyMap<string, UnitDependencies>;
 
 /**
  * Returns the named units and their transitive dependencies. Each unit is inspected again when its
  * job runs, because files and conditions may change in between.
  */
 export function planStart(names: readonly string[], node: NodeUnitSource): Plan {
-  const plan = new Map<string, Relations>();
+  const plan = new Map<string, UnitDependencies>();
   const missing = new Set<string>();
   /** The units that each target pulls in. */
   const targetMembers = new Map<string, readonly string[]>();
@@ -30,8 +30,8 @@ export function planStart(names: readonly string[], node: NodeUnitSource): Plan 
   for (let name = pending.shift(); name !== undefined; name = pending.shift()) {
     if (plan.has(name)) continue;
     const inspection = inspectNodeUnit(node, name);
-    const relations = relationsForPlan(node, name, inspection);
-    plan.set(name, relations);
+    const dependencies = dependenciesForPlan(node, name, inspection);
+    plan.set(name, dependencies);
     if (inspection.kind === 'not-found') missing.add(name);
     // A unit with an unmet condition still pulls in its dependencies, because the condition is
     // checked again after they have started.
@@ -42,9 +42,9 @@ export function planStart(names: readonly string[], node: NodeUnitSource): Plan 
     )
       continue;
     const linked = (['wants', 'requires'] as const).flatMap((kind) =>
-      linkedUnits(node.root, name, kind),
+      listLinkedUnits(node.root, name, kind),
     );
-    const pulledIn = [...requiredUnits(relations), ...relations.Wants, ...linked];
+    const pulledIn = [...requiredUnits(dependencies), ...dependencies.Wants, ...linked];
     if (name.endsWith('.target')) targetMembers.set(name, pulledIn);
     pending.push(...pulledIn);
   }
@@ -64,10 +64,10 @@ function orderTargetAfterMembers(
   plan: Plan,
   target: string,
   members: readonly string[],
-): Relations {
-  const relations = plan.get(target) ?? noRelations;
+): UnitDependencies {
+  const dependencies = plan.get(target) ?? noDependencies;
   const earlier = members.filter((name) => plan.get(name)?.After.includes(target) !== true);
-  return { ...relations, After: [...relations.After, ...earlier] };
+  return { ...dependencies, After: [...dependencies.After, ...earlier] };
 }
 
 export function isStartable(
@@ -86,10 +86,10 @@ export function getNodeUnitLoadInfo(node: NodeUnitSource, name: string): UnitLoa
 
 function toInspectContext({ root, mapping }: NodeUnitSource): InspectContext {
   const isOwnServer = (path: string): boolean => mapping.isOwnServer(path);
-  return { root, specifiers: mapping.specifiers, isOwnServer };
+  return { root, specifiers: mapping.specifiers, isCorralServer: isOwnServer };
 }
 
-export function requiredUnits({ Requires, BindsTo }: Relations): readonly string[] {
+export function requiredUnits({ Requires, BindsTo }: UnitDependencies): readonly string[] {
   return [...Requires, ...BindsTo];
 }
 
@@ -126,35 +126,39 @@ export function checkRequirement(
 
 /** Whether a user's unit is skipped because of an unmet condition. Units that require it can still start. */
 function hasUnmetCondition(inspection: UnitInspection): boolean {
-  return inspection.kind === 'skipped' && inspection.isUnmet === true;
+  return inspection.kind === 'skipped' && inspection.isConditionUnmet === true;
 }
 
 /** Returns a unit's dependencies, with aliases resolved to the units' real names. */
-export function resolveRelations({ root, mapping }: NodeUnitSource, unit: Unit): Relations {
-  const relations = readRelations(unit, mapping.specifiers);
-  const resolved = Object.entries(relations).map(([relation, names]) => [
-    relation,
+export function resolveDependencies(
+  { root, mapping }: NodeUnitSource,
+  unit: Unit,
+): UnitDependencies {
+  const dependencies = readDependencies(unit, mapping.specifiers);
+  const resolved = Object.entries(dependencies).map(([option, names]) => [
+    option,
     names.map((name) => resolveAlias(root, name)),
   ]);
-  return Object.fromEntries(resolved) as Relations;
+  return Object.fromEntries(resolved) as UnitDependencies;
 }
 
-function relationsForPlan(
+function dependenciesForPlan(
   node: NodeUnitSource,
   name: string,
   inspection: UnitInspection,
-): Relations {
+): UnitDependencies {
   if (isStartable(inspection)) {
-    const relations = resolveRelations(node, inspection.unit);
-    const triggers = inspection.kind === 'passive' ? inspection.file.triggers : undefined;
-    if (triggers === undefined) return relations;
-    return { ...relations, Before: [...relations.Before, triggers] };
+    const dependencies = resolveDependencies(node, inspection.unit);
+    const triggeredUnitName =
+      inspection.kind === 'passive' ? inspection.config.triggeredUnitName : undefined;
+    if (triggeredUnitName === undefined) return dependencies;
+    return { ...dependencies, Before: [...dependencies.Before, triggeredUnitName] };
   }
   try {
     const loaded = loadUnit(node.root, name);
-    return loaded.kind === 'loaded' ? resolveRelations(node, loaded.unit) : noRelations;
+    return loaded.kind === 'loaded' ? resolveDependencies(node, loaded.unit) : noDependencies;
   } catch {
     // The error is reported when the unit starts.
-    return noRelations;
+    return noDependencies;
   }
 }

@@ -4,22 +4,22 @@ import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { PassiveUnit } from '../kinds/passive-unit.js';
-import type { PassiveUnitFile, TriggeredUnit, Watcher } from '../kinds/passive-unit.js';
+import type { PassiveUnitConfig, TriggeredUnit, TriggerWatcher } from '../kinds/passive-unit.js';
 import type { RunningUnit } from '../kinds/running-unit.js';
 import type { JobResult } from '../manager/unit-manager.js';
-import type { Relations } from '../options/relations.js';
+import type { UnitDependencies } from '../options/relations.js';
 import { allExecLines } from '../options/service.js';
 import type { Service } from '../options/service.js';
-import { machineProcesses } from '../processes/processes.js';
-import type { Processes } from '../processes/processes.js';
+import { hostProcessManager } from '../processes/processes.js';
+import type { ProcessManager } from '../processes/processes.js';
 import { CommandBuilder } from '../services/command-builder.js';
-import type { ProcessMapping } from '../services/command-builder.js';
+import type { HostMapping } from '../services/command-builder.js';
 import { RunningService } from '../services/running-service.js';
 import type { OnServiceChange, ServiceState, UnitState } from '../services/service-state.js';
-import { unitJournal } from '../services/unit-journal.js';
+import { createUnitJournal } from '../services/unit-journal.js';
 import type { StartableUnit } from './inspect.js';
 import type { Job, JobQueue, JobRequest } from './job-queue.js';
-import { sequenceAsAfter } from './ordering.js';
+import { computeSequentialOrdering } from './ordering.js';
 import { inspectNodeUnit, planStart } from './start-plan.js';
 import { decideStart } from './start-verdict.js';
 import type { UnitTable } from './unit-table.js';
@@ -30,28 +30,32 @@ export type NodeOptions = {
   readonly root: string;
   /** The directory that holds the units' log files. */
   readonly logFolder: string;
-  readonly mapping: ProcessMapping;
+  readonly mapping: HostMapping;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly processes?: Processes;
+  readonly processes?: ProcessManager;
 };
 
-type Dependencies = {
+type TransactionContext = {
   readonly node: NodeOptions;
   readonly units: UnitTable;
   readonly queue: JobQueue;
   readonly start: (name: string) => Promise<JobResult>;
   readonly stop: (name: string) => Promise<void>;
   /** Called when a unit's summary state changes. */
-  readonly onState: (name: string, state: UnitState['state'], relations: Relations) => void;
+  readonly onStateChange: (
+    name: string,
+    state: UnitState['state'],
+    dependencies: UnitDependencies,
+  ) => void;
 };
 
 export class StartTransaction {
-  readonly #dependencies: Dependencies;
+  readonly #context: TransactionContext;
   #jobs: Jobs = new Map();
 
-  constructor(dependencies: Dependencies) {
-    this.#dependencies = dependencies;
+  constructor(context: TransactionContext) {
+    this.#context = context;
   }
 
   /**
@@ -59,9 +63,9 @@ export class StartTransaction {
    * already up get none. The units in `sequential` start one at a time.
    */
   queue(names: readonly string[], sequential: readonly string[] = []): Jobs {
-    const { node, queue, units } = this.#dependencies;
+    const { node, queue, units } = this.#context;
     const plan = planStart(names, node);
-    const extraAfter = sequenceAsAfter(sequential, plan);
+    const extraAfter = computeSequentialOrdering(sequential, plan);
     const requests = [...plan].flatMap(([name, { After, Before }]): JobRequest[] => {
       if (units.isUp(name) && !queue.has(name)) return [];
       const order = { After: [...After, ...(extraAfter.get(name) ?? [])], Before };
@@ -72,31 +76,31 @@ export class StartTransaction {
   }
 
   async #run(name: string, isCanceled: () => boolean): Promise<JobResult> {
-    const { node, units } = this.#dependencies;
+    const { node, units } = this.#context;
     const inspection = inspectNodeUnit(node, name);
     units.recordInspection(name, inspection.warnings ?? []);
-    const verdict = decideStart(node, name, inspection, {
+    const decision = decideStart(node, name, inspection, {
       resultOf: (other) => this.#jobs.get(other)?.result,
       isActive: (other) => units.isUp(other) || inspectNodeUnit(node, other).kind === 'placeholder',
     });
-    if (verdict.kind === 'already-active') return 'done';
-    if (verdict.kind === 'skipped') return this.#skip(name, verdict.reason);
-    if (verdict.kind === 'failed') {
-      return units.reject(name, 'failed', verdict.reason, verdict.result);
+    if (decision.kind === 'already-active') return 'done';
+    if (decision.kind === 'skipped') return this.#skip(name, decision.reason);
+    if (decision.kind === 'failed') {
+      return units.reject(name, 'failed', decision.reason, decision.result);
     }
-    return this.#start(name, verdict.startable, verdict.relations, isCanceled);
+    return this.#start(name, decision.startable, decision.relations, isCanceled);
   }
 
   async #start(
     name: string,
     startable: StartableUnit,
-    relations: Relations,
+    dependencies: UnitDependencies,
     isCanceled: () => boolean,
   ): Promise<JobResult> {
-    const { node, units, stop, onState } = this.#dependencies;
+    const { node, units, stop, onStateChange } = this.#context;
     for (const [other, entry] of units.started) {
       const isConflict =
-        relations.Conflicts.includes(other) || entry.relations.Conflicts.includes(name);
+        dependencies.Conflicts.includes(other) || entry.dependencies.Conflicts.includes(name);
       if (!isConflict || other === name || !units.isUp(other)) continue;
       node.logger.info('stopped unit', { unit: other, conflictsWith: name });
       await stop(other);
@@ -104,37 +108,37 @@ export class StartTransaction {
     // Wait for the previous run of the unit to finish stopping.
     await units.started.get(name)?.running.stop();
     if (isCanceled()) return 'canceled';
-    const { inside } = node.mapping;
+    const { inside: chroot } = node.mapping;
     const lines = startable.kind === 'service' ? allExecLines(startable.service) : [];
-    const skipReason = lines.length > 0 ? await inside?.refusal(lines, name) : undefined;
+    const skipReason = lines.length > 0 ? await chroot?.refusal(lines, name) : undefined;
     if (skipReason !== undefined) return this.#skip(name, skipReason);
     if (isCanceled()) return 'canceled';
     const onChange = (isSummaryChanged: boolean): void => {
       if (units.started.get(name)?.running !== running) return;
       units.notify(name);
-      if (isSummaryChanged) onState(name, running.state.summary, relations);
+      if (isSummaryChanged) onStateChange(name, running.state.summary, dependencies);
     };
     const running =
       startable.kind === 'service'
         ? this.#createService(name, startable.service, onChange)
-        : this.#createPassive(name, startable.file, onChange);
-    units.started.set(name, { running, relations });
+        : this.#createPassive(name, startable.config, onChange);
+    units.started.set(name, { running, dependencies });
     return running.start();
   }
 
-  #createPassive(name: string, file: PassiveUnitFile, onChange: OnServiceChange): RunningUnit {
-    const { node, units, start } = this.#dependencies;
+  #createPassive(name: string, config: PassiveUnitConfig, onChange: OnServiceChange): RunningUnit {
+    const { node, units, start } = this.#context;
     const { root, logFolder: logDir, clock, mapping } = node;
     const { machineId } = mapping.specifiers;
-    const journal = unitJournal(join(logDir, `${name}.log`), clock);
-    const { bootedAt } = units.activity;
+    const journal = createUnitJournal(join(logDir, `${name}.log`), clock);
+    const { bootedAt } = units.runHistory;
     const context = { name, root, clock, bootedAt, machineId, address: mapping.address };
-    const triggered = triggeredUnit(file.triggers ?? '', units, start);
-    const createWatcher = (state: ServiceState): Watcher =>
-      file.createWatcher({ ...context, state, triggered });
+    const triggered = createTriggeredUnit(config.triggeredUnitName ?? '', units, start);
+    const createWatcher = (state: ServiceState): TriggerWatcher =>
+      config.createWatcher({ ...context, state, triggered });
     return new PassiveUnit({
       name,
-      triggers: file.triggers,
+      triggeredUnitName: config.triggeredUnitName,
       createWatcher,
       clock,
       journal,
@@ -143,8 +147,8 @@ export class StartTransaction {
   }
 
   #createService(name: string, service: Service, onChange: OnServiceChange): RunningUnit {
-    const { units } = this.#dependencies;
-    const { root, logFolder: logDir, mapping, clock, logger } = this.#dependencies.node;
+    const { units } = this.#context;
+    const { root, logFolder: logDir, mapping, clock, logger } = this.#context.node;
     const logFile = join(logDir, `${name}.log`);
     const builder = new CommandBuilder({
       name,
@@ -159,37 +163,39 @@ export class StartTransaction {
       service,
       root,
       builder,
-      processes: this.#dependencies.node.processes ?? machineProcesses,
+      processes: this.#context.node.processes ?? hostProcessManager,
       startLimit: units.startLimitOf(name),
       clock,
       logger,
-      journal: unitJournal(logFile, clock),
-      note: builder.ignoresUser ? `runs as this user, not as ${service.user}` : undefined,
+      journal: createUnitJournal(logFile, clock),
+      activeStatusNote: builder.ignoresUser
+        ? `runs as this user, not as ${service.user}`
+        : undefined,
       onChange,
     });
   }
 
   #skip(name: string, reason: string): 'skipped' {
-    this.#dependencies.node.logger.info('skipped unit', { unit: name, reason });
-    return this.#dependencies.units.reject(name, 'skipped', reason, 'skipped');
+    this.#context.node.logger.info('skipped unit', { unit: name, reason });
+    return this.#context.units.reject(name, 'skipped', reason, 'skipped');
   }
 }
 
-function triggeredUnit(
+function createTriggeredUnit(
   name: string,
   units: UnitTable,
   start: (name: string) => Promise<JobResult>,
 ): TriggeredUnit {
   return {
     name,
-    get activity() {
-      return units.activity.get(name);
+    get runHistory() {
+      return units.runHistory.get(name);
     },
     async start() {
-      const { count } = units.activity.get(name);
+      const { startCount } = units.runHistory.get(name);
       const result = await start(name).catch(errorMessage);
-      const { isUp, count: newCount } = units.activity.get(name);
-      if (isUp || newCount > count || result === 'canceled') return undefined;
+      const { isUp, startCount: newCount } = units.runHistory.get(name);
+      if (isUp || newCount > startCount || result === 'canceled') return undefined;
       const reason =
         units.rejectionOf(name)?.reason ?? units.started.get(name)?.running.state.reason;
       return `${name} does not start: ${reason ?? result}`;

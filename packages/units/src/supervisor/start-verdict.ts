@@ -1,12 +1,12 @@
 // Decides whether a unit can start, based on its files and on the outcome of its dependencies' jobs.
 import { unitType } from '../files/unit-name.js';
 import type { JobResult } from '../manager/unit-manager.js';
-import type { Relations } from '../options/relations.js';
+import type { UnitDependencies } from '../options/relations.js';
 import type { UnitInspection, StartableUnit } from './inspect.js';
-import { isStartable, requiredUnits, resolveRelations, checkRequirement } from './start-plan.js';
+import { isStartable, requiredUnits, resolveDependencies, checkRequirement } from './start-plan.js';
 import type { NodeUnitSource } from './start-plan.js';
 
-export type StartVerdict =
+export type StartDecision =
   /** A target without a file, so there is nothing to start. */
   | { readonly kind: 'already-active' }
   | { readonly kind: 'skipped'; readonly reason: string }
@@ -15,9 +15,13 @@ export type StartVerdict =
       readonly reason: string;
       readonly result: 'failed' | 'dependency';
     }
-  | { readonly kind: 'start'; readonly startable: StartableUnit; readonly relations: Relations };
+  | {
+      readonly kind: 'start';
+      readonly startable: StartableUnit;
+      readonly relations: UnitDependencies;
+    };
 
-export type OtherUnits = {
+export type UnitStateLookup = {
   /** The result of another unit's start job. Undefined if it is still running or there is none. */
   readonly resultOf: (name: string) => JobResult | undefined;
   readonly isActive: (name: string) => boolean;
@@ -28,25 +32,29 @@ export function decideStart(
   node: NodeUnitSource,
   name: string,
   inspection: UnitInspection,
-  otherUnits: OtherUnits,
-): StartVerdict {
+  lookup: UnitStateLookup,
+): StartDecision {
   if (inspection.kind === 'placeholder') return { kind: 'already-active' };
   if (inspection.kind === 'failed')
     return { kind: 'failed', reason: inspection.reason, result: 'failed' };
   if (!isStartable(inspection)) return { kind: 'skipped', reason: inspection.reason };
-  const relations = resolveRelations(node, inspection.unit);
-  for (const other of requiredUnits(relations)) {
-    const unmet = checkRequirement(node, other, otherUnits.resultOf(other));
+  const dependencies = resolveDependencies(node, inspection.unit);
+  for (const other of requiredUnits(dependencies)) {
+    const unmet = checkRequirement(node, other, lookup.resultOf(other));
     if (unmet !== undefined) return toRejection(unmet, 'dependency');
   }
-  const missing = relations.Requisite.find((other) => !otherUnits.isActive(other));
+  const missing = dependencies.Requisite.find((other) => !lookup.isActive(other));
   if (missing !== undefined) {
     const reason = `${missing} is not active, but Requisite= requires it`;
     return { kind: 'failed', reason, result: 'dependency' };
   }
-  const triggers = inspection.kind === 'passive' ? inspection.file.triggers : undefined;
-  const unmet = triggers === undefined ? undefined : checkRequirement(node, triggers, undefined);
-  if (unmet === undefined) return { kind: 'start', startable: inspection, relations };
+  const triggeredUnitName =
+    inspection.kind === 'passive' ? inspection.config.triggeredUnitName : undefined;
+  const unmet =
+    triggeredUnitName === undefined
+      ? undefined
+      : checkRequirement(node, triggeredUnitName, undefined);
+  if (unmet === undefined) return { kind: 'start', startable: inspection, relations: dependencies };
   // A socket whose service is unavailable is skipped instead of failed, because CoreOS has services
   // that process nodes lack, such as sshd@.service.
   if (unitType(name) === 'socket') return { kind: 'skipped', reason: unmet.reason };
@@ -56,6 +64,6 @@ export function decideStart(
 function toRejection(
   { kind, reason }: { readonly kind: 'skipped' | 'failed'; readonly reason: string },
   result: 'failed' | 'dependency',
-): StartVerdict {
+): StartDecision {
   return kind === 'skipped' ? { kind, reason } : { kind, reason, result };
 }

@@ -160,7 +160,7 @@ export class SupervisedUnits implements UnitManager {
         : baseStatus;
     }
     const { active, sub, result, since } = running.state;
-    const { pidInside: mainPid, trigger } = running;
+    const { namespacePid: mainPid, trigger } = running;
     return { ...baseStatus, activeState: active, subState: sub, result, since, mainPid, trigger };
   }
 

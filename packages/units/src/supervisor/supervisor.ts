@@ -8,7 +8,7 @@ import { enableUnit } from '../files/enable.js';
 import { findUnitFiles, resolveAlias } from '../files/load.js';
 import { parseBoolean } from '../files/unit-file.js';
 import type { JobResult, UnitManager } from '../manager/unit-manager.js';
-import type { Relations } from '../options/relations.js';
+import type { UnitDependencies } from '../options/relations.js';
 import type { UnitState } from '../services/service-state.js';
 import { planBoot } from './boot.js';
 import type { BootOptions, UnitCommand } from './boot.js';
@@ -118,7 +118,7 @@ export class Supervisor {
 
   /** Clears the unit's failed state and its start limit, like `systemctl reset-failed`. */
   resetFailed(name: string): void {
-    this.#units.resetLimits(name);
+    this.#units.resetStartLimits(name);
     this.#units.started.get(name)?.running.resetFailed();
   }
 
@@ -153,7 +153,7 @@ export class Supervisor {
   killAll(): Promise<void> {
     return this.#shutDown(async () => {
       await Promise.all([...this.#units.started.values()].map(({ running }) => running.kill()));
-      this.#units.resetLimits();
+      this.#units.resetStartLimits();
     });
   }
 
@@ -168,7 +168,7 @@ export class Supervisor {
    * holds up neither the boot nor the `options.urgent` unit.
    */
   async boot(commands: readonly UnitCommand[] = [], options: BootOptions = {}): Promise<void> {
-    this.#units.activity.reset();
+    this.#units.runHistory.reset();
     this.#forgetRemovedUnits();
     const plan = planBoot(this.#options.root, commands, options);
     const wanted = plan.wanted.map((name) => this.#resolveAlias(name));
@@ -221,7 +221,7 @@ export class Supervisor {
   async #stopAll(): Promise<readonly string[]> {
     const killed: string[] = [];
     const orders = [...this.#units.started].map(
-      ([name, entry]) => [name, entry.relations] as const,
+      ([name, entry]) => [name, entry.dependencies] as const,
     );
     const { predecessors } = orderUnits(new Map(orders));
     const jobs = new Map<string, Promise<void>>();
@@ -251,7 +251,7 @@ export class Supervisor {
       queue: this.#queue,
       start: (name) => this.start(name),
       stop: (name) => this.stop(name),
-      onState: (name, state, relations) => this.#onState(name, state, relations),
+      onStateChange: (name, state, dependencies) => this.#onStateChange(name, state, dependencies),
     });
     return transaction.queue(names, sequential);
   }
@@ -269,13 +269,13 @@ export class Supervisor {
     }
   }
 
-  #onState(name: string, state: UnitState['state'], relations: Relations): void {
+  #onStateChange(name: string, state: UnitState['state'], dependencies: UnitDependencies): void {
     this.#options.onChange(name, state);
     if (state === 'inactive' || state === 'failed') {
       for (const other of this.#units.dependents(name, ['BindsTo'])) void this.stop(other);
       for (const other of this.#unitsNoLongerNeeded(name)) void this.stop(other);
     }
-    const followUps = { failed: relations.OnFailure, inactive: relations.OnSuccess };
+    const followUps = { failed: dependencies.OnFailure, inactive: dependencies.OnSuccess };
     if (state !== 'failed' && state !== 'inactive') return;
     for (const other of followUps[state]) void this.start(other);
   }
@@ -283,8 +283,8 @@ export class Supervisor {
   /** Returns the dependencies of unit `name` that have StopWhenUnneeded= and that no other unit needs. */
   #unitsNoLongerNeeded(name: string): readonly string[] {
     const dependencyOptions = ['Requires', 'Requisite', 'BindsTo', 'Wants'] as const;
-    const relations = this.#units.started.get(name)?.relations;
-    return [...new Set(dependencyOptions.flatMap((option) => relations?.[option] ?? []))].filter(
+    const dependencies = this.#units.started.get(name)?.dependencies;
+    return [...new Set(dependencyOptions.flatMap((option) => dependencies?.[option] ?? []))].filter(
       (other) => {
         if (!this.#units.isUp(other) || this.#units.dependents(other, dependencyOptions).length > 0)
           return false;
@@ -300,7 +300,7 @@ export class Supervisor {
    */
   async #stopWithDependents(name: string, visited: Set<string>): Promise<void> {
     visited.add(name);
-    for (const other of this.#units.stoppedWith(name)) {
+    for (const other of this.#units.unitsToStopWith(name)) {
       if (!visited.has(other)) await this.#stopWithDependents(other, visited);
     }
     this.#queue.cancel(name);
@@ -309,7 +309,7 @@ export class Supervisor {
 
   /** Reloads a unit, and then the units that the reload propagates to. Only the first unit's result is returned. */
   async #reload(name: string): Promise<JobResult> {
-    const others = this.#units.reloadedWith(name);
+    const others = this.#units.unitsToReloadWith(name);
     const result = (await this.#units.started.get(name)?.running.reload()) ?? 'failed';
     for (const other of others) await this.#units.started.get(other)?.running.reload();
     return result;

@@ -1,27 +1,27 @@
 // The supervisor's table of a node's units. It holds the units that were started, and the reasons
 // why others were rejected.
 import type { Clock } from '@corral/kit';
-import type { Activity } from '../kinds/passive-unit.js';
+import type { UnitRunHistory } from '../kinds/passive-unit.js';
 import type { RunningUnit } from '../kinds/running-unit.js';
 import type { JobResult } from '../manager/unit-manager.js';
-import type { Relation, Relations } from '../options/relations.js';
-import type { PassedSocket } from '../services/command-builder.js';
-import { StartLimit } from '../services/restart-policy.js';
+import type { DependencyOption, UnitDependencies } from '../options/relations.js';
+import type { InheritedSocket } from '../services/command-builder.js';
+import { StartRateLimiter } from '../services/restart-policy.js';
 import type { UnitState } from '../services/service-state.js';
 
-type Entry = { readonly running: RunningUnit; readonly relations: Relations };
+type StartedUnit = { readonly running: RunningUnit; readonly dependencies: UnitDependencies };
 type Rejection = { readonly state: 'skipped' | 'failed'; readonly reason: string };
 
 export class UnitTable {
-  readonly started = new Map<string, Entry>();
-  readonly activity: UnitActivity;
+  readonly started = new Map<string, StartedUnit>();
+  readonly runHistory: RunHistoryTracker;
   readonly #rejections = new Map<string, Rejection>();
   readonly #listeners = new Set<(name: string) => void>();
   readonly #warnings = new Map<string, readonly string[]>();
-  readonly #startLimits = new Map<string, StartLimit>();
+  readonly #startLimits = new Map<string, StartRateLimiter>();
 
   constructor(clock: Clock) {
-    this.activity = new UnitActivity(clock);
+    this.runHistory = new RunHistoryTracker(clock);
   }
 
   isUp(name: string): boolean {
@@ -32,24 +32,24 @@ export class UnitTable {
   }
 
   /** Returns the running units that list `name` in one of `options`. */
-  dependents(name: string, options: readonly Relation[]): readonly string[] {
-    return [...this.started].flatMap(([other, { relations }]) =>
+  dependents(name: string, options: readonly DependencyOption[]): readonly string[] {
+    return [...this.started].flatMap(([other, { dependencies }]) =>
       other !== name &&
       this.isUp(other) &&
-      options.some((option) => relations[option].includes(name))
+      options.some((option) => dependencies[option].includes(name))
         ? [other]
         : [],
     );
   }
 
   /** Returns the running units that must stop when `name` is stopped. */
-  stoppedWith(name: string): readonly string[] {
+  unitsToStopWith(name: string): readonly string[] {
     const options = ['Requires', 'Requisite', 'BindsTo', 'PartOf', 'StopPropagatedFrom'] as const;
     return this.#propagatedTo(name, options, 'PropagatesStopTo');
   }
 
   /** Returns the running units that must reload when `name` is reloaded. */
-  reloadedWith(name: string): readonly string[] {
+  unitsToReloadWith(name: string): readonly string[] {
     return this.#propagatedTo(name, ['ReloadPropagatedFrom'], 'PropagatesReloadTo');
   }
 
@@ -59,16 +59,16 @@ export class UnitTable {
    */
   #propagatedTo(
     name: string,
-    options: readonly Relation[],
-    forwardOption: Relation,
+    options: readonly DependencyOption[],
+    forwardOption: DependencyOption,
   ): readonly string[] {
-    const targets = this.started.get(name)?.relations[forwardOption] ?? [];
+    const targets = this.started.get(name)?.dependencies[forwardOption] ?? [];
     const activeTargets = targets.filter((other) => this.isUp(other));
     return [...new Set([...this.dependents(name, options), ...activeTargets])];
   }
 
   /** Returns the sockets of the active socket units that trigger this service. */
-  socketsFor(name: string): readonly PassedSocket[] {
+  socketsFor(name: string): readonly InheritedSocket[] {
     return [...this.started.values()].flatMap(({ running }) =>
       running.trigger?.unit === name ? (running.passedSockets ?? []) : [],
     );
@@ -119,18 +119,18 @@ export class UnitTable {
 
   notify(name: string): void {
     const active = this.started.get(name)?.running.state.active ?? 'inactive';
-    this.activity.record(name, active !== 'inactive' && active !== 'failed');
+    this.runHistory.record(name, active !== 'inactive' && active !== 'failed');
     for (const listener of [...this.#listeners]) listener(name);
   }
 
-  startLimitOf(name: string): StartLimit {
-    const limit = this.#startLimits.get(name) ?? new StartLimit();
+  startLimitOf(name: string): StartRateLimiter {
+    const limit = this.#startLimits.get(name) ?? new StartRateLimiter();
     this.#startLimits.set(name, limit);
     return limit;
   }
 
   /** Resets the start limit of one unit, or of all. */
-  resetLimits(name?: string): void {
+  resetStartLimits(name?: string): void {
     if (name === undefined) this.#startLimits.clear();
     else this.#startLimits.delete(name);
   }
@@ -159,12 +159,17 @@ export class UnitTable {
   }
 }
 
-const noActivity: Activity = { isUp: false, count: 0, startedAt: undefined, stoppedAt: undefined };
+const emptyRunHistory: UnitRunHistory = {
+  isUp: false,
+  startCount: 0,
+  startedAt: undefined,
+  stoppedAt: undefined,
+};
 
 /** Tracks when units last started and stopped. */
-class UnitActivity {
+class RunHistoryTracker {
   readonly #clock: Clock;
-  readonly #units = new Map<string, Activity>();
+  readonly #units = new Map<string, UnitRunHistory>();
   #bootedAt: number;
 
   constructor(clock: Clock) {
@@ -186,11 +191,13 @@ class UnitActivity {
     const previous = this.get(name);
     if (previous.isUp === isUp) return;
     const now = this.#clock.now();
-    const change = isUp ? { count: previous.count + 1, startedAt: now } : { stoppedAt: now };
+    const change = isUp
+      ? { startCount: previous.startCount + 1, startedAt: now }
+      : { stoppedAt: now };
     this.#units.set(name, { ...previous, isUp, ...change });
   }
 
-  get(name: string): Activity {
-    return this.#units.get(name) ?? noActivity;
+  get(name: string): UnitRunHistory {
+    return this.#units.get(name) ?? emptyRunHistory;
   }
 }

@@ -6,7 +6,7 @@ import type { CallCodec } from '@corral/kit';
 import { FakeUnits, managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
 import { createCallCodec } from '../../src/control/wire-format.js';
-import { openControl, localUnitManager } from '../../src/control/open-control.js';
+import { createControlClient, localUnitManager } from '../../src/control/open-control.js';
 import { serveControl } from '../../src/control/serve-control.js';
 import type { UnitManager } from '../../src/manager/unit-manager.js';
 import { createTestNode, waitUntil } from '../test-node.js';
@@ -25,7 +25,7 @@ async function serveTestNode(units?: UnitManager) {
   const disposeNode = node[Symbol.asyncDispose].bind(node);
   return Object.assign(node, {
     socket,
-    control: openControl(socket),
+    control: createControlClient(socket),
     async [Symbol.asyncDispose]() {
       await server.close();
       await disposeNode();

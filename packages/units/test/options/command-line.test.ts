@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { expandSpecifiers } from '../../src/files/specifiers.js';
 import {
-  expandWords,
+  expandVariables,
   parseEnvironment,
   parseEnvironmentFile,
   parseExecLine,
-  splitWords,
+  splitQuotedWords,
 } from '../../src/options/command-line.js';
 
 describe('splitWords', () => {
@@ -19,11 +19,13 @@ describe('splitWords', () => {
     ['a;b \\\\', ['a;b', '\\']],
     [`"it's" '"'`, ["it's", '"']],
   ])('splits %s into %j', (text, expected) => {
-    expect(splitWords(text)).toEqual(expected);
+    expect(splitQuotedWords(text)).toEqual(expected);
   });
 
   it('rejects an unclosed quote', () => {
-    expect(() => splitWords('a "b')).toThrow(expect.objectContaining({ code: 'E_UNIT_FILE' }));
+    expect(() => splitQuotedWords('a "b')).toThrow(
+      expect.objectContaining({ code: 'E_UNIT_FILE' }),
+    );
   });
 });
 
@@ -75,7 +77,7 @@ describe('variable expansion', () => {
   ])('expands %s to %j', (word, expected) => {
     const environment = { X: 'a b', Q: '"c d" e', OPEN: '"x y' };
 
-    expect(expandWords([word], environment)).toEqual(expected);
+    expect(expandVariables([word], environment)).toEqual(expected);
   });
 });
 

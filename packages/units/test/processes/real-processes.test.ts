@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { isAlive } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { findInvocationProcesses } from '../../src/processes/process-table.js';
-import { machineProcesses } from '../../src/processes/processes.js';
+import { hostProcessManager } from '../../src/processes/processes.js';
 import { createTestNode, identityMapping, waitUntil } from '../test-node.js';
 import type { TestNode } from '../test-node.js';
 
@@ -90,7 +90,7 @@ describe('real processes', () => {
     await node.supervisor.stop('a.service');
 
     expect(isAlive(pid)).toBe(false);
-    expect(machineProcesses.isGroupAlive(pid)).toBe(false);
+    expect(hostProcessManager.isGroupAlive(pid)).toBe(false);
     expect(node.stateOf('a.service')).toBe('failed');
   });
 

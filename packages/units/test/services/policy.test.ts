@@ -3,9 +3,9 @@ import { Unit, parseUnitFile } from '../../src/files/unit-file.js';
 import { readService } from '../../src/options/service.js';
 import type { Service } from '../../src/options/service.js';
 import {
-  StartLimit,
+  StartRateLimiter,
   isCleanExit,
-  mayRestart,
+  shouldRestart,
   exitToResult,
 } from '../../src/services/restart-policy.js';
 import { orderUnits } from '../../src/supervisor/ordering.js';
@@ -37,7 +37,7 @@ describe('Restart=', () => {
     ] as const;
 
     const marks = exits.map((exit) =>
-      mayRestart(config, isCleanExit(exit, config) ? 'success' : exitToResult(exit), exit)
+      shouldRestart(config, isCleanExit(exit, config) ? 'success' : exitToResult(exit), exit)
         ? '+'
         : '-',
     );
@@ -60,14 +60,14 @@ describe('Restart=', () => {
 
       const result = isCleanExit(exit, config) ? 'success' : exitToResult(exit);
 
-      expect(mayRestart(config, result, exit)).toBe(expected);
+      expect(shouldRestart(config, result, exit)).toBe(expected);
     },
   );
 });
 
 describe('StartLimit', () => {
   it('allows five starts within a sliding window of ten seconds', () => {
-    const limit = new StartLimit();
+    const limit = new StartRateLimiter();
     const config = parseService('');
 
     const allowed = [0, 1, 2, 3, 4, 5].map((time) => limit.tryStart(time * 1_000, config));
@@ -78,7 +78,7 @@ describe('StartLimit', () => {
   });
 
   it('is disabled by an interval of 0', () => {
-    const limit = new StartLimit();
+    const limit = new StartRateLimiter();
     const config = parseService('StartLimitInterval=0\nStartLimitBurst=1');
 
     expect([0, 0, 0].map((time) => limit.tryStart(time, config))).toEqual([true, true, true]);

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isAlive } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { notifyProblem } from '../../src/processes/notify-socket.js';
+import { notifyUnavailableReason } from '../../src/processes/notify-socket.js';
 import { createTestNode, waitUntil } from '../test-node.js';
 import type { TestNode } from '../test-node.js';
 
@@ -84,7 +84,7 @@ it('stops a daemon that created its own session, along with its children', async
   expect(node.supervisor.pidOf('a.service')).toBeUndefined();
 });
 
-it.runIf(notifyProblem === undefined)(
+it.runIf(notifyUnavailableReason === undefined)(
   'receives the notifications that a program sends to NOTIFY_SOCKET',
   async () => {
     await using node = createTestNode();

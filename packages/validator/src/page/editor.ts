@@ -4,8 +4,8 @@
 // the page's styles.
 import type { ResponseFinding } from '../check-response.js';
 import { HighlightLayer } from './highlight-layer.js';
-import { toMark } from './segments.js';
-import type { Mark } from './segments.js';
+import { toUnderline } from './segments.js';
+import type { Underline } from './segments.js';
 import { indentAfter, indentLines, outdentLines } from './indentation.js';
 
 export type TextLocation = {
@@ -74,13 +74,13 @@ export class Editor {
     this.#highlights.reveal(0);
   }
 
-  mark(findings: readonly ResponseFinding[]): void {
-    const marks = new Map<number, Mark[]>();
+  underlineFindings(findings: readonly ResponseFinding[]): void {
+    const underlines = new Map<number, Underline[]>();
     for (const finding of findings) {
       const index = Math.max(0, finding.line - 1);
-      marks.set(index, [...(marks.get(index) ?? []), toMark(finding)]);
+      underlines.set(index, [...(underlines.get(index) ?? []), toUnderline(finding)]);
     }
-    this.#highlights.setMarks(marks);
+    this.#highlights.setUnderlines(underlines);
   }
 
   /** Scrolls to a location and selects it. Without columns, it selects the whole line. */

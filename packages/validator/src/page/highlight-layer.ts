@@ -1,7 +1,7 @@
 // Renders the highlighted text, with one element per line. Unchanged lines are not redrawn, so
 // typing in a long text only redraws one line.
 import { splitIntoSegments } from './segments.js';
-import type { Mark } from './segments.js';
+import type { Underline } from './segments.js';
 
 /** In ascending order of severity. */
 const severities = ['info', 'warning', 'error'] as const;
@@ -10,7 +10,7 @@ export class HighlightLayer {
   readonly #element: HTMLElement;
   #lines: readonly string[] = [];
   /** The underlines by line index. Lines without underlines have no entry. */
-  #marks: ReadonlyMap<number, readonly Mark[]> = new Map();
+  #underlines: ReadonlyMap<number, readonly Underline[]> = new Map();
 
   constructor(element: HTMLElement) {
     this.#element = element;
@@ -43,23 +43,23 @@ export class HighlightLayer {
       this.#element.insertBefore(drawLine(line, []), nextElement);
     }
     const lineCountDelta = lines.length - oldLines.length;
-    const remainingMarks = [...this.#marks].flatMap(([index, marks]) => {
-      if (index < prefixLength) return [[index, marks] as const];
+    const remainingUnderlines = [...this.#underlines].flatMap(([index, underlines]) => {
+      if (index < prefixLength) return [[index, underlines] as const];
       return index < oldLines.length - suffixLength
         ? []
-        : [[index + lineCountDelta, marks] as const];
+        : [[index + lineCountDelta, underlines] as const];
     });
-    this.#marks = new Map(remainingMarks);
+    this.#underlines = new Map(remainingUnderlines);
     this.#lines = lines;
   }
 
-  setMarks(marks: ReadonlyMap<number, readonly Mark[]>): void {
-    for (const index of new Set([...this.#marks.keys(), ...marks.keys()])) {
+  setUnderlines(underlines: ReadonlyMap<number, readonly Underline[]>): void {
+    for (const index of new Set([...this.#underlines.keys(), ...underlines.keys()])) {
       const line = this.#lines[index];
       if (line === undefined) continue;
-      this.#element.children[index]?.replaceWith(drawLine(line, marks.get(index) ?? []));
+      this.#element.children[index]?.replaceWith(drawLine(line, underlines.get(index) ?? []));
     }
-    this.#marks = marks;
+    this.#underlines = underlines;
   }
 
   /** Scrolls the line into view. */
@@ -68,11 +68,11 @@ export class HighlightLayer {
   }
 }
 
-function drawLine(line: string, marks: readonly Mark[]): HTMLElement {
+function drawLine(line: string, underlines: readonly Underline[]): HTMLElement {
   const element = document.createElement('div');
-  const worst = severities.findLast((severity) => marks.some(({ name }) => name === severity));
+  const worst = severities.findLast((severity) => underlines.some(({ name }) => name === severity));
   if (worst !== undefined) element.dataset['severity'] = worst;
-  for (const { text, classNames } of splitIntoSegments(line, marks)) {
+  for (const { text, classNames } of splitIntoSegments(line, underlines)) {
     const span = document.createElement('span');
     span.className = classNames.join(' ');
     span.textContent = text;

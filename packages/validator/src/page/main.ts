@@ -7,13 +7,19 @@ import { Editor } from './editor.js';
 import { examples } from './examples.js';
 import { readTextFile, handleDroppedFiles } from './files.js';
 import { renderFindingItem, renderStepItem } from './lists.js';
-import { formatCounts, selectListed, selectMarked, formatReport, worstSeverity } from './report.js';
+import {
+  formatCounts,
+  selectFindingsToList,
+  selectFindingsToUnderline,
+  formatReport,
+  worstSeverity,
+} from './report.js';
 
 /** The delay between the last keystroke and the check, long enough for the user to finish a word. */
 const debounceMs = 200;
 const defaultName = 'cloud-config';
 
-const verdict = byId('verdict', HTMLElement);
+const statusLine = byId('verdict', HTMLElement);
 const fileInput = byId('file', HTMLInputElement);
 let debounceTimer = 0;
 let requestController = new AbortController();
@@ -94,7 +100,7 @@ async function check(): Promise<void> {
 /** Clears the findings, which belong to an earlier version of the text. */
 function clearResults(): void {
   findings = [];
-  editor.mark(findings);
+  editor.underlineFindings(findings);
   for (const id of ['start', 'found', 'planned']) byId(id, HTMLElement).hidden = true;
 }
 
@@ -110,8 +116,8 @@ function showResults(response: CheckResponse | undefined): void {
   byId('planned', HTMLElement).hidden = isEmpty;
   byId('no-findings', HTMLElement).hidden = findings.length > 0;
   byId('no-plan', HTMLElement).hidden = plan.length > 0;
-  const listed = selectListed(findings);
-  editor.mark(selectMarked(findings));
+  const listed = selectFindingsToList(findings);
+  editor.underlineFindings(selectFindingsToUnderline(findings));
   byId('findings', HTMLElement).replaceChildren(
     ...listed.map((finding) => renderFindingItem(finding, () => editor.goTo(finding))),
   );
@@ -122,20 +128,20 @@ function showResults(response: CheckResponse | undefined): void {
   byId('plan', HTMLElement).replaceChildren(
     ...plan.map((step) => renderStepItem(step, () => editor.goTo({ line: step.line ?? 1 }))),
   );
-  setVerdict(isEmpty ? '' : formatCounts(findings), worstSeverity(findings));
+  setStatusLine(isEmpty ? '' : formatCounts(findings), worstSeverity(findings));
 }
 
 function showError(error: unknown): void {
-  setVerdict(error instanceof Error ? error.message : String(error), 'error');
+  setStatusLine(error instanceof Error ? error.message : String(error), 'error');
 }
 
 /**
  * Updates the status line. It is an ARIA live region that screen readers announce, so unchanged
  * text is not rewritten.
  */
-function setVerdict(text: string, severity: string): void {
-  verdict.dataset['severity'] = severity;
-  if (verdict.textContent !== text) verdict.textContent = text;
+function setStatusLine(text: string, severity: string): void {
+  statusLine.dataset['severity'] = severity;
+  if (statusLine.textContent !== text) statusLine.textContent = text;
 }
 
 function byId<E extends HTMLElement>(id: string, elementType: abstract new () => E): E {

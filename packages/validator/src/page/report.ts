@@ -14,7 +14,9 @@ const listedFindingsMax = 200;
 const identicalFindingsListedMax = 20;
 
 /** Selects the findings to list. Identical findings are capped, so that they cannot crowd out different ones. */
-export function selectListed(findings: readonly ResponseFinding[]): readonly ResponseFinding[] {
+export function selectFindingsToList(
+  findings: readonly ResponseFinding[],
+): readonly ResponseFinding[] {
   const counts = new Map<string, number>();
   const listed = findings.filter(({ message, hint = '' }) => {
     const key = `${message}\n${hint}`;
@@ -29,8 +31,10 @@ export function selectListed(findings: readonly ResponseFinding[]): readonly Res
  * Selects the findings to underline in the editor: every listed finding, plus the first
  * `listedFindingsMax` findings including duplicates.
  */
-export function selectMarked(findings: readonly ResponseFinding[]): readonly ResponseFinding[] {
-  return [...new Set([...findings.slice(0, listedFindingsMax), ...selectListed(findings)])];
+export function selectFindingsToUnderline(
+  findings: readonly ResponseFinding[],
+): readonly ResponseFinding[] {
+  return [...new Set([...findings.slice(0, listedFindingsMax), ...selectFindingsToList(findings)])];
 }
 
 export function worstSeverity(findings: readonly ResponseFinding[]): Severity | 'none' {

@@ -5,7 +5,7 @@ import type { ResponseFinding, Severity } from '../check-response.js';
 
 /** A styled range of a line, in 0-based UTF-16 code units. `name` is its CSS class. */
 export type StyledRange = { readonly from: number; readonly to: number; readonly name: string };
-export type Mark = StyledRange & { readonly name: Severity };
+export type Underline = StyledRange & { readonly name: Severity };
 export type Segment = { readonly text: string; readonly classNames: readonly string[] };
 
 /**
@@ -19,8 +19,11 @@ const highlightRules: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['comment', /(?<=^|\s)#.*/g],
 ];
 
-export function splitIntoSegments(line: string, marks: readonly Mark[]): readonly Segment[] {
-  const ranges: readonly StyledRange[] = [...findSyntaxRanges(line), ...marks];
+export function splitIntoSegments(
+  line: string,
+  underlines: readonly Underline[],
+): readonly Segment[] {
+  const ranges: readonly StyledRange[] = [...findSyntaxRanges(line), ...underlines];
   const endpoints = ranges.flatMap(({ from, to }) => [from, to]);
   const boundaries = [
     ...new Set([0, ...endpoints.map((end) => Math.min(end, line.length)), line.length]),
@@ -33,7 +36,11 @@ export function splitIntoSegments(line: string, marks: readonly Mark[]): readonl
   });
 }
 
-export function toMark({ column, endColumn = column + 1, severity }: ResponseFinding): Mark {
+export function toUnderline({
+  column,
+  endColumn = column + 1,
+  severity,
+}: ResponseFinding): Underline {
   return { from: Math.max(0, column - 1), to: Math.max(0, endColumn - 1), name: severity };
 }
 

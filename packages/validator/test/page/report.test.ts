@@ -1,6 +1,11 @@
 // Tests how findings are selected and formatted.
 import { expect, it } from 'vitest';
-import { formatCounts, selectListed, selectMarked, formatReport } from '../../src/page/report.js';
+import {
+  formatCounts,
+  selectFindingsToList,
+  selectFindingsToUnderline,
+  formatReport,
+} from '../../src/page/report.js';
 
 const location = { rule: 'unknown-key', line: 2, column: 3 };
 
@@ -35,11 +40,11 @@ it('limits identical findings in the list, so that different ones still appear',
   }));
   const identicalFindings = Array.from({ length: 1_000 }, () => baseFinding);
 
-  expect(selectListed([...identicalFindings, differentFinding])).toEqual([
+  expect(selectFindingsToList([...identicalFindings, differentFinding])).toEqual([
     ...identicalFindings.slice(0, 20),
     differentFinding,
   ]);
-  expect(selectListed(distinctFindings)).toEqual(distinctFindings.slice(0, 200));
+  expect(selectFindingsToList(distinctFindings)).toEqual(distinctFindings.slice(0, 200));
 });
 
 it('underlines more identical findings in the editor than the list shows', () => {
@@ -50,8 +55,10 @@ it('underlines more identical findings in the editor than the list shows', () =>
   }));
   const differentFinding = { ...baseFinding, line: 1_001, message: 'no name' };
 
-  expect(selectMarked(identicalFindings.slice(0, 30))).toEqual(identicalFindings.slice(0, 30));
-  expect(selectMarked([...identicalFindings, differentFinding])).toEqual([
+  expect(selectFindingsToUnderline(identicalFindings.slice(0, 30))).toEqual(
+    identicalFindings.slice(0, 30),
+  );
+  expect(selectFindingsToUnderline([...identicalFindings, differentFinding])).toEqual([
     ...identicalFindings.slice(0, 200),
     differentFinding,
   ]);

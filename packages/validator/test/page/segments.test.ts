@@ -1,6 +1,6 @@
 // Tests how a line is split into highlighted segments.
 import { expect, it } from 'vitest';
-import { toMark, splitIntoSegments } from '../../src/page/segments.js';
+import { toUnderline, splitIntoSegments } from '../../src/page/segments.js';
 
 /**
  * Renders each styled segment as its class names followed by its text in parentheses, such as
@@ -31,6 +31,6 @@ it("combines a finding's underline with the syntax highlighting", () => {
 
   const finding = { severity: 'warning', line: 2, column: 1, endColumn: 8, message: '' } as const;
 
-  expect(render(line, toMark(finding))).toBe('key+warning(hostnme)key(:) n1');
+  expect(render(line, toUnderline(finding))).toBe('key+warning(hostnme)key(:) n1');
   expect(render(line, { from: 9, to: 40, name: 'error' })).toBe('key(hostnme:) error(n1)');
 });

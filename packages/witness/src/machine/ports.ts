@@ -1,7 +1,7 @@
 // Ports that nobody takes while a proxy is shut.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { blockPortsMax, claimPortBlock } from '@corral/kit';
+import { blockPortsMax, reservePortBlock } from '@corral/kit';
 
 /** Below the ports that clusters choose long before they bind them (20000 and up), and those of outgoing connections. */
 const firstPort = 10_000;
@@ -10,7 +10,7 @@ let given = 0;
 let block: Promise<number> | undefined;
 
 export async function nextPort(): Promise<number> {
-  const first = await (block ??= claimPortBlock(firstPort, process.pid));
+  const first = await (block ??= reservePortBlock(firstPort, process.pid));
   return first + (given++ % blockPortsMax);
 }
 

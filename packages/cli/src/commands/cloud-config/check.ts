@@ -1,15 +1,15 @@
 // cloud-config check: what is wrong with files, for people, scripts and code hosts.
 import {
   CloudinitError,
-  checkReport,
+  buildCheckReport,
   checkUserData,
   isRelease,
   releases,
-  sarifReport,
-  renderPretty,
+  buildSarifReport,
+  formatFindingWithExcerpt,
   groupFindings,
 } from '@corral/cloudinit';
-import type { Check, CheckedFile, Release } from '@corral/cloudinit';
+import type { CheckResult, CheckedFile, Release } from '@corral/cloudinit';
 import {
   ClusterError,
   TextEncodingError,
@@ -48,8 +48,8 @@ export async function runCheck(
   const files: CheckedUserFile[] = [];
   const isOnly = names.length === 1;
   for (const name of names) files.push(await checkFile(name, { strict, rules, isOnly }, context));
-  const report = checkReport(files);
-  if (form === 'sarif') await printObject(context, 'json', sarifReport(files, version()));
+  const report = buildCheckReport(files);
+  if (form === 'sarif') await printObject(context, 'json', buildSarifReport(files, version()));
   else if (form !== 'table') await printObject(context, form, report);
   else show(context, renderCheck(files, context));
   return report.valid ? 0 : exitCodes.E_CLOUD_CONFIG;
@@ -87,7 +87,7 @@ async function checkFile(
 }
 
 /** Bytes that are no text are a mistake in the file, too; undefined for a file that is not there. */
-function unreadable(cause: unknown): Check | undefined {
+function unreadable(cause: unknown): CheckResult | undefined {
   if (cause instanceof TooLargeError)
     return invalid(cause.message, { line: 1, column: 1 }, 'limit');
   if (!(cause instanceof TextEncodingError) && !(cause instanceof CloudinitError)) return undefined;
@@ -102,7 +102,7 @@ function invalid(
   message: string,
   { line, column } = { line: 0, column: 0 },
   rule: 'syntax' | 'limit' = 'syntax',
-): Check {
+): CheckResult {
   const place = { line, column, referenceLine: line };
   const finding = {
     rule,
@@ -120,7 +120,7 @@ function renderCheck(files: readonly CheckedUserFile[], context: Context): strin
   const paint = { error: c.red, warning: c.yellow, info: c.cyan };
   const findings = files.flatMap(({ file, text, check }) =>
     groupFindings(check.findings).map(({ finding, others }) => {
-      const [head = '', ...lines] = renderPretty(finding, text, file, others)
+      const [head = '', ...lines] = formatFindingWithExcerpt(finding, text, file, others)
         .split('\n')
         .map(escapeControls);
       // Bytes that are no text have no line to show.

@@ -2,9 +2,9 @@
 import {
   checkUserData,
   explainPlanWithContent,
-  hideSecrets,
+  redactSecrets,
   planCloudConfig,
-  substitute,
+  substituteAddresses,
 } from '@corral/cloudinit';
 import type { ExplainedStep } from '@corral/cloudinit';
 import { forecastRole, forecastUnits } from '@corral/cluster/forecast';
@@ -59,9 +59,9 @@ export async function runPlan(name: string, flags: PlanFlags, context: Context):
   if (flags.quiet !== true) tellErrors(file, context);
   const steps = planCloudConfig(config, chosen.addresses, { onFailure: () => undefined });
   const written = explainPlanWithContent(config, chosen.addresses);
-  const filled = { file: file.file, text: substitute(file.text, chosen.addresses) };
+  const filled = { file: file.file, text: substituteAddresses(file.text, chosen.addresses) };
   const inOwnPlaces = placeTranslator(filled, written);
-  const own = (text: string): string => hideSecrets(inOwnPlaces(text));
+  const own = (text: string): string => redactSecrets(inOwnPlaces(text));
   const units = runtime === 'process' ? await forecastUnits(steps, config.hostname) : [];
   const plan: FilePlan = {
     schema: 1,

@@ -4,8 +4,8 @@ import {
   applyPlan,
   planCloudConfig,
   rootTarget,
-  substitute,
-  unresolvedNames,
+  substituteAddresses,
+  findUnresolvedVariables,
 } from '@corral/cloudinit';
 import { ClusterError, escapeControls } from '@corral/kit';
 import type { Context } from '../../context/context.js';
@@ -20,10 +20,10 @@ export async function runRender(name: string, flags: RenderFlags, context: Conte
   const { address, addresses, isExample } = chosenAddress(flags);
   const file = await readUserFile(name, context);
   const isQuiet = flags.quiet === true;
-  if (isExample && !isQuiet && unresolvedNames(file.text, {}).length > 0) {
+  if (isExample && !isQuiet && findUnresolvedVariables(file.text, {}).length > 0) {
     tell(context, `using ${address} as the node address; set it with --address\n`);
   }
-  const missing = unresolvedNames(file.text, addresses);
+  const missing = findUnresolvedVariables(file.text, addresses);
   if (missing.length > 0 && !isQuiet) {
     tell(
       context,
@@ -31,7 +31,7 @@ export async function runRender(name: string, flags: RenderFlags, context: Conte
     );
   }
   if (flags.to === undefined) {
-    const text = substitute(file.text, addresses);
+    const text = substituteAddresses(file.text, addresses);
     const { screen } = context.terminal;
     context.streams.stdout(screen ? text.split('\n').map(escapeControls).join('\n') : text);
     return;

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import {
   checkUserData,
   parseUserData,
-  substitute,
+  substituteAddresses,
   readUserData,
   userDataBytesMax,
 } from '@corral/cloudinit';
@@ -91,7 +91,7 @@ export function chosenAddress({ address }: AddressFlags): ChosenAddress {
 
 /** Throws ClusterError E_CLOUD_CONFIG for what is no cloud-config, and cannot be applied at all. */
 export function configOf({ file, text }: UserFile, addresses: Addresses): CloudConfig {
-  const data = parseUserData(substitute(text, addresses));
+  const data = parseUserData(substituteAddresses(text, addresses));
   if (data.kind === 'cloud-config') return data.config;
   const [first] = checkUserData(text).findings;
   const { line = 1, column = 1, message = 'this is not a cloud-config' } = first ?? {};

@@ -14,7 +14,7 @@ import {
   urlsForClients,
 } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
-import { commandVariable, unprotectedKeyWarnings } from '@corral/etcd-client/open-keys';
+import { etcdctlCommandVariable, unprotectedKeyWarnings } from '@corral/etcd-client/open-keys';
 import { selectApi, isOfflineCommand } from '@corral/etcd-client/which-api';
 import { ClusterError, shellQuote, withMarkerVariables } from '@corral/kit';
 import type { Context } from '../../context/context.js';
@@ -46,7 +46,7 @@ export async function runEtcdctl(
   if (api === '3') checkServesV3(cluster.plan);
   const environment = {
     ...given,
-    [commandVariable]: commandOf(cluster),
+    [etcdctlCommandVariable]: commandOf(cluster),
     ...withMarkerVariables({
       ETCDCTL_ENDPOINTS: centralNodes(view).flatMap(urlForClients).join(','),
     }),

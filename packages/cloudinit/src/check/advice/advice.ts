@@ -1,7 +1,7 @@
 // Produces advice: warnings about settings that are valid but probably not what the author meant.
 // The original coreos-cloudinit does not report them. This module has no side effects.
 import type { Discovery } from '../../config/discovery.js';
-import { etcd2Section } from '../../config/etcd-settings.js';
+import { formatEtcd2Section } from '../../config/etcd-settings.js';
 import type { CloudConfig } from '../../config/cloud-config.js';
 import { findPlaceholder } from '../../config/placeholders.js';
 import { getEntry, getValue } from '../../read/tree.js';
@@ -9,9 +9,9 @@ import type { MapEntry, TreeNode } from '../../read/tree-node.js';
 import { adviseOnDocument } from './document-advice.js';
 import { compareByPosition } from '../findings/findings.js';
 import type { Advice, Finding } from '../findings/findings.js';
-import { adviseOnItems } from './item-advice.js';
+import { adviseOnUsersAndFiles } from './item-advice.js';
 import { rules } from '../findings/rules.js';
-import { Source } from '../findings/source.js';
+import { SourceText } from '../findings/source.js';
 import { adviseOnEtcd2 } from './etcd2-advice.js';
 import { splitCommaList } from './etcd2-urls.js';
 import { adviseOnUnits } from './unit-advice.js';
@@ -20,19 +20,19 @@ import { adviseOnValues } from './value-advice.js';
 
 /** Returns the findings sorted by source position. */
 export function collectAdvice(root: TreeNode, config: CloudConfig, text: string): Finding[] {
-  const source = new Source(text);
+  const source = new SourceText(text);
   const coreos = getValue(root, 'coreos');
   const advice = [
     ...adviseOnDocument(root, source),
     ...adviseOnDiscovery(config.discovery, source),
     ...adviseOnOldEtcd(coreos, config),
-    ...adviseOnStart(coreos, config),
-    ...adviseOnSection(getEntry(coreos, 'fleet'), 'fleet.service', text),
-    ...adviseOnSection(getEntry(coreos, 'flannel'), 'flanneld.service', text),
+    ...adviseOnUnstartedEtcd2(coreos, config),
+    ...adviseOnUnstartedService(getEntry(coreos, 'fleet'), 'fleet.service', text),
+    ...adviseOnUnstartedService(getEntry(coreos, 'flannel'), 'flanneld.service', text),
     ...adviseOnEtcd2(root, source),
-    ...adviseOnMetadata(getValue(coreos, 'fleet'), source),
+    ...adviseOnFleetMetadata(getValue(coreos, 'fleet'), source),
     ...adviseOnValues(root, source),
-    ...adviseOnItems(root),
+    ...adviseOnUsersAndFiles(root),
     ...adviseOnUnits(root, text),
     ...adviseOnUnitTexts(root, source),
   ];
@@ -45,7 +45,7 @@ export function collectAdvice(root: TreeNode, config: CloudConfig, text: string)
 }
 
 /** Reports a missing or unfilled discovery URL. `corral up` fills it in, but other machines need a real one. */
-function adviseOnDiscovery(discovery: Discovery, source: Source): Advice[] {
+function adviseOnDiscovery(discovery: Discovery, source: SourceText): Advice[] {
   const hintPrefix = 'Corral fills this in for its own clusters; other machines need';
   if (discovery.kind === 'unfilled') {
     const { line, column, value, problem } = discovery;
@@ -77,14 +77,14 @@ function adviseOnOldEtcd(coreos: TreeNode | undefined, config: CloudConfig): Adv
       { rule: 'old-etcd', position, message: `${summary}: the etcd2 section is used instead` },
     ];
   }
-  const hint = ['write instead:', ...etcd2Section(config.etcd2)].join('\n');
+  const hint = ['write instead:', ...formatEtcd2Section(config.etcd2)].join('\n');
   return [
     { rule: 'old-etcd', position, message: `${summary}, so they are translated for it`, hint },
   ];
 }
 
 /** Warns if etcd2 is configured but no unit starts it. A Corral node starts etcd2 anyway, but CoreOS does not. */
-function adviseOnStart(coreos: TreeNode | undefined, config: CloudConfig): Advice[] {
+function adviseOnUnstartedEtcd2(coreos: TreeNode | undefined, config: CloudConfig): Advice[] {
   const section = getEntry(coreos, config.isForOldEtcd ? 'etcd' : 'etcd2');
   const isStarted = config.units.some(
     ({ name, command, enable }) =>
@@ -101,7 +101,11 @@ function adviseOnStart(coreos: TreeNode | undefined, config: CloudConfig): Advic
  * the unit's name in the text suppresses the warning, because another unit or a script may start
  * it.
  */
-function adviseOnSection(section: MapEntry | undefined, unit: string, text: string): Advice[] {
+function adviseOnUnstartedService(
+  section: MapEntry | undefined,
+  unit: string,
+  text: string,
+): Advice[] {
   const isEmpty = section?.value.kind !== 'map' || section.value.entries.length === 0;
   if (section === undefined || isEmpty || text.includes(unit)) return [];
   const message = `nothing starts ${unit}: these settings have no effect`;
@@ -110,7 +114,7 @@ function adviseOnSection(section: MapEntry | undefined, unit: string, text: stri
 }
 
 /** Reports malformed fleet metadata. fleet expects comma-separated KEY=VALUE pairs and ignores anything else. */
-function adviseOnMetadata(fleet: TreeNode | undefined, source: Source): Advice[] {
+function adviseOnFleetMetadata(fleet: TreeNode | undefined, source: SourceText): Advice[] {
   if (fleet === undefined) return [];
   return splitCommaList(fleet, 'metadata').flatMap(({ node, text }): Advice[] => {
     if (/^[^=\s]+=[^=\s]+$/.test(text) || /[$<{%]/.test(text)) return [];

@@ -2,12 +2,12 @@
 // ignored.
 import type { MapEntry, MapNode, Position, TreeNode } from '../../read/tree-node.js';
 import type { Advice } from '../findings/findings.js';
-import type { Source } from '../findings/source.js';
+import type { SourceText } from '../findings/source.js';
 
 /** Keys of Container Linux Configs and Ignition configs that a cloud-config does not have. */
-const foreignConfigKeys = new Set(['passwd', 'systemd', 'storage', 'networkd', 'ignition']);
+const otherFormatKeys = new Set(['passwd', 'systemd', 'storage', 'networkd', 'ignition']);
 
-export function adviseOnDocument(root: TreeNode, source: Source): Advice[] {
+export function adviseOnDocument(root: TreeNode, source: SourceText): Advice[] {
   return [
     ...adviseOnSecondDocument(source),
     ...adviseOnDocumentKind(root, source),
@@ -16,7 +16,7 @@ export function adviseOnDocument(root: TreeNode, source: Source): Advice[] {
 }
 
 /** Reports a second YAML document, because only the first one is read. */
-function adviseOnSecondDocument({ lines }: Source): Advice[] {
+function adviseOnSecondDocument({ lines }: SourceText): Advice[] {
   const hasContent = (line: string): boolean => !/^\s*(#|$)/.test(line);
   const start = lines.findIndex((line) => hasContent(line) && !/^---/.test(line));
   if (start < 0) return [];
@@ -28,7 +28,7 @@ function adviseOnSecondDocument({ lines }: Source): Advice[] {
   ];
 }
 
-function adviseOnDocumentKind(root: TreeNode, source: Source): Advice[] {
+function adviseOnDocumentKind(root: TreeNode, source: SourceText): Advice[] {
   const { kind, position } = root;
   if (kind === 'null') return [];
   if (kind !== 'map') {
@@ -37,8 +37,8 @@ function adviseOnDocumentKind(root: TreeNode, source: Source): Advice[] {
     const message = `this is a ${kind === 'list' ? 'list' : 'string'}, so the file has no settings`;
     return [{ rule: 'no-settings', position, message, hint }];
   }
-  const foreignEntry = root.entries.find(({ key }) => foreignConfigKeys.has(key));
-  if (foreignEntry === undefined) return [];
+  const otherFormatEntry = root.entries.find(({ key }) => otherFormatKeys.has(key));
+  if (otherFormatEntry === undefined) return [];
   const isIgnition = root.entries.some(({ key }) => key === 'ignition');
   const configKind = isIgnition ? 'an Ignition config' : 'a Container Linux Config';
   const message = `this line declares a cloud-config, but the content is ${configKind}`;

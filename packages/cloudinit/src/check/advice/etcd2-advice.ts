@@ -5,11 +5,11 @@ import type { TreeNode } from '../../read/tree-node.js';
 import type { Advice } from '../findings/findings.js';
 import { getText } from './tree-accessors.js';
 import type { RuleId } from '../findings/rules.js';
-import type { Source, Span } from '../findings/source.js';
+import type { SourceText, Span } from '../findings/source.js';
 import {
   isWildcardHost,
   isLoopback,
-  isSameListenAddress,
+  hasListenConflict,
   parseInitialCluster,
   splitCommaList,
   parseUrls,
@@ -18,7 +18,7 @@ import type { Member, EtcdUrl } from './etcd2-urls.js';
 
 type Etcd2Settings = {
   readonly section: TreeNode;
-  readonly source: Source;
+  readonly source: SourceText;
   readonly isProxy: boolean;
   readonly members: readonly Member[];
   readonly listenClient: readonly EtcdUrl[];
@@ -27,7 +27,7 @@ type Etcd2Settings = {
   readonly advertisePeer: readonly EtcdUrl[];
 };
 
-export function adviseOnEtcd2(root: TreeNode, source: Source): Advice[] {
+export function adviseOnEtcd2(root: TreeNode, source: SourceText): Advice[] {
   const section = getValue(getValue(root, 'coreos'), 'etcd2');
   if (section?.kind !== 'map') return [];
   const parseUrlSetting = (key: string): readonly EtcdUrl[] => parseUrls(section, key, source);
@@ -110,7 +110,7 @@ function adviseOnPorts({ listenClient, listenPeer }: Etcd2Settings): Advice[] {
   return listenUrls.flatMap((url, i) => {
     const conflictIndex = listenUrls
       .slice(0, i)
-      .findIndex((earlierUrl) => isSameListenAddress(earlierUrl, url));
+      .findIndex((earlierUrl) => hasListenConflict(earlierUrl, url));
     const conflictingUrl = listenUrls[conflictIndex];
     if (conflictingUrl === undefined) return [];
     const isSameList = conflictIndex < listenClient.length === i < listenClient.length;
@@ -212,7 +212,7 @@ function adviseOnMembers({ section, source, members, isProxy }: Etcd2Settings): 
 function adviseOnProxy({ members, listenClient }: Etcd2Settings): Advice[] {
   for (const { name, url } of members) {
     const listener = listenClient.find(
-      (listenUrl) => listenUrl.port === url.port && isSameListenAddress(listenUrl, url),
+      (listenUrl) => listenUrl.port === url.port && hasListenConflict(listenUrl, url),
     );
     if (listener === undefined) continue;
     const message = `this proxy listens on port ${listener.port}, where it also expects to find member ${name}`;
@@ -244,7 +244,7 @@ function adviseOnName(settings: Etcd2Settings): Advice[] {
     return [createAdvice('member-name', node.position, message, hint)];
   }
   const mismatchedUrl = advertisePeer.find(
-    (url) => !selfEntries.some((member) => mayBeSame(member.url, url)),
+    (url) => !selfEntries.some((member) => mayBeSameUrl(member.url, url)),
   );
   if (mismatchedUrl === undefined) return [];
   const memberUrls = selfEntries.map(({ url }) => url.text).join(', ');
@@ -260,7 +260,7 @@ function adviseOnName(settings: Etcd2Settings): Advice[] {
 }
 
 /** Whether the two URLs may be equal. A host that contains a variable may match any address. */
-function mayBeSame(a: EtcdUrl, b: EtcdUrl): boolean {
+function mayBeSameUrl(a: EtcdUrl, b: EtcdUrl): boolean {
   const hasVariableHost = [a, b].some(({ host }) => /[$<{%]/.test(host)) && a.host !== b.host;
   return a.scheme === b.scheme && a.port === b.port && (hasVariableHost || a.host === b.host);
 }

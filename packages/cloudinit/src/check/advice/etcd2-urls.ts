@@ -1,7 +1,7 @@
 // Parses the URLs and members in the etcd2 section, with their source positions.
 import { getValue } from '../../read/tree.js';
 import type { TreeNode } from '../../read/tree-node.js';
-import type { Source, Span } from '../findings/source.js';
+import type { SourceText, Span } from '../findings/source.js';
 
 export type EtcdUrl = {
   readonly text: string;
@@ -16,14 +16,14 @@ export type Member = { readonly name: string; readonly url: EtcdUrl };
 const urlPattern = /^(https?):\/\/(\[[^\]]*\]|[^/:]*)(?::(\d+))?\/?$/i;
 
 /** Parses the comma-separated URLs under `key`, skipping entries that are not URLs. */
-export function parseUrls(section: TreeNode, key: string, source: Source): readonly EtcdUrl[] {
+export function parseUrls(section: TreeNode, key: string, source: SourceText): readonly EtcdUrl[] {
   return splitCommaList(section, key).flatMap(({ node, text }) =>
     parseUrl(text, node, source, text),
   );
 }
 
 /** Parses the NAME=URL entries of initial-cluster. */
-export function parseInitialCluster(section: TreeNode, source: Source): readonly Member[] {
+export function parseInitialCluster(section: TreeNode, source: SourceText): readonly Member[] {
   return splitCommaList(section, 'initial_cluster').flatMap(({ node, text }) => {
     const equalsIndex = text.indexOf('=');
     if (equalsIndex < 1) return [];
@@ -54,7 +54,7 @@ const listEntriesMax = 100;
 function parseUrl(
   text: string,
   node: TreeNode,
-  source: Source,
+  source: SourceText,
   sourceText: string,
 ): readonly EtcdUrl[] {
   const [, scheme, host = '', port = ''] = urlPattern.exec(text) ?? [];
@@ -74,6 +74,6 @@ export function isLoopback({ host }: EtcdUrl): boolean {
 }
 
 /** Whether the two URLs conflict, so that a process cannot listen on both. */
-export function isSameListenAddress(a: EtcdUrl, b: EtcdUrl): boolean {
+export function hasListenConflict(a: EtcdUrl, b: EtcdUrl): boolean {
   return a.port === b.port && (a.host === b.host || isWildcardHost(a) || isWildcardHost(b));
 }

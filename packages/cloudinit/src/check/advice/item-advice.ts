@@ -6,7 +6,7 @@ import { findSshKeyProblem } from './ssh-key.js';
 import { getValue } from '../../read/tree.js';
 import type { TreeNode } from '../../read/tree-node.js';
 
-export function adviseOnItems(root: TreeNode): Advice[] {
+export function adviseOnUsersAndFiles(root: TreeNode): Advice[] {
   return [
     ...adviseOnUsers(getMapItems(root, 'users')),
     ...adviseOnGroups(getMapItems(root, 'users')),

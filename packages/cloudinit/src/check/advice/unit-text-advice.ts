@@ -8,7 +8,7 @@ import type { TreeNode } from '../../read/tree-node.js';
 import type { Advice } from '../findings/findings.js';
 import { getMapItems, getText } from './tree-accessors.js';
 import type { RuleId } from '../findings/rules.js';
-import type { Source } from '../findings/source.js';
+import type { SourceText } from '../findings/source.js';
 import { fillInHint } from './value-advice.js';
 
 type UnitText = {
@@ -26,7 +26,7 @@ const ruleByProblemKind: Readonly<Record<UnitProblem['kind'], RuleId>> = {
   command: 'unit-command',
 };
 
-export function adviseOnUnitTexts(root: TreeNode, source: Source): Advice[] {
+export function adviseOnUnitTexts(root: TreeNode, source: SourceText): Advice[] {
   const texts = [...collectFromUnits(root), ...collectFromFiles(root)];
   return [
     ...texts.flatMap((unit) => adviseOnText(unit, source)),
@@ -72,7 +72,7 @@ function toUnitText(
     : [];
 }
 
-function adviseOnText({ name, node, text, isComplete }: UnitText, source: Source): Advice[] {
+function adviseOnText({ name, node, text, isComplete }: UnitText, source: SourceText): Advice[] {
   if (source.line(node.position.line).startsWith('>', node.position.column - 1)) {
     const message = '">" folds the lines of this unit into one line';
     return [{ rule: 'unit-line', position: node.position, message, hint: 'use "|" instead' }];
@@ -144,7 +144,7 @@ function adviseOnTimers(root: TreeNode, texts: readonly UnitText[]): readonly Ad
 function adviseOnNonExecutables(
   root: TreeNode,
   texts: readonly UnitText[],
-  source: Source,
+  source: SourceText,
 ): readonly Advice[] {
   const files = getMapItems(root, 'write_files').filter(
     (file) => !/[1357]/.test(getText(file, 'permissions').slice(-3)),

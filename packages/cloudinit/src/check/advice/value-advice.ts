@@ -5,7 +5,7 @@ import { cloudConfigSchema } from '../../config/schema.js';
 import type { Schema } from '../../config/schema.js';
 import { findPlaceholder, findUnknownVariable } from '../../config/placeholders.js';
 import type { Advice } from '../findings/findings.js';
-import type { Source } from '../findings/source.js';
+import type { SourceText } from '../findings/source.js';
 import type { ScalarNode, TreeNode } from '../../read/tree-node.js';
 
 /** Keys that hold free-form text or hashes, in which any character may appear. */
@@ -20,7 +20,7 @@ const commonModes = new Set(
 
 export function adviseOnValues(
   node: TreeNode,
-  source: Source,
+  source: SourceText,
   schema: Schema = cloudConfigSchema,
   path: readonly string[] = [],
 ): Advice[] {
@@ -44,7 +44,7 @@ export function adviseOnValues(
     checkUnknownVariable(node) ??
     (key === 'permissions' ? checkDecimalMode(node) : undefined) ??
     (path[0] === 'coreos' && environmentSections.has(path[1] ?? '')
-      ? checkBrokenSetting(node)
+      ? checkBackslashAndQuote(node)
       : undefined);
   if (advice === undefined) return [];
   const { part, ...details } = advice;
@@ -119,7 +119,7 @@ export function decimalToOctalMode(text: string): string | undefined {
   return commonModes.has(mode) ? mode : undefined;
 }
 
-function checkBrokenSetting({ text }: ScalarNode): ValueAdvice | undefined {
+function checkBackslashAndQuote({ text }: ScalarNode): ValueAdvice | undefined {
   if (/\\(?:\s|$)/.test(text)) {
     const message = 'the backslash becomes part of this value and breaks the setting';
     return {

@@ -78,7 +78,7 @@ function truncateLine(line: string, from: number): string {
  * Formats a finding for a terminal. The output has the location and message, then a source excerpt
  * with carets under the problem. It ends with the line numbers of any identical findings.
  */
-export function renderPretty(
+export function formatFindingWithExcerpt(
   finding: Finding,
   text: string,
   file: string,

@@ -1,7 +1,7 @@
 // The rules of the original coreos-cloudinit validator.
 import type { Rule } from './rule.js';
 
-export const referenceRules = {
+export const legacyRules = {
   header: {
     severity: 'error',
     isToldAtBoot: true,

@@ -11,7 +11,7 @@ type Positioned = { readonly position: Position };
  */
 export type Span = Position & { readonly endColumn?: number };
 
-export class Source {
+export class SourceText {
   readonly text: string;
   readonly #lines: readonly string[];
 

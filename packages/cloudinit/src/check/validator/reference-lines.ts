@@ -18,7 +18,7 @@ export type Path = {
 };
 
 /** Finds the line number of a YAML node by searching the text, as coreos-cloudinit 1.9.3 does. */
-export class ReferenceLines {
+export class LegacyLineFinder {
   /**
    * Maps each key to the 1-based numbers of the lines that define it, in ascending order. A key is
    * the text before a line's first colon.

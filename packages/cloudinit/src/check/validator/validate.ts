@@ -7,7 +7,7 @@ import { createContentDecoder } from '../../read/content.js';
 import { compareByPosition } from '../findings/findings.js';
 import type { Finding } from '../findings/findings.js';
 import { misplacedKeyHint, typeHint, valueHint } from './key-hints.js';
-import { ReferenceLines } from './reference-lines.js';
+import { LegacyLineFinder } from './reference-lines.js';
 import type { Path, PathSegment } from './reference-lines.js';
 import { isRequestUri } from './request-uri.js';
 import { describeLookalike } from '../advice/value-advice.js';
@@ -24,7 +24,7 @@ import type { MapNode, Position, TreeNode } from '../../read/tree-node.js';
  * searching for a similar key is slow.
  */
 const suggestionsMax = 100;
-const keyLengthMax = 64;
+const suggestedKeyLengthMax = 64;
 
 type FindingText = { readonly message: string; readonly hint: string | undefined };
 
@@ -59,7 +59,7 @@ class Validator {
   readonly #text: string;
   readonly #withHints: boolean;
   /** Created on the first finding, because most files have none. */
-  #referenceLines: ReferenceLines | undefined;
+  #legacyLineFinder: LegacyLineFinder | undefined;
   readonly #decode = createContentDecoder();
   /**
    * Caches the message and hint of each unknown key, per section schema. A file with many unknown
@@ -115,7 +115,7 @@ class Validator {
     if (cache.size === 0) this.#unknownKeyCache.set(knownKeys, cache);
     let findingText = cache.get(key);
     if (findingText === undefined) {
-      const shouldSuggest = key.length <= keyLengthMax && cache.size < suggestionsMax;
+      const shouldSuggest = key.length <= suggestedKeyLengthMax && cache.size < suggestionsMax;
       const hint = this.#withHints
         ? keyHint(key, location, shouldSuggest ? knownKeys : undefined)
         : undefined;
@@ -236,8 +236,8 @@ class Validator {
 
   #createFinding(rule: RuleId, location: NodeLocation, message: string, hint?: string): Finding {
     const { line, column } = location.position;
-    this.#referenceLines ??= new ReferenceLines(this.#text);
-    const referenceLine = this.#referenceLines.lineOf(location);
+    this.#legacyLineFinder ??= new LegacyLineFinder(this.#text);
+    const referenceLine = this.#legacyLineFinder.lineOf(location);
     return { rule, severity: rules[rule].severity, line, column, referenceLine, message, hint };
   }
 }

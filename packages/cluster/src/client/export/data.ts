@@ -53,13 +53,13 @@ export async function exportData(
     }
     const made = join(work, 'made');
     mkdirSync(made, { mode: 0o700 });
-    const { writeEtcdDataDir, writeForEtcd } = await import('@corral/kv-raft/data');
+    const { writeEtcdDataDir, exportForEtcd } = await import('@corral/kv-raft/data');
     if (isAlone) {
       const { v2Keys } = await writeEtcdDataDir(backup, made, { ...tools, token });
       renameSync(made, target);
       return { token, data: { folder }, omissions: [...lost, ...lostV2(v2Keys)] };
     }
-    const files = await writeForEtcd(backup, made, tools);
+    const files = await exportForEtcd(backup, made, tools);
     renameSync(made, target);
     return { token, ...describeForEtcd(folder, files, lost) };
   } catch (error) {

@@ -1,7 +1,7 @@
 // Another system for a whole node, as a change that goes from node to node: the node waits for its turn, stops
 // in order, and boots from it. What it had stays beside it, and comes back when it is worse off.
 import type { Clock } from '@corral/kit';
-import { idleUpdate, updateStatusFile, formatUpdateStatus } from '@corral/locksmith';
+import { idleUpdateStatus, updateStatusFile, formatUpdateStatus } from '@corral/locksmith';
 import type { UpdateStatus } from '@corral/locksmith';
 import { endNode } from '../../model/runtime/end-node.js';
 import { within } from '../../model/runtime/time-limit.js';
@@ -124,9 +124,9 @@ export class SystemChange implements NodeChange {
 
   /** For people on the node, and for programs that ask update_engine. The upgrade goes on without it. */
   async #tell(node: NodeHandle, operation: UpdateStatus['operation']): Promise<void> {
-    const isIdle = operation === idleUpdate.operation;
+    const isIdle = operation === idleUpdateStatus.operation;
     const status = {
-      ...idleUpdate,
+      ...idleUpdateStatus,
       operation,
       checkedAt: this.#options.world.clock.wallTime(),
       ...(isIdle ? {} : { progress: 1, newVersion: this.title }),

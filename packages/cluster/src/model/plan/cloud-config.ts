@@ -6,7 +6,7 @@ import {
   allFindings,
   parseUserData,
   rules,
-  substitute,
+  substituteAddresses,
   userDataBytesMax,
   userDataText,
 } from '@corral/cloudinit';
@@ -30,7 +30,7 @@ export function readCloudConfig(file: string, path: string = resolve(file)): Clo
 /** The node's cloud-config with its addresses in place. */
 export function addressed(node: NodePlan): string {
   const { address } = node;
-  return substitute(node.cloudConfig.text, { privateIpv4: address, publicIpv4: address });
+  return substituteAddresses(node.cloudConfig.text, { privateIpv4: address, publicIpv4: address });
 }
 
 /** By file and address: a plan is asked often, and to read YAML takes long. */

@@ -3,14 +3,14 @@
 // loopback address of its own, with the ports of its node: that takes nothing from a stored plan and nothing from
 // other programs. It is always in between, since a connection that is there cannot be diverted. Corral asks the
 // nodes themselves, and so sees them during such a fault.
-import { externalClientNumber } from '@corral/kit';
+import { externalClientOctet } from '@corral/kit';
 import { linkAddress } from './addresses.js';
 import type { ClusterPlan, NodePlan, OpenDoor, RuntimeKind } from './cluster-plan.js';
 
 /** Clusters of both kinds may have the same number. */
 const numbers: Readonly<Record<RuntimeKind, number>> = {
-  process: externalClientNumber,
-  docker: externalClientNumber + 1,
+  process: externalClientOctet,
+  docker: externalClientOctet + 1,
 };
 
 export function doorAddress(

@@ -8,7 +8,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import { setAwakeTimer } from '@corral/kit';
+import { setPauseAwareTimer } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
 type Address = { readonly host: string; readonly port: number };
@@ -47,7 +47,7 @@ export async function listenDeaf(address: Address, clock: Clock): Promise<() => 
 /** Resolves also when there is no answer: then the queue is full of others. */
 function dialled(socket: Socket, clock: Clock): Promise<void> {
   return new Promise((resolve, reject) => {
-    const timer = setAwakeTimer(clock, silentMs, resolve);
+    const timer = setPauseAwareTimer(clock, silentMs, resolve);
     socket.once('connect', resolve);
     socket.on('error', reject);
     socket.once('close', () => timer.cancel());

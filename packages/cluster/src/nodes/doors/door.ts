@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import { listenBacklog, resetConnection, setAwakeTimer, systemErrorCode } from '@corral/kit';
+import { listenBacklog, resetConnection, setPauseAwareTimer, systemErrorCode } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import { passRule } from '../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
@@ -94,7 +94,7 @@ export class Door {
         socket.destroy();
         resolve(result);
       };
-      const timer = setAwakeTimer(this.#seams.clock, silentMs, () => end('silent'));
+      const timer = setPauseAwareTimer(this.#seams.clock, silentMs, () => end('silent'));
       socket.on('connect', () => end('passes'));
       socket.on('error', (error) =>
         end(systemErrorCode(error) === 'ECONNREFUSED' ? 'refused' : 'silent'),

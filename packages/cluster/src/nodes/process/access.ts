@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { ClusterError, errorMessage, shellQuote } from '@corral/kit';
-import { controlVariable } from '@corral/units';
+import { controlSocketEnvVar } from '@corral/units';
 import type {
   AccessOptions,
   Ends,
@@ -181,7 +181,7 @@ export class ProcessAccess implements NodeAccess {
         : nodeEnvironment({ plan, node: planned, clusterFolder: state.folder });
     return {
       ...own,
-      [controlVariable]: controlSocketOf(this.#root),
+      [controlSocketEnvVar]: controlSocketOf(this.#root),
       CORRAL_NAME: plan.name,
       CORRAL_NODE_NAME: node.name,
     };

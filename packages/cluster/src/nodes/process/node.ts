@@ -5,14 +5,14 @@ import { errorMessage } from '@corral/kit';
 import type { CallServer } from '@corral/kit';
 import {
   Supervisor,
-  controlSocket,
-  controlVariable,
+  defaultControlSocketPath,
+  controlSocketEnvVar,
   openUnitFiles,
   isSupervisorLine,
   openUnitLogs,
   serveControl,
 } from '@corral/units';
-import type { InsideMapping, UnitState } from '@corral/units';
+import type { ChrootMapping, UnitState } from '@corral/units';
 import { lastLines } from '../../model/logs/last-lines.js';
 import { notPausable, startFailure, unitFailure } from '../../model/status/boot-failure.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
@@ -334,7 +334,7 @@ export class ProcessNode implements NodeHandle {
     await (await control)?.close();
   }
 
-  #insideMapping(): InsideMapping {
+  #insideMapping(): ChrootMapping {
     const { node, programs, machinePath, clusterFolder } = this.#options;
     return insideMapping({
       root: this.#root,
@@ -343,7 +343,7 @@ export class ProcessNode implements NodeHandle {
       translate: {
         PATH: { from: machinePath, to: nodePath },
         SSL_CERT_FILE: { from: authorityFileOf(clusterFolder), to: `${ownPlace}/ca.pem` },
-        [controlVariable]: { from: controlSocketOf(this.#root), to: controlSocket },
+        [controlSocketEnvVar]: { from: controlSocketOf(this.#root), to: defaultControlSocketPath },
       },
       mapUrls: (environment) =>
         tellDoor(
@@ -401,7 +401,7 @@ export class ProcessNode implements NodeHandle {
       HOME: '/root',
       ...this.#mark,
       ETCD_DISCOVERY_PROXY: discoveryProxy(),
-      [controlVariable]: controlSocketOf(this.#root),
+      [controlSocketEnvVar]: controlSocketOf(this.#root),
       ...nodeEnvironment(this.#options),
     };
   }

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, writeFileSync, renameSync, chownSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { shippedFiles, shippedUnits } from '@corral/images/shipped';
-import { resolveInRoot, writeUnit } from '@corral/units';
+import { resolveInRoot, writeVendorUnit } from '@corral/units';
 
 /** Users and groups that a node of CoreOS has before any cloud-config, with CoreOS's numbers. */
 const accounts = {
@@ -51,7 +51,7 @@ export function writeAccounts(root: string): void {
 export function writeShippedUnits(root: string): void {
   for (const [name, text] of Object.entries(shippedUnits)) {
     // Node takes as many open files as its user may have.
-    writeUnit(root, name, text.replace(/^LimitNOFILE=.*\n/m, ''));
+    writeVendorUnit(root, name, text.replace(/^LimitNOFILE=.*\n/m, ''));
   }
 }
 

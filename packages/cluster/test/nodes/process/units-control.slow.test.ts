@@ -1,7 +1,7 @@
 // The units of a node that is a folder, as its own programs manage them.
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { controlSocket, localUnitManager } from '@corral/units';
+import { defaultControlSocketPath, localUnitManager } from '@corral/units';
 import { managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
 import { controlSocketOf } from '../../../src/nodes/process/environment/node-environment.js';
@@ -14,7 +14,7 @@ describe('the socket of a node', () => {
     });
     const socket = controlSocketOf(root);
 
-    expect(log('a')).toBe(`${controlSocket}\n`);
+    expect(log('a')).toBe(`${defaultControlSocketPath}\n`);
     for (const { check } of managerContractTests)
       await check(localUnitManager({ CORRAL_UNITS: socket }));
     await node.stop();

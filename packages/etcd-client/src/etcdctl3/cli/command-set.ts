@@ -1,6 +1,6 @@
 // A command set lists a program's commands and global flags. This file defines the set for etcdctl.
 // etcdutl has its own.
-import { commands, groups } from './command-table.js';
+import { commands, commandGroups } from './command-table.js';
 import type { Command } from './command-table.js';
 import type { Flag } from './flags.js';
 import { dualApiGlobalFlags, globalFlags } from './global-flags.js';
@@ -18,7 +18,7 @@ export const etcdctl: CommandSet = {
   program: 'etcdctl',
   description: 'A command-line client for the etcd v3 API',
   commands,
-  groups,
+  groups: commandGroups,
   globalFlags,
 };
 

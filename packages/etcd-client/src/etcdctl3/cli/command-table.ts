@@ -289,7 +289,7 @@ export const commands = {
 
 export type CommandName = keyof typeof commands;
 
-export const groups: Readonly<Record<string, string>> = {
+export const commandGroups: Readonly<Record<string, string>> = {
   alarm: 'Manages alarms',
   auth: 'Manages authentication',
   check: 'Checks the performance of a cluster',

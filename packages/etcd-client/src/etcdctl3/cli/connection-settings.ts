@@ -1,7 +1,7 @@
 // Builds the connection settings of a v3 command (endpoints, TLS and credentials) from flags and
 // environment variables.
 import { createDialMap, dialVariable, errorMessage, readClientTls } from '@corral/kit';
-import { discoverEndpoints, splitUser } from '../../command-line/connection.js';
+import { discoverEndpoints, splitUserPassword } from '../../command-line/connection.js';
 import type { EtcdClientOptions } from '../../sender.js';
 import { ExitError, badArguments } from './exit-error.js';
 import type { Io } from '../../command-line/io.js';
@@ -10,7 +10,7 @@ import type { Flags } from './flags.js';
 /** An endpoint's URL and its `name`. The name is the endpoint as the user wrote it, and is used in output. */
 export type Endpoint = { readonly name: string; readonly url: string };
 
-export type Connection = Omit<EtcdClientOptions, 'endpoints'>;
+export type ClientSettings = Omit<EtcdClientOptions, 'endpoints'>;
 
 export async function resolveEndpoints(flags: Flags, io: Io): Promise<readonly Endpoint[]> {
   const domain = flags.text('discovery-srv');
@@ -41,7 +41,7 @@ export function parseEndpoint(name: string, flags: Flags): readonly Endpoint[] {
   return [{ name, url: name.includes('://') ? name : `${scheme}://${name}` }];
 }
 
-export async function readConnectionOptions(flags: Flags, io: Io): Promise<Connection> {
+export async function readConnectionOptions(flags: Flags, io: Io): Promise<ClientSettings> {
   const options = {
     timeoutMs: flags.duration('command-timeout'),
     dialTimeoutMs: flags.duration('dial-timeout'),
@@ -55,7 +55,7 @@ export async function readConnectionOptions(flags: Flags, io: Io): Promise<Conne
     ...(await readCredentials(flags, io)),
   };
   if (!flags.bool('debug')) return options;
-  const onRequest: Connection['onRequest'] = (endpoint, { path, body = '' }) => {
+  const onRequest: ClientSettings['onRequest'] = (endpoint, { path, body = '' }) => {
     // Auth requests contain passwords.
     const loggedBody = path.includes('/auth/') ? '...' : body;
     io.stderr(`POST ${endpoint}${path} ${loggedBody}\n`);
@@ -68,7 +68,7 @@ export function readTlsOptions(
   io: Io,
   flagValue: (name: string) => string,
   isGiven: (name: string) => boolean,
-): Pick<Connection, 'ca' | 'cert' | 'key' | 'ciphers'> {
+): Pick<ClientSettings, 'ca' | 'cert' | 'key' | 'ciphers'> {
   const file = (name: string): string | undefined => {
     const path = flagValue(name);
     if (path !== '') return path;
@@ -86,10 +86,10 @@ export function readTlsOptions(
 async function readCredentials(
   flags: Flags,
   io: Io,
-): Promise<Pick<Connection, 'username' | 'password'>> {
+): Promise<Pick<ClientSettings, 'username' | 'password'>> {
   const [userSpec, password] = [flags.text('user'), flags.text('password')];
   if (userSpec === '') return {};
   if (password !== '') return { username: userSpec, password };
-  const { user, password: inlinePassword } = splitUser(userSpec);
+  const { user, password: inlinePassword } = splitUserPassword(userSpec);
   return { username: user, password: inlinePassword ?? (await io.readPassword('Password: ')) };
 }

@@ -1,14 +1,14 @@
 // The context that v3 commands receive. Keys, values and printed output are byte strings, with one
 // character per byte.
-import type { BothAccounts } from '../../both-apis/dual-api-accounts.js';
+import type { DualApiAccounts } from '../../both-apis/dual-api-accounts.js';
 import type { CallOptions } from '../../sender.js';
 import type { Etcd3Caller } from '../../v3/caller.js';
 import type { Endpoint } from './connection-settings.js';
-import type { Display } from './display.js';
+import type { Printer } from './display.js';
 import type { Flags } from './flags.js';
 import type { Io } from '../../command-line/io.js';
 
-export type Context = Display & {
+export type CommandContext = Printer & {
   readonly io: Io;
   readonly flags: Flags;
   readonly args: readonly string[];
@@ -19,9 +19,9 @@ export type Context = Display & {
    * True if the endpoints come from Corral and not from the user. A command that must run on a
    * specific member may then pick that member itself.
    */
-  readonly mayChooseMember: boolean;
+  readonly hasCorralEndpoints: boolean;
   /** Applies user, role and auth commands to both APIs. Undefined for other commands, and if ETCDCTL_API is set. */
-  readonly bothApis: BothAccounts | undefined;
+  readonly bothApis: DualApiAccounts | undefined;
   readonly caller: Etcd3Caller;
   /** Returns a caller that uses only the given endpoint. */
   readonly callerForEndpoint: (endpoint: Endpoint) => Etcd3Caller;

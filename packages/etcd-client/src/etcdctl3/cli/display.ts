@@ -16,7 +16,7 @@ export type OutputFormat = (typeof outputFormats)[number];
  */
 export type Renderers = Partial<Readonly<Record<OutputFormat, () => string>>>;
 
-export type Display = {
+export type Printer = {
   readonly format: OutputFormat;
   /** Prints a byte string (one character per byte). */
   readonly print: (text: string) => void;
@@ -25,11 +25,11 @@ export type Display = {
   readonly formatKeyValue: (kv: KeyValue, valueOnly?: boolean) => string;
 };
 
-export function createDisplay(
+export function createPrinter(
   formatName: string,
   isHex: boolean,
   write: (bytes: Uint8Array) => void,
-): Display {
+): Printer {
   const format = outputFormats.find((candidate) => candidate === formatName);
   if (format === undefined) throw new ExitError('badFeature', 'unsupported output format');
   const print = (text: string): void => {

@@ -93,14 +93,14 @@ export function parseArgs(argv: readonly string[], definitions: readonly Flag[])
   const remaining = [...argv];
   for (let arg = remaining.shift(); arg !== undefined; arg = remaining.shift()) {
     if (arg === '--') return { flags, args: [...args, ...remaining], argsLenAtDash: args.length };
-    if (arg.startsWith('--')) readLong(arg, remaining, definitions, flags);
-    else if (arg.startsWith('-') && arg !== '-') readShort(arg, remaining, definitions, flags);
+    if (arg.startsWith('--')) readLongFlag(arg, remaining, definitions, flags);
+    else if (arg.startsWith('-') && arg !== '-') readShortFlags(arg, remaining, definitions, flags);
     else args.push(arg);
   }
   return { flags, args, argsLenAtDash: undefined };
 }
 
-function readLong(
+function readLongFlag(
   arg: string,
   remaining: string[],
   definitions: readonly Flag[],
@@ -115,7 +115,7 @@ function readLong(
 }
 
 /** Handles the forms `-i`, `-w json`, `-wjson`, `-w=json` and `-iw json`. */
-function readShort(
+function readShortFlags(
   arg: string,
   remaining: string[],
   definitions: readonly Flag[],

@@ -47,7 +47,7 @@ export const dualApiGlobalFlags: readonly Flag[] = [
 
 export const helpFlag: Flag = { ...bool('help', ''), short: 'h' };
 
-const prefix = 'ETCDCTL_';
+const envPrefix = 'ETCDCTL_';
 /** ETCDCTL_ variables that do not correspond to a flag. */
 const nonFlagVariables = new Set(['ETCDCTL_API', 'ETCDCTL_WATCH_KEY', 'ETCDCTL_WATCH_RANGE_END']);
 
@@ -84,14 +84,14 @@ export function applyV2Username(
  * Fills in each flag that was not given from its ETCDCTL_ environment variable. Returns the names
  * of the ETCDCTL_ variables that match no flag.
  */
-export function applyVariables(
+export function applyEnvVariables(
   flags: Flags,
   environment: Readonly<Record<string, string | undefined>>,
 ): readonly string[] {
   const names = new Map(globalFlags.map(({ name }) => [toVariableName(name), name]));
   const unknown: string[] = [];
   for (const [variable, value] of Object.entries(environment)) {
-    if (!variable.startsWith(prefix) || value === undefined || nonFlagVariables.has(variable))
+    if (!variable.startsWith(envPrefix) || value === undefined || nonFlagVariables.has(variable))
       continue;
     const name = names.get(variable);
     if (name === undefined) unknown.push(variable);
@@ -101,5 +101,5 @@ export function applyVariables(
 }
 
 function toVariableName(flag: string): string {
-  return prefix + flag.toUpperCase().replaceAll('-', '_');
+  return envPrefix + flag.toUpperCase().replaceAll('-', '_');
 }

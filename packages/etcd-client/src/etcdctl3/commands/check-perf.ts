@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { endOfPrefix } from '../../v3/bytes.js';
 import { toByteString } from '../../command-line/bytes.js';
 import { ExitError } from '../cli/exit-error.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 
 const loads: Readonly<Record<string, { readonly rate: number; readonly clients: number }>> = {
   s: { rate: 150, clients: 50 },
@@ -22,7 +22,7 @@ const durationSeconds = 60;
 const valueBytes = 1_024;
 const [latencySecondsMax, stddevSecondsMax, throughputRatioMin] = [0.5, 0.1, 0.9];
 
-export async function runCheckPerf(context: Context): Promise<void> {
+export async function runCheckPerf(context: CommandContext): Promise<void> {
   const { flags, caller, io, callOptions, print } = context;
   const loadName = flags.text('load');
   const load = loads[loadAliases.get(loadName) ?? loadName];
@@ -55,7 +55,7 @@ export async function runCheckPerf(context: Context): Promise<void> {
 
 /** Runs the write load, and returns the latency of each write in seconds. */
 async function runWriteLoad(
-  { caller, io }: Context,
+  { caller, io }: CommandContext,
   { rate, clients }: { readonly rate: number; readonly clients: number },
   prefix: string,
 ): Promise<readonly number[]> {

@@ -1,6 +1,6 @@
 // The `downgrade` commands, which validate, enable or cancel a downgrade to an older version.
 import { rpcs } from '@corral/etcd3';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 import { messageRenderers } from '../cli/display.js';
 import { badArguments } from '../cli/exit-error.js';
 
@@ -8,7 +8,7 @@ const actions = { validate: 0, enable: 1, cancel: 2 };
 
 export function createDowngradeHandler(
   action: keyof typeof actions,
-): (context: Context) => Promise<void> {
+): (context: CommandContext) => Promise<void> {
   return async ({ args, caller, callOptions, show }) => {
     const [version = ''] = args;
     if (action !== 'cancel') {

@@ -7,14 +7,14 @@ import { parseEndpoint } from '../cli/connection-settings.js';
 import type { Endpoint } from '../cli/connection-settings.js';
 import { errorText } from '../../command-line/error-text.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 import { fieldLine, headerFields, messageRenderers, tableRenderers } from '../cli/display.js';
 import { parseMemberId, requireSingleArg } from '../cli/flags.js';
 import { goJson, goJsonString } from '../go-format/go-json.js';
 import { formatGoDuration, formatSize } from '../go-format/go-text.js';
 
 /** Returns the configured endpoints. With --cluster, returns the client URLs of all members instead. */
-async function targetEndpoints(context: Context): Promise<readonly Endpoint[]> {
+async function targetEndpoints(context: CommandContext): Promise<readonly Endpoint[]> {
   const { flags, caller, endpoints, callOptions } = context;
   if (!flags.bool('cluster')) return endpoints;
   const { members } = await caller.call('memberList', {}, callOptions).catch((error: unknown) => {
@@ -29,14 +29,14 @@ async function targetEndpoints(context: Context): Promise<readonly Endpoint[]> {
   );
 }
 
-type Health = {
+type EndpointHealth = {
   readonly endpoint: string;
   readonly health: boolean;
   readonly took: string;
   readonly error: string;
 };
 
-export async function runEndpointHealth(context: Context): Promise<void> {
+export async function runEndpointHealth(context: CommandContext): Promise<void> {
   const { format, io, show } = context;
   const endpoints = await targetEndpoints(context);
   const results = await Promise.all(endpoints.map((endpoint) => checkHealth(context, endpoint)));
@@ -73,7 +73,7 @@ export async function runEndpointHealth(context: Context): Promise<void> {
 }
 
 /** An endpoint is healthy if it serves a quorum read and has no active alarm. */
-async function checkHealth(context: Context, endpoint: Endpoint): Promise<Health> {
+async function checkHealth(context: CommandContext, endpoint: Endpoint): Promise<EndpointHealth> {
   const { callOptions } = context;
   const caller = context.callerForEndpoint(endpoint);
   const startedAt = caller.clock.now();
@@ -96,7 +96,7 @@ async function checkHealth(context: Context, endpoint: Endpoint): Promise<Health
 
 /** Queries the endpoints sequentially. `describeFailure` returns the message for an endpoint that fails. */
 async function queryEachEndpoint<T>(
-  context: Context,
+  context: CommandContext,
   query: (endpoint: Endpoint) => Promise<T>,
   describeFailure: (endpoint: string) => string,
 ): Promise<{ readonly results: readonly T[]; readonly failure: string | undefined }> {
@@ -113,7 +113,7 @@ async function queryEachEndpoint<T>(
   return { results, failure };
 }
 
-export async function runEndpointStatus(context: Context): Promise<void> {
+export async function runEndpointStatus(context: CommandContext): Promise<void> {
   const { callOptions, show } = context;
   const { results, failure } = await queryEachEndpoint(
     context,
@@ -196,7 +196,7 @@ function statusFields(status: ResponseOf<'status'>, endpoint: string): string {
   );
 }
 
-export async function runEndpointHashKv(context: Context): Promise<void> {
+export async function runEndpointHashKv(context: CommandContext): Promise<void> {
   const { flags, callOptions, show } = context;
   const revision = flags.int('rev');
   const { results, failure } = await queryEachEndpoint(
@@ -232,7 +232,7 @@ function jsonArray<T>(elements: readonly T[], toJson: (element: T) => string): s
   return `[${elements.map(toJson).join(',')}]\n`;
 }
 
-export async function runDefrag(context: Context): Promise<void> {
+export async function runDefrag(context: CommandContext): Promise<void> {
   if (context.flags.text('data-dir') !== '') {
     const advice = 'omit --data-dir to defragment a running member';
     throw new ExitError('badFeature', `this etcdctl cannot defragment a data directory: ${advice}`);
@@ -250,13 +250,13 @@ export async function runDefrag(context: Context): Promise<void> {
 
 const alarmNames = ['NONE', 'NOSPACE', 'CORRUPT'];
 
-export async function runAlarmList(context: Context): Promise<void> {
+export async function runAlarmList(context: CommandContext): Promise<void> {
   if (context.args.length > 0) throw badArguments('alarm list command accepts no arguments');
   showAlarms(context, await context.caller.call('alarm', {}, context.callOptions));
 }
 
 /** Disarms each active alarm with a separate request. */
-export async function runAlarmDisarm(context: Context): Promise<void> {
+export async function runAlarmDisarm(context: CommandContext): Promise<void> {
   const { args, caller, callOptions } = context;
   if (args.length > 0) throw badArguments('alarm disarm command accepts no arguments');
   const response = await caller.call('alarm', {}, callOptions);
@@ -267,7 +267,7 @@ export async function runAlarmDisarm(context: Context): Promise<void> {
   showAlarms(context, { ...response, alarms });
 }
 
-function showAlarms({ show }: Context, response: ResponseOf<'alarm'>): void {
+function showAlarms({ show }: CommandContext, response: ResponseOf<'alarm'>): void {
   const { alarms, header } = response;
   show({
     simple: () =>
@@ -293,18 +293,18 @@ async function leaderEndpoints({
   flags,
   caller,
   callOptions,
-}: Context): Promise<readonly Endpoint[]> {
+}: CommandContext): Promise<readonly Endpoint[]> {
   const { members } = await caller.call('memberList', { linearizable: true }, callOptions);
   const { leader } = await caller.call('status', {}, callOptions);
   const urls = members.find(({ id }) => id === leader)?.clientUrls ?? [];
   return urls.flatMap((url) => parseEndpoint(url, flags));
 }
 
-export async function runMoveLeader(context: Context): Promise<void> {
+export async function runMoveLeader(context: CommandContext): Promise<void> {
   const { args, callOptions, show } = context;
   const arg = requireSingleArg(args, 'move-leader command needs 1 argument');
   const targetId = parseMemberId(arg, (reason) => reason);
-  const endpoints = context.mayChooseMember ? await leaderEndpoints(context) : context.endpoints;
+  const endpoints = context.hasCorralEndpoints ? await leaderEndpoints(context) : context.endpoints;
   for (const endpoint of endpoints) {
     const caller = context.callerForEndpoint(endpoint);
     const { header, leader } = await caller.call('status', {}, callOptions);

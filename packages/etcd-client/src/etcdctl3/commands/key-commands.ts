@@ -5,24 +5,24 @@ import { endOfPrefix } from '../../v3/bytes.js';
 import type { RequestOf, ResponseOf } from '../../v3/caller.js';
 import { toByteString } from '../../command-line/bytes.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
-import type { Context } from '../cli/context.js';
-import type { Renderers, Display } from '../cli/display.js';
+import type { CommandContext } from '../cli/context.js';
+import type { Renderers, Printer } from '../cli/display.js';
 import { fieldLine, headerFields, messageRenderers, keyValueFields } from '../cli/display.js';
 import { parseDecimal, parseLeaseId, requireSingleArg } from '../cli/flags.js';
 import type { Flags } from '../cli/flags.js';
 
 type CommandArgs = { readonly flags: Flags; readonly args: readonly string[] };
 
-const openEnd = '\0';
+const openRangeEnd = '\0';
 
-export async function runPut(context: Context): Promise<void> {
+export async function runPut(context: CommandContext): Promise<void> {
   const request = putRequest(await withValueFromStdin(context));
   const response = await context.caller.call('put', request, context.callOptions);
   context.show(putRenderers(response, context));
 }
 
 /** Appends standard input as the value if only the key is given. */
-async function withValueFromStdin({ flags, args, io }: Context): Promise<CommandArgs> {
+async function withValueFromStdin({ flags, args, io }: CommandContext): Promise<CommandArgs> {
   if (args.length !== 1 || flags.bool('ignore-value')) return { flags, args };
   const value = await io.readInput();
   return { flags, args: value === '' ? args : [...args, value] };
@@ -47,7 +47,7 @@ export function putRequest({ flags, args }: CommandArgs): RequestOf<'put'> {
   };
 }
 
-export function putRenderers(response: ResponseOf<'put'>, { formatKeyValue }: Display): Renderers {
+export function putRenderers(response: ResponseOf<'put'>, { formatKeyValue }: Printer): Renderers {
   const { prevKv, header } = response;
   return {
     simple: () => `OK\n${prevKv === undefined ? '' : formatKeyValue(prevKv)}`,
@@ -57,7 +57,7 @@ export function putRenderers(response: ResponseOf<'put'>, { formatKeyValue }: Di
   };
 }
 
-export async function runGet(context: Context): Promise<void> {
+export async function runGet(context: CommandContext): Promise<void> {
   const { flags } = context;
   const response = await context.caller.call('range', rangeRequest(context), context.callOptions);
   const valueOnly = flags.bool('print-value-only');
@@ -107,7 +107,7 @@ export function rangeRequest({ flags, args }: CommandArgs): RequestOf<'range'> {
 
 export function rangeRenderers(
   response: ResponseOf<'range'>,
-  { formatKeyValue }: Display,
+  { formatKeyValue }: Printer,
   valueOnly = false,
 ): Renderers {
   const { kvs, more, count, header } = response;
@@ -122,7 +122,7 @@ export function rangeRenderers(
   };
 }
 
-export async function runDel(context: Context): Promise<void> {
+export async function runDel(context: CommandContext): Promise<void> {
   const response = await context.caller.call(
     'deleteRange',
     deleteRequest(context),
@@ -142,7 +142,7 @@ export function deleteRequest({ flags, args }: CommandArgs): RequestOf<'deleteRa
 
 export function deleteRenderers(
   response: ResponseOf<'deleteRange'>,
-  { formatKeyValue }: Display,
+  { formatKeyValue }: Printer,
 ): Renderers {
   const { deleted, prevKvs, header } = response;
   return {
@@ -171,8 +171,8 @@ function parseRange({ flags, args }: CommandArgs): {
       'too many arguments, only accept one argument when `--prefix` or `--from-key` is set',
     );
   }
-  if (key === '') return { key: openEnd, rangeEnd: openEnd };
-  return { key, rangeEnd: isPrefix ? endOfPrefix(key) : openEnd };
+  if (key === '') return { key: openRangeEnd, rangeEnd: openRangeEnd };
+  return { key, rangeEnd: isPrefix ? endOfPrefix(key) : openRangeEnd };
 }
 
 export async function runCompaction({
@@ -181,7 +181,7 @@ export async function runCompaction({
   caller,
   callOptions,
   print,
-}: Context): Promise<void> {
+}: CommandContext): Promise<void> {
   const arg = requireSingleArg(args, 'compaction command needs 1 argument');
   const revision = parseDecimal(arg, (reason) => new ExitError('error', reason));
   await caller.call('compact', { revision, physical: flags.bool('physical') }, callOptions);

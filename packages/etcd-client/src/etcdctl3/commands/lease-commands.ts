@@ -4,13 +4,18 @@ import type { MessageType, ResponseHeader } from '@corral/etcd3';
 import { responseHeader } from '@corral/etcd3';
 import { errorText } from '../../command-line/error-text.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 import type { Renderers } from '../cli/display.js';
 import { fieldLine, headerFields, messageRenderers } from '../cli/display.js';
 import { parseDecimal, parseLeaseId, requireSingleArg } from '../cli/flags.js';
 import { goJsonFields } from '../go-format/go-json.js';
 
-export async function runLeaseGrant({ args, caller, callOptions, show }: Context): Promise<void> {
+export async function runLeaseGrant({
+  args,
+  caller,
+  callOptions,
+  show,
+}: CommandContext): Promise<void> {
   const arg = requireSingleArg(args, 'lease grant command needs TTL argument');
   const requestedTtl = parseDecimal(arg, (reason) => badArguments(`bad TTL (${reason})`));
   const response = await caller
@@ -30,7 +35,12 @@ export async function runLeaseGrant({ args, caller, callOptions, show }: Context
   });
 }
 
-export async function runLeaseRevoke({ args, caller, callOptions, show }: Context): Promise<void> {
+export async function runLeaseRevoke({
+  args,
+  caller,
+  callOptions,
+  show,
+}: CommandContext): Promise<void> {
   const id = parseLeaseIdArg(args, 'lease revoke command needs 1 argument');
   const response = await caller.call('leaseRevoke', { id }, callOptions).catch((error: unknown) => {
     throw new ExitError('error', `failed to revoke lease (${errorText(error)})`);
@@ -42,7 +52,7 @@ export async function runLeaseRevoke({ args, caller, callOptions, show }: Contex
   });
 }
 
-export async function runLeaseTimeToLive(context: Context): Promise<void> {
+export async function runLeaseTimeToLive(context: CommandContext): Promise<void> {
   const { args, flags, show } = context;
   const id = parseLeaseIdArg(args, 'lease timetolive command needs lease ID as argument');
   const withKeys = flags.bool('keys');
@@ -71,7 +81,7 @@ export async function runLeaseTimeToLive(context: Context): Promise<void> {
   });
 }
 
-export async function runLeaseList(context: Context): Promise<void> {
+export async function runLeaseList(context: CommandContext): Promise<void> {
   const response = await callLeaseRpc(context, 'leaseLeases', {});
   const { leases, header } = response;
   context.show({
@@ -85,7 +95,7 @@ export async function runLeaseList(context: Context): Promise<void> {
 }
 
 /** Renews the lease until it expires or is revoked, or a single time with --once. */
-export async function runLeaseKeepAlive(context: Context): Promise<void> {
+export async function runLeaseKeepAlive(context: CommandContext): Promise<void> {
   const { args, flags, caller, io, format, print, show } = context;
   const id = parseLeaseIdArg(args, 'lease keep-alive command needs lease ID as argument');
   while (!io.signal.aborted) {
@@ -108,7 +118,7 @@ export async function runLeaseKeepAlive(context: Context): Promise<void> {
 
 /** Calls a lease RPC and exits with `badConnection` if it fails, as these commands do in the original. */
 async function callLeaseRpc<Name extends 'leaseTimeToLive' | 'leaseLeases' | 'leaseKeepAlive'>(
-  { caller, callOptions }: Context,
+  { caller, callOptions }: CommandContext,
   name: Name,
   request: Parameters<typeof caller.call<Name>>[1],
 ): ReturnType<typeof caller.call<Name>> {

@@ -7,14 +7,14 @@ import { enqueueAndWait } from '../../v3/lock.js';
 import { waitForChange } from '../../v3/watch.js';
 import { toByteString, fromByteString } from '../../command-line/bytes.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 import { rangeRenderers } from './key-commands.js';
 import { formatExitStatus, formatExecError } from '../go-format/program-exit.js';
 
 /** The exit code if the program was killed by a signal. */
 const killedExitCode = 255;
 
-export async function runLock(context: Context): Promise<void> {
+export async function runLock(context: CommandContext): Promise<void> {
   const { args, flags, io } = context;
   const [name, ...program] = args;
   if (name === undefined) {
@@ -34,7 +34,7 @@ export async function runLock(context: Context): Promise<void> {
   });
 }
 
-export async function runElect(context: Context): Promise<void> {
+export async function runElect(context: CommandContext): Promise<void> {
   const { args, flags } = context;
   const [name, proposal] = args;
   if (name === undefined || args.length > 2) {
@@ -43,7 +43,7 @@ export async function runElect(context: Context): Promise<void> {
   const isListener = flags.bool('listen');
   if (proposal === undefined) {
     if (!isListener) throw badArguments('no proposal argument but -l not set');
-    return observe(context, name);
+    return observeElection(context, name);
   }
   if (isListener) throw badArguments('proposal given but -l is set');
   await withLock(context, { name, value: proposal, ttlSeconds: 60 }, ({ key }, lease) => {
@@ -53,7 +53,7 @@ export async function runElect(context: Context): Promise<void> {
 
 /** Acquires the lock `name`, runs `use`, and then releases the lock by revoking its lease. */
 async function withLock(
-  { caller, io }: Context,
+  { caller, io }: CommandContext,
   request: { readonly name: string; readonly value?: string; readonly ttlSeconds: number },
   use: (queueEntry: Awaited<ReturnType<typeof enqueueAndWait>>, lease: Lease) => Promise<void>,
 ): Promise<void> {
@@ -72,7 +72,7 @@ async function withLock(
 }
 
 async function holdUntilSignal(
-  { caller, io, callOptions, show, ...context }: Context,
+  { caller, io, callOptions, show, ...context }: CommandContext,
   key: string,
   lease: Lease,
   leaseLostMessage: string,
@@ -87,7 +87,7 @@ async function holdUntilSignal(
 }
 
 /** Prints the leader, which is the first key in the queue, whenever the leader or its value changes. */
-async function observe(context: Context, name: string): Promise<void> {
+async function observeElection(context: CommandContext, name: string): Promise<void> {
   const { caller, io, callOptions, show } = context;
   const prefix = `${toByteString(name)}/`;
   const range = { key: prefix, rangeEnd: endOfPrefix(prefix) };

@@ -8,7 +8,7 @@ import { toByteString } from '../../command-line/bytes.js';
 import { readTlsOptions } from '../cli/connection-settings.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
 import { requireSingleArg } from '../cli/flags.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 
 const keysPerPage = 1_000;
 /**
@@ -18,7 +18,7 @@ const keysPerPage = 1_000;
 const txnOperationsMax = 128;
 const reportIntervalMs = 30_000;
 
-export async function runMakeMirror(context: Context): Promise<void> {
+export async function runMakeMirror(context: CommandContext): Promise<void> {
   const { args, flags, io, caller, print } = context;
   const destination = requireSingleArg(args, 'make-mirror takes one destination argument');
   if (flags.bool('no-dest-prefix') && flags.text('dest-prefix') !== '') {
@@ -50,7 +50,7 @@ export async function runMakeMirror(context: Context): Promise<void> {
 }
 
 async function mirror(
-  { flags, caller, io }: Context,
+  { flags, caller, io }: CommandContext,
   destinationCaller: Etcd3Caller,
   onCopied: (count: number) => void,
 ): Promise<void> {

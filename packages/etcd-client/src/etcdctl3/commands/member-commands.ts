@@ -3,12 +3,12 @@ import { rpcs } from '@corral/etcd3';
 import type { Member, ResponseHeader } from '@corral/etcd3';
 import { toByteString } from '../../command-line/bytes.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 import { fieldLine, headerFields, messageRenderers, tableRenderers } from '../cli/display.js';
 import { parseMemberId, requireSingleArg } from '../cli/flags.js';
 import { quote } from '../go-format/go-text.js';
 
-export async function runMemberList({ caller, callOptions, show }: Context): Promise<void> {
+export async function runMemberList({ caller, callOptions, show }: CommandContext): Promise<void> {
   const response = await caller.call('memberList', { linearizable: true }, callOptions);
   const headers = ['ID', 'Status', 'Name', 'Peer Addrs', 'Client Addrs', 'Is Learner'];
   const rows = response.members.map(({ id, name, peerUrls, clientUrls, isLearner }) => [
@@ -45,7 +45,7 @@ export async function runMemberAdd({
   format,
   print,
   show,
-}: Context): Promise<void> {
+}: CommandContext): Promise<void> {
   const [name, ...extraArgs] = args;
   if (name === undefined) throw badArguments('member name not provided');
   if (extraArgs.length > 0) {
@@ -77,7 +77,12 @@ export async function runMemberAdd({
   print(`\n${lines.join('')}`);
 }
 
-export async function runMemberRemove({ args, caller, callOptions, show }: Context): Promise<void> {
+export async function runMemberRemove({
+  args,
+  caller,
+  callOptions,
+  show,
+}: CommandContext): Promise<void> {
   const id = parseMemberIdArg(args);
   const response = await caller.call('memberRemove', { id }, callOptions);
   show({
@@ -86,7 +91,7 @@ export async function runMemberRemove({ args, caller, callOptions, show }: Conte
   });
 }
 
-export async function runMemberUpdate(context: Context): Promise<void> {
+export async function runMemberUpdate(context: CommandContext): Promise<void> {
   const { args, flags, caller, callOptions, show } = context;
   const id = parseMemberIdArg(args);
   const peerUrls = parsePeerUrls(flags.text('peer-urls'));
@@ -102,7 +107,7 @@ export async function runMemberPromote({
   caller,
   callOptions,
   show,
-}: Context): Promise<void> {
+}: CommandContext): Promise<void> {
   const id = parseMemberIdArg(args);
   const response = await caller.call('memberPromote', { id }, callOptions);
   show({

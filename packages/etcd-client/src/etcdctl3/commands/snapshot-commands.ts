@@ -3,14 +3,14 @@
 import { open, rename, rm } from 'node:fs/promises';
 import { DatabaseReader, failures, summarizeDatabase } from '@corral/etcd3';
 import { errorMessage, systemErrorCode } from '@corral/kit';
-import { formatStartError, storeProgram } from '../../command-line/etcd2-executable.js';
+import { formatStartError, etcd2Program } from '../../command-line/etcd2-executable.js';
 import { isEtcd3Failure } from '../../v3/errors.js';
 import { monitoredStream } from '../../v3/monitored-stream.js';
 import { commandFlags } from '../cli/command-table.js';
 import { errorText } from '../../command-line/error-text.js';
 import { ExitError } from '../cli/exit-error.js';
 import { requireSingleArg } from '../cli/flags.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 import { fieldLine, tableRenderers } from '../cli/display.js';
 import { formatSize } from '../go-format/go-text.js';
 
@@ -20,11 +20,11 @@ const accessFailures = [
   failures.permissionDenied,
 ];
 
-export async function runSnapshotSave(context: Context): Promise<void> {
-  const { args, flags, endpoints, mayChooseMember, io, print } = context;
+export async function runSnapshotSave(context: CommandContext): Promise<void> {
+  const { args, flags, endpoints, hasCorralEndpoints, io, print } = context;
   const path = requireSingleArg(args, 'snapshot save expects one argument');
   const [endpoint] = endpoints;
-  if (endpoint === undefined || (endpoints.length > 1 && !mayChooseMember)) {
+  if (endpoint === undefined || (endpoints.length > 1 && !hasCorralEndpoints)) {
     const names = endpoints.map(({ name }) => name).join(' ');
     const reason = 'snapshot must be requested to one selected node, not multiple';
     throw new ExitError('interrupted', `${reason} [${names}]`);
@@ -56,7 +56,7 @@ async function findUpToDateMember({
   endpoints,
   io,
   callOptions,
-}: Context): Promise<string> {
+}: CommandContext): Promise<string> {
   try {
     return (await caller.call('range', { key: 'health', countOnly: true }, callOptions)).endpoint;
   } catch (error) {
@@ -76,7 +76,7 @@ async function findUpToDateMember({
 }
 
 async function downloadSnapshot(
-  { caller }: Context,
+  { caller }: CommandContext,
   url: string,
   path: string,
   signal: AbortSignal,
@@ -100,14 +100,14 @@ export async function runSnapshotRestore({
   args,
   flags,
   io,
-}: Pick<Context, 'args' | 'flags'> & {
-  readonly io: Pick<Context['io'], 'runProgram'>;
+}: Pick<CommandContext, 'args' | 'flags'> & {
+  readonly io: Pick<CommandContext['io'], 'runProgram'>;
 }): Promise<void> {
   const path = requireSingleArg(args, 'snapshot restore requires exactly one argument');
   const setFlags = commandFlags('snapshot restore').filter(({ name }) => flags.isGiven(name));
   const options = setFlags.map(({ name }) => `--${name}=${flags.text(name)}`);
   const code = await io
-    .runProgram([storeProgram, 'restore', ...options, '--', path], {})
+    .runProgram([etcd2Program, 'restore', ...options, '--', path], {})
     .catch((error: unknown) => {
       throw new ExitError('error', formatStartError('restore', error));
     });
@@ -115,7 +115,7 @@ export async function runSnapshotRestore({
   if (code !== 0) throw new ExitError('error');
 }
 
-export function runSnapshotStatus({ args, show }: Context): Promise<void> {
+export function runSnapshotStatus({ args, show }: CommandContext): Promise<void> {
   const path = requireSingleArg(args, 'snapshot status requires exactly one argument');
   const { hash, revision, totalKeys, totalSize } = readDatabase(path, summarizeDatabase);
   const row = [hash.toString(16), String(revision), String(totalKeys), formatSize(totalSize)];

@@ -8,8 +8,8 @@ import { fromByteString } from '../../command-line/bytes.js';
 import { inputBytesMax } from '../../command-line/io.js';
 import { commandFlags } from '../cli/command-table.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
-import type { Context } from '../cli/context.js';
-import type { Renderers, Display } from '../cli/display.js';
+import type { CommandContext } from '../cli/context.js';
+import type { Renderers, Printer } from '../cli/display.js';
 import { fieldLine, headerFields, messageRenderers } from '../cli/display.js';
 import { parseDecimal, parseLeaseId, parseArgs, splitLine } from '../cli/flags.js';
 import { quote, unquote } from '../go-format/go-text.js';
@@ -31,7 +31,7 @@ type Operation = NonNullable<RequestOf<'txn'>['success']>[number];
  */
 const linesMax = 100_000;
 
-export async function runTxn(context: Context): Promise<void> {
+export async function runTxn(context: CommandContext): Promise<void> {
   const { flags, args, io, print, caller, callOptions } = context;
   if (args.length > 0) throw badArguments('txn command does not accept argument');
   const lines = io.readLines()[Symbol.asyncIterator]();
@@ -128,10 +128,10 @@ function invalidInput(message: string): ExitError {
   return new ExitError('invalidInput', fromByteString(message));
 }
 
-function txnRenderers(response: ResponseOf<'txn'>, display: Display): Renderers {
+function txnRenderers(response: ResponseOf<'txn'>, printer: Printer): Renderers {
   const { succeeded, responses, header } = response;
   const operationRenderers = responses.map((operation) =>
-    renderersForOperation(operation, display),
+    renderersForOperation(operation, printer),
   );
   const renderOperations = (format: 'simple' | 'fields', separator: string): string =>
     operationRenderers.map((renderers) => separator + (renderers[format]?.() ?? '')).join('');
@@ -145,10 +145,10 @@ function txnRenderers(response: ResponseOf<'txn'>, display: Display): Renderers 
 
 function renderersForOperation(
   response: MessageOf<typeof responseOp>,
-  display: Display,
+  printer: Printer,
 ): Renderers {
   const { responsePut, responseRange, responseDeleteRange } = response;
-  if (responsePut !== undefined) return putRenderers(responsePut, display);
-  if (responseRange !== undefined) return rangeRenderers(responseRange, display);
-  return responseDeleteRange === undefined ? {} : deleteRenderers(responseDeleteRange, display);
+  if (responsePut !== undefined) return putRenderers(responsePut, printer);
+  if (responseRange !== undefined) return rangeRenderers(responseRange, printer);
+  return responseDeleteRange === undefined ? {} : deleteRenderers(responseDeleteRange, printer);
 }

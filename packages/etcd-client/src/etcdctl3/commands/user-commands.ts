@@ -2,15 +2,15 @@
 import { rpcs } from '@corral/etcd3';
 import type { RpcName } from '@corral/etcd3';
 import type { Permissions } from '../../auth.js';
-import type { Change } from '../../both-apis/accounts.js';
-import type { BothAccounts } from '../../both-apis/dual-api-accounts.js';
-import { openEnd, rangeToPattern, formatRange } from '../../both-apis/key-patterns.js';
+import type { AccountChange } from '../../both-apis/accounts.js';
+import type { DualApiAccounts } from '../../both-apis/dual-api-accounts.js';
+import { openRangeEnd, rangeToPattern, formatRange } from '../../both-apis/key-patterns.js';
 import { allowsAccess, enableAuth } from '../../both-apis/v3-accounts.js';
 import type { RequestOf, ResponseOf } from '../../v3/caller.js';
 import { endOfPrefix } from '../../v3/bytes.js';
 import { toByteString, fromByteString } from '../../command-line/bytes.js';
 import { badArguments } from '../cli/exit-error.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 import { fieldLine, headerFields, messageRenderers } from '../cli/display.js';
 import { requireArgCount, requireSingleArg } from '../cli/flags.js';
 import type { Flags } from '../cli/flags.js';
@@ -20,9 +20,9 @@ import { quote } from '../go-format/go-text.js';
  * Runs `request`, which applies the change to the v3 API, and also applies it to v2 if both APIs
  * are in use. Resolves to undefined if only v2 needed changing.
  */
-function apply<T>(
-  { bothApis }: Context,
-  change: Change,
+function applyChange<T>(
+  { bothApis }: CommandContext,
+  change: AccountChange,
   request: () => Promise<T>,
 ): Promise<T | undefined> {
   return bothApis === undefined ? request() : bothApis.change(change, request);
@@ -30,14 +30,16 @@ function apply<T>(
 
 /** Applies a change whose response carries no data, and prints `successMessage`. */
 async function applyAndReport<Name extends RpcName>(
-  context: Context,
-  change: Change,
+  context: CommandContext,
+  change: AccountChange,
   name: Name,
   request: RequestOf<Name>,
   successMessage: string,
 ): Promise<void> {
   const { caller, callOptions, show } = context;
-  const response = await apply(context, change, () => caller.call(name, request, callOptions));
+  const response = await applyChange(context, change, () =>
+    caller.call(name, request, callOptions),
+  );
   show({
     simple: () => `${toByteString(successMessage)}\n`,
     fields: () => headerFields(response?.header),
@@ -49,7 +51,7 @@ async function applyAndReport<Name extends RpcName>(
  * Returns the accounts of both APIs if the output format is `simple`, which can show merged
  * results. Returns undefined for the other formats, which print a v3 response.
  */
-function bothAccountsForReading({ bothApis, format }: Context): BothAccounts | undefined {
+function mergedAccountsReader({ bothApis, format }: CommandContext): DualApiAccounts | undefined {
   return format === 'simple' ? bothApis : undefined;
 }
 
@@ -57,7 +59,7 @@ function formatLines(names: readonly string[], indent = ''): string {
   return toByteString(names.map((name) => `${indent}${name}\n`).join(''));
 }
 
-export async function runUserAdd(context: Context): Promise<void> {
+export async function runUserAdd(context: CommandContext): Promise<void> {
   const { args, flags } = context;
   const usageMessage = 'user add command requires user name as its argument';
   const userSpec = requireSingleArg(args, usageMessage);
@@ -82,7 +84,7 @@ export async function runUserAdd(context: Context): Promise<void> {
 }
 
 /** Prompts for the password twice. With --interactive=false, reads the first word of a line instead. */
-async function readNewPassword({ flags, io }: Context, name: string): Promise<string> {
+async function readNewPassword({ flags, io }: CommandContext, name: string): Promise<string> {
   if (!flags.bool('interactive')) return (await io.readLine()).trim().split(/\s/)[0] ?? '';
   const password = await io.readPassword(`Password of ${name}: `);
   if (password === '') throw badArguments('empty password');
@@ -91,7 +93,7 @@ async function readNewPassword({ flags, io }: Context, name: string): Promise<st
   return password;
 }
 
-export async function runUserDelete(context: Context): Promise<void> {
+export async function runUserDelete(context: CommandContext): Promise<void> {
   const usageMessage = 'user delete command requires user name as its argument';
   const name = requireSingleArg(context.args, usageMessage);
   await applyAndReport(
@@ -103,12 +105,12 @@ export async function runUserDelete(context: Context): Promise<void> {
   );
 }
 
-export async function runUserGet(context: Context): Promise<void> {
+export async function runUserGet(context: CommandContext): Promise<void> {
   const { args, flags, caller, callOptions, print, show } = context;
   const name = requireSingleArg(args, 'user get command requires user name as its argument');
   const formatUser = (roles: readonly string[]): string =>
     toByteString(`User: ${name}\nRoles:${roles.map((role) => ` ${role}`).join('')}\n`);
-  const bothApis = flags.bool('detail') ? undefined : bothAccountsForReading(context);
+  const bothApis = flags.bool('detail') ? undefined : mergedAccountsReader(context);
   if (bothApis !== undefined) {
     print(formatUser(await bothApis.rolesOf(name)));
     return;
@@ -129,10 +131,10 @@ export async function runUserGet(context: Context): Promise<void> {
   }
 }
 
-export async function runUserList(context: Context): Promise<void> {
+export async function runUserList(context: CommandContext): Promise<void> {
   const { args, caller, callOptions, print, show } = context;
   requireArgCount(args, 0, 'user list command requires no arguments');
-  const bothApis = bothAccountsForReading(context);
+  const bothApis = mergedAccountsReader(context);
   if (bothApis !== undefined) {
     print(formatLines(await bothApis.users()));
     return;
@@ -144,7 +146,7 @@ export async function runUserList(context: Context): Promise<void> {
   });
 }
 
-export async function runUserPasswd(context: Context): Promise<void> {
+export async function runUserPasswd(context: CommandContext): Promise<void> {
   const usageMessage = 'user passwd command requires user name as its argument';
   const name = requireSingleArg(context.args, usageMessage);
   const password = await readNewPassword(context, name);
@@ -158,7 +160,7 @@ export async function runUserPasswd(context: Context): Promise<void> {
   );
 }
 
-export async function runUserGrantRole(context: Context): Promise<void> {
+export async function runUserGrantRole(context: CommandContext): Promise<void> {
   const usageMessage = 'user grant command requires user name and role name as its argument';
   const [user = '', role = ''] = requireArgCount(context.args, 2, usageMessage);
   const successMessage = `Role ${role} is granted to user ${user}`;
@@ -171,7 +173,7 @@ export async function runUserGrantRole(context: Context): Promise<void> {
   );
 }
 
-export async function runUserRevokeRole(context: Context): Promise<void> {
+export async function runUserRevokeRole(context: CommandContext): Promise<void> {
   const usageMessage = 'user revoke-role requires user name and role name as its argument';
   const [name = '', role = ''] = requireArgCount(context.args, 2, usageMessage);
   await applyAndReport(
@@ -183,7 +185,7 @@ export async function runUserRevokeRole(context: Context): Promise<void> {
   );
 }
 
-export async function runRoleAdd(context: Context): Promise<void> {
+export async function runRoleAdd(context: CommandContext): Promise<void> {
   const usageMessage = 'role add command requires role name as its argument';
   const name = requireSingleArg(context.args, usageMessage);
   await applyAndReport(
@@ -195,7 +197,7 @@ export async function runRoleAdd(context: Context): Promise<void> {
   );
 }
 
-export async function runRoleDelete(context: Context): Promise<void> {
+export async function runRoleDelete(context: CommandContext): Promise<void> {
   const usageMessage = 'role delete command requires role name as its argument';
   const role = requireSingleArg(context.args, usageMessage);
   await applyAndReport(
@@ -207,10 +209,10 @@ export async function runRoleDelete(context: Context): Promise<void> {
   );
 }
 
-export async function runRoleGet(context: Context): Promise<void> {
+export async function runRoleGet(context: CommandContext): Promise<void> {
   const usageMessage = 'role get command requires role name as its argument';
   const role = requireSingleArg(context.args, usageMessage);
-  const bothApis = bothAccountsForReading(context);
+  const bothApis = mergedAccountsReader(context);
   if (bothApis !== undefined) context.print(formatRole(role, await bothApis.permissionsOf(role)));
   else showRole(context, role, await context.caller.call('roleGet', { role }, context.callOptions));
 }
@@ -219,7 +221,7 @@ function formatRole(name: string, { read, write }: Permissions): string {
   return `Role ${toByteString(name)}\nKV Read:\n${formatLines(read, '\t')}KV Write:\n${formatLines(write, '\t')}`;
 }
 
-function showRole({ show }: Context, name: string, response: ResponseOf<'roleGet'>): void {
+function showRole({ show }: CommandContext, name: string, response: ResponseOf<'roleGet'>): void {
   const { perm, header } = response;
   const ranges = (access: keyof Permissions): readonly string[] =>
     perm.filter(({ permType }) => allowsAccess(permType, access)).map(formatRange);
@@ -238,10 +240,10 @@ function showRole({ show }: Context, name: string, response: ResponseOf<'roleGet
   });
 }
 
-export async function runRoleList(context: Context): Promise<void> {
+export async function runRoleList(context: CommandContext): Promise<void> {
   const { args, caller, callOptions, print, show } = context;
   requireArgCount(args, 0, 'role list command requires no arguments');
-  const bothApis = bothAccountsForReading(context);
+  const bothApis = mergedAccountsReader(context);
   if (bothApis !== undefined) {
     print(formatLines(await bothApis.roles()));
     return;
@@ -258,7 +260,7 @@ export async function runRoleList(context: Context): Promise<void> {
 
 const permissionNames = ['read', 'write', 'readwrite'];
 
-export async function runRoleGrantPermission(context: Context): Promise<void> {
+export async function runRoleGrantPermission(context: CommandContext): Promise<void> {
   const { args, flags } = context;
   const [name = '', type = '', key, end] = args;
   if (key === undefined) {
@@ -285,7 +287,7 @@ export async function runRoleGrantPermission(context: Context): Promise<void> {
   );
 }
 
-export async function runRoleRevokePermission(context: Context): Promise<void> {
+export async function runRoleRevokePermission(context: CommandContext): Promise<void> {
   const { args, flags } = context;
   const [role = '', key, end] = args;
   if (key === undefined) {
@@ -297,7 +299,7 @@ export async function runRoleRevokePermission(context: Context): Promise<void> {
   const target =
     rangeEnd === ''
       ? `key ${key}`
-      : `range [${key}, ${rangeEnd === openEnd ? '<open ended>' : `${end ?? fromByteString(rangeEnd)})`}`;
+      : `range [${key}, ${rangeEnd === openRangeEnd ? '<open ended>' : `${end ?? fromByteString(rangeEnd)})`}`;
   const successMessage = `Permission of ${target} is revoked from role ${role}`;
   const change = {
     kind: 'set permission',
@@ -324,21 +326,23 @@ function parsePermissionRange(
     throw badArguments('--from-key and --prefix flags are mutually exclusive');
   }
   const key = toByteString(keyArg);
-  if (key === '') return { key: openEnd, rangeEnd: isPrefix || isFromKey ? openEnd : '' };
-  return { key, rangeEnd: isPrefix ? endOfPrefix(key) : isFromKey ? openEnd : '' };
+  if (key === '') return { key: openRangeEnd, rangeEnd: isPrefix || isFromKey ? openRangeEnd : '' };
+  return { key, rangeEnd: isPrefix ? endOfPrefix(key) : isFromKey ? openRangeEnd : '' };
 }
 
-export async function runAuthEnable(context: Context): Promise<void> {
+export async function runAuthEnable(context: CommandContext): Promise<void> {
   const { args, caller, callOptions, print } = context;
   requireArgCount(args, 0, 'auth enable command does not accept any arguments');
-  await apply(context, { kind: 'enable' }, () => enableAuth(caller, callOptions));
+  await applyChange(context, { kind: 'enable' }, () => enableAuth(caller, callOptions));
   print('Authentication Enabled\n');
 }
 
-export async function runAuthDisable(context: Context): Promise<void> {
+export async function runAuthDisable(context: CommandContext): Promise<void> {
   const { args, caller, callOptions, print } = context;
   requireArgCount(args, 0, 'auth disable command does not accept any arguments');
-  await apply(context, { kind: 'disable' }, () => caller.call('authDisable', {}, callOptions));
+  await applyChange(context, { kind: 'disable' }, () =>
+    caller.call('authDisable', {}, callOptions),
+  );
   print('Authentication Disabled\n');
 }
 
@@ -348,7 +352,7 @@ export async function runAuthStatus({
   caller,
   callOptions,
   show,
-}: Context): Promise<void> {
+}: CommandContext): Promise<void> {
   requireArgCount(args, 0, 'auth status command does not accept any arguments');
   const response = await caller.call('authStatus', {}, callOptions);
   const { enabled, authRevision, header } = response;

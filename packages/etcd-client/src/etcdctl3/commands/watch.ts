@@ -8,8 +8,8 @@ import { watchResponses } from '../../v3/watch.js';
 import { toByteString, fromByteString } from '../../command-line/bytes.js';
 import { commandFlags } from '../cli/command-table.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
-import type { Context } from '../cli/context.js';
-import type { Renderers, Display } from '../cli/display.js';
+import type { CommandContext } from '../cli/context.js';
+import type { Renderers, Printer } from '../cli/display.js';
 import { headerFields, messageRenderers, keyValueFields } from '../cli/display.js';
 import { parseArgs, splitLine } from '../cli/flags.js';
 import type { Flags, ParsedArgs } from '../cli/flags.js';
@@ -23,7 +23,7 @@ type WatchSpec = {
   readonly program: readonly string[];
 };
 
-export async function runWatch(context: Context): Promise<void> {
+export async function runWatch(context: CommandContext): Promise<void> {
   const { environment } = context.io;
   const watchKey = environment['ETCDCTL_WATCH_KEY'] ?? '';
   const rangeEnd = environment['ETCDCTL_WATCH_RANGE_END'] ?? '';
@@ -44,7 +44,7 @@ export async function runWatch(context: Context): Promise<void> {
  * that each watch has reached.
  */
 async function watchInteractively(
-  context: Context,
+  context: CommandContext,
   environmentRange: readonly string[],
 ): Promise<void> {
   const { io, print } = context;
@@ -98,7 +98,7 @@ function parseWatchSpec(parsed: ParsedArgs, environmentRange: readonly string[])
  * revision in `progress`.
  */
 async function streamEvents(
-  context: Context,
+  context: CommandContext,
   { flags, range, program }: WatchSpec,
   progress?: { revision: number },
 ): Promise<void> {
@@ -141,7 +141,7 @@ function quoteVariable(bytes = ''): string {
 }
 
 async function runEventProgram(
-  { io }: Context,
+  { io }: CommandContext,
   program: readonly string[],
   variables: Readonly<Record<string, string>>,
 ): Promise<void> {
@@ -162,7 +162,7 @@ function eventTypeName({ type }: Event): string {
   return type === 1 ? 'DELETE' : 'PUT';
 }
 
-export function watchRenderers(response: WatchResponse, { formatKeyValue }: Display): Renderers {
+export function watchRenderers(response: WatchResponse, { formatKeyValue }: Printer): Renderers {
   const { header, events, compactRevision, canceled, created } = response;
   const renderEvents = (render: (event: Event) => string): string => events.map(render).join('');
   return {

@@ -2,9 +2,9 @@
 import type { Readable, Writable } from 'node:stream';
 import type { Clock } from '@corral/kit';
 import type { Flags } from './command-line.js';
-import type { Fleet } from '../drivers/fleet.js';
+import type { FleetDriver } from '../drivers/fleet.js';
 
-export type Program = {
+export type BackgroundProcess = {
   /** Rejects if the program cannot be started. */
   readonly exitCode: Promise<number>;
   readonly stop: () => void;
@@ -33,19 +33,19 @@ export type Io = {
    */
   readonly runProgram: (argv: readonly string[]) => Promise<number>;
   /** Starts a program in the background, without input or output. */
-  readonly startProgram: (argv: readonly string[]) => Program;
+  readonly startProgram: (argv: readonly string[]) => BackgroundProcess;
   /** Returns the ID of the local machine, or undefined if it has none. */
   readonly machineId: () => string | undefined;
   /** If set, commands run on machines through this runner instead of ssh. */
   readonly reach?: MachineRunner | undefined;
 };
 
-export type Context = Io & {
+export type CommandContext = Io & {
   readonly command: string;
   readonly flags: Flags;
   readonly args: readonly string[];
-  readonly fleet: Fleet;
+  readonly fleet: FleetDriver;
 };
 
 /** Runs a command and resolves to its exit code. */
-export type CommandHandler = (context: Context) => Promise<number>;
+export type CommandHandler = (context: CommandContext) => Promise<number>;

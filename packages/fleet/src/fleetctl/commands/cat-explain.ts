@@ -1,10 +1,10 @@
 // The `cat` and `explain` commands, which print a unit's stored contents and the reason for its
 // placement.
-import type { Context } from '../cli/context.js';
-import { MachineNames } from './machine-names.js';
+import type { CommandContext } from '../cli/context.js';
+import { MachineNameResolver } from './machine-names.js';
 import { toUnitName } from './unit-args.js';
 
-export async function run(context: Context): Promise<number> {
+export async function run(context: CommandContext): Promise<number> {
   const { command, args, fleet, stdout, stderr } = context;
   const [arg] = args;
   if (arg === undefined || args.length > 1) {
@@ -22,7 +22,7 @@ export async function run(context: Context): Promise<number> {
   return 0;
 }
 
-async function explain({ fleet, stdout, stderr }: Context, name: string): Promise<number> {
+async function explain({ fleet, stdout, stderr }: CommandContext, name: string): Promise<number> {
   const explanation = await fleet.explain(name);
   if (explanation === undefined) {
     const exists = (await fleet.unit(name)) !== undefined;
@@ -30,7 +30,7 @@ async function explain({ fleet, stdout, stderr }: Context, name: string): Promis
     return 1;
   }
   stdout(`${name}: ${explanation.summary}\n`);
-  const names = new MachineNames(fleet);
+  const names = new MachineNameResolver(fleet);
   for (const [id, reason] of explanation.machines) {
     stdout(`  ${await names.format(id)}: ${reason ?? 'it can run there'}\n`);
   }

@@ -3,15 +3,15 @@
 import type { UnitState } from '../../model/snapshot.js';
 import { isGlobal } from '../../model/views.js';
 import type { MachineView, UnitView } from '../../model/views.js';
-import type { Context } from '../cli/context.js';
-import { MachineNames, shortId } from './machine-names.js';
+import type { CommandContext } from '../cli/context.js';
+import { MachineNameResolver, shortId } from './machine-names.js';
 
 type Columns<T> = Readonly<Record<string, (item: T) => string | Promise<string>>>;
 
-export async function run(context: Context): Promise<number> {
+export async function run(context: CommandContext): Promise<number> {
   const { command, fleet, flags } = context;
   const isFull = flags.isOn('full');
-  const names = new MachineNames(fleet);
+  const names = new MachineNameResolver(fleet);
   const formatMachine = (id: string | undefined): string | Promise<string> =>
     id === undefined || id === '' ? '' : names.format(id, isFull);
   const formatHash = (hash: string): string => (isFull ? hash : hash.slice(0, 7));
@@ -76,7 +76,7 @@ function unitColumns(
 }
 
 async function printTable<T>(
-  { flags, stdout, stderr }: Context,
+  { flags, stdout, stderr }: CommandContext,
   columns: Columns<T>,
   list: () => Promise<readonly T[]>,
 ): Promise<number> {

@@ -1,6 +1,6 @@
 // Formats machine names as fleetctl does, as an ID prefix followed by the address.
 import type { MachineView } from '../../model/views.js';
-import type { Fleet } from '../drivers/fleet.js';
+import type { FleetDriver } from '../drivers/fleet.js';
 
 const idLength = 8;
 
@@ -9,12 +9,12 @@ export function shortId(id: string, isFull = false): string {
 }
 
 /** Looks up machines by ID. It caches the machine list, and refetches it at most once per unknown ID. */
-export class MachineNames {
-  readonly #fleet: Pick<Fleet, 'machines'>;
+export class MachineNameResolver {
+  readonly #fleet: Pick<FleetDriver, 'machines'>;
   #cache: ReadonlyMap<string, MachineView> = new Map();
   readonly #fetchedIds = new Set<string>();
 
-  constructor(fleet: Pick<Fleet, 'machines'>) {
+  constructor(fleet: Pick<FleetDriver, 'machines'>) {
     this.#fleet = fleet;
   }
 

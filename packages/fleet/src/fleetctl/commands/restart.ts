@@ -2,13 +2,13 @@
 // running.
 import { isGlobal } from '../../model/views.js';
 import type { UnitView } from '../../model/views.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 import { UnitCheckers } from './unit-checkers.js';
 import { submitUnits } from './submission.js';
 import { waitForUnits } from './wait-for-units.js';
 import { relaunch } from './start.js';
 
-export async function run(context: Context): Promise<number> {
+export async function run(context: CommandContext): Promise<number> {
   if (context.args.length === 0) {
     context.stderr('No units given\n');
     return 0;
@@ -28,7 +28,7 @@ export async function run(context: Context): Promise<number> {
  * Restarts one unit, and resolves to false on failure. As in fleet, an inactive unit is skipped and
  * does not count as a failure.
  */
-async function restart(context: Context, unit: UnitView): Promise<boolean> {
+async function restart(context: CommandContext, unit: UnitView): Promise<boolean> {
   const { fleet, flags, stdout, stderr } = context;
   const { name, targetState } = unit;
   if (targetState === 'inactive') {

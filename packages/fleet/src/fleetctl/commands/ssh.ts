@@ -1,13 +1,13 @@
 // The `ssh` command, which opens a shell or runs a command on a machine selected by ID or by unit.
 import { isGlobal } from '../../model/views.js';
 import type { MachineView } from '../../model/views.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 import { runSsh } from '../connection/ssh-program.js';
 import { toUnitName } from './unit-args.js';
 
 type MachineLookup = { readonly machine: MachineView } | { readonly reason: string };
 
-export async function run(context: Context): Promise<number> {
+export async function run(context: CommandContext): Promise<number> {
   const { flags, args, stderr, reach: machineRunner } = context;
   const lookup = await findTarget(context);
   if ('reason' in lookup) {
@@ -27,7 +27,7 @@ export async function run(context: Context): Promise<number> {
   return runSsh(context, publicIp, command, options);
 }
 
-async function findTarget(context: Context): Promise<MachineLookup> {
+async function findTarget(context: CommandContext): Promise<MachineLookup> {
   const { flags, args } = context;
   const [machine, unit] = [flags.given('machine'), flags.given('unit')];
   if (machine !== undefined && unit !== undefined) {
@@ -56,7 +56,7 @@ function findMachine(machines: readonly MachineView[], idPrefix: string): Machin
 }
 
 async function findUnit(
-  { fleet }: Context,
+  { fleet }: CommandContext,
   machines: readonly MachineView[],
   arg: string,
 ): Promise<MachineLookup> {

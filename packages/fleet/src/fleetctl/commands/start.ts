@@ -2,12 +2,12 @@
 // command's target state.
 import { isGlobal } from '../../model/views.js';
 import type { UnitView } from '../../model/views.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 import { UnitCheckers } from './unit-checkers.js';
 import { submitUnits } from './submission.js';
 import { waitForUnits } from './wait-for-units.js';
 
-export async function run(context: Context): Promise<number> {
+export async function run(context: CommandContext): Promise<number> {
   const { command, flags, args, stdout, stderr } = context;
   if (flags.isOn('sign')) {
     stderr('WARNING: The signed/verified units feature is DEPRECATED and cannot be used.\n');
@@ -38,7 +38,7 @@ export async function run(context: Context): Promise<number> {
   return (await waitForUnits(context, changed, checker)) ? 0 : 1;
 }
 
-async function load({ fleet }: Context, { name, targetState }: UnitView): Promise<boolean> {
+async function load({ fleet }: CommandContext, { name, targetState }: UnitView): Promise<boolean> {
   return targetState !== 'loaded' && fleet.setTargetState(name, 'loaded');
 }
 
@@ -46,7 +46,11 @@ async function load({ fleet }: Context, { name, targetState }: UnitView): Promis
  * Triggers the start of a unit, and resolves to false if it is already running. A launched unit
  * that has since exited is started again.
  */
-async function start(context: Context, unit: UnitView, checkers: UnitCheckers): Promise<boolean> {
+async function start(
+  context: CommandContext,
+  unit: UnitView,
+  checkers: UnitCheckers,
+): Promise<boolean> {
   const { fleet } = context;
   const { name, targetState, currentState, machineId, file } = unit;
   if (isGlobal(unit) && targetState === 'launched') return fleet.requestStart(name, 'start');
@@ -65,7 +69,7 @@ async function start(context: Context, unit: UnitView, checkers: UnitCheckers): 
  * act only when that state changes. Resolves to false if the unit did not stop.
  */
 export async function relaunch(
-  context: Context,
+  context: CommandContext,
   name: string,
   checkers: UnitCheckers,
 ): Promise<boolean> {

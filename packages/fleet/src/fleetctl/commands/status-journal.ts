@@ -2,17 +2,17 @@
 // that, and otherwise query systemd on the unit's machine through ssh.
 import { isGlobal } from '../../model/views.js';
 import type { UnitView } from '../../model/views.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 import type { ReportRequest } from '../drivers/fleet.js';
 import { runningStates } from './unit-checkers.js';
-import { MachineNames } from './machine-names.js';
+import { MachineNameResolver } from './machine-names.js';
 import { shellQuote, runSsh } from '../connection/ssh-program.js';
 import { toUnitName } from './unit-args.js';
 
 /** The exit code of systemctl for a unit that is not running. */
 const notRunningExitCode = 3;
 
-export async function run(context: Context): Promise<number> {
+export async function run(context: CommandContext): Promise<number> {
   const { command, args, fleet, stdout, stderr } = context;
   if (command === 'journal' && args.length !== 1) {
     stderr('One unit file must be provided.\n');
@@ -35,7 +35,10 @@ export async function run(context: Context): Promise<number> {
   return exitCode;
 }
 
-async function findMachineIds({ fleet }: Context, unit: UnitView): Promise<readonly string[]> {
+async function findMachineIds(
+  { fleet }: CommandContext,
+  unit: UnitView,
+): Promise<readonly string[]> {
   if (isGlobal(unit)) return (await fleet.states(unit.name)).map(({ machineId }) => machineId);
   return unit.currentState === 'inactive' || unit.machineId === undefined ? [] : [unit.machineId];
 }
@@ -54,7 +57,11 @@ function checkReportable(
   return `Unit ${name} does not appear to be ${command === 'journal' ? 'running' : 'loaded'}.`;
 }
 
-async function printReport(context: Context, unit: string, machineId: string): Promise<number> {
+async function printReport(
+  context: CommandContext,
+  unit: string,
+  machineId: string,
+): Promise<number> {
   const { command, flags, fleet, stdout } = context;
   const request: ReportRequest =
     command === 'status'
@@ -70,19 +77,23 @@ async function printReport(context: Context, unit: string, machineId: string): P
   return runningStates.includes(state?.activeState ?? '') ? 0 : notRunningExitCode;
 }
 
-async function querySystemd(context: Context, unit: string, machineId: string): Promise<number> {
+async function querySystemd(
+  context: CommandContext,
+  unit: string,
+  machineId: string,
+): Promise<number> {
   const { command, fleet, reach: machineRunner, runProgram, stderr } = context;
   const argv =
     command === 'status' ? ['systemctl', 'status', '-l', unit] : journalctlCommand(context, unit);
   if (machineRunner !== undefined) return machineRunner.run(machineId, argv);
   if (machineId === context.machineId()) return runProgram(argv);
-  const address = (await new MachineNames(fleet).find(machineId))?.publicIp ?? '';
+  const address = (await new MachineNameResolver(fleet).find(machineId))?.publicIp ?? '';
   if (address !== '') return runSsh(context, address, argv.map(shellQuote));
   stderr(`Could not determine address of machine ${machineId}.\n`);
   return 1;
 }
 
-function journalctlCommand({ flags }: Context, unit: string): readonly string[] {
+function journalctlCommand({ flags }: CommandContext, unit: string): readonly string[] {
   const argv = ['journalctl', '--unit', unit, '--no-pager', '-n', flags.text('lines')];
   return [
     ...(flags.isOn('sudo') ? ['sudo'] : []),

@@ -1,12 +1,12 @@
 // The `stop`, `unload` and `destroy` commands.
 import { isGlobal } from '../../model/views.js';
 import type { UnitView } from '../../model/views.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 import { UnitCheckers } from './unit-checkers.js';
 import { findExistingUnits } from './unit-args.js';
 import { waitForUnits } from './wait-for-units.js';
 
-export async function run(context: Context): Promise<number> {
+export async function run(context: CommandContext): Promise<number> {
   const { command, stderr } = context;
   const units = await findExistingUnits(context);
   if (units.length === 0) return 0;
@@ -34,7 +34,7 @@ export async function run(context: Context): Promise<number> {
   return 0;
 }
 
-async function destroy(context: Context, units: readonly UnitView[]): Promise<number> {
+async function destroy(context: CommandContext, units: readonly UnitView[]): Promise<number> {
   const { fleet, flags, stdout } = context;
   const checkers = new UnitCheckers(context);
   let isSuccess = true;
@@ -49,7 +49,7 @@ async function destroy(context: Context, units: readonly UnitView[]): Promise<nu
 }
 
 async function waitUnlessNoBlock(
-  context: Context,
+  context: CommandContext,
   names: readonly string[],
   checker: Parameters<typeof waitForUnits>[2],
 ): Promise<boolean> {

@@ -4,12 +4,12 @@ import { dirname, join } from 'node:path';
 import { decodeText, errorMessage, systemErrorCode } from '@corral/kit';
 import { unknownRequirements } from '../../model/requirements.js';
 import type { TargetState } from '../../model/snapshot.js';
-import { splitUnitName, unitNameProblem, withUnitType } from '../../model/unit-name.js';
+import { splitUnitName, validateUnitName, withUnitType } from '../../model/unit-name.js';
 import { parseUnitText, unitFile } from '../../model/unit-text.js';
 import type { UnitFile } from '../../model/unit-text.js';
-import { unitProblem } from '../../model/validation.js';
+import { validateUnit } from '../../model/validation.js';
 import type { UnitView } from '../../model/views.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 import { readUnitBytes } from './read-unit-file.js';
 import { toUnitName } from './unit-args.js';
 
@@ -35,7 +35,7 @@ type SubmissionPlan = {
  * Submits the units that the arguments name, and returns their names in order. If any unit is
  * invalid, prints the problems, submits nothing and returns undefined.
  */
-export async function submitUnits(context: Context): Promise<readonly string[] | undefined> {
+export async function submitUnits(context: CommandContext): Promise<readonly string[] | undefined> {
   const { command, fleet, signal, stdout, stderr } = context;
   const plans = new Map<string, SubmissionPlan>();
   const problems: string[] = [];
@@ -64,16 +64,16 @@ export async function submitUnits(context: Context): Promise<readonly string[] |
 }
 
 /** Decides what to upload for one argument. Returns an error message if the argument or its file is invalid. */
-async function planUnit(context: Context, arg: string): Promise<SubmissionPlan | string> {
+async function planUnit(context: CommandContext, arg: string): Promise<SubmissionPlan | string> {
   const name = toUnitName(arg);
-  const nameProblem = unitNameProblem(name);
+  const nameProblem = validateUnitName(name);
   if (nameProblem !== undefined)
     return `${JSON.stringify(arg)} is not a valid unit name: ${nameProblem}`;
   const existing = await context.fleet.unit(name);
   if (existing !== undefined) return planExisting(context, arg, existing);
   const file = await findNewUnitFile(context, arg);
   if (typeof file === 'string') return file;
-  const problem = unitProblem(name, file.options);
+  const problem = validateUnit(name, file.options);
   return problem === undefined ? { name, existing, file } : `Unit ${name}: ${problem}`;
 }
 
@@ -82,7 +82,7 @@ async function planUnit(context: Context, arg: string): Promise<SubmissionPlan |
  * unchanged, even if its local file differs or is unreadable.
  */
 async function planExisting(
-  { command, flags, signal, stdout, stderr }: Context,
+  { command, flags, signal, stdout, stderr }: CommandContext,
   arg: string,
   existing: UnitView,
 ): Promise<SubmissionPlan | string> {
@@ -100,7 +100,7 @@ async function planExisting(
     stdout(`Found same Unit(${name}) in Registry, nothing to do\n`);
     return keepPlan;
   }
-  const problem = unitProblem(name, local.file.options);
+  const problem = validateUnit(name, local.file.options);
   if (problem !== undefined) return `Unit ${name}: ${problem}`;
   if (replaceableStates[command]?.includes(existing.targetState) === true) {
     return { name, existing, file: local.file };
@@ -115,7 +115,7 @@ async function planExisting(
  * cluster, and then a local template file in the same directory.
  */
 async function findNewUnitFile(
-  { fleet, flags, signal, stderr }: Context,
+  { fleet, flags, signal, stderr }: CommandContext,
   arg: string,
 ): Promise<UnitFile | string> {
   const name = toUnitName(arg);

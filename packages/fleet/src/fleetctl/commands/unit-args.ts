@@ -3,7 +3,7 @@
 import { basename } from 'node:path';
 import { withUnitType } from '../../model/unit-name.js';
 import type { UnitView } from '../../model/views.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 
 export function toUnitName(arg: string): string {
   return withUnitType(basename(arg));
@@ -17,7 +17,7 @@ export async function findExistingUnits({
   args,
   fleet,
   stderr,
-}: Context): Promise<readonly UnitView[]> {
+}: CommandContext): Promise<readonly UnitView[]> {
   if (args.length === 0) {
     stderr('No units given\n');
     return [];

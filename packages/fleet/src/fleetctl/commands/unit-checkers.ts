@@ -3,10 +3,10 @@
 import type { Clock } from '@corral/kit';
 import type { UnitState } from '../../model/snapshot.js';
 import type { UnitView } from '../../model/views.js';
-import type { Context } from '../cli/context.js';
-import { MachineNames } from './machine-names.js';
-import { doneVerdict } from './wait-for-units.js';
-import type { UnitChecker, UnitObservation, Verdict } from './wait-for-units.js';
+import type { CommandContext } from '../cli/context.js';
+import { MachineNameResolver } from './machine-names.js';
+import { doneResult } from './wait-for-units.js';
+import type { UnitChecker, UnitObservation, CheckResult } from './wait-for-units.js';
 
 /**
  * How long an "inactive" or "failed" state must last before it counts as the result of a start.
@@ -18,8 +18,8 @@ export const runningStates = ['active', 'reloading'];
 const transitionalStates = ['activating', 'deactivating', 'maintenance'];
 
 export class UnitCheckers {
-  readonly #fleet: Context['fleet'];
-  readonly #names: MachineNames;
+  readonly #fleet: CommandContext['fleet'];
+  readonly #names: MachineNameResolver;
   readonly #clock: Clock;
   readonly #stdout: (text: string) => void;
   /** The active state of each unit before its start was requested. */
@@ -27,9 +27,9 @@ export class UnitCheckers {
   /** The current active state of each launched unit, and when it was first observed. */
   readonly #stateSince = new Map<string, { readonly state: string; readonly observedAt: number }>();
 
-  constructor({ fleet, clock, stdout }: Pick<Context, 'fleet' | 'clock' | 'stdout'>) {
+  constructor({ fleet, clock, stdout }: Pick<CommandContext, 'fleet' | 'clock' | 'stdout'>) {
     this.#fleet = fleet;
-    this.#names = new MachineNames(fleet);
+    this.#names = new MachineNameResolver(fleet);
     this.#clock = clock;
     this.#stdout = stdout;
   }
@@ -44,26 +44,26 @@ export class UnitCheckers {
 
   readonly checkStarted: UnitChecker = async (name, observation) => {
     const { unit } = observation;
-    if (unit === undefined) return destroyedVerdict;
+    if (unit === undefined) return destroyedResult;
     if (unit.targetState !== 'launched')
       return { kind: 'failed', reason: 'was stopped in the meantime' };
-    if (unit.currentState !== 'launched') return this.#unplacedVerdict(unit);
+    if (unit.currentState !== 'launched') return this.#unplacedResult(unit);
     if (!this.#stateSince.has(name)) await this.#printState(unit);
     const state = findCurrentState(observation);
     const timeInStateMs = this.#timeInStateMs(name, state?.activeState ?? '');
     const machine = await this.#describeMachine(unit);
-    if (state === undefined) return waitingVerdict(`has no state on ${machine} yet`);
+    if (state === undefined) return waitingResult(`has no state on ${machine} yet`);
     const { activeState, subState, loadState, hash } = state;
     const stateText = `${activeState} (${subState})`;
     if (hash !== '' && hash !== unit.file.hash)
-      return waitingVerdict(`still has its old unit file on ${machine}`);
-    if (runningStates.includes(activeState) && loadState === 'loaded') return doneVerdict;
+      return waitingResult(`still has its old unit file on ${machine}`);
+    if (runningStates.includes(activeState) && loadState === 'loaded') return doneResult;
     if (transitionalStates.includes(activeState))
-      return waitingVerdict(`is ${stateText} on ${machine}`);
+      return waitingResult(`is ${stateText} on ${machine}`);
     const isNewFailure = activeState === 'failed' && this.#stateBeforeStart.get(name) !== 'failed';
     if (!isNewFailure && timeInStateMs < settleTimeMs)
-      return waitingVerdict(`is still ${stateText} on ${machine}`);
-    if (isOneshot(unit) && activeState === 'inactive' && loadState === 'loaded') return doneVerdict;
+      return waitingResult(`is still ${stateText} on ${machine}`);
+    if (isOneshot(unit) && activeState === 'inactive' && loadState === 'loaded') return doneResult;
     const problem = loadState === 'loaded' ? `is ${stateText}` : `cannot be loaded (${loadState})`;
     return { kind: 'failed', reason: `${problem} on ${machine}. See fleetctl status ${name}` };
   };
@@ -71,40 +71,40 @@ export class UnitCheckers {
   /** Checks that the unit is no longer running. It stays loaded on its machine. */
   readonly checkStopped: UnitChecker = async (name, observation) => {
     const { unit } = observation;
-    if (unit === undefined) return destroyedVerdict;
+    if (unit === undefined) return destroyedResult;
     const state = findCurrentState(observation);
     const machine = await this.#describeMachine(unit);
-    if (unit.currentState === 'launched') return waitingVerdict(`is still launched on ${machine}`);
+    if (unit.currentState === 'launched') return waitingResult(`is still launched on ${machine}`);
     if (
       state !== undefined &&
       [...runningStates, ...transitionalStates].includes(state.activeState)
     ) {
-      return waitingVerdict(`is ${state.activeState} (${state.subState}) on ${machine}`);
+      return waitingResult(`is ${state.activeState} (${state.subState}) on ${machine}`);
     }
     this.recordStateBeforeStart(name, state);
     await this.#printState(unit);
-    return doneVerdict;
+    return doneResult;
   };
 
   readonly checkLoaded: UnitChecker = async (name, observation) => {
     const { unit } = observation;
-    if (unit?.currentState === 'inactive') return this.#unplacedVerdict(unit);
+    if (unit?.currentState === 'inactive') return this.#unplacedResult(unit);
     return this.checkStopped(name, observation);
   };
 
   readonly checkUnloaded: UnitChecker = async (_name, { unit }) => {
-    if (unit === undefined) return destroyedVerdict;
+    if (unit === undefined) return destroyedResult;
     if (unit.currentState !== 'inactive')
-      return waitingVerdict(`is still on ${await this.#describeMachine(unit)}`);
+      return waitingResult(`is still on ${await this.#describeMachine(unit)}`);
     await this.#printState(unit);
-    return doneVerdict;
+    return doneResult;
   };
 
   /** Checks that no machine still reports a state for a destroyed unit. */
   readonly checkGone: UnitChecker = async (_name, { states }) => {
     const [state] = states;
-    if (state === undefined) return doneVerdict;
-    return waitingVerdict(`is still on ${await this.#names.format(state.machineId)}`);
+    if (state === undefined) return doneResult;
+    return waitingResult(`is still on ${await this.#names.format(state.machineId)}`);
   };
 
   #timeInStateMs(name: string, state: string): number {
@@ -114,14 +114,14 @@ export class UnitCheckers {
     return now - (this.#stateSince.get(name)?.observedAt ?? now);
   }
 
-  async #unplacedVerdict({ name, machineId }: UnitView): Promise<Verdict> {
+  async #unplacedResult({ name, machineId }: UnitView): Promise<CheckResult> {
     if (machineId === undefined) {
       const reason = (await this.#fleet.explain(name))?.summary;
-      return waitingVerdict(
+      return waitingResult(
         `has no machine: ${reason ?? 'no machine matches, or no fleetd is scheduling units'}`,
       );
     }
-    return waitingVerdict(`has not been loaded by ${await this.#names.format(machineId)} yet`);
+    return waitingResult(`has not been loaded by ${await this.#names.format(machineId)} yet`);
   }
 
   async #printState(unit: UnitView): Promise<void> {
@@ -137,9 +137,9 @@ export class UnitCheckers {
   }
 }
 
-const destroyedVerdict: Verdict = { kind: 'failed', reason: 'was destroyed in the meantime' };
+const destroyedResult: CheckResult = { kind: 'failed', reason: 'was destroyed in the meantime' };
 
-function waitingVerdict(reason: string): Verdict {
+function waitingResult(reason: string): CheckResult {
   return { kind: 'waiting', reason };
 }
 

@@ -2,7 +2,7 @@
 // seconds, prints why each unit is not there yet.
 import type { UnitState } from '../../model/snapshot.js';
 import type { UnitView } from '../../model/views.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 
 /** A unit and its states, as of one poll. `unit` is undefined if the unit no longer exists. */
 export type UnitObservation = {
@@ -10,7 +10,7 @@ export type UnitObservation = {
   readonly states: readonly UnitState[];
 };
 
-export type Verdict =
+export type CheckResult =
   | { readonly kind: 'done' }
   | { readonly kind: 'failed'; readonly reason: string }
   /** `reason` completes a sentence that starts with "Unit x ". */
@@ -19,9 +19,9 @@ export type Verdict =
 export type UnitChecker = (
   name: string,
   observation: UnitObservation,
-) => Promise<Verdict> | Verdict;
+) => Promise<CheckResult> | CheckResult;
 
-export const doneVerdict: Verdict = { kind: 'done' };
+export const doneResult: CheckResult = { kind: 'done' };
 
 const pollIntervalMs = 250;
 /** The duration of one attempt, as counted by --block-attempts. */
@@ -33,7 +33,7 @@ const progressDelayMs = 5_000;
  * out, prints the reason and resolves to false.
  */
 export async function waitForUnits(
-  context: Context,
+  context: CommandContext,
   names: readonly string[],
   checker: UnitChecker,
 ): Promise<boolean> {
@@ -48,10 +48,10 @@ export async function waitForUnits(
     const waiting = new Map<string, string>();
     const getObservation = await observeUnits(fleet, pending);
     for (const name of pending) {
-      const verdict = await checker(name, getObservation(name));
-      if (verdict.kind === 'waiting') waiting.set(name, verdict.reason);
-      if (verdict.kind !== 'failed') continue;
-      stderr(`Unit ${name} ${verdict.reason}\n`);
+      const result = await checker(name, getObservation(name));
+      if (result.kind === 'waiting') waiting.set(name, result.reason);
+      if (result.kind !== 'failed') continue;
+      stderr(`Unit ${name} ${result.reason}\n`);
       isSuccess = false;
     }
     pending = [...waiting.keys()];
@@ -74,7 +74,7 @@ export async function waitForUnits(
 
 /** Fetches the current state of the units. For several units, it lists them all in one request. */
 async function observeUnits(
-  fleet: Context['fleet'],
+  fleet: CommandContext['fleet'],
   names: readonly string[],
 ): Promise<(name: string) => UnitObservation> {
   const [firstName = ''] = names;

@@ -5,10 +5,10 @@ import type { ClientTls } from '@corral/kit';
 import { Registry } from '../../registry/registry.js';
 import type { Flags } from '../cli/command-line.js';
 import type { Io } from '../cli/context.js';
-import type { Fleet } from '../drivers/fleet.js';
+import type { FleetDriver } from '../drivers/fleet.js';
 import { RegistryDriver } from '../drivers/registry-driver.js';
 
-export function connectRegistry(flags: Flags, io: Io, tls: Partial<ClientTls>): Fleet {
+export function connectRegistry(flags: Flags, io: Io, tls: Partial<ClientTls>): FleetDriver {
   const endpoints = (flags.given('endpoint') ?? defaultEndpoints).split(',');
   const trace = flags.isOn('debug') ? io.stderr : (): undefined => undefined;
   const timeoutMs = flags.number('request-timeout') * 1_000;

@@ -3,15 +3,15 @@
 import { createDialMap, dialVariable, readClientTls } from '@corral/kit';
 import type { ClientTls } from '@corral/kit';
 import { ApiDriver } from '../drivers/api-driver.js';
-import { ApiRequests } from '../../api/requests.js';
+import { FleetApiClient } from '../../api/requests.js';
 import type { ApiAddress } from '../../api/requests.js';
 import type { Flags } from '../cli/command-line.js';
 import type { Io } from '../cli/context.js';
-import type { Fleet } from '../drivers/fleet.js';
+import type { FleetDriver } from '../drivers/fleet.js';
 import type { Tunnel } from './tunnel.js';
 
 /** Connects with the driver that the flags select. Rejects with an explanation if the endpoint is invalid. */
-export async function connect(flags: Flags, io: Io, command: string): Promise<Fleet> {
+export async function connect(flags: Flags, io: Io, command: string): Promise<FleetDriver> {
   const [firstEndpoint = ''] = flags.text('endpoint').split(',');
   const url = parseEndpoint(firstEndpoint);
   const driver = selectDriver(flags, url);
@@ -35,8 +35,8 @@ export async function connect(flags: Flags, io: Io, command: string): Promise<Fl
             tls,
           };
   const acceptsStale = /^(list-|cat$)/.test(command);
-  const requests = new ApiRequests({ address, acceptsStale, trace });
-  return new ApiDriver(requests, io.signal, {
+  const client = new FleetApiClient({ address, acceptsStale, trace });
+  return new ApiDriver(client, io.signal, {
     onStale: (age) =>
       io.stderr(`WARNING: fleetd cannot reach etcd. This data is ${age} seconds old.\n`),
     onClose: () => tunnel?.close(),

@@ -2,7 +2,7 @@
 // keys and known hosts apply.
 import { createDialMap, dialVariable, parseNodeAddress } from '@corral/kit';
 import type { Flags } from '../cli/command-line.js';
-import type { Context } from '../cli/context.js';
+import type { CommandContext } from '../cli/context.js';
 
 /**
  * Runs ssh and resolves to its exit code. If `host` is a Corral node that runs as local processes,
@@ -10,7 +10,7 @@ import type { Context } from '../cli/context.js';
  * to 1.
  */
 export function runSsh(
-  { flags, environment, stderr, runProgram }: Context,
+  { flags, environment, stderr, runProgram }: CommandContext,
   host: string,
   ...sshArgs: readonly [remoteArgs: readonly string[], options?: readonly string[]]
 ): Promise<number> {

@@ -13,8 +13,8 @@ import { FleetError } from '../../model/errors.js';
 import type { NewUnit } from '../../registry/registry.js';
 import type { StartRequest, TargetState, UnitState } from '../../model/snapshot.js';
 import type { MachineView, UnitView } from '../../model/views.js';
-import type { BufferedResponse, ApiRequests } from '../../api/requests.js';
-import type { Fleet, ReportRequest } from './fleet.js';
+import type { BufferedResponse, FleetApiClient } from '../../api/requests.js';
+import type { FleetDriver, ReportRequest } from './fleet.js';
 
 export type ApiDriverEvents = {
   /** Called once, for the first response with stale data. `age` is in seconds. */
@@ -22,15 +22,15 @@ export type ApiDriverEvents = {
   readonly onClose: () => void;
 };
 
-export class ApiDriver implements Fleet {
-  readonly #requests: ApiRequests;
+export class ApiDriver implements FleetDriver {
+  readonly #client: FleetApiClient;
   readonly #signal: AbortSignal;
   readonly #events: ApiDriverEvents;
   #hasReportedStale = false;
 
   /** Aborting `signal` ends any log that is being followed. */
-  constructor(requests: ApiRequests, signal: AbortSignal, events: ApiDriverEvents) {
-    this.#requests = requests;
+  constructor(client: FleetApiClient, signal: AbortSignal, events: ApiDriverEvents) {
+    this.#client = client;
     this.#signal = signal;
     this.#events = events;
   }
@@ -40,7 +40,7 @@ export class ApiDriver implements Fleet {
   }
 
   async unit(name: string): Promise<UnitView | undefined> {
-    const response = await this.#requests.exchange('GET', unitPath(name));
+    const response = await this.#client.request('GET', unitPath(name));
     return isMissing(response) ? undefined : this.#parseResponse(response, unitFromJson);
   }
 
@@ -59,11 +59,11 @@ export class ApiDriver implements Fleet {
 
   async createUnit({ name, options, targetState: desiredState }: NewUnit): Promise<void> {
     const body = { desiredState, name, options };
-    this.#throwIfError(await this.#requests.exchange('PUT', unitPath(name), body));
+    this.#throwIfError(await this.#client.request('PUT', unitPath(name), body));
   }
 
   async setTargetState(name: string, desiredState: TargetState): Promise<boolean> {
-    const response = await this.#requests.exchange('PUT', unitPath(name), { desiredState, name });
+    const response = await this.#client.request('PUT', unitPath(name), { desiredState, name });
     // For an unknown unit, fleet takes this request as an attempt to create a unit without
     // contents, and responds with 409.
     if (isMissing(response) || response.status === 409) return false;
@@ -72,21 +72,21 @@ export class ApiDriver implements Fleet {
   }
 
   async requestStart(name: string, command: StartRequest['command']): Promise<boolean> {
-    const response = await this.#requests.exchange('POST', extensionPath(name, command));
+    const response = await this.#client.request('POST', extensionPath(name, command));
     if (isUnknownPath(response)) return false;
     this.#throwIfError(response);
     return true;
   }
 
   async destroyUnit(name: string): Promise<boolean> {
-    const response = await this.#requests.exchange('DELETE', unitPath(name));
+    const response = await this.#client.request('DELETE', unitPath(name));
     if (isMissing(response)) return false;
     this.#throwIfError(response);
     return true;
   }
 
   async explain(name: string): Promise<Explanation | undefined> {
-    const response = await this.#requests.exchange('GET', extensionPath(name, 'explain'));
+    const response = await this.#client.request('GET', extensionPath(name, 'explain'));
     return response.status === 404 ? undefined : this.#parseResponse(response, explanationFromJson);
   }
 
@@ -100,7 +100,7 @@ export class ApiDriver implements Fleet {
       query.set('follow', String(report.follow));
     }
     const path = `${extensionPath(unit, report.kind)}?${query.toString()}`;
-    const stream = await this.#requests.open('GET', path, { signal: this.#signal });
+    const stream = await this.#client.requestStream('GET', path, { signal: this.#signal });
     if (stream.statusCode === 200) return stream.setEncoding('utf8') as AsyncIterable<string>;
     const response = { status: stream.statusCode ?? 0, age: undefined, body: await text(stream) };
     if (!isUnknownPath(response)) this.#throwIfError(response);
@@ -108,7 +108,7 @@ export class ApiDriver implements Fleet {
   }
 
   close(): void {
-    this.#requests.close();
+    this.#client.close();
     this.#events.onClose();
   }
 
@@ -124,7 +124,7 @@ export class ApiDriver implements Fleet {
       const query = new URLSearchParams(filter);
       if (typeof token === 'string') query.set('nextPageToken', token);
       const path = `/fleet/v1/${resource}${query.size === 0 ? '' : `?${query.toString()}`}`;
-      const page = this.#parseResponse(await this.#requests.exchange('GET', path), asObject);
+      const page = this.#parseResponse(await this.#client.request('GET', path), asObject);
       const pageItems: unknown = page[field] ?? [];
       if (Array.isArray(pageItems))
         items.push(...pageItems.flatMap((item) => readItem(item) ?? []));
@@ -154,10 +154,7 @@ export class ApiDriver implements Fleet {
   }
 
   #apiError(description: string): FleetError {
-    return new FleetError(
-      'E_FLEET_API',
-      `fleetd at ${this.#requests.name} returned ${description}`,
-    );
+    return new FleetError('E_FLEET_API', `fleetd at ${this.#client.name} returned ${description}`);
   }
 }
 

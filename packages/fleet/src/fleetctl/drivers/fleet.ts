@@ -6,7 +6,7 @@ import type { StartRequest, TargetState, UnitState } from '../../model/snapshot.
 import type { MachineView, UnitView } from '../../model/views.js';
 
 /** On failure, every method rejects with an error whose message is meant for the user. */
-export interface Fleet {
+export interface FleetDriver {
   /** Lists all units, sorted by name. */
   units(): Promise<readonly UnitView[]>;
   unit(name: string): Promise<UnitView | undefined>;

@@ -8,9 +8,9 @@ import type { AddressInfo, Server } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { ClientError } from '@corral/etcd-client';
-import { createTestAuthority, hasOpenssl, refusingUrl } from '@corral/kit/testing';
+import { createTestAuthority, hasOpenssl, connectionRefusedUrl } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { ApiRequests } from '../../../src/api/requests.js';
+import { FleetApiClient } from '../../../src/api/requests.js';
 import { FleetctlFixture } from '../../support/fleetctl-fixture.js';
 import { fleetctl } from '../../support/fleetctl.js';
 import { useStore } from '../../support/store.js';
@@ -47,7 +47,7 @@ describe('endpoints', () => {
   });
 
   it('reports a refused connection to an HTTP endpoint', async () => {
-    const result = await fleetctl(['--endpoint', await refusingUrl(), 'list-units']);
+    const result = await fleetctl(['--endpoint', await connectionRefusedUrl(), 'list-units']);
 
     expect(result.stderr).toContain('connection refused. Is fleetd running there?');
   });
@@ -71,9 +71,9 @@ describe('endpoints', () => {
   it('fails with E_FLEET_API when the endpoint is unreachable', async () => {
     const address = { socketPath: `${fixture.dir}/none.sock` };
     const trace = (): void => undefined;
-    const requests = new ApiRequests({ address, acceptsStale: false, trace });
+    const requests = new FleetApiClient({ address, acceptsStale: false, trace });
 
-    await expect(requests.exchange('GET', '/')).rejects.toMatchObject({ code: 'E_FLEET_API' });
+    await expect(requests.request('GET', '/')).rejects.toMatchObject({ code: 'E_FLEET_API' });
   });
 
   it('rejects an unknown driver', async () => {

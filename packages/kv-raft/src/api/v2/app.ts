@@ -3,15 +3,15 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { errorMessage, pathForLog } from '@corral/kit';
 import type { Clock, Logger, FastPathRequest } from '@corral/kit';
-import { AuthChanges } from './auth/auth-changes.js';
-import { Gate, combineRootGates } from '../../auth/gate.js';
+import { AuthManager } from './auth/auth-changes.js';
+import { Authorizer, combineRootAuthorizers } from '../../auth/gate.js';
 import { BcryptHasher } from '../../auth/hasher.js';
 import type { PasswordHasher } from '../../auth/hasher.js';
-import { Passwords } from '../../auth/passwords.js';
+import { PasswordVerifier } from '../../auth/passwords.js';
 import type { Backend } from '../../member/common/backend.js';
 import type { MemberMetrics } from '../../member/common/member-metrics.js';
 import { handleAuth } from './auth/auth-routes.js';
-import { SuspiciousRequests } from './keys/suspicious-requests.js';
+import { RequestLinter } from './keys/suspicious-requests.js';
 import { unescape } from './encoding/form.js';
 import { HttpMetrics } from './http/http-metrics.js';
 import type { FastPathHandler } from './http/fast-path.js';
@@ -37,13 +37,13 @@ import { handleStatus } from './admin/status-routes.js';
 import type { V3Routes } from './http/v3-service.js';
 import { rejectOversizedHead } from './http/request-limits.js';
 import { noLimits } from '../../config/limits.js';
-import { isWatch } from './http/response-stream.js';
-import { Watches } from './keys/watches.js';
+import { isWatchResponse } from './http/response-stream.js';
+import { WatchManager } from './keys/watches.js';
 import type { RequestLimits } from '../../config/limits.js';
-import type { AuthRoutes } from './auth/auth-routes.js';
+import type { AuthRouteOptions } from './auth/auth-routes.js';
 import type { StatusOptions } from './admin/status-routes.js';
-import type { Profiling } from './admin/pprof-routes.js';
-import type { WatchReader } from './http/response-stream.js';
+import type { PprofHandler } from './admin/pprof-routes.js';
+import type { ResponseSink } from './http/response-stream.js';
 
 export type AppOptions = {
   readonly backend: Backend;
@@ -75,17 +75,17 @@ export function createApp(options: AppOptions): App {
 
 export class App implements FastPathHandler {
   readonly #options: AppOptions;
-  readonly #passwords: Passwords;
-  readonly #keys: KeysOptions;
-  readonly #auth: AuthRoutes;
-  readonly #status: StatusOptions;
+  readonly #passwords: PasswordVerifier;
+  readonly #keysOptions: KeysOptions;
+  readonly #authOptions: AuthRouteOptions;
+  readonly #statusOptions: StatusOptions;
   /**
    * Whether requests may use the fast path, which does not check headers. It is allowed only if v2
    * is served, CORS is off, and there is no limit on headers or URLs.
    */
   readonly #allowsFastPath: boolean;
   readonly #openResponses = new Set<ServerResponse>();
-  #profiling: Promise<Profiling> | undefined;
+  #profiling: Promise<PprofHandler> | undefined;
   /** The number of fast-path requests that await a response. */
   #pendingFastPathCount = 0;
   #isDraining = false;
@@ -96,30 +96,30 @@ export class App implements FastPathHandler {
     this.#options = options;
     const metrics = new HttpMetrics(options.metrics);
     const onOpen = (): void => metrics.recordWatch();
-    const watches = new Watches({ backend, clock, defer, openMax: limits.watches, onOpen });
+    const watches = new WatchManager({ backend, clock, defer, openMax: limits.watches, onOpen });
     const hasher = options.hasher ?? new BcryptHasher();
-    const passwords = new Passwords(hasher, () => backend.auth.revision);
-    const gate = new Gate(backend.auth, passwords);
-    const suspiciousRequests = new SuspiciousRequests({
+    const passwords = new PasswordVerifier(hasher, () => backend.auth.revision);
+    const gate = new Authorizer(backend.auth, passwords);
+    const requestLinter = new RequestLinter({
       strict: options.strictRequests === true,
       clock,
       logger,
     });
     this.#passwords = passwords;
     const largeResponses = new LargeResponses({ clock, defer });
-    this.#keys = { backend, clock, watches, largeResponses, gate, limits, suspiciousRequests };
-    this.#auth = { backend, gate, changes: new AuthChanges(backend, passwords), logger };
-    this.#status = {
+    this.#keysOptions = { backend, clock, watches, largeResponses, gate, limits, requestLinter };
+    this.#authOptions = { backend, gate, changes: new AuthManager(backend, passwords), logger };
+    this.#statusOptions = {
       backend,
-      gate: combineRootGates(gate, v3?.root),
+      gate: combineRootAuthorizers(gate, v3?.root),
       clock,
       commandLine,
       metrics,
       v3,
     };
-    const headLimits = limits.headBytes + limits.urlBytes + limits.headers;
+    const headLimitsSum = limits.headBytes + limits.urlBytes + limits.headers;
     this.#allowsFastPath =
-      options.servesV2 !== false && headLimits + options.corsOrigins.length === 0;
+      options.servesV2 !== false && headLimitsSum + options.corsOrigins.length === 0;
   }
 
   get isDraining(): boolean {
@@ -128,7 +128,9 @@ export class App implements FastPathHandler {
 
   /** The number of requests that await a response, excluding watches. */
   get pending(): number {
-    return this.#openResponses.size + this.#pendingFastPathCount + this.#keys.largeResponses.size;
+    return (
+      this.#openResponses.size + this.#pendingFastPathCount + this.#keysOptions.largeResponses.size
+    );
   }
 
   /** The number of requests that were rejected since `drain` was called. */
@@ -143,39 +145,40 @@ export class App implements FastPathHandler {
    */
   answer(
     request: FastPathRequest,
-    createReader: () => WatchReader,
+    createSink: () => ResponseSink,
   ): BufferedResponse | 'pieces' | Promise<BufferedResponse | 'pieces'> | undefined {
-    if (!this.#allowsFastPath || this.#isDraining || this.#keys.gate.enabled) return undefined;
+    if (!this.#allowsFastPath || this.#isDraining || this.#keysOptions.gate.enabled)
+      return undefined;
     const { method, url, body } = request;
     const target = parseTarget(url);
     if (target === undefined || cleanUrlPath(target.path) !== target.path) return undefined;
     const { path, query } = target;
     // A path such as "/v2/keysX" does not name a key.
     if (path.length > 8 && path[8] !== '/') return undefined;
-    if (body.length > formBytesLimit(this.#keys.limits)) return undefined;
+    if (body.length > formBytesLimit(this.#keysOptions.limits)) return undefined;
     const { clock } = this.#options;
     const receivedAt = clock.now();
-    this.#status.metrics.recordRequest(method);
+    this.#statusOptions.metrics.recordRequest(method);
     const deliver = (result: KeysResult): BufferedResponse | 'pieces' => {
-      const response = startStreaming(this.#keys, result, createReader);
+      const response = startStreaming(this.#keysOptions, result, createSink);
       // Exclude watches from the latency metrics: their duration does not reflect the server's speed.
       if ('watch' in result && response === undefined) return 'pieces';
       const { status = 200 } = response ?? {};
-      this.#status.metrics.recordResponse(method, status, clock.now() - receivedAt);
+      this.#statusOptions.metrics.recordResponse(method, status, clock.now() - receivedAt);
       return response ?? 'pieces';
     };
     try {
-      const result = executeKeysRequest(this.#keys, request, { method, path, query, body });
+      const result = executeKeysRequest(this.#keysOptions, request, { method, path, query, body });
       if (!(result instanceof Promise)) return deliver(result);
       this.#pendingFastPathCount += 1;
       return result
-        .catch((error: unknown) => this.#handleFailure(url, error))
+        .catch((error: unknown) => this.#toInternalError(url, error))
         .then((resolved) => {
           this.#pendingFastPathCount -= 1;
           return deliver(resolved);
         });
     } catch (error) {
-      return deliver(this.#handleFailure(url, error));
+      return deliver(this.#toInternalError(url, error));
     }
   }
 
@@ -188,13 +191,13 @@ export class App implements FastPathHandler {
       sendText(response, 400, ['Content-Type', plainTextType], '400 Bad Request');
       return;
     }
-    addCors(corsOrigins, request, response);
+    addCorsHeaders(corsOrigins, request, response);
     if (request.method === 'OPTIONS') {
       response.writeHead(200, ['Content-Length', '0']);
       response.end();
     } else if (this.#isDraining) {
       this.#rejectWhileDraining(request, response, target.path);
-    } else if (!rejectOversizedHead(this.#keys.limits, backend, request, response)) {
+    } else if (!rejectOversizedHead(this.#keysOptions.limits, backend, request, response)) {
       this.#openResponses.add(response);
       this.#route(request, response, target)
         .catch((error: unknown) => this.#onError(request, response, error))
@@ -211,7 +214,7 @@ export class App implements FastPathHandler {
   }
 
   endWatches(): void {
-    this.#keys.watches.close();
+    this.#keysOptions.watches.close();
   }
 
   /** Stops the password hashing worker. */
@@ -222,11 +225,15 @@ export class App implements FastPathHandler {
   #recordMetrics({ method = '' }: IncomingMessage, response: ServerResponse): void {
     const { clock } = this.#options;
     const receivedAt = clock.now();
-    this.#status.metrics.recordRequest(method);
+    this.#statusOptions.metrics.recordRequest(method);
     response.once('finish', () => {
       // Exclude watches from the latency metrics: their duration does not reflect the server's speed.
-      if (isWatch(response)) return;
-      this.#status.metrics.recordResponse(method, response.statusCode, clock.now() - receivedAt);
+      if (isWatchResponse(response)) return;
+      this.#statusOptions.metrics.recordResponse(
+        method,
+        response.statusCode,
+        clock.now() - receivedAt,
+      );
     });
   }
 
@@ -242,12 +249,12 @@ export class App implements FastPathHandler {
     } else if (!servesV2 && path.startsWith('/v2/')) {
       sendPlainError(response, 404, '404 page not found\n');
     } else if (path === '/v2/keys' || path.startsWith('/v2/keys/')) {
-      await handleKeys(this.#keys, request, response, path, query);
+      await handleKeys(this.#keysOptions, request, response, path, query);
     } else if (path === '/v2/members' || path.startsWith('/v2/members/')) {
-      await handleMembers(this.#status, request, response, path);
+      await handleMembers(this.#statusOptions, request, response, path);
     } else if (
       path.startsWith('/v2/auth/') &&
-      (await handleAuth(this.#auth, request, response, path))
+      (await handleAuth(this.#authOptions, request, response, path))
     ) {
       return;
     } else if (v3?.gateway !== undefined && /^\/v3(beta)?\//.test(path)) {
@@ -255,15 +262,15 @@ export class App implements FastPathHandler {
     } else if (profiling && path.startsWith('/debug/pprof/')) {
       this.#profiling ??= this.#loadProfiling();
       await (await this.#profiling).handle(request, response, path, query);
-    } else if (!(await handleStatus(this.#status, request, response, path, query))) {
+    } else if (!(await handleStatus(this.#statusOptions, request, response, path, query))) {
       sendPlainError(response, 404, '404 page not found\n');
     }
   }
 
   /** Imports the profiling routes on first use, because normal operation does not need them. */
-  async #loadProfiling(): Promise<Profiling> {
-    const { Profiling } = await import('./admin/pprof-routes.js');
-    return new Profiling(this.#status);
+  async #loadProfiling(): Promise<PprofHandler> {
+    const { PprofHandler } = await import('./admin/pprof-routes.js');
+    return new PprofHandler(this.#statusOptions);
   }
 
   #rejectWhileDraining({ method }: IncomingMessage, response: ServerResponse, path: string): void {
@@ -282,12 +289,12 @@ export class App implements FastPathHandler {
       this.#options.logger.debug('a client disconnected in the middle of a request', { path });
       return;
     }
-    const errorResponse = this.#handleFailure(request.url, error);
+    const errorResponse = this.#toInternalError(request.url, error);
     if (!response.headersSent) send(response, errorResponse);
     else response.destroy();
   }
 
-  #handleFailure(url: string | undefined, error: unknown): BufferedResponse {
+  #toInternalError(url: string | undefined, error: unknown): BufferedResponse {
     const { logger } = this.#options;
     logger.error('a request failed', { path: pathForLog(url), error: errorMessage(error) });
     return internalErrorResponse();
@@ -375,7 +382,7 @@ function encodePath(path: string): string {
   });
 }
 
-function addCors(
+function addCorsHeaders(
   origins: readonly string[],
   request: IncomingMessage,
   response: ServerResponse,

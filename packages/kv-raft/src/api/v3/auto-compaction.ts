@@ -13,7 +13,7 @@ const hourMs = 3_600_000;
 const revisionCheckIntervalMs = 300_000;
 
 /** Decides at each check whether to compact, and to which revision. */
-interface Schedule {
+interface CompactionSchedule {
   readonly checkIntervalMs: number;
   check(currentRevision: number, mayCompact: boolean): number | undefined;
   /** Called when the revision that `check` returned has been compacted. */
@@ -21,7 +21,7 @@ interface Schedule {
 }
 
 /** The store whose revision history is compacted. */
-export interface History {
+export interface CompactionTarget {
   /** The current revision. */
   readonly revision: number;
   /** Whether this member is the leader. Only the leader compacts. */
@@ -29,7 +29,7 @@ export interface History {
   compact(revision: number): Promise<unknown>;
 }
 
-export function memberHistory(member: V3Member): History {
+export function compactionTargetOf(member: V3Member): CompactionTarget {
   return {
     get revision() {
       return member.machine.store.revision;
@@ -43,18 +43,18 @@ export function memberHistory(member: V3Member): History {
 }
 
 export class AutoCompactor {
-  readonly #history: History;
+  readonly #target: CompactionTarget;
   readonly #logger: Logger;
-  readonly #schedule: Schedule;
+  readonly #schedule: CompactionSchedule;
   readonly #timer: { cancel(): void };
   #isCompacting = false;
 
-  constructor(history: History, config: AutoCompaction, clock: Clock, logger: Logger) {
-    this.#history = history;
+  constructor(target: CompactionTarget, config: AutoCompaction, clock: Clock, logger: Logger) {
+    this.#target = target;
     this.#logger = logger;
     this.#schedule =
       config.mode === 'periodic'
-        ? new PeriodicSchedule(config.periodMs, clock, history.revision)
+        ? new PeriodicSchedule(config.periodMs, clock, target.revision)
         : new RevisionSchedule(config.revisions);
     this.#timer = clock.every(this.#schedule.checkIntervalMs, () => void this.#check(), {
       background: true,
@@ -66,13 +66,13 @@ export class AutoCompactor {
   }
 
   async #check(): Promise<void> {
-    const history = this.#history;
-    const mayCompact = history.isLeader && !this.#isCompacting;
-    const revision = this.#schedule.check(history.revision, mayCompact);
+    const target = this.#target;
+    const mayCompact = target.isLeader && !this.#isCompacting;
+    const revision = this.#schedule.check(target.revision, mayCompact);
     if (revision === undefined) return;
     this.#isCompacting = true;
     try {
-      await history.compact(revision);
+      await target.compact(revision);
       this.#logger.info('compacted the history', { revision });
       this.#schedule.markCompacted();
     } catch (error) {
@@ -88,7 +88,7 @@ export class AutoCompactor {
  * Compacts revisions that are older than the retention period. It runs once per period or once per
  * hour, whichever is more often, and samples the revision ten times between runs.
  */
-class PeriodicSchedule implements Schedule {
+class PeriodicSchedule implements CompactionSchedule {
   readonly checkIntervalMs: number;
   readonly #clock: Clock;
   readonly #compactIntervalMs: number;
@@ -129,7 +129,7 @@ class PeriodicSchedule implements Schedule {
   }
 }
 
-class RevisionSchedule implements Schedule {
+class RevisionSchedule implements CompactionSchedule {
   readonly checkIntervalMs = revisionCheckIntervalMs;
   readonly #retention: number;
   #requestedRevision = 0;

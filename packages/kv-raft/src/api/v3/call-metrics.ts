@@ -2,7 +2,7 @@
 import { rpcs } from '@corral/etcd3';
 import type { CallObserver, Metadata } from '@corral/grpc';
 import { grpcStatus } from '@corral/grpc';
-import { Counter, DurationHistogram, renderFamily } from '@corral/kit';
+import { Counter, DurationHistogram, renderMetricFamily } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
 /** gRPC's names for its status codes. */
@@ -146,7 +146,7 @@ export class CallMetrics {
         return count === 0 ? [] : [[labels, count] as const];
       }),
     );
-    return renderFamily('etcd_server_client_requests_total', 'counter', samples);
+    return renderMetricFamily('etcd_server_client_requests_total', 'counter', samples);
   }
 
   #getLabels(path: string): string {

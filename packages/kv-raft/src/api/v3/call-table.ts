@@ -2,9 +2,9 @@
 // explicitly, so that "Go to definition" finds its implementation. gRPC and the JSON gateway both
 // serve this table, and run each call through `Admission`.
 import type { Prng } from '@corral/kit';
-import type { Passwords } from '../../auth/passwords.js';
+import type { PasswordVerifier } from '../../auth/passwords.js';
 import { authCalls } from './calls/auth-calls.js';
-import type { Calls } from './calls/calls.js';
+import type { CallTable } from './calls/calls.js';
 import { clusterCalls } from './calls/cluster-calls.js';
 import { kvCalls } from './calls/kv-calls.js';
 import { keepAliveCall, leaseCalls } from './calls/lease-calls.js';
@@ -12,30 +12,30 @@ import type { LeaseManager } from './calls/lease-manager.js';
 import { maintenanceCalls } from './calls/maintenance-calls.js';
 import { SnapshotStream } from './calls/snapshot-call.js';
 import type { V3Member } from './calls/v3-member.js';
-import type { Watches } from './calls/watches.js';
-import type { WebTokens } from './calls/jwt.js';
+import type { WatchRegistry } from './calls/watches.js';
+import type { JwtProvider } from './calls/jwt.js';
 import { ObserveStream } from './locks/observe-call.js';
 import { electionCalls, lockCalls } from './locks/queue-calls.js';
-import { Queue } from './locks/queue.js';
-import type { QueueDependencies } from './locks/queue.js';
+import { LockQueue } from './locks/queue.js';
+import type { LockQueueDependencies } from './locks/queue.js';
 
 export type CallDependencies = {
   readonly member: V3Member;
-  readonly watches: Watches;
+  readonly watches: WatchRegistry;
   readonly leaseManager: LeaseManager;
-  readonly passwords: Passwords;
-  readonly webTokens: WebTokens | undefined;
+  readonly passwords: PasswordVerifier;
+  readonly jwtProvider: JwtProvider | undefined;
   readonly prng: Prng;
   readonly electionMs: number;
 };
 
-export function createCallTable(dependencies: CallDependencies): Calls {
+export function createCallTable(dependencies: CallDependencies): CallTable {
   const { member, watches, leaseManager, prng, electionMs } = dependencies;
   const kv = kvCalls(member);
   const leases = leaseCalls(member, {
     prng,
     ttlMin: Math.ceil((1.5 * electionMs) / 1000),
-    catchUp: () => leaseManager.catchUp(),
+    readBarrier: () => leaseManager.readBarrier(),
   });
   const queueDependencies = { member, kv, leases, watches };
   return {
@@ -44,7 +44,7 @@ export function createCallTable(dependencies: CallDependencies): Calls {
       watch: (client, caller) => watches.open(client, caller),
       leaseKeepAlive: keepAliveCall(member, leaseManager),
       snapshot(client, caller) {
-        member.callers.requireRoot(caller);
+        member.authenticator.requireRoot(caller);
         return new SnapshotStream(member, client);
       },
       observe: (client, caller) => new ObserveStream(queueDependencies, client, caller),
@@ -53,14 +53,14 @@ export function createCallTable(dependencies: CallDependencies): Calls {
 }
 
 function unaryCalls(
-  { passwords, webTokens }: CallDependencies,
-  queueDependencies: QueueDependencies,
-): Calls['unary'] {
+  { passwords, jwtProvider }: CallDependencies,
+  queueDependencies: LockQueueDependencies,
+): CallTable['unary'] {
   const { member, kv, leases } = queueDependencies;
   const cluster = clusterCalls(member);
   const maintenance = maintenanceCalls(member);
-  const auth = authCalls(member, passwords, webTokens);
-  const queue = new Queue(queueDependencies);
+  const auth = authCalls(member, passwords, jwtProvider);
+  const queue = new LockQueue(queueDependencies);
   const locks = lockCalls(queueDependencies, queue);
   const elections = electionCalls(queueDependencies, queue);
   return {

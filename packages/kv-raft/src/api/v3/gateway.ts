@@ -15,9 +15,9 @@ import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { CallObserver } from '@corral/grpc';
 import { isWebSocketRequest } from '@corral/kit';
 import type { Admission } from './calls/admission.js';
-import type { Calls, StreamCall, UnaryCall } from './calls/calls.js';
+import type { CallTable, StreamCall, UnaryCall } from './calls/calls.js';
 import type { Caller } from './calls/callers.js';
-import { onClientGone } from '../v2/http/client-gone.js';
+import { onClientDisconnect } from '../v2/http/client-gone.js';
 import { sendFailure } from './json-body-writer.js';
 import type { JsonBodyWriter } from './json-body-writer.js';
 import { JsonStream } from './json-stream.js';
@@ -42,8 +42,8 @@ export type Gateway = (
  * started. `bytesMax` limits the size of a request message.
  */
 export function createGateway(
-  { calls, admission }: { readonly calls: Calls; readonly admission: Admission },
-  bodies: JsonBodyWriter,
+  { calls, admission }: { readonly calls: CallTable; readonly admission: Admission },
+  bodyWriter: JsonBodyWriter,
   onError: OnError,
   bytesMax: number,
   observe?: (path: string) => CallObserver,
@@ -88,7 +88,7 @@ export function createGateway(
         serveStream(
           request,
           response,
-          { rpc, open, singleRequest, bodies, bytesMax },
+          { rpc, open, singleRequest, bodyWriter, bytesMax },
           recordFailure,
         );
         return;
@@ -98,14 +98,14 @@ export function createGateway(
       if (bytes.length > bytesMax) throw tooLargeError(bytes.length, bytesMax);
       const caller = toCaller(request);
       const result = admission.call(name, unary, message, bytes, caller);
-      onClientGone(request, response, () => {
+      onClientDisconnect(request, response, () => {
         // The client has disconnected, so cancel the call if it has registered an `onCancel`
         // callback. Calls that may take long, such as Lock, do that.
         if (response.writableFinished || caller.onCancel === undefined) return;
         caller.onCancel();
         response.destroy();
       });
-      await bodies.sendResponse(response, rpc.response, await result);
+      await bodyWriter.sendResponse(response, rpc.response, await result);
     } catch (error) {
       const failure = recordFailure(error);
       if (response.headersSent) response.destroy();
@@ -176,19 +176,19 @@ function serveStream(
     rpc,
     open,
     singleRequest,
-    bodies,
+    bodyWriter,
     bytesMax,
   }: {
     readonly rpc: AnyRpc;
     readonly open: AnyStream;
     /** The request of a server-streaming call. If it is set, the body has already been read. */
     readonly singleRequest: object | undefined;
-    readonly bodies: JsonBodyWriter;
+    readonly bodyWriter: JsonBodyWriter;
     readonly bytesMax: number;
   },
   toFailure: (error: unknown) => Failure,
 ): void {
-  const responses = new JsonStream(response, rpc.response, bodies, toFailure, () =>
+  const responses = new JsonStream(response, rpc.response, bodyWriter, toFailure, () =>
     stream.resume?.(),
   );
   const stream = open(responses, toCaller(request));
@@ -230,7 +230,7 @@ function serveStream(
       stream.onHalfClose?.();
     });
   });
-  onClientGone(request, response, () => {
+  onClientDisconnect(request, response, () => {
     stream.onClose?.();
     response.destroy();
   });

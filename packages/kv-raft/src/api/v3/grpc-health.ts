@@ -3,7 +3,7 @@
 import { MessageType, inner, list, text, uint } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Method } from '@corral/grpc';
-import type { Watches } from './calls/watches.js';
+import type { WatchRegistry } from './calls/watches.js';
 
 const checkRequest = new MessageType('HealthCheckRequest', { service: text(1) });
 const checkResponse = new MessageType('HealthCheckResponse', { status: uint(1) });
@@ -25,7 +25,7 @@ function isKnownService(request: Buffer): boolean {
  * Creates the methods of the health service. Each Watch stream is passed to `register`, so that it
  * is ended on shutdown. `register` returns a function that unregisters the stream.
  */
-export function healthMethods(register: Watches['register']): Map<string, Method> {
+export function healthMethods(register: WatchRegistry['register']): Map<string, Method> {
   return new Map<string, Method>([
     [
       '/grpc.health.v1.Health/Check',

@@ -2,12 +2,12 @@
 import { WireError, rpcs } from '@corral/etcd3';
 import type { Rpc, RpcName } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
-import type { Method, Services, StreamMethod, UnaryMethod } from '@corral/grpc';
+import type { Method, MethodsByPath, StreamMethod, UnaryMethod } from '@corral/grpc';
 import type { Admission } from './calls/admission.js';
-import type { Calls, StreamCall, UnaryCall } from './calls/calls.js';
+import type { CallTable, StreamCall, UnaryCall } from './calls/calls.js';
 import { whenDone } from './machine/scheduler.js';
-import type { Encoded, MessageEncoder } from './message-encoder.js';
-import { Outbox } from './outbox.js';
+import type { EncodedMessage, MessageEncoder } from './message-encoder.js';
+import { SendQueue } from './outbox.js';
 
 type AnyRpc = Rpc<object, object>;
 // These types erase the message types. At run time, each call gets the request type that `rpcs`
@@ -17,14 +17,17 @@ type AnyStream = StreamCall<object, object>;
 type NamedCalls<Call> = [RpcName, Call][];
 
 export type ServiceDependencies = {
-  readonly calls: Calls;
+  readonly calls: CallTable;
   readonly admission: Admission;
   readonly encoder: MessageEncoder;
   readonly onError: (error: unknown, path: string) => void;
 };
 
 /** Builds the table of gRPC methods from the v3 calls and `extraServices`, which are not part of etcd's API. */
-export function grpcServices(dependencies: ServiceDependencies, extraServices: Services): Services {
+export function grpcServices(
+  dependencies: ServiceDependencies,
+  extraServices: MethodsByPath,
+): MethodsByPath {
   const services = new Map<string, Method>(extraServices);
   for (const [name, call] of Object.entries(dependencies.calls.unary) as NamedCalls<AnyUnary>) {
     services.set(rpcs[name].path, unaryMethod(name, call, dependencies));
@@ -61,7 +64,7 @@ function streamMethod(
 ): StreamMethod {
   const rpc: AnyRpc = rpcs[name];
   const { path, request, streams } = rpc;
-  const encode = (response: object): Encoded | Promise<Encoded> =>
+  const encode = (response: object): EncodedMessage | Promise<EncodedMessage> =>
     name === 'watch'
       ? encoder.encodeWatchResponse(response)
       : encoder.encode(rpc.response, response);
@@ -76,14 +79,14 @@ function streamMethod(
         call.fail(grpcStatus.internal, 'internal error');
       };
       const resume = (): void => stream.resume?.();
-      const outbox = new Outbox<object>(
+      const sendQueue = new SendQueue<object>(
         (response) => whenDone(encode(response), (message) => call.send(message)),
         resume,
         fail,
       );
       const client = {
-        send: (response: object) => outbox.send(response),
-        end: () => outbox.end(() => call.end()),
+        send: (response: object) => sendQueue.send(response),
+        end: () => sendQueue.end(() => call.end()),
         fail,
       };
       const stream = admission.open(name, open, client, call);
@@ -95,7 +98,7 @@ function streamMethod(
         );
       };
       call.onDrain = () => {
-        if (!outbox.isBusy) resume();
+        if (!sendQueue.isBusy) resume();
       };
       call.onHalfClose = () => {
         if (hasRequest || streams === 'both') stream.onHalfClose?.();

@@ -1,17 +1,17 @@
 // The health endpoints of etcd 3.5 (etcdhttp/health.go): /health in JSON, and /livez and /readyz as
 // lists of checks.
-import { Counter, errorMessage, renderFamily } from '@corral/kit';
+import { Counter, errorMessage, renderMetricFamily } from '@corral/kit';
 import type { HealthResult } from '../v2/http/v3-service.js';
 import { alarmKind, alarmName } from './machine/alarms.js';
 import type { V3Member } from './calls/v3-member.js';
 
-type Check = () => Promise<void> | void;
+type HealthCheck = () => Promise<void> | void;
 
-export class Health {
+export class HealthChecker {
   readonly #member: V3Member;
   /** Checks by path, then by name. */
-  readonly #checksByPath: ReadonlyMap<string, ReadonlyMap<string, Check>>;
-  readonly #runs = new Counter('etcd_server_healthchecks_total');
+  readonly #checksByPath: ReadonlyMap<string, ReadonlyMap<string, HealthCheck>>;
+  readonly #runCounter = new Counter('etcd_server_healthchecks_total');
   /**
    * The latest result of each check, keyed by its metric labels. The value is 1 if the check
    * passed, otherwise 0.
@@ -21,22 +21,22 @@ export class Health {
   constructor(member: V3Member) {
     this.#member = member;
     // This check always passes, because a member that can respond can also read its local state.
-    const localRead = ['serializable_read', () => undefined] as const;
-    const noCorruption = (): void => {
+    const serializableReadCheck = ['serializable_read', () => undefined] as const;
+    const checkNoCorruption = (): void => {
       if (member.machine.alarms.has(alarmKind.corrupt)) throw new Error('alarm activated: CORRUPT');
     };
-    const isVoter = (): void => {
+    const checkNotLearner = (): void => {
       if (member.backend.isLearner) throw new Error('not supported for learner');
     };
     this.#checksByPath = new Map([
-      ['/livez', new Map<string, Check>([localRead])],
+      ['/livez', new Map<string, HealthCheck>([serializableReadCheck])],
       [
         '/readyz',
-        new Map<string, Check>([
-          ['data_corruption', noCorruption],
-          localRead,
-          ['linearizable_read', () => member.catchUp()],
-          ['non_learner', isVoter],
+        new Map<string, HealthCheck>([
+          ['data_corruption', checkNoCorruption],
+          serializableReadCheck,
+          ['linearizable_read', () => member.readBarrier()],
+          ['non_learner', checkNotLearner],
         ]),
       ],
     ]);
@@ -59,8 +59,8 @@ export class Health {
 
   render(): string[] {
     return [
-      ...renderFamily('etcd_server_healthcheck', 'gauge', [...this.#lastResults]),
-      ...this.#runs.render(),
+      ...renderMetricFamily('etcd_server_healthcheck', 'gauge', [...this.#lastResults]),
+      ...this.#runCounter.render(),
     ];
   }
 
@@ -82,7 +82,7 @@ export class Health {
     // no requests before that.
     if (backend.raft.leaderId === undefined || !backend.isPublished) return 'RAFT NO LEADER';
     try {
-      await this.#member.catchUp();
+      await this.#member.readBarrier();
       return '';
     } catch (error) {
       return `RANGE ERROR:${errorMessage(error)}`;
@@ -91,7 +91,7 @@ export class Health {
 
   async #runAll(
     type: string,
-    checks: readonly (readonly [string, Check])[],
+    checks: readonly (readonly [string, HealthCheck])[],
     isVerbose: boolean,
   ): Promise<HealthResult> {
     const lines: string[] = [];
@@ -113,6 +113,8 @@ export class Health {
 
   #recordResult(type: string, name: string, hasPassed: boolean): void {
     this.#lastResults.set(`name="${name}",type="${type}"`, hasPassed ? 1 : 0);
-    this.#runs.add(`name="${name}",status="${hasPassed ? 'success' : 'error'}",type="${type}"`);
+    this.#runCounter.add(
+      `name="${name}",status="${hasPassed ? 'success' : 'error'}",type="${type}"`,
+    );
   }
 }

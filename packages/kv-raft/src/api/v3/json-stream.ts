@@ -5,18 +5,18 @@ import type { Failure, MessageType } from '@corral/etcd3';
 import type { StreamClient } from './calls/calls.js';
 import { writeOkHead, sendStreamFailure } from './json-body-writer.js';
 import type { JsonBodyWriter } from './json-body-writer.js';
-import { Outbox } from './outbox.js';
+import { SendQueue } from './outbox.js';
 
 export class JsonStream implements StreamClient<object> {
   readonly #response: ServerResponse;
   readonly #toFailure: (error: unknown) => Failure;
-  readonly #outbox: Outbox<object>;
+  readonly #sendQueue: SendQueue<object>;
 
   /** `resume` is called when the client can take messages again. */
   constructor(
     response: ServerResponse,
     type: MessageType<object>,
-    bodies: JsonBodyWriter,
+    bodyWriter: JsonBodyWriter,
     toFailure: (error: unknown) => Failure,
     resume: () => void,
   ) {
@@ -25,16 +25,16 @@ export class JsonStream implements StreamClient<object> {
     const write = (message: object): boolean | Promise<boolean> => {
       if (response.writableEnded) return false;
       this.#ensureHead();
-      return bodies.sendStreamMessage(response, type, message);
+      return bodyWriter.sendStreamMessage(response, type, message);
     };
-    this.#outbox = new Outbox(write, resume, (error) => this.fail(error));
+    this.#sendQueue = new SendQueue(write, resume, (error) => this.fail(error));
     response.on('drain', () => {
-      if (!this.#outbox.isBusy) resume();
+      if (!this.#sendQueue.isBusy) resume();
     });
   }
 
   send(message: object): boolean {
-    return this.#outbox.send(message);
+    return this.#sendQueue.send(message);
   }
 
   end(): void {
@@ -60,7 +60,7 @@ export class JsonStream implements StreamClient<object> {
 
   /** Calls `finish` after the queued messages are sent, unless the response has ended by then. */
   #end(finish: () => void): void {
-    this.#outbox.end(() => {
+    this.#sendQueue.end(() => {
       if (!this.#response.writableEnded) finish();
     });
   }

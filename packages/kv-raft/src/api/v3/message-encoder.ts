@@ -4,7 +4,7 @@ import { rpcs } from '@corral/etcd3';
 import type { LongMessage, MessageType, Sparse, WatchResponse } from '@corral/etcd3';
 import type { Scheduler } from './machine/scheduler.js';
 
-export type Encoded = Uint8Array | LongMessage;
+export type EncodedMessage = Uint8Array | LongMessage;
 type WaitingClient = Parameters<Scheduler['run']>[1];
 type EncodedEvents = { readonly revision: number; readonly term: number; readonly bytes: Buffer };
 
@@ -25,16 +25,18 @@ export class MessageEncoder {
     type: MessageType<Message>,
     message: Sparse<Message>,
     client?: WaitingClient,
-  ): Encoded | Promise<Encoded> {
+  ): EncodedMessage | Promise<EncodedMessage> {
     const parts = type.encodeInParts(message);
-    return parts === undefined ? type.encode(message) : this.#scheduler.run<Encoded>(parts, client);
+    return parts === undefined
+      ? type.encode(message)
+      : this.#scheduler.run<EncodedMessage>(parts, client);
   }
 
   /**
    * Encodes a watch response. Watchers with the same options share one array of events, so its
    * encoding is cached unless it is large.
    */
-  encodeWatchResponse(response: Sparse<WatchResponse>): Encoded | Promise<Encoded> {
+  encodeWatchResponse(response: Sparse<WatchResponse>): EncodedMessage | Promise<EncodedMessage> {
     const { header, watchId = 0, events, fragment } = response;
     if (events === undefined || fragment === true) return this.encode(watchResponse, response);
     const revision = header?.revision ?? 0;
@@ -42,7 +44,7 @@ export class MessageEncoder {
     let cached = encodedEventsCache.get(events);
     if (cached?.revision !== revision || cached.term !== term) {
       const parts = watchResponse.encodeInParts(response);
-      if (parts !== undefined) return this.#scheduler.run<Encoded>(parts);
+      if (parts !== undefined) return this.#scheduler.run<EncodedMessage>(parts);
       cached = { revision, term, bytes: watchResponse.encode({ header, events }) };
       encodedEventsCache.set(events, cached);
     }

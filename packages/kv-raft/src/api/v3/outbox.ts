@@ -1,7 +1,7 @@
 // Keeps the messages of a stream in order, even though a large one takes several event-loop
 // iterations to send.
 
-export class Outbox<Message> {
+export class SendQueue<Message> {
   readonly #write: (message: Message) => boolean | Promise<boolean>;
   readonly #onReady: () => void;
   readonly #onError: (error: unknown) => void;

@@ -1,15 +1,15 @@
 // Authorizes requests outside the v3 API against the v3 users, by HTTP Basic auth or client
 // certificate.
 import type { AuthStore } from '@corral/mvcc';
-import { parseBasic } from '../../auth/basic.js';
-import type { Decision, RootGate, Sender } from '../../auth/gate.js';
-import type { Passwords } from '../../auth/passwords.js';
+import { parseBasicAuth } from '../../auth/basic.js';
+import type { AuthDecision, RootAuthorizer, RequestOrigin } from '../../auth/gate.js';
+import type { PasswordVerifier } from '../../auth/passwords.js';
 
-export class V3RootGate implements RootGate {
+export class V3RootGate implements RootAuthorizer {
   readonly #auth: AuthStore;
-  readonly #passwords: Passwords;
+  readonly #passwords: PasswordVerifier;
 
-  constructor(auth: AuthStore, passwords: Passwords) {
+  constructor(auth: AuthStore, passwords: PasswordVerifier) {
     this.#auth = auth;
     this.#passwords = passwords;
   }
@@ -18,10 +18,13 @@ export class V3RootGate implements RootGate {
     return this.#auth.enabled;
   }
 
-  async isRoot(authorization: string | undefined, sender: Sender = {}): Promise<Decision> {
+  async isRoot(
+    authorization: string | undefined,
+    sender: RequestOrigin = {},
+  ): Promise<AuthDecision> {
     if (!this.enabled) return 'allowed';
     if (authorization === undefined || authorization === '') return this.#decide(sender.commonName);
-    const credentials = parseBasic(authorization);
+    const credentials = parseBasicAuth(authorization);
     if (credentials === undefined) return 'refused';
     const currentHash = (): string | undefined => {
       const user = this.#auth.user(credentials.name);
@@ -36,7 +39,7 @@ export class V3RootGate implements RootGate {
       : 'refused';
   }
 
-  #decide(name = ''): Decision {
+  #decide(name = ''): AuthDecision {
     const rejection = this.#auth.refusalOfRoot({ name, revision: this.#auth.revision });
     return rejection === undefined ? 'allowed' : 'refused';
   }

@@ -1,14 +1,15 @@
 // Metrics of the v3 store, under the names that etcd's dashboards and alerts use. Both the 3.4 and
 // the 3.5 names are exported.
-import { renderFamily } from '@corral/kit';
+import { renderMetricFamily } from '@corral/kit';
 import { features } from '../../config/features.js';
 import type { V3Member } from './calls/v3-member.js';
 import type { WatchStats } from './calls/watches.js';
 
 export function renderStoreMetrics(member: V3Member, watches: WatchStats): string[] {
-  const { backend, counts, limits, databaseBytes, databaseBytesInUse, machine, times } = member;
+  const { backend, counters, limits, databaseBytes, databaseBytesInUse, machine, durations } =
+    member;
   const { store } = machine;
-  const gauges: Readonly<Record<string, number>> = {
+  const gaugeValues: Readonly<Record<string, number>> = {
     etcd_mvcc_db_total_size_in_bytes: databaseBytes,
     etcd_mvcc_db_total_size_in_use_in_bytes: databaseBytesInUse,
     etcd_debugging_mvcc_db_total_size_in_bytes: databaseBytes,
@@ -24,27 +25,27 @@ export function renderStoreMetrics(member: V3Member, watches: WatchStats): strin
     etcd_debugging_mvcc_pending_events_total: watches.pendingEvents,
     etcd_debugging_mvcc_total_put_size_in_bytes: store.putBytes,
     etcd_debugging_auth_revision: machine.auth.revision,
-    etcd_disk_defrag_inflight: times.activeDefragmentations > 0 ? 1 : 0,
+    etcd_disk_defrag_inflight: durations.activeDefragmentations > 0 ? 1 : 0,
   };
-  const counters: Readonly<Record<string, number>> = {
-    ...withDebuggingAlias('put_total', counts.puts),
-    ...withDebuggingAlias('range_total', counts.ranges),
-    ...withDebuggingAlias('delete_total', counts.deletions),
-    ...withDebuggingAlias('txn_total', counts.transactions),
-    etcd_debugging_mvcc_events_total: counts.events,
-    etcd_debugging_lease_granted_total: counts.leasesGranted,
-    etcd_debugging_lease_renewed_total: counts.leasesRenewed,
-    etcd_debugging_lease_revoked_total: counts.leasesRevoked,
-    etcd_debugging_server_lease_expired_total: counts.leasesExpired,
+  const counterValues: Readonly<Record<string, number>> = {
+    ...withDebuggingAlias('put_total', counters.puts),
+    ...withDebuggingAlias('range_total', counters.ranges),
+    ...withDebuggingAlias('delete_total', counters.deletions),
+    ...withDebuggingAlias('txn_total', counters.transactions),
+    etcd_debugging_mvcc_events_total: counters.events,
+    etcd_debugging_lease_granted_total: counters.leasesGranted,
+    etcd_debugging_lease_renewed_total: counters.leasesRenewed,
+    etcd_debugging_lease_revoked_total: counters.leasesRevoked,
+    etcd_debugging_server_lease_expired_total: counters.leasesExpired,
   };
   return [
-    ...Object.entries(gauges).flatMap(([name, value]) =>
-      renderFamily(name, 'gauge', [['', value]]),
+    ...Object.entries(gaugeValues).flatMap(([name, value]) =>
+      renderMetricFamily(name, 'gauge', [['', value]]),
     ),
-    ...Object.entries(counters).flatMap(([name, value]) =>
-      renderFamily(name, 'counter', [['', value]]),
+    ...Object.entries(counterValues).flatMap(([name, value]) =>
+      renderMetricFamily(name, 'counter', [['', value]]),
     ),
-    ...times.render(),
+    ...durations.render(),
   ];
 }
 
@@ -54,7 +55,7 @@ export function renderFeatures(enabled: ReadonlySet<string>): string[] {
     const labels = `name="${name}",stage="${stage.toUpperCase()}"`;
     return [labels, enabled.has(name) ? 1 : 0] as const;
   });
-  return renderFamily('etcd_server_feature_enabled', 'gauge', samples);
+  return renderMetricFamily('etcd_server_feature_enabled', 'gauge', samples);
 }
 
 function withDebuggingAlias(name: string, value: number): Readonly<Record<string, number>> {

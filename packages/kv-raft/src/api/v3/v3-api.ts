@@ -7,28 +7,28 @@ import type {
   HttpResponse,
   HttpRequest,
 } from '@corral/grpc';
-import { errorMessage, memoryConnection } from '@corral/kit';
+import { errorMessage, createMemoryConnection } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { PasswordHasher } from '../../auth/hasher.js';
-import { Passwords } from '../../auth/passwords.js';
+import { PasswordVerifier } from '../../auth/passwords.js';
 import type { Backend } from '../../member/common/backend.js';
 import type { V3Service } from '../v2/http/v3-service.js';
-import type { Failover } from '../../config/failover.js';
+import type { FailoverMode } from '../../config/failover.js';
 import type { V3Settings } from '../../config/v3-settings.js';
-import { AutoCompactor, memberHistory } from './auto-compaction.js';
+import { AutoCompactor, compactionTargetOf } from './auto-compaction.js';
 import { createCallTable } from './call-table.js';
 import { Admission } from './calls/admission.js';
-import { WebTokens } from './calls/jwt.js';
+import { JwtProvider } from './calls/jwt.js';
 import { CallMetrics } from './call-metrics.js';
 import { healthMethods } from './grpc-health.js';
 import { createGateway, rejectWhileDraining } from './gateway.js';
 import { grpcServices } from './grpc-services.js';
 import { JsonBodyWriter } from './json-body-writer.js';
 import { MessageEncoder } from './message-encoder.js';
-import { Health } from './health.js';
+import { HealthChecker } from './health.js';
 import { LeaseManager } from './calls/lease-manager.js';
 import { createSlowRequestLogger } from './calls/store-durations.js';
 import { renderFeatures, renderStoreMetrics } from './store-metrics.js';
@@ -37,7 +37,7 @@ import { V3RootGate } from './root-gate.js';
 import { V3Machine } from './machine/v3-machine.js';
 import type { V3MachineOptions } from './machine/v3-machine.js';
 import { V3Member } from './calls/v3-member.js';
-import { Watches } from './calls/watches.js';
+import { WatchRegistry } from './calls/watches.js';
 
 /** Headroom above the request size limit, because a message can be larger than the log entry it produces. */
 const grpcOverheadBytes = 512 * 1024;
@@ -46,7 +46,7 @@ export type V3ApiOptions = {
   readonly backend: Backend;
   readonly machine: V3Machine;
   /** Issues and verifies JWTs. Undefined if simple tokens are used instead. */
-  readonly webTokens: WebTokens | undefined;
+  readonly jwtProvider: JwtProvider | undefined;
   readonly settings: V3Settings;
   readonly electionMs: number;
   /** The password hasher. The API does not close it, because it may be shared. */
@@ -60,8 +60,8 @@ export type V3ApiOptions = {
  * Creates the v3 state machine and a factory for the API. The API cannot be created yet, because it
  * needs the member, and the member needs the state machine.
  */
-export function prepareV3(
-  options: Omit<V3ApiOptions, 'backend' | 'machine' | 'webTokens'> &
+export function createV3Components(
+  options: Omit<V3ApiOptions, 'backend' | 'machine' | 'jwtProvider'> &
     Pick<V3MachineOptions, 'defer'>,
 ): { readonly machine: V3Machine; readonly makeApi: (backend: Backend) => V3Api } {
   const { clock, logger, settings } = options;
@@ -70,46 +70,49 @@ export function prepareV3(
   if (jwtSettings !== undefined && jwtSettings.unknown.length > 0) {
     logger.warn(`unknown JWT options: ${jwtSettings.unknown.join(', ')}`);
   }
-  const webTokens = jwtSettings && new WebTokens(jwtSettings, clock);
-  return { machine, makeApi: (backend) => new V3Api({ backend, machine, webTokens, ...options }) };
+  const jwtProvider = jwtSettings && new JwtProvider(jwtSettings, clock);
+  return {
+    machine,
+    makeApi: (backend) => new V3Api({ backend, machine, jwtProvider, ...options }),
+  };
 }
 
 export class V3Api implements V3Service {
   readonly routes: V3Service['routes'];
-  readonly #options: GrpcOptions;
+  readonly #grpcOptions: GrpcOptions;
   readonly #connections = new Set<GrpcConnection>();
   readonly #leaseManager: LeaseManager;
-  readonly #watches: Watches;
+  readonly #watches: WatchRegistry;
   readonly #admission: Admission;
   readonly #machine: V3Machine;
   readonly #createCompactor: () => AutoCompactor | undefined;
   #compactor: AutoCompactor | undefined;
-  readonly #failover: Failover;
+  readonly #failover: FailoverMode;
   readonly #metrics: CallMetrics;
-  #isRetired = false;
+  #isShuttingDown = false;
 
   constructor(options: V3ApiOptions) {
-    const { backend, machine, webTokens, settings } = options;
+    const { backend, machine, jwtProvider, settings } = options;
     const { electionMs, hasher, clock, prng, logger } = options;
     const { limits, compaction, grpc, auth } = settings;
-    const passwords = new Passwords(hasher, () => machine.auth.revision, auth.bcryptCost);
+    const passwords = new PasswordVerifier(hasher, () => machine.auth.revision, auth.bcryptCost);
     this.#machine = machine;
     this.#failover = backend.failover;
     const metrics = new CallMetrics(settings.timesCalls ? clock : undefined);
     this.#metrics = metrics;
-    const member = new V3Member(backend, machine, clock, limits, webTokens);
-    member.times.onSlow = createSlowRequestLogger(logger, clock);
+    const member = new V3Member(backend, machine, clock, limits, jwtProvider);
+    member.durations.onSlow = createSlowRequestLogger(logger, clock);
     this.#createCompactor = () =>
-      compaction && new AutoCompactor(memberHistory(member), compaction, clock, logger);
+      compaction && new AutoCompactor(compactionTargetOf(member), compaction, clock, logger);
     this.#leaseManager = new LeaseManager(member, clock, electionMs);
-    this.#watches = new Watches(member, clock, 3 * electionMs);
+    this.#watches = new WatchRegistry(member, clock, 3 * electionMs);
     const [leaseManager, watches] = [this.#leaseManager, this.#watches];
     const calls = createCallTable({
       member,
       watches,
       leaseManager,
       passwords,
-      webTokens,
+      jwtProvider,
       prng,
       electionMs,
     });
@@ -121,7 +124,7 @@ export class V3Api implements V3Service {
     const health = healthMethods((client) => this.#watches.register(client));
     const messageBytesMax = member.limits.requestBytes + grpcOverheadBytes;
     const encoder = new MessageEncoder(machine.scheduler);
-    this.#options = {
+    this.#grpcOptions = {
       ...grpc,
       observe: metrics.observe,
       services: grpcServices({ calls, admission, encoder, onError }, health),
@@ -129,7 +132,7 @@ export class V3Api implements V3Service {
       onError,
       messageBytesMax,
     };
-    const healthChecks = new Health(member);
+    const healthChecks = new HealthChecker(member);
     this.routes = {
       gateway: settings.gateway
         ? createGateway(
@@ -159,7 +162,7 @@ export class V3Api implements V3Service {
 
   /** Takes over a new HTTP/2 connection and serves gRPC on it. */
   readonly take: V3Service['take'] = (socket, firstBytes, toNode) => {
-    if (this.#isRetired) {
+    if (this.#isShuttingDown) {
       // Refuse the connection, so that the client tries another member. Clients reconnect at once,
       // and would otherwise delay the shutdown.
       socket.destroy();
@@ -171,7 +174,7 @@ export class V3Api implements V3Service {
       forwardToHttp1(request, (connection) => void Reflect.apply(toNode, undefined, [connection]));
     // Over TLS, etcd uses Go's HTTP server, which does not limit the rate of pings.
     const tlsOptions = 'encrypted' in socket ? { http, pingIntervalMinMs: 0 } : {};
-    const connection = serveGrpc(socket, firstBytes, { ...this.#options, ...tlsOptions });
+    const connection = serveGrpc(socket, firstBytes, { ...this.#grpcOptions, ...tlsOptions });
     this.#connections.add(connection);
     socket.once('close', () => this.#connections.delete(connection));
   };
@@ -180,7 +183,7 @@ export class V3Api implements V3Service {
     // Discard the tokens that were replayed from the log, which may have expired long ago.
     this.#machine.tokens.clear();
     // The compactor starts only now, because a revision sampled during the log replay would be stale.
-    if (!this.#isRetired) this.#compactor = this.#createCompactor();
+    if (!this.#isShuttingDown) this.#compactor = this.#createCompactor();
   }
 
   /** The number of open connections plus unfinished calls. */
@@ -190,12 +193,12 @@ export class V3Api implements V3Service {
 
   /** Starts a graceful shutdown: refuses new connections, and tells connected clients to move to another member. */
   retire(): void {
-    this.#isRetired = true;
+    this.#isShuttingDown = true;
     for (const connection of this.#connections) void connection.drain();
   }
 
   drain(): void {
-    this.#isRetired = true;
+    this.#isShuttingDown = true;
     this.#leaseManager.close();
     this.#compactor?.close();
     this.#watches.close();
@@ -225,7 +228,7 @@ async function forwardToHttp1(
   { method, path, authority, headers, body, signal }: HttpRequest,
   connect: (connection: Duplex) => void,
 ): Promise<HttpResponse> {
-  const [clientSide, serverSide] = memoryConnection();
+  const [clientSide, serverSide] = createMemoryConnection();
   connect(serverSide);
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const request = httpRequest({

@@ -2,7 +2,7 @@
 // backend with Raft, the log and membership. Times are in milliseconds.
 import type { Command, CommandResult, Store } from '@corral/store';
 import type { AuthState } from '../../auth/auth-state.js';
-import type { Failover } from '../../config/failover.js';
+import type { FailoverMode } from '../../config/failover.js';
 import type { V3Command } from '../../disk/request-codec.js';
 
 /** The store prefix of user keys. etcd's cluster data is under "/0", and auth data under "/2". */
@@ -84,7 +84,7 @@ export type MemberOutcome =
   | { readonly ok: true; readonly member: Member }
   | { readonly ok: false; readonly refusal: MemberRejection };
 
-export type RaftView = {
+export type RaftSummary = {
   readonly term: number;
   readonly appliedIndex: number;
   readonly commitIndex: number;
@@ -126,9 +126,9 @@ export interface Backend {
   readonly store: Store;
   /** This member's view of the users and roles. */
   readonly auth: AuthState;
-  readonly failover: Failover;
+  readonly failover: FailoverMode;
   readonly versions: { readonly server: string; readonly cluster: string | undefined };
-  readonly raft: RaftView;
+  readonly raft: RaftSummary;
   /** Whether this member receives the log without voting. */
   readonly isLearner: boolean;
   /**

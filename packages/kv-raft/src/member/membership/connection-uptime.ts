@@ -9,7 +9,7 @@ import type { PeerDownReason } from '../../peer/transport.js';
  * How long an etcd connection survives a silent peer. TCP closes it after nine unanswered
  * keep-alive probes, sent 30 s apart.
  */
-export const silenceMsMax = 300_000;
+export const tcpKeepAliveTimeoutMs = 300_000;
 
 export class ConnectionUptime {
   readonly #clock: Clock;
@@ -22,7 +22,7 @@ export class ConnectionUptime {
    */
   constructor(clock: Clock, silenceMs: number) {
     this.#clock = clock;
-    this.#graceMs = silenceMsMax - silenceMs;
+    this.#graceMs = tcpKeepAliveTimeoutMs - silenceMs;
   }
 
   onPeerUp(id: NodeId): void {

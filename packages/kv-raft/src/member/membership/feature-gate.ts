@@ -9,7 +9,7 @@ import type { Logger } from '@corral/kit';
 import type { Entry, NodeId } from '@corral/raft';
 import type { Applier } from '../state/applier.js';
 import type { Member } from '../common/backend.js';
-import { requiredLevelForEntries, entryLevel, v3Requirement } from '../../disk/entry-level.js';
+import { requiredLevelForEntries, formatLevel, v3Requirement } from '../../disk/entry-level.js';
 
 export type FeatureGateOptions = {
   readonly self: NodeId;
@@ -31,8 +31,8 @@ export type FeatureGateOptions = {
  * the rejection.
  */
 const rejectionPrefixes = {
-  [entryLevel.v3]: 'the v3 API begins when all members serve it; not yet: ',
-  [entryLevel.learners]:
+  [formatLevel.v3]: 'the v3 API begins when all members serve it; not yet: ',
+  [formatLevel.learners]:
     'learners can be added once all members support them; not yet supported by: ',
 } as const;
 
@@ -43,14 +43,14 @@ export class FeatureGate {
   /** The entry level that each connected peer reported in its handshake. */
   readonly #reportedLevels = new Map<NodeId, number>();
   /** The level that every member must support, given the entries in the log and the applied state. */
-  #requiredLevel: number = entryLevel.v2;
+  #requiredLevel: number = formatLevel.v2;
 
   constructor(options: FeatureGateOptions) {
     this.#options = options;
   }
 
   static isRejection(reason: string): boolean {
-    return reason.startsWith(rejectionPrefixes[entryLevel.v3]);
+    return reason.startsWith(rejectionPrefixes[formatLevel.v3]);
   }
 
   /**
@@ -58,11 +58,11 @@ export class FeatureGate {
    * entries are sent to any peer.
    */
   scanEntries(entries: readonly Entry[]): void {
-    if (this.#requiredLevel === entryLevel.learners) return;
+    if (this.#requiredLevel === formatLevel.learners) return;
     const level = Math.max(this.#appliedLevel(), requiredLevelForEntries(entries));
     if (level <= this.#requiredLevel) return;
     this.#requiredLevel = level;
-    const feature = level === entryLevel.v3 ? 'contains v3 data' : 'has learners';
+    const feature = level === formatLevel.v3 ? 'contains v3 data' : 'has learners';
     this.#options.logger.info(`the cluster ${feature}: members need ${v3Requirement} from now on`);
     this.#options.onLevel(level);
   }
@@ -79,7 +79,7 @@ export class FeatureGate {
    * Returns an error message if some member does not support entries of `level`. In that case, the
    * leader must not propose such an entry.
    */
-  checkClusterSupport(level: GatedLevel = entryLevel.v3): string | undefined {
+  checkClusterSupport(level: GatedLevel = formatLevel.v3): string | undefined {
     if (this.#requiredLevel >= level) return undefined;
     const { members, appliedTerm } = this.#options.applier;
     // Members that have never started are ignored. A new leader knows which members have started
@@ -96,7 +96,7 @@ export class FeatureGate {
   }
 
   /** Whether the member is known to support entries of `level`. */
-  supports(id: NodeId, level: GatedLevel = entryLevel.v3): boolean {
+  supports(id: NodeId, level: GatedLevel = formatLevel.v3): boolean {
     const { self, level: localLevel, applier } = this.#options;
     const memberLevel =
       id === self ? localLevel : (this.#reportedLevels.get(id) ?? applier.members.levelOf(id));
@@ -107,15 +107,15 @@ export class FeatureGate {
    * Formats the error that a follower returns to its client when the leader, `id`, is too old to
    * support the request.
    */
-  formatRejection(id: NodeId, level: GatedLevel = entryLevel.v3): string {
+  formatRejection(id: NodeId, level: GatedLevel = formatLevel.v3): string {
     const member = this.#options.applier.members.get(id);
     return `${rejectionPrefixes[level]}${member === undefined ? id : formatMemberName(member)}`;
   }
 
   #appliedLevel(): number {
     const { hasV3, learners } = this.#options.applier;
-    if (learners.size > 0) return entryLevel.learners;
-    return hasV3 ? entryLevel.v3 : entryLevel.v2;
+    if (learners.size > 0) return formatLevel.learners;
+    return hasV3 ? formatLevel.v3 : formatLevel.v2;
   }
 }
 

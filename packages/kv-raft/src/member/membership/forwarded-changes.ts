@@ -7,15 +7,15 @@ import type { ChangeRequest, MemberChanges } from './member-changes.js';
 import { RequestCodecError } from '../../disk/request-codec.js';
 import type { HostMessage, Transport } from '../../peer/transport.js';
 
-export type ForwardedChangesOptions = {
+export type ChangeForwarderOptions = {
   readonly transport: Pick<Transport, 'connected' | 'sendHost'>;
   readonly changes: Pick<MemberChanges, 'enqueue' | 'onRejected'>;
 };
 
-export class ForwardedChanges {
-  readonly #options: ForwardedChangesOptions;
+export class ChangeForwarder {
+  readonly #options: ChangeForwarderOptions;
 
-  constructor(options: ForwardedChangesOptions) {
+  constructor(options: ChangeForwarderOptions) {
     this.#options = options;
   }
 

@@ -24,7 +24,7 @@ export type KnownPeersOptions = {
 export class KnownPeers {
   readonly #options: KnownPeersOptions;
   /** Members that have published their URLs in the log, whether or not that entry has been applied. */
-  readonly #publishers = new Set<NodeId>();
+  readonly #publishedMembers = new Set<NodeId>();
   readonly #lingerTimers = new Map<NodeId, Timer>();
 
   constructor(options: KnownPeersOptions) {
@@ -38,12 +38,12 @@ export class KnownPeers {
    * that has lost its data must not vote.
    */
   scanEntries(entries: readonly Entry[]): boolean {
-    const sizeBefore = this.#publishers.size;
+    const sizeBefore = this.#publishedMembers.size;
     for (const entry of entries) {
       const id = findPublisher(entry);
-      if (id !== undefined) this.#publishers.add(id);
+      if (id !== undefined) this.#publishedMembers.add(id);
     }
-    return this.#publishers.size > sizeBefore;
+    return this.#publishedMembers.size > sizeBefore;
   }
 
   /** Returns all peers, excluding this member. */
@@ -56,7 +56,8 @@ export class KnownPeers {
     const peers = [...members.list(), ...(isSelfInLog ? [] : seeds)];
     const peersById = new Map(
       peers.map(({ id, peerUrls }) => {
-        const hasStarted = members.capabilitiesOf(id) !== undefined || this.#publishers.has(id);
+        const hasStarted =
+          members.capabilitiesOf(id) !== undefined || this.#publishedMembers.has(id);
         return [id, { id, peerUrls, hasStarted }];
       }),
     );

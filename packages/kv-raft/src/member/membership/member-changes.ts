@@ -7,7 +7,7 @@
 // mistyped address, cannot block the cluster.
 import type { Clock, Logger } from '@corral/kit';
 import type { MembershipChange, NodeId, RaftNode } from '@corral/raft';
-import { entryLevel } from '../../disk/entry-level.js';
+import { formatLevel } from '../../disk/entry-level.js';
 import type { Member, MemberOutcome, MemberRejection, RequestFailure } from '../common/backend.js';
 import {
   validateChange,
@@ -59,7 +59,7 @@ export type MemberChangesOptions = {
   readonly learnersMax: number | undefined;
   /** Knows whether all members support learners. */
   readonly gate: Pick<FeatureGate, 'checkClusterSupport' | 'supports' | 'formatRejection'>;
-  readonly takeSequence: () => number;
+  readonly allocateSequence: () => number;
   readonly schedule: () => void;
   /** Forwards a change to the leader. Returns false if the leader is not reachable. */
   readonly sendToLeader: (leader: NodeId, request: ChangeRequest) => boolean;
@@ -95,8 +95,8 @@ export class MemberChanges {
 
   /** Submits a change for a local client. The promise never rejects. */
   submit(change: RequestedChange): Promise<MemberOutcome> {
-    const { members, session, takeSequence, clock, schedule } = this.#options;
-    const sequence = takeSequence();
+    const { members, session, allocateSequence, clock, schedule } = this.#options;
+    const sequence = allocateSequence();
     const request: ChangeRequest = { ...change, session, sequence };
     // A removed ID can never be used again, so reject it locally. The leader does all other checks
     // against the member list, because the local list may be outdated.
@@ -137,9 +137,9 @@ export class MemberChanges {
       if (core.role === 'leader') {
         pending.sent = true;
         this.enqueue(pending.request, reject);
-      } else if (isLearnerChange(pending.request) && !gate.supports(leader, entryLevel.learners)) {
+      } else if (isLearnerChange(pending.request) && !gate.supports(leader, formatLevel.learners)) {
         // An older leader would close the connection on a request that it does not support.
-        reject(unsupportedRejection(gate.formatRejection(leader, entryLevel.learners)));
+        reject(unsupportedRejection(gate.formatRejection(leader, formatLevel.learners)));
       } else {
         pending.sent = sendToLeader(leader, pending.request);
       }
@@ -272,7 +272,7 @@ export class MemberChanges {
   #validate(request: ChangeRequest): MemberRejection | undefined {
     const { core, gate, members, strict, learnersMax } = this.#options;
     const unsupportedReason =
-      request.kind === 'addLearner' ? gate.checkClusterSupport(entryLevel.learners) : undefined;
+      request.kind === 'addLearner' ? gate.checkClusterSupport(formatLevel.learners) : undefined;
     return (
       validateChange(request, members, learnersMax) ??
       (unsupportedReason === undefined ? undefined : unsupportedRejection(unsupportedReason)) ??

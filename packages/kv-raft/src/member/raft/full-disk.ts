@@ -5,7 +5,7 @@ import type { Logger } from '@corral/kit';
 import type { RaftHost } from './raft-host.js';
 import type { Storage } from '../../disk/storage.js';
 
-export type FullDiskOptions = {
+export type DiskFullHandlerOptions = {
   readonly storage: Pick<Storage, 'onSpace'>;
   readonly logger: Logger;
   readonly host: Pick<RaftHost, 'isSaving'>;
@@ -16,12 +16,12 @@ export type FullDiskOptions = {
   readonly transferLeadership: () => Promise<void>;
 };
 
-export class FullDisk {
-  readonly #options: FullDiskOptions;
+export class DiskFullHandler {
+  readonly #options: DiskFullHandlerOptions;
   #isFull = false;
   #isTransferring = false;
 
-  constructor(options: FullDiskOptions) {
+  constructor(options: DiskFullHandlerOptions) {
     this.#options = options;
     options.storage.onSpace((state) => {
       this.#isFull = state === 'full';

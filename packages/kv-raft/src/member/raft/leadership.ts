@@ -4,11 +4,11 @@ import type { Clock, Logger } from '@corral/kit';
 import type { NodeId, SoftState } from '@corral/raft';
 import { compareIds } from '../common/ids.js';
 
-export class Leadership {
+export class LeaderTracker {
   readonly #self: NodeId;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  #soft: SoftState;
+  #softState: SoftState;
   /** When the current leader became known, in monotonic milliseconds. */
   leaderSince: number | undefined;
   /** `leaderSince` as wall-clock time, for display. */
@@ -21,7 +21,7 @@ export class Leadership {
     this.#self = options.self;
     this.#clock = options.clock;
     this.#logger = options.logger;
-    this.#soft = options.soft;
+    this.#softState = options.soft;
     this.leaderlessSince = options.clock.now();
   }
 
@@ -32,7 +32,7 @@ export class Leadership {
 
   /** Whether `record` has already been called with this leader and term. */
   isRecorded({ leader, term }: Pick<SoftState, 'leader' | 'term'>): boolean {
-    return leader === this.#soft.leader && term === this.#soft.term;
+    return leader === this.#softState.leader && term === this.#softState.term;
   }
 
   /**
@@ -40,8 +40,8 @@ export class Leadership {
    * Returns undefined if neither the leader nor the term changed.
    */
   record(soft: SoftState): { readonly lost: boolean; readonly elected: boolean } | undefined {
-    const previous = this.#soft;
-    this.#soft = soft;
+    const previous = this.#softState;
+    this.#softState = soft;
     const lostLeader = soft.leader === undefined ? previous.leader : undefined;
     if (lostLeader !== undefined)
       this.#logger.info('lost leader', { term: soft.term, leader: lostLeader });

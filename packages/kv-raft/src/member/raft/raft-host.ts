@@ -43,24 +43,24 @@ export interface HostListener {
 }
 
 /** The part of the core that the host needs. */
-export type HostedCore = Pick<
+export type HostRaftNode = Pick<
   RaftNode,
   'leader' | 'term' | 'role' | 'hasReady' | 'ready' | 'saved' | 'step' | 'tick' | 'wake'
 >;
 
 /** The part of the replicated state that the host needs. */
-export type HostedState = Pick<
+export type HostApplier = Pick<
   Applier,
   'appliedIndex' | 'isBusy' | 'apply' | 'continue' | 'restoreInParts'
 >;
 
 export type RaftHostOptions = {
   readonly self: NodeId;
-  readonly core: HostedCore;
+  readonly core: HostRaftNode;
   readonly storage: Pick<Storage, 'save' | 'readSnapshot'>;
   readonly transport: Pick<Transport, 'send'>;
   readonly stats: Pick<RaftStats, 'onSend'>;
-  readonly applier: HostedState;
+  readonly applier: HostApplier;
   readonly snapshotter: Pick<Snapshotter, 'onInstalled' | 'maybeStart'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -77,13 +77,13 @@ const applyBudgetBytes = 256 * 1024;
 
 export class RaftHost {
   readonly #options: RaftHostOptions;
-  readonly #saves: SaveQueue;
+  readonly #saveQueue: SaveQueue;
   #isScheduled = false;
   #isClosed = false;
   /** The snapshot that is being restored. If a newer one arrives during the restore, it replaces this one. */
   #snapshotBeingRestored: SnapshotMeta | undefined;
   /** Committed entries, which wait here while a snapshot is being restored or a long command is running. */
-  readonly #toApply: (readonly Entry[])[] = [];
+  readonly #applyQueue: (readonly Entry[])[] = [];
   /** The index of the last committed membership change. */
   #lastChangeIndex = 0;
   /** Whether applying has yielded to the event loop, and is scheduled to resume. */
@@ -98,7 +98,7 @@ export class RaftHost {
 
   constructor(options: RaftHostOptions) {
     this.#options = options;
-    this.#saves = new SaveQueue({
+    this.#saveQueue = new SaveQueue({
       storage: options.storage,
       onSaved: (readyNumber, messages) => this.#onSaved(readyNumber, messages),
       onFailure: (error) => this.#fail(error),
@@ -123,7 +123,7 @@ export class RaftHost {
 
   /** Whether a disk write is in flight. The loop runs again when it completes. */
   get isSaving(): boolean {
-    return this.#saves.isBusy;
+    return this.#saveQueue.isBusy;
   }
 
   get isClosed(): boolean {
@@ -184,7 +184,7 @@ export class RaftHost {
       this.#chunkSenders.clear();
       this.#options.listener.onTick();
       this.#ticks += 1;
-      if (this.#ticks % 10 === 0) this.#saves.flushIdle();
+      if (this.#ticks % 10 === 0) this.#saveQueue.flushIdle();
     });
     this.#runIteration();
   }
@@ -195,14 +195,14 @@ export class RaftHost {
       const { core } = this.#options;
       let handled = 0;
       while (core.hasReady()) {
-        this.#handle(core.ready());
+        this.#handleReady(core.ready());
         handled += 1;
         if (handled >= readysPerIterationMax) {
           this.schedule();
           break;
         }
       }
-      this.#saves.flush();
+      this.#saveQueue.flush();
       this.#options.snapshotter.maybeStart();
     });
   }
@@ -211,22 +211,22 @@ export class RaftHost {
    * Handles a `Ready` in the order that ready.ts in @corral/raft requires. Messages that must wait
    * for the disk write are sent later, by `#onSaved`.
    */
-  #handle(ready: Ready): void {
+  #handleReady(ready: Ready): void {
     const { listener } = this.#options;
     listener.onNewEntries(ready.entries);
     if (ready.soft !== undefined) listener.onSoftState(ready.soft);
     this.#send(ready.messages);
-    this.#saves.add(ready);
+    this.#saveQueue.add(ready);
     if (ready.snapshot !== undefined) this.#restore(ready.snapshot);
     const change = ready.committed.findLast(({ kind }) => kind === 'membership');
     if (change !== undefined) this.#lastChangeIndex = change.index;
-    if (ready.committed.length > 0) this.#toApply.push(ready.committed);
+    if (ready.committed.length > 0) this.#applyQueue.push(ready.committed);
     if (!this.#isApplyScheduled) this.#apply();
     // Report each read index even if it has not been applied yet. The member that requested it
     // waits until it is applied.
     for (const read of ready.reads) listener.onRead(read.id, read.index);
     for (const read of ready.failedReads) listener.onReadFailed(read.id);
-    if (ready.wake !== undefined) this.#setWake(ready.wake.afterMs, ready.wake.token);
+    if (ready.wake !== undefined) this.#setWakeTimer(ready.wake.afterMs, ready.wake.token);
   }
 
   #send(messages: readonly Message[]): void {
@@ -238,7 +238,7 @@ export class RaftHost {
     const { applier, listener } = this.#options;
     let remainingBytes = this.#applyBudget;
     while (this.#snapshotBeingRestored === undefined) {
-      const [committed] = this.#toApply;
+      const [committed] = this.#applyQueue;
       if (committed === undefined) return;
       // Skip the entries that a restored snapshot already covers.
       const appliedIndex = applier.appliedIndex;
@@ -252,7 +252,7 @@ export class RaftHost {
         this.#continueLater();
         return;
       }
-      this.#toApply.shift();
+      this.#applyQueue.shift();
       listener.onApplied();
     }
   }
@@ -282,14 +282,14 @@ export class RaftHost {
   #onSaved(readyNumber: number, messages: readonly Message[]): void {
     this.#guard(() => {
       // Start writing the batch that accumulated during this save.
-      this.#saves.flush();
+      this.#saveQueue.flush();
       this.#options.core.saved(readyNumber);
       this.#send(messages);
     });
     this.schedule();
   }
 
-  #setWake(afterMs: number, token: number): void {
+  #setWakeTimer(afterMs: number, token: number): void {
     this.#wakeTimer?.cancel();
     this.#wakeTimer = this.#options.clock.setTimer(afterMs, () => {
       this.#guard(() => this.#options.core.wake(token));

@@ -54,12 +54,12 @@ export class SaveQueue {
         this.#next.runs.length = 0;
       }
       if (ready.entries.length > 0) this.#next.runs.push(ready.entries);
-      attach(this.#next, ready);
+      addReadyToBatch(this.#next, ready);
       return;
     }
     const outstanding = this.#next ?? this.#inFlight;
     if (outstanding === undefined) this.#options.onSaved(ready.number, ready.messagesAfterSave);
-    else attach(outstanding, ready);
+    else addReadyToBatch(outstanding, ready);
   }
 
   /** Starts saving the next batch, unless one is still in flight. */
@@ -93,7 +93,7 @@ function emptyBatch(): Batch {
   return { runs: [], installed: undefined, lastReadyNumber: 0, messages: [] };
 }
 
-function attach(batch: Batch, ready: Ready): void {
+function addReadyToBatch(batch: Batch, ready: Ready): void {
   batch.lastReadyNumber = ready.number;
   for (const message of ready.messagesAfterSave) batch.messages.push(message);
 }

@@ -7,10 +7,10 @@ import type { RequestFailure } from '../common/backend.js';
 import type { MemberMetrics } from '../common/member-metrics.js';
 import type { ReadOutcome, ReadQueue } from './read-barrier.js';
 
-type Resolve = (outcome: ReadOutcome) => void;
+type ReadResolver = (outcome: ReadOutcome) => void;
 type ReadIndexRequest = {
   readonly round: number;
-  readonly reads: readonly Resolve[];
+  readonly reads: readonly ReadResolver[];
   /**
    * How many of `reads` fail if this request fails. The rest are queued again.
    * When several reads arrive together, etcd sends a request for only the first, so only that read
@@ -24,7 +24,7 @@ type ReadIndexRequest = {
   index: number | undefined;
 };
 
-export type EtcdReadsOptions = {
+export type EtcdReadQueueOptions = {
   readonly clock: Clock;
   /**
    * The timeout of a ReadIndex request, from when it is first sent. Time that a read spends in the
@@ -41,14 +41,14 @@ export type EtcdReadsOptions = {
 /** The interval between retries of a ReadIndex request. */
 const retryMs = 500;
 
-export class EtcdReads implements ReadQueue {
-  readonly #options: EtcdReadsOptions;
-  #waiting: Resolve[] = [];
+export class EtcdReadQueue implements ReadQueue {
+  readonly #options: EtcdReadQueueOptions;
+  #waiting: ReadResolver[] = [];
   #request: ReadIndexRequest | undefined;
   /** The ID (`round`) of the last ReadIndex request that finished. */
   #lastRound: number | undefined;
 
-  constructor(options: EtcdReadsOptions) {
+  constructor(options: EtcdReadQueueOptions) {
     this.#options = options;
   }
 
@@ -127,7 +127,7 @@ export class EtcdReads implements ReadQueue {
   }
 
   /** Resolves `reads`, then starts one request for all waiting reads. */
-  #finishRequest(reads: readonly Resolve[], outcome: ReadOutcome): void {
+  #finishRequest(reads: readonly ReadResolver[], outcome: ReadOutcome): void {
     this.#lastRound = this.#request?.round;
     this.#request = undefined;
     for (const resolve of reads) resolve(outcome);

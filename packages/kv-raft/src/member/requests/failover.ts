@@ -3,13 +3,13 @@
 import type { Clock } from '@corral/kit';
 import type { NodeId, RaftConfig, RaftNode } from '@corral/raft';
 import type { RequestFailure } from '../common/backend.js';
-import type { EtcdReads } from './etcd-reads.js';
-import { silenceMsMax } from '../membership/connection-uptime.js';
-import type { Leadership } from '../raft/leadership.js';
+import type { EtcdReadQueue } from './etcd-reads.js';
+import { tcpKeepAliveTimeoutMs } from '../membership/connection-uptime.js';
+import type { LeaderTracker } from '../raft/leadership.js';
 import type { MemberChanges } from '../membership/member-changes.js';
 import type { Proposals, PendingProposal } from './proposals.js';
 import type { ReadBarrier } from './read-barrier.js';
-import type { Failover } from '../../config/failover.js';
+import type { FailoverMode } from '../../config/failover.js';
 import { isV3Command } from '../../disk/request-codec.js';
 
 export interface FailoverPolicy {
@@ -34,7 +34,7 @@ export type FailoverDependencies = {
   readonly clock: Clock;
   readonly core: Pick<RaftNode, 'leader' | 'role' | 'voters'>;
   readonly electionTimeoutMs: number;
-  readonly leadership: Pick<Leadership, 'changeCount' | 'leaderSince' | 'leaderlessSince'>;
+  readonly leadership: Pick<LeaderTracker, 'changeCount' | 'leaderSince' | 'leaderlessSince'>;
   /** When the current connection to each peer was established. */
   readonly connectedSince: ReadonlyMap<NodeId, number>;
   readonly proposals: Proposals;
@@ -50,7 +50,7 @@ export type FailoverTiming = {
   readonly readRetryMs: number | undefined;
 };
 
-export function failoverTiming(failover: Failover, electionTimeoutMs: number): FailoverTiming {
+export function failoverTiming(failover: FailoverMode, electionTimeoutMs: number): FailoverTiming {
   return failover === 'quick'
     ? { elections: {}, resendMs: 2 * electionTimeoutMs, readRetryMs: electionTimeoutMs }
     : { elections: { quickAttempts: 0 }, resendMs: Infinity, readRetryMs: undefined };
@@ -61,8 +61,8 @@ export function failoverTiming(failover: Failover, electionTimeoutMs: number): F
  * connection until the operating system closes it. The `etcd` mode does the same, so messages to a
  * paused or partitioned member can still arrive later.
  */
-export function peerSilenceTimeoutMs(failover: Failover, electionTimeoutMs: number): number {
-  return failover === 'quick' ? electionTimeoutMs : silenceMsMax;
+export function peerSilenceTimeoutMs(failover: FailoverMode, electionTimeoutMs: number): number {
+  return failover === 'quick' ? electionTimeoutMs : tcpKeepAliveTimeoutMs;
 }
 
 /** Retries every request that may have been lost, so clients notice only a delay. */
@@ -119,14 +119,14 @@ export class QuickFailover implements FailoverPolicy {
  */
 export class EtcdFailover implements FailoverPolicy {
   readonly #dependencies: FailoverDependencies;
-  readonly #etcdReads: EtcdReads;
+  readonly #etcdReads: EtcdReadQueue;
   /**
    * When this member last became leader. In etcd, only the new leader attributes timeouts to the
    * failure of the old one.
    */
   #electedAt: number | undefined;
 
-  constructor(dependencies: FailoverDependencies, etcdReads: EtcdReads) {
+  constructor(dependencies: FailoverDependencies, etcdReads: EtcdReadQueue) {
     this.#dependencies = dependencies;
     this.#etcdReads = etcdReads;
   }

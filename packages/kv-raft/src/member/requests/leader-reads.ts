@@ -4,15 +4,15 @@ import type { NodeId, RaftNode } from '@corral/raft';
 import type { ReadQueue } from './read-barrier.js';
 import type { Transport } from '../../peer/transport.js';
 
-export type LeaderReadsOptions = {
+export type ReadIndexRouterOptions = {
   readonly core: Pick<RaftNode, 'leader' | 'role' | 'requestRead'>;
   readonly transport: Pick<Transport, 'connected' | 'sendHost'>;
   /** The read queues of this member's clients. */
   readonly reads: Iterable<Pick<ReadQueue, 'confirm' | 'fail'>>;
 };
 
-export class LeaderReads {
-  readonly #options: LeaderReadsOptions;
+export class ReadIndexRouter {
+  readonly #options: ReadIndexRouterOptions;
   /**
    * Pending requests by the core's read ID. `from` is the requesting peer, and is undefined for a
    * local request.
@@ -20,7 +20,7 @@ export class LeaderReads {
   readonly #pending = new Map<number, { readonly from?: NodeId; readonly round: number }>();
   #nextId = 1;
 
-  constructor(options: LeaderReadsOptions) {
+  constructor(options: ReadIndexRouterOptions) {
     this.#options = options;
   }
 

@@ -118,7 +118,7 @@ export class Proposals {
   }
 
   /** Allocates a sequence number for a request that is not a store command (a membership change). */
-  takeSequence(): number {
+  allocateSequence(): number {
     const sequence = this.#nextSequence;
     this.#nextSequence += 1;
     return sequence;

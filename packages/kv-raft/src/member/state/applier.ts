@@ -4,14 +4,14 @@ import type { Entry, MembershipChange, NodeId, SnapshotMeta } from '@corral/raft
 import type { SnapshotInProgress, Store } from '@corral/store';
 import type { AuthState } from '../../auth/auth-state.js';
 import { LongCommand } from './machine.js';
-import type { Machine } from './machine.js';
+import type { StateMachine } from './machine.js';
 import type { Members } from './members.js';
 import { isV3Command, isValidRequest, readRequestId } from '../../disk/request-codec.js';
 import type { RequestId } from '../../disk/request-codec.js';
 import { Sessions } from './sessions.js';
 import {
   SnapshotContentError,
-  StateReader,
+  StateSnapshotReader,
   startStateSnapshot,
 } from '../../disk/state-snapshot.js';
 import { V2Machine } from './v2-machine.js';
@@ -28,7 +28,7 @@ export interface ApplyListener {
 
 export type ApplierOptions = V2MachineOptions & {
   /** The v3 state machine, which runs alongside the v2 one. */
-  readonly v3?: Machine | undefined;
+  readonly v3?: StateMachine | undefined;
 };
 
 type RunningCommand = {
@@ -46,7 +46,7 @@ export class Applier {
   /** The members that receive the log but do not vote. */
   readonly learners = new Set<NodeId>();
   readonly #v2: V2Machine;
-  readonly #v3: Machine | undefined;
+  readonly #v3: StateMachine | undefined;
   readonly #sessions = new Sessions();
   readonly #listener: ApplyListener;
   #runningCommand: RunningCommand | undefined;
@@ -152,7 +152,7 @@ export class Applier {
   *restoreInParts(meta: SnapshotMeta, chunks: Iterable<Uint8Array>): Generator<undefined, void> {
     this.#runningCommand?.command.parts.return(undefined);
     this.#runningCommand = undefined;
-    const reader = new StateReader(chunks);
+    const reader = new StateSnapshotReader(chunks);
     const { index, sessions } = reader.header;
     if (index !== meta.index) {
       throw new SnapshotContentError(
@@ -173,7 +173,7 @@ export class Applier {
     this.#listener.onClusterData();
   }
 
-  *#restoreV3(reader: StateReader): Generator<undefined, void> {
+  *#restoreV3(reader: StateSnapshotReader): Generator<undefined, void> {
     let hasV3Section = false;
     for (const { tag, chunks } of reader.remainingSections()) {
       if (tag !== this.#v3?.tag) throw unsupportedDataError(`the snapshot contains ${tag} data`);

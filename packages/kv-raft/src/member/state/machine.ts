@@ -22,7 +22,7 @@ export class LongCommand {
   }
 }
 
-export interface Machine {
+export interface StateMachine {
   readonly tag: MachineTag;
   /**
    * Whether `apply` can handle `data`. A leader checks this before it appends a command from a

@@ -6,7 +6,7 @@ import type { Command, NodeView, Store } from '@corral/store';
 import { clusterVersion } from '../../config/version.js';
 import { clusterPrefix } from '../common/backend.js';
 import type { Member } from '../common/backend.js';
-import { entryLevel } from '../../disk/entry-level.js';
+import { formatLevel } from '../../disk/entry-level.js';
 import { compareIds } from '../common/ids.js';
 
 /** The payload of a membership entry, apart from the member ID. */
@@ -37,7 +37,7 @@ const removedPath = `${clusterPrefix}/removed_members`;
 export const versionPath = `${clusterPrefix}/version`;
 
 /** The term of a new cluster's bootstrap entries. No leader is elected in this term. */
-export const firstTerm = 1;
+export const bootstrapTerm = 1;
 
 /** The store path of a member's published name and client URLs. */
 export function attributesPath(id: string): string {
@@ -50,7 +50,7 @@ export function attributesPath(id: string): string {
  */
 export type Capabilities = { readonly level: number; readonly version: string };
 
-export const defaultCapabilities: Capabilities = { level: entryLevel.v2, version: clusterVersion };
+export const defaultCapabilities: Capabilities = { level: formatLevel.v2, version: clusterVersion };
 
 type SetCommand = Command & { readonly kind: 'set' };
 
@@ -64,14 +64,14 @@ export function publishCommand(member: {
   const { name, clientUrls, capabilities } = member;
   // A v2-only member omits its capabilities, so that it publishes the same value as releases
   // without the v3 API.
-  const extraAttributes = capabilities.level > entryLevel.v2 ? capabilities : {};
+  const extraAttributes = capabilities.level > formatLevel.v2 ? capabilities : {};
   const value = JSON.stringify({ name, clientURLs: clientUrls, ...extraAttributes });
-  return permanentSet(attributesPath(member.id), value);
+  return setWithoutTtl(attributesPath(member.id), value);
 }
 
 /** Builds the command with which a leader sets the cluster version. */
 export function clusterVersionCommand(version: string): SetCommand {
-  return permanentSet(versionPath, version);
+  return setWithoutTtl(versionPath, version);
 }
 
 export class Members {
@@ -122,7 +122,7 @@ export class Members {
     const existing = this.#members.get(change.node);
     const setAttributes = (peerURLs: readonly string[], isLearner: boolean): void => {
       const value = JSON.stringify(isLearner ? { peerURLs, isLearner } : { peerURLs });
-      this.#store.apply(permanentSet(`${membersPath}/${change.node}/raftAttributes`, value));
+      this.#store.apply(setWithoutTtl(`${membersPath}/${change.node}/raftAttributes`, value));
     };
     switch (change.kind) {
       case 'add':
@@ -145,7 +145,7 @@ export class Members {
           recursive: true,
         });
         this.#store.apply({
-          ...permanentSet(`${removedPath}/${change.node}`, ''),
+          ...setWithoutTtl(`${removedPath}/${change.node}`, ''),
           kind: 'create',
           unique: false,
         });
@@ -203,7 +203,7 @@ export class Members {
   }
 }
 
-function permanentSet(path: string, value: string): SetCommand {
+function setWithoutTtl(path: string, value: string): SetCommand {
   return { kind: 'set', path, value, dir: false, expiration: undefined, refresh: false };
 }
 

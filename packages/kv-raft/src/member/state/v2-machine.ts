@@ -6,7 +6,7 @@ import { authPrefix } from '../../auth/auth-data.js';
 import { AuthState } from '../../auth/auth-state.js';
 import { clusterPrefix, keysPrefix } from '../common/backend.js';
 import { LongCommand } from './machine.js';
-import type { Machine } from './machine.js';
+import type { StateMachine } from './machine.js';
 import { Members } from './members.js';
 import { defaultWatchHistory } from '../../config/limits.js';
 import { decodeRequest, isValidRequest } from '../../disk/request-codec.js';
@@ -21,14 +21,14 @@ export type V2MachineOptions = {
   readonly defer?: (run: () => void) => void;
 };
 
-export class V2Machine implements Machine {
+export class V2Machine implements StateMachine {
   readonly tag = 'v2';
   readonly store: Store;
   readonly members: Members;
   readonly auth: AuthState;
   readonly #onClusterData: () => void;
   readonly #defer: (run: () => void) => void;
-  #isTidying = false;
+  #isCleaningUp = false;
 
   /**
    * `onClusterData` is called when a key under etcd's internal prefix changes (member names, client
@@ -55,7 +55,7 @@ export class V2Machine implements Machine {
     if (request.kind === 'barrier') return undefined;
     if (request.kind === 'expire') return this.#expire(request.now);
     const result = this.store.apply(request);
-    if (!this.#isTidying) this.#tidy();
+    if (!this.#isCleaningUp) this.#cleanUp();
     if (request.path.startsWith(`${clusterPrefix}/`)) {
       this.members.reload();
       this.#onClusterData();
@@ -100,7 +100,7 @@ export class V2Machine implements Machine {
     const { store } = this;
     const expireBatch = (): boolean => store.expire(now, expiriesPerStep).length < expiriesPerStep;
     const isDone = expireBatch();
-    if (!this.#isTidying) this.#tidy();
+    if (!this.#isCleaningUp) this.#cleanUp();
     if (isDone) return undefined;
     const steps = function* (): Generator<undefined, undefined> {
       while (!expireBatch()) yield undefined;
@@ -109,8 +109,8 @@ export class V2Machine implements Machine {
   }
 
   /** Finishes the cleanup after a large deletion, one step per event-loop iteration. */
-  readonly #tidy = (): void => {
-    this.#isTidying = !this.store.tidy();
-    if (this.#isTidying) this.#defer(this.#tidy);
+  readonly #cleanUp = (): void => {
+    this.#isCleaningUp = !this.store.tidy();
+    if (this.#isCleaningUp) this.#defer(this.#cleanUp);
   };
 }

@@ -3,7 +3,7 @@
 import { ManualClock } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { alarmAction, alarmKind } from '../../../src/api/v3/machine/alarms.js';
-import { Tokens } from '../../../src/api/v3/machine/tokens.js';
+import { SimpleTokenStore } from '../../../src/api/v3/machine/tokens.js';
 import { etcd } from '../../../src/config/flags.js';
 import { sharedMember } from '../../support/member.js';
 import { CallFailure, V3Client } from '../../support/v3-client.js';
@@ -11,7 +11,7 @@ import { CallFailure, V3Client } from '../../support/v3-client.js';
 describe('a token', () => {
   it("expires when unused for its TTL, or when its user's tokens are invalidated", async () => {
     const clock = new ManualClock();
-    const tokens = new Tokens(clock, 10);
+    const tokens = new SimpleTokenStore(clock, 10);
     tokens.add('t', 'ann');
     tokens.add('u', 'bob');
 

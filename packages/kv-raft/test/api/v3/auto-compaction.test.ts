@@ -4,11 +4,11 @@ import { compactionRequest, putRequest } from '@corral/etcd3';
 import { seededPrng } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { AutoCompactor, memberHistory } from '../../../src/api/v3/auto-compaction.js';
+import { AutoCompactor, compactionTargetOf } from '../../../src/api/v3/auto-compaction.js';
 import type { AutoCompaction } from '../../../src/config/limits.js';
 import { commandType } from '../../../src/api/v3/machine/commands.js';
 import { etcdError } from '../../../src/api/v3/calls/errors.js';
-import { prepareV3 } from '../../../src/api/v3/v3-api.js';
+import { createV3Components } from '../../../src/api/v3/v3-api.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import { readV3Settings } from '../../../src/config/v3-settings.js';
@@ -112,7 +112,7 @@ it('retains a fixed number of revisions, checking every five minutes', async () 
 it('starts sampling revisions only after the log has been replayed', async () => {
   const clock = new ManualClock();
   const compacted: number[] = [];
-  const { machine, makeApi } = prepareV3({
+  const { machine, makeApi } = createV3Components({
     settings: readV3Settings((flag) => (flag === 'auto-compaction-retention' ? '10m' : '')),
     electionMs: 1_000,
     hasher: new FakeHasher(),
@@ -151,7 +151,7 @@ it('replicates a compaction, so that all members compact to the same revision', 
   });
   const leader = await testCluster.leader();
   const member = new V3Member(leader.server.backend, machines.get(leader.id)!, testCluster.clock);
-  const history = memberHistory(member);
+  const history = compactionTargetOf(member);
   const put = putRequest.encode({ key: 'a', value: '1' });
   for (let i = 0; i < 3; i += 1) {
     await testCluster.waitFor(member.propose(commandType.put, put));

@@ -7,11 +7,11 @@ import { GrpcError } from '@corral/grpc';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { Admission } from '../../../src/api/v3/calls/admission.js';
-import type { Calls } from '../../../src/api/v3/calls/calls.js';
+import type { CallTable } from '../../../src/api/v3/calls/calls.js';
 import { createGateway } from '../../../src/api/v3/gateway.js';
 import { JsonBodyWriter } from '../../../src/api/v3/json-body-writer.js';
 import { Scheduler } from '../../../src/api/v3/machine/scheduler.js';
-import { exchange, open } from '../../support/exchange.js';
+import { sendRawRequest, openRawRequest } from '../../support/exchange.js';
 import { sharedMember } from '../../support/member.js';
 import { idleBackend } from '../../support/fake-backend.js';
 
@@ -20,7 +20,7 @@ const largeLimitMember = sharedMember(['--enable-v3', '--max-request-bytes', '10
 
 describe('the JSON gateway', () => {
   it('reports the first failure of a stream and ignores everything after it', async () => {
-    const leaseKeepAlive: Calls['streams']['leaseKeepAlive'] = (client) => ({
+    const leaseKeepAlive: CallTable['streams']['leaseKeepAlive'] = (client) => ({
       receive({ id }) {
         if (id === 1n) client.send({ id });
         client.fail(new GrpcError(14, 'first'));
@@ -30,9 +30,13 @@ describe('the JSON gateway', () => {
       },
     });
     const bodies = new JsonBodyWriter(new Scheduler(setImmediate, () => undefined));
-    const calls = { unary: {}, streams: { leaseKeepAlive } } as Calls;
+    const calls = { unary: {}, streams: { leaseKeepAlive } } as CallTable;
     const callers = { waitForToken: () => undefined };
-    const admission = new Admission({ backend: idleBackend, callers }, new ManualClock(), 1_000);
+    const admission = new Admission(
+      { backend: idleBackend, authenticator: callers },
+      new ManualClock(),
+      1_000,
+    );
     const gateway = createGateway({ calls, admission }, bodies, () => undefined, 1_000);
     const server = createServer((request, response) => {
       void gateway(request, response, request.url ?? '');
@@ -40,7 +44,11 @@ describe('the JSON gateway', () => {
     await once(server, 'listening');
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
     const post = async (body: string): Promise<unknown> => {
-      const result = await exchange(url, { method: 'POST', path: '/v3/lease/keepalive', body });
+      const result = await sendRawRequest(url, {
+        method: 'POST',
+        path: '/v3/lease/keepalive',
+        body,
+      });
       return [result.status, result.body];
     };
 
@@ -56,7 +64,7 @@ describe('the JSON gateway', () => {
   it('applies the same message size limits as gRPC', async () => {
     const put = async (url: string, bytes: number): Promise<string> => {
       const body = `{"key":"eA==","value":"${Buffer.alloc(bytes).toString('base64')}"}`;
-      const result = await exchange(url, { method: 'POST', path: '/v3/kv/put', body });
+      const result = await sendRawRequest(url, { method: 'POST', path: '/v3/kv/put', body });
       return `${result.status} ${result.body}`;
     };
 
@@ -72,8 +80,8 @@ describe('the JSON gateway', () => {
 
   it('treats an empty body as a valid snapshot request, but not invalid JSON', async () => {
     const path = '/v3/maintenance/snapshot';
-    const withoutBody = await exchange(member.url, { method: 'POST', path });
-    const invalidJson = await exchange(member.url, { method: 'POST', path, body: '{"x":}' });
+    const withoutBody = await sendRawRequest(member.url, { method: 'POST', path });
+    const invalidJson = await sendRawRequest(member.url, { method: 'POST', path, body: '{"x":}' });
 
     expect(withoutBody.body).toMatch(/^\{"result":\{.*"blob":/);
     expect([invalidJson.status, invalidJson.body]).toEqual([
@@ -84,7 +92,7 @@ describe('the JSON gateway', () => {
 
   it('rejects a stream message that grows beyond the size limit', async () => {
     const body = `{"create_request":{"key":"${'a'.repeat(5 * 1024 * 1024)}`;
-    const result = await exchange(member.url, { method: 'POST', path: '/v3/watch', body });
+    const result = await sendRawRequest(member.url, { method: 'POST', path: '/v3/watch', body });
 
     expect(result.status).toBe(429);
     expect(result.body).toContain('"code":8,"message":"grpc: received message larger than max');
@@ -99,7 +107,7 @@ describe('the JSON gateway', () => {
       path: '/v3/lock/lock',
       body: '{"name":"aGVsZA==","lease":"0"}',
     };
-    if (path === lockRequest.path) await exchange(member.url, lockRequest);
+    if (path === lockRequest.path) await sendRawRequest(member.url, lockRequest);
     const { hostname, port } = new URL(member.url);
     const socket = connect({ host: hostname, port: Number(port), allowHalfOpen: true });
     const length = Buffer.byteLength(body);
@@ -121,8 +129,16 @@ describe('the JSON gateway', () => {
       let received = '';
       socket.on('data', (chunk) => (received += String(chunk)));
       // After two round trips, any response to the watch would have arrived.
-      await exchange(member.url, { method: 'POST', path: '/v3/kv/range', body: '{"key":"YQ=="}' });
-      await exchange(member.url, { method: 'POST', path: '/v3/kv/range', body: '{"key":"YQ=="}' });
+      await sendRawRequest(member.url, {
+        method: 'POST',
+        path: '/v3/kv/range',
+        body: '{"key":"YQ=="}',
+      });
+      await sendRawRequest(member.url, {
+        method: 'POST',
+        path: '/v3/kv/range',
+        body: '{"key":"YQ=="}',
+      });
       socket.destroy();
 
       expect(received).toBe('');
@@ -131,13 +147,13 @@ describe('the JSON gateway', () => {
 
   it('keeps streaming watch events after the request body has ended', async () => {
     const body = '{"create_request":{"key":"bGl2ZQ=="}}';
-    const response = await open(member.url, { method: 'POST', path: '/v3/watch', body });
+    const response = await openRawRequest(member.url, { method: 'POST', path: '/v3/watch', body });
     const lines: string[] = [];
     for await (const chunk of response as AsyncIterable<Buffer>) {
       lines.push(...chunk.toString().split('\n').slice(0, -1));
       if (lines.length === 2) break;
       const put = { method: 'POST', path: '/v3/kv/put', body: '{"key":"bGl2ZQ=="}' };
-      await exchange(member.url, put);
+      await sendRawRequest(member.url, put);
     }
 
     expect(lines[0]).toMatch(/^\{"result":\{"header":\{.*\},"created":true\}\}$/);

@@ -1,7 +1,7 @@
 // The health checks of an unhealthy member.
 import { expect, it } from 'vitest';
 import { alarmAction, alarmKind } from '../../../src/api/v3/machine/alarms.js';
-import { Health } from '../../../src/api/v3/health.js';
+import { HealthChecker } from '../../../src/api/v3/health.js';
 import { etcdError } from '../../../src/api/v3/calls/errors.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import type { V3Member } from '../../../src/api/v3/calls/v3-member.js';
@@ -12,7 +12,7 @@ function createHealth(state: {
   readonly leaderId?: string | undefined;
   readonly lacksQuorum?: boolean;
   readonly isLearner?: boolean;
-}): Health {
+}): HealthChecker {
   const { alarm, lacksQuorum = false, isLearner = false } = state;
   const defer = (run: () => void): void => run();
   const machine = new V3Machine({ clock: new ManualClock(), defer });
@@ -22,9 +22,9 @@ function createHealth(state: {
   const member = {
     machine,
     backend: { raft: { leaderId: 'a1', ...state }, isLearner, isPublished: true },
-    catchUp: () => (lacksQuorum ? Promise.reject(etcdError('timedOut')) : Promise.resolve()),
+    readBarrier: () => (lacksQuorum ? Promise.reject(etcdError('timedOut')) : Promise.resolve()),
   };
-  return new Health(member as unknown as V3Member);
+  return new HealthChecker(member as unknown as V3Member);
 }
 
 const readTimeoutReason = 'RANGE ERROR:etcdserver: request timed out';

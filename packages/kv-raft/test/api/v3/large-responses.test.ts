@@ -2,7 +2,7 @@
 import { rangeResponse, readJson } from '@corral/etcd3';
 import type { WatchResponse } from '@corral/etcd3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { exchange, open } from '../../support/exchange.js';
+import { sendRawRequest, openRawRequest } from '../../support/exchange.js';
 import { sharedMember } from '../../support/member.js';
 import { V3Client } from '../../support/v3-client.js';
 
@@ -36,7 +36,7 @@ const allKeysJson = JSON.stringify({
 describe('a large range response', () => {
   it('is the same over gRPC and as chunked JSON', async () => {
     const byGrpc = await client.call('range', allKeys);
-    const asJson = await exchange(member.url, { ...rangeEndpoint, body: allKeysJson });
+    const asJson = await sendRawRequest(member.url, { ...rangeEndpoint, body: allKeysJson });
 
     expect(byGrpc.kvs.map(({ key }) => key)).toEqual(keys);
     expect(byGrpc.kvs.every((kv) => kv.value === value)).toBe(true);
@@ -50,7 +50,7 @@ describe('a large range response', () => {
     pausedCall.raw.pause();
     pausedCall.send(allKeys);
     pausedCall.end();
-    const response = await open(member.url, { ...rangeEndpoint, body: allKeysJson });
+    const response = await openRawRequest(member.url, { ...rangeEndpoint, body: allKeysJson });
     const { header } = await client.call('deleteRange', allKeys);
     await client.call('compact', { revision: header!.revision, physical: true });
     pausedCall.raw.resume();
@@ -66,7 +66,7 @@ describe('a large range response', () => {
 it("rejects a response over gRPC's size limit, through both gRPC and the JSON gateway", async () => {
   const read = { requestRange: { key: 'large' } };
   const reads = { success: Array.from({ length: 2_200 }, () => read) };
-  const asJson = await exchange(member.url, {
+  const asJson = await sendRawRequest(member.url, {
     method: 'POST',
     path: '/v3/kv/txn',
     body: JSON.stringify({

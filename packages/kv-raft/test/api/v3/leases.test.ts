@@ -2,12 +2,12 @@
 // lease must expire eventually.
 import { seededPrng } from '@corral/kit';
 import { onTestFinished, describe, expect, it } from 'vitest';
-import { commandType, encodeNumbers } from '../../../src/api/v3/machine/commands.js';
+import { commandType, encodeInt64List } from '../../../src/api/v3/machine/commands.js';
 import { leaseCalls } from '../../../src/api/v3/calls/lease-calls.js';
 import { LeaseManager } from '../../../src/api/v3/calls/lease-manager.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
-import type { Failover } from '../../../src/config/failover.js';
+import type { FailoverMode } from '../../../src/config/failover.js';
 import { putRequest } from '@corral/etcd3';
 import { startCluster } from '../../support/test-cluster.js';
 import type { TestCluster } from '../../support/test-cluster.js';
@@ -21,7 +21,7 @@ class LeaseCluster {
   readonly leaseManagers = new Map<string, LeaseManager>();
   readonly cluster: TestCluster;
 
-  constructor(failover: Failover = 'quick') {
+  constructor(failover: FailoverMode = 'quick') {
     this.cluster = startCluster(['a1', 'b2', 'c3'], {
       failover,
       makeV3: (id, clock) => {
@@ -98,7 +98,7 @@ describe('a lease', () => {
     for (const id of ['a1', 'b2', 'c3']) expect(fixture.keys(id)).toEqual(['6']);
   });
 
-  it.each<Failover>(['etcd', 'quick'])(
+  it.each<FailoverMode>(['etcd', 'quick'])(
     'stays alive while a client renews it (%s)',
     async (failover) => {
       const fixture = new LeaseCluster(failover);
@@ -161,7 +161,7 @@ describe('a lease', () => {
     const { term } = member.backend.raft;
     const expire = (proposalTerm: number): Promise<unknown> =>
       fixture.cluster.waitFor(
-        member.propose(commandType.leaseExpire, encodeNumbers([BigInt(proposalTerm), 99n, 5n])),
+        member.propose(commandType.leaseExpire, encodeInt64List([BigInt(proposalTerm), 99n, 5n])),
       );
 
     await expire(term - 1);
@@ -196,7 +196,7 @@ describe('a lease renewal with --failover=etcd', () => {
       async ({ cluster, leaseManagers }, leader) => {
         const [follower] = await cluster.followers();
         await cluster.kill(leader);
-        catchUpPromise = leaseManagers.get(follower.id)!.catchUp();
+        catchUpPromise = leaseManagers.get(follower.id)!.readBarrier();
       },
       'follower',
     );
@@ -230,7 +230,7 @@ describe('a lease renewal with --failover=etcd', () => {
         cluster.network.isolate(leader);
         catchUpPromise = leaseManagers
           .get(follower.id)!
-          .catchUp()
+          .readBarrier()
           .catch((rejection: unknown) => rejection);
       },
       'follower',

@@ -3,10 +3,10 @@ import type { LeaderResponse, Sparse } from '@corral/etcd3';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { ObserveStream } from '../../../src/api/v3/locks/observe-call.js';
-import type { QueueDependencies } from '../../../src/api/v3/locks/queue.js';
+import type { LockQueueDependencies } from '../../../src/api/v3/locks/queue.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
-import { Watches } from '../../../src/api/v3/calls/watches.js';
+import { WatchRegistry } from '../../../src/api/v3/calls/watches.js';
 import { anonymousCaller } from '../../support/anonymous-caller.js';
 import { takeSnapshot } from '../../support/applier-helpers.js';
 import { idleBackend } from '../../support/fake-backend.js';
@@ -22,7 +22,7 @@ it('keeps reporting leaders after installing a snapshot with a compacted history
   };
   const readBarrierV3 = () => Promise.resolve({ ok: true } as const);
   const member = new V3Member({ ...idleBackend, readBarrierV3 }, machine, clock);
-  const watches = new Watches(member, clock, 3_000);
+  const watches = new WatchRegistry(member, clock, 3_000);
   onTestFinished(() => watches.close());
   const observed: (string | undefined)[] = [];
   const client = {
@@ -30,7 +30,7 @@ it('keeps reporting leaders after installing a snapshot with a compacted history
     end: () => undefined,
     fail: (error: unknown) => expect.fail(String(error)),
   };
-  const dependencies = { member, watches } as QueueDependencies;
+  const dependencies = { member, watches } as LockQueueDependencies;
   const stream = new ObserveStream(dependencies, client, anonymousCaller);
   onTestFinished(() => stream.onClose());
   setLeaderValue(machine, 'one');

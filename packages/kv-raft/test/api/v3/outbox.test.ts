@@ -1,6 +1,6 @@
 // Message ordering in a stream, where a large message takes several event-loop iterations.
 import { expect, it } from 'vitest';
-import { Outbox } from '../../../src/api/v3/outbox.js';
+import { SendQueue } from '../../../src/api/v3/outbox.js';
 
 it('ends the stream and drops queued messages if a large message fails to encode', async () => {
   const steps: string[] = [];
@@ -8,7 +8,7 @@ it('ends the stream and drops queued messages if a large message fails to encode
     steps.push(message);
     return message === 'long' ? Promise.reject(new Error('cannot encode')) : true;
   };
-  const outbox = new Outbox(
+  const outbox = new SendQueue(
     write,
     () => steps.push('free'),
     () => outbox.end(() => steps.push('ended')),

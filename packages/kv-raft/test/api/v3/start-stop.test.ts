@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { freePorts } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { readResponse, open } from '../../support/exchange.js';
+import { readResponse, openRawRequest } from '../../support/exchange.js';
 import { singleMemberArgs, startFromArgs, temporaryDirectory } from '../../support/member.js';
 import { CallFailure, V3Client } from '../../support/v3-client.js';
 
@@ -83,7 +83,7 @@ it('drops open streams without a gRPC status when it stops with --failover=etcd'
   renewals.send({ id: 5n });
   watch.send({ createRequest: { key: 'a' } });
   const body = '{"create_request":{"key":"YQ=="}}';
-  const jsonWatch = await open(url, { method: 'POST', path: '/v3/watch', body });
+  const jsonWatch = await openRawRequest(url, { method: 'POST', path: '/v3/watch', body });
   await Promise.all([renewals.next(), watch.next(), once(jsonWatch, 'data')]);
 
   const outcomes = Promise.allSettled([renewals.next(), watch.next(), readResponse(jsonWatch)]);

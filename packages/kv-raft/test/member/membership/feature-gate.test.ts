@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { Applier } from '../../../src/member/state/applier.js';
 import { FeatureGate } from '../../../src/member/membership/feature-gate.js';
 import { publishCommand } from '../../../src/member/state/members.js';
-import { entryLevel, v3Requirement } from '../../../src/disk/entry-level.js';
+import { formatLevel, v3Requirement } from '../../../src/disk/entry-level.js';
 import { encodeRequest } from '../../../src/disk/request-codec.js';
 import type { Request } from '../../../src/disk/request-codec.js';
 import { noopListener } from '../../support/applier-helpers.js';
@@ -85,7 +85,7 @@ describe('the first v3 command', () => {
 });
 
 describe('FeatureGate', () => {
-  const { v2, v3, learners } = entryLevel;
+  const { v2, v3, learners } = formatLevel;
 
   /** Creates the gate of a1, in a cluster with b2 and c3. All entries are in term 1. */
   function createGate(level: number = learners) {

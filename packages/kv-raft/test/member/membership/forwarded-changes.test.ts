@@ -1,7 +1,7 @@
 // Tests forwarding a membership change to the leader, and the leader's response.
 import { describe, expect, it } from 'vitest';
 import type { MemberRejection } from '../../../src/member/common/backend.js';
-import { ForwardedChanges } from '../../../src/member/membership/forwarded-changes.js';
+import { ChangeForwarder } from '../../../src/member/membership/forwarded-changes.js';
 import type { ChangeRequest } from '../../../src/member/membership/member-changes.js';
 import type { HostMessage } from '../../../src/peer/transport.js';
 
@@ -19,7 +19,7 @@ class Fixture {
   readonly sent: HostMessage[] = [];
   connected = true;
   reject: (rejection: MemberRejection) => void = () => undefined;
-  readonly forwarded = new ForwardedChanges({
+  readonly forwarded = new ChangeForwarder({
     transport: {
       connected: () => this.connected,
       sendHost: (_to, message) => this.sent.push(message),

@@ -4,7 +4,7 @@ import type { NodeId } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import type { Member, MemberOutcome } from '../../../src/member/common/backend.js';
 import { MemberMetrics } from '../../../src/member/common/member-metrics.js';
-import { entryLevel } from '../../../src/disk/entry-level.js';
+import { formatLevel } from '../../../src/disk/entry-level.js';
 import { Counter } from '../../support/counter-machine.js';
 import { MemoryStorage } from '../../support/memory-storage.js';
 import { startCluster, waitUntilHealthy, runEventLoop } from '../../support/test-cluster.js';
@@ -209,7 +209,7 @@ describe('a cluster with a member on an older version', () => {
     const leader = await cluster.leader();
     await waitUntilHealthy(cluster, leader);
 
-    leader.server.onPeerUp('c3', entryLevel.learners);
+    leader.server.onPeerUp('c3', formatLevel.learners);
 
     const added = leader.server.backend.addLearner(['http://l9:2380']);
     expect(await cluster.waitFor(added)).toMatchObject({ ok: true });

@@ -3,7 +3,7 @@
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import type { MembershipChange, AcceptedProposal, Rejection, Role } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
-import { entryLevel } from '../../../src/disk/entry-level.js';
+import { formatLevel } from '../../../src/disk/entry-level.js';
 import { encodeRequest } from '../../../src/disk/request-codec.js';
 import { Applier } from '../../../src/member/state/applier.js';
 import type { MemberOutcome, MemberRejection } from '../../../src/member/common/backend.js';
@@ -74,11 +74,11 @@ class Fixture {
       learnersMax,
       gate: {
         checkClusterSupport: (level) =>
-          level === entryLevel.learners ? this.gateRejection : undefined,
-        supports: (_id, level) => level !== entryLevel.learners || this.leaderSupportsLearners,
+          level === formatLevel.learners ? this.gateRejection : undefined,
+        supports: (_id, level) => level !== formatLevel.learners || this.leaderSupportsLearners,
         formatRejection: (id, level) => `${id} is below ${level}`,
       },
-      takeSequence: () => (this.#sequence += 1),
+      allocateSequence: () => (this.#sequence += 1),
       schedule: () => (this.scheduleCalls += 1),
       sendToLeader: (leader, { kind, id }) => {
         this.sent.push(`${leader}: ${kind} ${id}`);

@@ -1,14 +1,14 @@
 // Tests that a member with a full disk tries to transfer leadership.
 import { RecordingLog } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { FullDisk } from '../../../src/member/raft/full-disk.js';
+import { DiskFullHandler } from '../../../src/member/raft/full-disk.js';
 
 it('transfers leadership when the disk fills up, and retries only while a write is blocked', async () => {
   const log = new RecordingLog();
   const host = { isSaving: false };
   let reportSpace: (state: 'full' | 'ok') => void = () => undefined;
   const transferResolvers: (() => void)[] = [];
-  const disk = new FullDisk({
+  const disk = new DiskFullHandler({
     storage: { onSpace: (listener) => void (reportSpace = listener) },
     logger: log,
     host,

@@ -2,7 +2,7 @@
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import type { NodeId, SoftState } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
-import { Leadership, shouldCampaignFirst } from '../../../src/member/raft/leadership.js';
+import { LeaderTracker, shouldCampaignFirst } from '../../../src/member/raft/leadership.js';
 import { startCluster } from '../../support/test-cluster.js';
 
 it('logs one line for the candidate and one for each vote in an election', async () => {
@@ -60,7 +60,7 @@ describe('Leadership', () => {
 
   it('isRecorded is true only for the last recorded leader and term', () => {
     const [clock, logger] = [new ManualClock(), new RecordingLog()];
-    const leadership = new Leadership({ self: 'a1', clock, logger, soft: softState(1) });
+    const leadership = new LeaderTracker({ self: 'a1', clock, logger, soft: softState(1) });
     leadership.record(softState(2, 'b2'));
 
     const states = [softState(2, 'b2'), softState(2, 'c3'), softState(3, 'b2')];
@@ -72,7 +72,7 @@ describe('Leadership', () => {
     const clock = new ManualClock({ wallTime: 1_000_000 });
     await clock.advance(5);
     const logger = new RecordingLog();
-    const leadership = new Leadership({ self: 'a1', clock, logger, soft: softState(1) });
+    const leadership = new LeaderTracker({ self: 'a1', clock, logger, soft: softState(1) });
     const currentState = (): unknown => [
       leadership.hasSeenLeader,
       leadership.changeCount,
@@ -126,7 +126,7 @@ describe('Leadership', () => {
   it('logs each vote once', () => {
     const logger = new RecordingLog();
     const clock = new ManualClock();
-    const leadership = new Leadership({ self: 'a1', clock, logger, soft: softState(1) });
+    const leadership = new LeaderTracker({ self: 'a1', clock, logger, soft: softState(1) });
 
     for (const state of [
       softState(2),

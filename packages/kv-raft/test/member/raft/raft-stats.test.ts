@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import type { FollowerStats } from '../../../src/member/common/backend.js';
 import { MemberMetrics } from '../../../src/member/common/member-metrics.js';
 import { RaftStats } from '../../../src/member/raft/raft-stats.js';
-import { selfStatsView } from '../../../src/member/server-views.js';
+import { buildSelfStats } from '../../../src/member/server-views.js';
 import { entry } from '../../support/entries.js';
 
 const envelope = { from: 'a1', to: 'b2', term: 1 };
@@ -75,12 +75,12 @@ describe('traffic statistics', () => {
     const { clock, stats, send } = createFixture();
     for (const message of [append(1), heartbeat, append()]) send(message);
     for (const message of [append(1), heartbeat, reply(1)]) stats.onReceive(message);
-    const initialView = selfStatsView(identity, stats);
+    const initialView = buildSelfStats(identity, stats);
     await clock.advance(4_000);
 
     const counts = { sendAppendRequestCnt: 2, recvAppendRequestCnt: 1 };
     expect(initialView).toEqual({ ...identity, ...counts, ...zeroRates });
-    expect(selfStatsView(identity, stats)).toEqual({
+    expect(buildSelfStats(identity, stats)).toEqual({
       ...identity,
       ...counts,
       sendPkgRate: 2 / 4,

@@ -1,7 +1,7 @@
 // Tests v3 reads in the `etcd` failover mode, where only one ReadIndex request is in flight at a time.
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { EtcdReads } from '../../../src/member/requests/etcd-reads.js';
+import { EtcdReadQueue } from '../../../src/member/requests/etcd-reads.js';
 import { MemberMetrics } from '../../../src/member/common/member-metrics.js';
 
 const ok = 'ok';
@@ -14,7 +14,7 @@ class Fixture {
   readonly metrics = new MemberMetrics();
   appliedIndex = 5;
   #round = 0;
-  readonly reads = new EtcdReads({
+  readonly reads = new EtcdReadQueue({
     clock: this.clock,
     timeoutMs: 7_000,
     nextRound: () => (this.#round += 1),

@@ -3,7 +3,7 @@
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import type { RequestFailure } from '../../../src/member/common/backend.js';
-import type { EtcdReads } from '../../../src/member/requests/etcd-reads.js';
+import type { EtcdReadQueue } from '../../../src/member/requests/etcd-reads.js';
 import {
   EtcdFailover,
   QuickFailover,
@@ -345,7 +345,7 @@ function recordingDependencies(overrides: Partial<FailoverDependencies> = {}) {
     reads: record('reads'),
     ...overrides,
   };
-  return { calls, dependencies, command, etcdReads: record('etcdReads') as EtcdReads };
+  return { calls, dependencies, command, etcdReads: record('etcdReads') as EtcdReadQueue };
 }
 
 describe('QuickFailover', () => {

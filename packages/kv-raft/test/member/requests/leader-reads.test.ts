@@ -1,7 +1,7 @@
 // Tests how ReadIndex requests reach the leader, and how the responses get back to the requester.
 import type { Role } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
-import { LeaderReads } from '../../../src/member/requests/leader-reads.js';
+import { ReadIndexRouter } from '../../../src/member/requests/leader-reads.js';
 
 class Fixture {
   readonly lines: string[] = [];
@@ -17,7 +17,7 @@ class Fixture {
     },
   };
   connected = true;
-  readonly reads = new LeaderReads({
+  readonly reads = new ReadIndexRouter({
     core: this.core,
     transport: {
       connected: () => this.connected,

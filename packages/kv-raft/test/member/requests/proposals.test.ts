@@ -50,7 +50,7 @@ describe('Proposals', () => {
   it('takeSequence() reserves a sequence number that no proposal uses', () => {
     const { proposals } = createProposals();
     void proposals.add(setCommand('a'));
-    const allocated = proposals.takeSequence();
+    const allocated = proposals.allocateSequence();
     void proposals.add(setCommand('b'));
     const requests = proposals.takeQueued();
 

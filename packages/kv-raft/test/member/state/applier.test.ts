@@ -7,7 +7,7 @@ import { encodeChangeContext, publishCommand } from '../../../src/member/state/m
 import { encodeRequest } from '../../../src/disk/request-codec.js';
 import { noopListener, takeSnapshot } from '../../support/applier-helpers.js';
 import type { V3Command } from '../../../src/disk/request-codec.js';
-import { StateReader } from '../../../src/disk/state-snapshot.js';
+import { StateSnapshotReader } from '../../../src/disk/state-snapshot.js';
 import { Counter, addCommand, slowAddCommand } from '../../support/counter-machine.js';
 import { setEntry } from '../../support/entries.js';
 import { setCommand } from '../../support/test-cluster.js';
@@ -362,7 +362,7 @@ describe('Applier snapshot metadata', () => {
       applier.apply(setEntry(applier.appliedIndex + 1, 'a', 'x', { sequence }));
     }
 
-    const { header } = new StateReader(takeSnapshot(applier));
+    const { header } = new StateSnapshotReader(takeSnapshot(applier));
 
     expect(header).toMatchObject({ index: 2, sessions: [[7, 1, 2, [1, 2]]] });
   });

@@ -50,8 +50,8 @@ export async function runJobs(
 async function runJob(command: string, name: string, context: VerbContext): Promise<number> {
   const { control, options, stderr } = context;
   const [status] = await control.units.states([name]);
-  const rejection = status && findRejection(command, status);
-  if (command === 'reload' && rejection === undefined) {
+  const jobError = status && findJobError(command, status);
+  if (command === 'reload' && jobError === undefined) {
     if (status?.activeState !== 'active') {
       stderr(`${name} is not active, cannot reload.\n`);
       return exitCodes.failed;
@@ -62,9 +62,9 @@ async function runJob(command: string, name: string, context: VerbContext): Prom
       return exitCodes.notApplicable;
     }
   }
-  if (rejection !== undefined) {
-    stderr(`Failed to ${command} ${name}: ${rejection.message}\n`);
-    return rejection.code;
+  if (jobError !== undefined) {
+    stderr(`Failed to ${command} ${name}: ${jobError.message}\n`);
+    return jobError.code;
   }
   const job = control.units.command(command, name);
   if (options['no-block'] === true) {
@@ -80,7 +80,7 @@ async function runJob(command: string, name: string, context: VerbContext): Prom
   return exitCodes.failed;
 }
 
-function findRejection(
+function findJobError(
   command: string,
   { name, loadState, activeState, reason }: UnitStatus,
 ): { readonly message: string; readonly code: number } | undefined {

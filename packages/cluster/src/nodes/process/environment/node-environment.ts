@@ -2,7 +2,7 @@
 import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { dialVariable, withMarkerVariables } from '@corral/kit';
-import { controlSocket } from '@corral/units';
+import { defaultControlSocketPath } from '@corral/units';
 import { lockVariables } from '../../../model/store-settings/fleet-and-locksmith.js';
 import { nodeUrls } from '../../../model/store-settings/store-urls.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
@@ -16,8 +16,8 @@ export function controlSocketOf(root: string): string {
     dirname(root),
     'inside',
     'own',
-    basename(dirname(controlSocket)),
-    basename(controlSocket),
+    basename(dirname(defaultControlSocketPath)),
+    basename(defaultControlSocketPath),
   );
 }
 

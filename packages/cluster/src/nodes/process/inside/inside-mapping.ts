@@ -4,7 +4,7 @@ import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { basename } from 'node:path';
 import { programNamesIn } from '@corral/kit';
 import { resolveInRoot } from '@corral/units';
-import type { ExecLine, InsideMapping } from '@corral/units';
+import type { ExecLine, ChrootMapping } from '@corral/units';
 import { isOwn, isServer } from '../environment/mapping.js';
 import type { OwnPrograms } from '../../../model/programs/installation.js';
 import type { NodeHolder } from './node-holder.js';
@@ -23,7 +23,7 @@ export type InsideOptions = {
   mapUrls(environment: Readonly<Record<string, string>>): Record<string, string>;
 };
 
-export function insideMapping(options: InsideOptions): InsideMapping {
+export function insideMapping(options: InsideOptions): ChrootMapping {
   const { root, programs, holder, translate } = options;
   const staysOutside = (path: string, words: readonly string[]): boolean =>
     isServer(path, root, programs, words) ||

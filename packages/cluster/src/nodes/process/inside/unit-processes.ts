@@ -3,15 +3,20 @@
 // of its own, and its end is the end of both.
 import { basename } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { exitExec, findInSameNamespace, machineProcesses, startProcess } from '@corral/units';
+import {
+  execFailedExitCode,
+  findInSameNamespace,
+  hostProcessManager,
+  startProcess,
+} from '@corral/units';
 import type {
   Account,
-  ListedProcess,
+  ProcessInfo,
   NotifySocket,
   ProcessExit,
   ProcessRequest,
-  Processes,
-  ProgramIds,
+  ProcessManager,
+  NamespacedPid,
   StartedProcess,
 } from '@corral/units';
 import { childOf, hasManyIds, systemPath } from './name-spaces.js';
@@ -32,12 +37,12 @@ const entry = (pipe: number): string =>
   `echo "pid $$" >&${pipe}; script=$(cat <&${pipe}); eval "$script"`;
 
 type Inside = {
-  program: ProgramIds | undefined;
+  program: NamespacedPid | undefined;
   /** Signals that came before there was a program. */
   readonly early: NodeJS.Signals[];
 };
 
-export class UnitProcesses implements Processes {
+export class UnitProcesses implements ProcessManager {
   readonly #holder: NodeHolder;
   readonly #environment: Readonly<Record<string, string>>;
   readonly #inside = new Map<number, Inside>();
@@ -50,7 +55,7 @@ export class UnitProcesses implements Processes {
 
   start(request: ProcessRequest): StartedProcess {
     const { account } = request;
-    if (account === undefined) return machineProcesses.start(request);
+    if (account === undefined) return hostProcessManager.start(request);
     const holder = this.#holder.current;
     if (holder === undefined) {
       // Somebody ended them; the next start finds new ones.
@@ -58,7 +63,7 @@ export class UnitProcesses implements Processes {
       const problem = 'the namespaces of the node no longer exist';
       return {
         pid: undefined,
-        exited: Promise.resolve({ code: exitExec, signal: null, problem }),
+        exited: Promise.resolve({ code: execFailedExitCode, signal: null, problem }),
       };
     }
     const [file, ...words] = [
@@ -104,41 +109,41 @@ export class UnitProcesses implements Processes {
     return { pid: started.pid, exited, begun };
   }
 
-  programOf(pid: number): ProgramIds | undefined {
+  programOf(pid: number): NamespacedPid | undefined {
     return this.#inside.get(pid)?.program;
   }
 
   signalGroup(group: number, signal: NodeJS.Signals): void {
-    this.#send(group, signal, (to) => machineProcesses.signalGroup(to, signal));
+    this.#send(group, signal, (to) => hostProcessManager.signalGroup(to, signal));
   }
 
   signalProcess(pid: number, signal: NodeJS.Signals): void {
-    this.#send(pid, signal, (to) => machineProcesses.signalProcess(to, signal));
+    this.#send(pid, signal, (to) => hostProcessManager.signalProcess(to, signal));
   }
 
   isGroupAlive(group: number): boolean {
     const program = this.programOf(group);
-    if (machineProcesses.isGroupAlive(group)) return true;
-    if (program !== undefined && machineProcesses.isGroupAlive(program.pid)) return true;
+    if (hostProcessManager.isGroupAlive(group)) return true;
+    if (program !== undefined && hostProcessManager.isGroupAlive(program.pid)) return true;
     this.#inside.delete(group);
     return false;
   }
 
   isProcessAlive(pid: number): boolean {
-    return machineProcesses.isProcessAlive(pid);
+    return hostProcessManager.isProcessAlive(pid);
   }
 
-  processesOf(invocation: string): readonly ListedProcess[] {
-    return machineProcesses.processesOf?.(invocation) ?? [];
+  processesOf(invocation: string): readonly ProcessInfo[] {
+    return hostProcessManager.processesOf?.(invocation) ?? [];
   }
 
-  find(inside: number): ListedProcess | undefined {
+  find(inside: number): ProcessInfo | undefined {
     const holder = this.#holder.current;
     return holder === undefined ? undefined : findInSameNamespace(holder.pid, inside);
   }
 
   listen(path: string, onNote: (text: string) => void): Promise<NotifySocket> {
-    return machineProcesses.listen(path, onNote);
+    return hostProcessManager.listen(path, onNote);
   }
 
   #send(pid: number, signal: NodeJS.Signals, send: (to: number) => void): void {
@@ -152,7 +157,7 @@ export class UnitProcesses implements Processes {
     const pid = childOf(waiter);
     if (pid === undefined) return;
     inside.program = { pid, inside: number };
-    for (const signal of inside.early) machineProcesses.signalGroup(pid, signal);
+    for (const signal of inside.early) hostProcessManager.signalGroup(pid, signal);
   }
 }
 
@@ -209,8 +214,8 @@ function commandScript(request: ProcessRequest, setup = ''): string {
 cd ${quote(workingDirectory)} || fail ${quote(`${workingDirectory} cannot be entered`)} 200
 set -- ${[file, ...words].map(quote).join(' ')}
 if [ ! -e "$1" ] && [ -e ${quote(own)} ]; then shift; set -- ${quote(own)} "$@"; fi
-[ -e "$1" ] || fail ${quote(`${file} does not exist on the node`)} ${exitExec}
-[ -x "$1" ] && [ ! -d "$1" ] || fail ${quote(`${file} is not executable`)} ${exitExec}
+[ -e "$1" ] || fail ${quote(`${file} does not exist on the node`)} ${execFailedExitCode}
+[ -x "$1" ] && [ ! -d "$1" ] || fail ${quote(`${file} is not executable`)} ${execFailedExitCode}
 ${setup}
 echo run >&${pipe}
 exec ${pipe}>&-

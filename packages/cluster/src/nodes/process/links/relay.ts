@@ -4,7 +4,7 @@
 // after healing.
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import { resetConnection, setAwakeTimer, systemErrorCode } from '@corral/kit';
+import { resetConnection, setPauseAwareTimer, systemErrorCode } from '@corral/kit';
 import type { Clock, Prng, Timer } from '@corral/kit';
 import { passRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
@@ -93,7 +93,7 @@ export class LinkRelay {
         resolve(result);
       };
       // The relay runs in this process: while that stands still, nothing can pass.
-      const silentAfter = (ms: number): Timer => setAwakeTimer(clock, ms, () => end('silent'));
+      const silentAfter = (ms: number): Timer => setPauseAwareTimer(clock, ms, () => end('silent'));
       let timer = silentAfter(directMs);
       const onDirect = (): void => {
         direct?.destroy();

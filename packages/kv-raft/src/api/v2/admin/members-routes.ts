@@ -9,10 +9,10 @@ import type {
   MemberOutcome,
   MemberRejection,
 } from '../../../member/common/backend.js';
-import type { RootGate } from '../../../auth/gate.js';
+import type { RootAuthorizer } from '../../../auth/gate.js';
 import { requireRoot } from '../auth/auth-routes.js';
 import { goJsonError } from '../encoding/json-error.js';
-import { goField, goJson } from '../encoding/json.js';
+import { getFieldIgnoringCase, toGoJson } from '../encoding/json.js';
 import { failureText, sendMessage, sendMethodNotAllowed, sendText } from '../http/responses.js';
 import type { V3Routes } from '../http/v3-service.js';
 
@@ -20,7 +20,7 @@ const jsonBytesMax = 1024 * 1024;
 
 type MembersOptions = {
   readonly backend: Backend;
-  readonly gate: RootGate;
+  readonly gate: RootAuthorizer;
   readonly v3?: V3Routes | undefined;
 };
 
@@ -34,7 +34,7 @@ export async function handleMembers(
   const { method } = request;
   const subpath = path.slice('/v2/members'.length).replace(/^\//, '');
   const isChange = method === 'POST' || method === 'PUT' || method === 'DELETE';
-  if (isChange && v3 !== undefined && !(await catchUp(backend, response))) return;
+  if (isChange && v3 !== undefined && !(await awaitReadBarrier(backend, response))) return;
   if (isChange && !(await requireRoot(gate, request, response))) return;
   switch (method) {
     case 'GET':
@@ -49,7 +49,7 @@ export async function handleMembers(
       break;
     }
     case 'PUT': {
-      const id = readId(backend, response, subpath);
+      const id = parseMemberId(backend, response, subpath);
       if (id === undefined) return;
       const urls = await readPeerUrls(backend, request, response);
       if (urls === undefined) return;
@@ -57,7 +57,7 @@ export async function handleMembers(
       break;
     }
     case 'DELETE': {
-      const id = readId(backend, response, subpath);
+      const id = parseMemberId(backend, response, subpath);
       if (id === undefined) return;
       sendChangeResult(response, backend, await backend.removeMember(id), id, 'remove');
       break;
@@ -71,7 +71,7 @@ export async function handleMembers(
  * Waits until this member has caught up with the leader, because a lagging member may not know yet
  * that v3 auth is enabled. On failure, sends an error response and returns false.
  */
-async function catchUp(backend: Backend, response: ServerResponse): Promise<boolean> {
+async function awaitReadBarrier(backend: Backend, response: ServerResponse): Promise<boolean> {
   let outcome = await backend.readBarrierV3();
   // Retry once, because v2 clients do not expect a leader election to fail a membership change.
   if (!outcome.ok && outcome.failure === 'E_RAFT_LEADER_CHANGED') {
@@ -82,7 +82,7 @@ async function catchUp(backend: Backend, response: ServerResponse): Promise<bool
 }
 
 export function renderMember(member: Member): string {
-  return goJson({
+  return toGoJson({
     id: member.id,
     name: member.name,
     peerURLs: member.peerUrls,
@@ -157,7 +157,7 @@ function parseJson(text: string): unknown {
 }
 
 function parsePeerUrlsField(parsed: unknown): readonly string[] {
-  const peerURLs = goField(parsed, 'peerURLs') ?? [];
+  const peerURLs = getFieldIgnoringCase(parsed, 'peerURLs') ?? [];
   if (!Array.isArray(peerURLs) || !peerURLs.every((url) => typeof url === 'string')) {
     throw new Error(
       'json: "peerURLs" must be a list of strings: {"peerURLs":["http://host:port"]}',
@@ -216,7 +216,11 @@ function sendJson(response: ServerResponse, backend: Backend, status: number, bo
  * Parses a hexadecimal member ID and strips leading zeros. If it is invalid, sends an error
  * response and returns undefined.
  */
-function readId(backend: Backend, response: ServerResponse, text: string): string | undefined {
+function parseMemberId(
+  backend: Backend,
+  response: ServerResponse,
+  text: string,
+): string | undefined {
   if (text === '') {
     sendMethodNotAllowed(response, undefined, ['X-Etcd-Cluster-Id', backend.clusterId]);
     return undefined;

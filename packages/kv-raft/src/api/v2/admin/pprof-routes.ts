@@ -7,7 +7,7 @@ import { Session } from 'node:inspector/promises';
 import { pipeline } from 'node:stream/promises';
 import { getHeapSnapshot } from 'node:v8';
 import type { Clock } from '@corral/kit';
-import type { RootGate } from '../../../auth/gate.js';
+import type { RootAuthorizer } from '../../../auth/gate.js';
 import { requireRoot } from '../auth/auth-routes.js';
 import {
   plainTextType,
@@ -16,8 +16,8 @@ import {
   sendText,
 } from '../http/responses.js';
 
-export type ProfilingOptions = {
-  readonly gate: RootGate;
+export type PprofOptions = {
+  readonly gate: RootAuthorizer;
   readonly clock: Clock;
   readonly commandLine: readonly string[];
 };
@@ -26,7 +26,7 @@ const pathPrefix = '/debug/pprof/';
 /** The same default as in Go's net/http/pprof. */
 const profileSecondsDefault = 30;
 const profileSecondsMax = 300;
-const sampleMicroseconds = 1_000;
+const samplingIntervalMicroseconds = 1_000;
 
 const indexPage = `/debug/pprof/
 
@@ -35,15 +35,15 @@ heap                  heap snapshot (.heapsnapshot); the server does not respond
 cmdline               command line
 `;
 
-export class Profiling {
-  readonly #options: ProfilingOptions;
+export class PprofHandler {
+  readonly #options: PprofOptions;
   /**
    * True while a CPU profile or heap snapshot is being taken. Only one may run at a time, because
    * they slow the server down and the process has a single profiler.
    */
   #isBusy = false;
 
-  constructor(options: ProfilingOptions) {
+  constructor(options: PprofOptions) {
     this.#options = options;
   }
 
@@ -72,10 +72,10 @@ export class Profiling {
         );
         return;
       case 'profile':
-        await this.#runExclusively(response, () => this.#profile(response, query));
+        await this.#runExclusively(response, () => this.#sendCpuProfile(response, query));
         return;
       case 'heap':
-        await this.#runExclusively(response, () => sendHeap(response));
+        await this.#runExclusively(response, () => sendHeapSnapshot(response));
         return;
       default:
         sendPlainError(
@@ -103,7 +103,7 @@ export class Profiling {
     }
   }
 
-  async #profile(response: ServerResponse, query: string): Promise<void> {
+  async #sendCpuProfile(response: ServerResponse, query: string): Promise<void> {
     const secondsParam = new URLSearchParams(query).get('seconds') ?? String(profileSecondsDefault);
     const seconds = /^\d{1,3}$/.test(secondsParam) ? Number(secondsParam) : 0;
     if (seconds < 1 || seconds > profileSecondsMax) {
@@ -116,7 +116,9 @@ export class Profiling {
     session.connect();
     try {
       await session.post('Profiler.enable');
-      await session.post('Profiler.setSamplingInterval', { interval: sampleMicroseconds });
+      await session.post('Profiler.setSamplingInterval', {
+        interval: samplingIntervalMicroseconds,
+      });
       await session.post('Profiler.start');
       const { clock } = this.#options;
       await clock.sleep(seconds * 1_000, { signal: disconnect.signal }).catch(() => undefined);
@@ -129,7 +131,7 @@ export class Profiling {
   }
 }
 
-async function sendHeap(response: ServerResponse): Promise<void> {
+async function sendHeapSnapshot(response: ServerResponse): Promise<void> {
   response.writeHead(200, downloadHeaders('heap.heapsnapshot'));
   // If the client disconnects, `pipeline` destroys both streams, and there is no one to report the
   // error to.

@@ -4,11 +4,11 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { formatGoDuration } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { readBody } from '@corral/server-kit';
-import type { RootGate } from '../../../auth/gate.js';
+import type { RootAuthorizer } from '../../../auth/gate.js';
 import type { Backend } from '../../../member/common/backend.js';
 import { requireRoot } from '../auth/auth-routes.js';
 import type { HttpMetrics } from '../http/http-metrics.js';
-import { goField, goJson } from '../encoding/json.js';
+import { getFieldIgnoringCase, toGoJson } from '../encoding/json.js';
 import { renderTime } from '../encoding/render.js';
 import {
   plainTextType,
@@ -22,7 +22,7 @@ import type { HealthResult, V3Routes } from '../http/v3-service.js';
 
 export type StatusOptions = {
   readonly backend: Backend;
-  readonly gate: RootGate;
+  readonly gate: RootAuthorizer;
   readonly clock: Clock;
   readonly commandLine: readonly string[];
   readonly metrics: HttpMetrics;
@@ -63,7 +63,7 @@ export async function handleStatus(
       return true;
     case '/v2/stats/store':
       if (requireMethod(request, response, ['GET'])) {
-        sendText(response, 200, [...jsonHeaders], goJson(backend.store.stats()));
+        sendText(response, 200, [...jsonHeaders], toGoJson(backend.store.stats()));
       }
       return true;
     case '/version':
@@ -97,7 +97,7 @@ export function handleVersion(backend: Backend, response: ServerResponse): void 
   const versions = { etcdserver: server, etcdcluster: cluster ?? 'not_decided' };
   const storage = cluster === undefined ? 'unknown' : storageVersion;
   // etcd 2 reports no storage version.
-  const body = goJson(server.startsWith('2.') ? versions : { ...versions, storage });
+  const body = toGoJson(server.startsWith('2.') ? versions : { ...versions, storage });
   sendText(response, 200, [...jsonHeaders], body);
 }
 
@@ -120,7 +120,7 @@ function renderSelfStats({ backend, clock }: StatusOptions): string {
   const stats = backend.selfStats();
   const { leaderId, role } = backend.raft;
   const { leaderSince } = stats;
-  const info =
+  const leaderInfo =
     leaderId === undefined || leaderSince === undefined
       ? { leader: '', uptime: '0s', startTime: '0001-01-01T00:00:00Z' }
       : {
@@ -129,13 +129,13 @@ function renderSelfStats({ backend, clock }: StatusOptions): string {
           startTime: renderTime(leaderSince),
         };
   const omitZero = (value: number): number | undefined => (value === 0 ? undefined : value);
-  return goJson({
+  return toGoJson({
     name: stats.name,
     id: stats.id,
     state:
       role === 'leader' ? 'StateLeader' : role === 'candidate' ? 'StateCandidate' : 'StateFollower',
     startTime: renderTime(stats.startTime),
-    leaderInfo: info,
+    leaderInfo,
     recvAppendRequestCnt: stats.recvAppendRequestCnt,
     recvPkgRate: omitZero(stats.recvPkgRate),
     recvBandwidthRate: omitZero(stats.recvBandwidthRate),
@@ -153,7 +153,7 @@ function handleLeaderStats(backend: Backend, response: ServerResponse): void {
   const followers = backend
     .followerStats()
     .map(({ id, latency, counts }) => [id, { latency, counts }]);
-  const body = goJson({
+  const body = toGoJson({
     leader: backend.memberId,
     followers: Object.fromEntries(followers) as Record<string, unknown>,
   });
@@ -162,16 +162,16 @@ function handleLeaderStats(backend: Backend, response: ServerResponse): void {
 
 async function handleHealth(options: StatusOptions, response: ServerResponse): Promise<void> {
   const { backend, clock } = options;
-  const timer = new AbortController();
+  const timeoutController = new AbortController();
   const timeout = clock
-    .sleep(healthTimeoutMs, { signal: timer.signal })
+    .sleep(healthTimeoutMs, { signal: timeoutController.signal })
     .then(() => false)
     .catch(() => false);
   // Report unhealthy until the member has published its name and client URLs to the cluster,
   // because etcd serves no requests before that.
   const barrier = backend.readBarrier().then((outcome) => outcome.ok && backend.isPublished);
   const healthy = await Promise.race([barrier, timeout]);
-  timer.abort();
+  timeoutController.abort();
   sendHealth(options, response, { isHealthy: healthy, body: `{"health":"${healthy}"}` });
 }
 
@@ -192,10 +192,10 @@ function sendHealth(
 
 async function renderDebugVars({ backend, commandLine }: StatusOptions): Promise<string> {
   const lines = [
-    `"cmdline": ${goJson(commandLine)}`,
+    `"cmdline": ${toGoJson(commandLine)}`,
     `"file_descriptor_limit": ${await fileDescriptorLimit()}`,
-    `"memstats": ${goJson(process.memoryUsage())}`,
-    `"raft.status": ${goJson(backend.raftStatus())}`,
+    `"memstats": ${toGoJson(process.memoryUsage())}`,
+    `"raft.status": ${toGoJson(backend.raftStatus())}`,
   ];
   return `{\n${lines.join(',\n')}\n}\n`;
 }
@@ -241,7 +241,7 @@ function parseLevel(text: string): string | undefined {
     return undefined;
   }
   if (typeof parsed !== 'object' || Array.isArray(parsed)) return undefined;
-  const level = goField(parsed, 'Level') ?? '';
+  const level = getFieldIgnoringCase(parsed, 'Level') ?? '';
   return typeof level === 'string' ? level : undefined;
 }
 

@@ -44,7 +44,7 @@ export function parseRoleBody(text: string): RoleRequest | undefined {
   });
 }
 
-export function isEmpty({ read, write }: Patterns): boolean {
+export function hasNoPatterns({ read, write }: Patterns): boolean {
   return (read ?? []).length === 0 && (write ?? []).length === 0;
 }
 

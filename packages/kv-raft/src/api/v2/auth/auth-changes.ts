@@ -16,15 +16,18 @@ import {
   withRootRole,
 } from '../../../auth/auth-data.js';
 import type { Names, Patterns, Role, User } from '../../../auth/auth-data.js';
-import type { Stored } from '../../../auth/auth-state.js';
+import type { Versioned } from '../../../auth/auth-state.js';
 import { passwordBytesMax } from '../../../auth/hasher.js';
 import { mergeRole, mergeUser, authError } from '../../../auth/merge.js';
-import type { MergeResult, Rejection, RoleChange } from '../../../auth/merge.js';
-import type { Passwords } from '../../../auth/passwords.js';
+import type { MergeResult, AuthRejection, RoleChange } from '../../../auth/merge.js';
+import type { PasswordVerifier } from '../../../auth/passwords.js';
 
 /** The request failed in the cluster, for example with a timeout. */
 export type ClusterFailure = { readonly ok: false; readonly failure: RequestFailure };
-export type ChangeResult<T> = { readonly ok: true; readonly value: T } | Rejection | ClusterFailure;
+export type ChangeResult<T> =
+  | { readonly ok: true; readonly value: T }
+  | AuthRejection
+  | ClusterFailure;
 
 export type UserRequest = {
   readonly user: string;
@@ -44,11 +47,11 @@ type WriteResult =
   | { readonly ok: false; readonly code: number }
   | ClusterFailure;
 
-export class AuthChanges {
+export class AuthManager {
   readonly #backend: Backend;
-  readonly #passwords: Passwords;
+  readonly #passwords: PasswordVerifier;
 
-  constructor(backend: Backend, passwords: Passwords) {
+  constructor(backend: Backend, passwords: PasswordVerifier) {
     this.#backend = backend;
     this.#passwords = passwords;
   }
@@ -204,8 +207,8 @@ export class AuthChanges {
   /** Applies a change to a stored user or role with compare-and-swap, and retries on conflict. */
   async #update<T>(target: {
     readonly path: string;
-    readonly read: () => Stored<T> | undefined;
-    readonly notFound: Rejection;
+    readonly read: () => Versioned<T> | undefined;
+    readonly notFound: AuthRejection;
     readonly merge: (existing: T) => MergeResult<T>;
     readonly encode: (value: T) => string;
   }): Promise<ChangeResult<T>> {
@@ -284,7 +287,7 @@ export class AuthChanges {
 const cannotDeleteRootUser = authError(403, 'Cannot delete root user while auth is enabled.');
 const cannotModifyRootRole = authError(403, `Cannot modify role ${rootName}: is root role.`);
 
-function userNotFound(name: string): Rejection {
+function userNotFound(name: string): AuthRejection {
   return authError(404, `User ${name} does not exist.`);
 }
 

@@ -2,25 +2,25 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Logger } from '@corral/kit';
 import { readBody } from '@corral/server-kit';
-import type { AuthChanges, ChangeResult } from './auth-changes.js';
+import type { AuthManager, ChangeResult } from './auth-changes.js';
 import { roleBody } from '../../../auth/auth-data.js';
 import type { Role, User } from '../../../auth/auth-data.js';
-import type { Gate, RootGate } from '../../../auth/gate.js';
+import type { Authorizer, RootAuthorizer } from '../../../auth/gate.js';
 import type { Backend } from '../../../member/common/backend.js';
-import { isEmpty, parseRoleBody, parseUserBody } from './auth-body.js';
-import { goJson } from '../encoding/json.js';
+import { hasNoPatterns, parseRoleBody, parseUserBody } from './auth-body.js';
+import { toGoJson } from '../encoding/json.js';
 import { failureText, sendMessage, sendMethodNotAllowed, sendText } from '../http/responses.js';
 import { identifySender } from '../http/sender.js';
 
-export type AuthRoutes = {
+export type AuthRouteOptions = {
   readonly backend: Backend;
-  readonly gate: Gate;
-  readonly changes: AuthChanges;
+  readonly gate: Authorizer;
+  readonly changes: AuthManager;
   readonly logger: Logger;
 };
 
 /** A request that has passed routing and authorization. */
-type RequestContext = AuthRoutes & {
+type RequestContext = AuthRouteOptions & {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   /** The user or role name in the path; empty for other resources. */
@@ -33,16 +33,16 @@ const bodyBytesMax = 1024 * 1024;
 const unauthorizedMessage = 'Insufficient credentials';
 
 const resources: Readonly<Record<'enable' | 'users' | 'user' | 'roles' | 'role', Resource>> = {
-  enable: defineResource({ GET: showAuthStatus, PUT: enable, DELETE: disable }),
+  enable: defineResource({ GET: getAuthStatus, PUT: enable, DELETE: disable }),
   users: defineResource({ GET: listUsers }),
-  user: defineResource({ GET: showUser, PUT: putUser, DELETE: deleteUser }),
+  user: defineResource({ GET: getUser, PUT: putUser, DELETE: deleteUser }),
   roles: defineResource({ GET: listRoles }),
-  role: defineResource({ GET: showRole, PUT: putRole, DELETE: deleteRole }),
+  role: defineResource({ GET: getRole, PUT: putRole, DELETE: deleteRole }),
 };
 
 /** Handles a request under /v2/auth, or returns false if no route matches. `path` must be decoded and canonical. */
 export async function handleAuth(
-  options: AuthRoutes,
+  options: AuthRouteOptions,
   request: IncomingMessage,
   response: ServerResponse,
   path: string,
@@ -78,7 +78,7 @@ export async function handleAuth(
 
 /** Returns true if the sender is root or auth is disabled. Otherwise sends an error response. */
 export async function requireRoot(
-  gate: RootGate,
+  gate: RootAuthorizer,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<boolean> {
@@ -104,7 +104,7 @@ function supportsAuth(clusterVersion: string | undefined): boolean {
   return major > 2 || (major === 2 && minor >= 1);
 }
 
-function showAuthStatus({ backend, response }: RequestContext): void {
+function getAuthStatus({ backend, response }: RequestContext): void {
   sendJson(response, backend, 200, { enabled: backend.auth.enabled });
 }
 
@@ -123,7 +123,7 @@ function listUsers({ backend, response }: RequestContext): void {
   sendJson(response, backend, 200, { users: bodies.length === 0 ? null : bodies });
 }
 
-function showUser({ backend, response, name }: RequestContext): void {
+function getUser({ backend, response, name }: RequestContext): void {
   const user = backend.auth.user(name)?.value;
   if (user === undefined) {
     sendMessage(response, backend.clusterId, 404, `auth: User ${name} does not exist.`);
@@ -171,7 +171,7 @@ function listRoles({ backend, response }: RequestContext): void {
   sendJson(response, backend, 200, { roles: roles.map(roleBody) });
 }
 
-function showRole({ backend, response, name }: RequestContext): void {
+function getRole({ backend, response, name }: RequestContext): void {
   const role = backend.auth.role(name)?.value;
   if (role === undefined) {
     sendMessage(response, backend.clusterId, 404, `auth: Role ${name} does not exist.`);
@@ -194,9 +194,9 @@ async function putRole(context: RequestContext): Promise<void> {
     sendMessage(response, backend.clusterId, 400, message);
     return;
   }
-  if (isEmpty(body.grant) && isEmpty(body.revoke)) {
+  if (hasNoPatterns(body.grant) && hasNoPatterns(body.revoke)) {
     sendRole(context, 201, await changes.createRole(name, body.permissions));
-  } else if (!isEmpty(body.permissions)) {
+  } else if (!hasNoPatterns(body.permissions)) {
     const message = 'Role JSON contains both permissions and grant/revoke';
     sendMessage(response, backend.clusterId, 400, message);
   } else {
@@ -231,13 +231,13 @@ async function readText({
 
 /** Responds with the changed user, never including the password. */
 function sendUser(context: RequestContext, status: number, outcome: ChangeResult<User>): void {
-  if (!checkOutcome(context, outcome, 'a user was changed')) return;
+  if (!logSuccessOrSendError(context, outcome, 'a user was changed')) return;
   const { user, roles } = outcome.value;
   sendJson(context.response, context.backend, status, { user, roles });
 }
 
 function sendRole(context: RequestContext, status: number, outcome: ChangeResult<Role>): void {
-  if (!checkOutcome(context, outcome, 'a role was changed')) return;
+  if (!logSuccessOrSendError(context, outcome, 'a role was changed')) return;
   sendJson(context.response, context.backend, status, roleBody(outcome.value));
 }
 
@@ -246,14 +246,14 @@ function sendEmptyResult(
   outcome: ChangeResult<undefined>,
   logMessage: string,
 ): void {
-  if (!checkOutcome(context, outcome, logMessage)) return;
+  if (!logSuccessOrSendError(context, outcome, logMessage)) return;
   const { backend, response } = context;
   const headers = ['Content-Type', 'application/json', 'X-Etcd-Cluster-Id', backend.clusterId];
   sendText(response, 200, headers, '');
 }
 
 /** Logs a successful change and returns true. Otherwise sends the error response and returns false. */
-function checkOutcome<T>(
+function logSuccessOrSendError<T>(
   { backend, logger, response, name }: RequestContext,
   outcome: ChangeResult<T>,
   logMessage: string,
@@ -272,5 +272,5 @@ function checkOutcome<T>(
 
 function sendJson(response: ServerResponse, backend: Backend, status: number, body: object): void {
   const headers = ['Content-Type', 'application/json', 'X-Etcd-Cluster-Id', backend.clusterId];
-  sendText(response, status, headers, `${goJson(body)}\n`);
+  sendText(response, status, headers, `${toGoJson(body)}\n`);
 }

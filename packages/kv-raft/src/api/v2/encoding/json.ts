@@ -23,22 +23,22 @@ const extraEscapes = [
 ] as const;
 
 /** Encodes a JSON string, including the quotes. */
-export function goString(text: string): string {
+export function toGoJsonString(text: string): string {
   if (!needsEscape.test(text)) return `"${text}"`;
   // `JSON.stringify` writes backspace and form feed as \b and \f, but Go writes \u0008 and \u000c.
-  if (text.includes('\b') || text.includes('\f')) return goJson(text);
+  if (text.includes('\b') || text.includes('\f')) return toGoJson(text);
   let json = JSON.stringify(text);
   for (const [character, escape] of extraEscapes) json = json.replace(character, escape);
   return json;
 }
 
 /** Encodes any value as Go does. It is too slow for the hot path. */
-export function goJson(value: unknown): string {
+export function toGoJson(value: unknown): string {
   return JSON.stringify(value).replace(escapePattern, escapeMatch);
 }
 
 /** Looks up a field of a parsed object case-insensitively, as Go's decoder does. */
-export function goField(parsed: unknown, name: string): unknown {
+export function getFieldIgnoringCase(parsed: unknown, name: string): unknown {
   if (typeof parsed !== 'object' || parsed === null) return undefined;
   const fields = parsed as Readonly<Record<string, unknown>>;
   const matchingKey = Object.keys(fields).find((key) => key.toLowerCase() === name.toLowerCase());

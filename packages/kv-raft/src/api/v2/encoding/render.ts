@@ -2,7 +2,7 @@
 // is removed from keys. See api.md in the etcd 2.3 documentation.
 import type { Event, Listing, ListingPart, NodeView } from '@corral/store';
 import { keysPrefix } from '../../../member/common/backend.js';
-import { goString } from './json.js';
+import { toGoJsonString } from './json.js';
 
 /** Renders `{"action":…,"node":…,"prevNode":…}` and a newline. `now` is in epoch milliseconds. */
 export function renderEvent(
@@ -24,7 +24,7 @@ export class ListingRenderer {
   readonly #listing: Listing;
   readonly #now: number;
   /** For each open directory, whether a child has been rendered yet. */
-  readonly #openDirs: boolean[] = [];
+  readonly #openDirHasChildren: boolean[] = [];
   #text = '{"action":"get","node":';
   #isDone = false;
 
@@ -71,23 +71,23 @@ export class ListingRenderer {
   #renderPart({ at: position, node }: ListingPart): string {
     if (position === 'end') {
       const tail = renderIndexFields(node);
-      return `${this.#openDirs.pop() === true ? ']' : ''}${tail === '' ? '' : `,${tail}`}}`;
+      return `${this.#openDirHasChildren.pop() === true ? ']' : ''}${tail === '' ? '' : `,${tail}`}}`;
     }
-    const last = this.#openDirs.length - 1;
+    const last = this.#openDirHasChildren.length - 1;
     let separator = '';
     if (last >= 0) {
-      separator = this.#openDirs[last] === true ? ',' : ',"nodes":[';
-      this.#openDirs[last] = true;
+      separator = this.#openDirHasChildren[last] === true ? ',' : ',"nodes":[';
+      this.#openDirHasChildren[last] = true;
     }
     if (position === 'leaf') return separator + renderLeaf(node, this.#now);
     // A directory always has at least one field before "nodes".
-    this.#openDirs.push(false);
+    this.#openDirHasChildren.push(false);
     return `${separator}{${renderLeadingFields(node, this.#now)}`;
   }
 }
 
 /** Converts a store path to the key that clients see. */
-export function trimKey(path: string): string {
+export function toClientKey(path: string): string {
   if (path === keysPrefix) return '/';
   return path.startsWith(`${keysPrefix}/`) ? path.slice(keysPrefix.length) : path;
 }
@@ -102,9 +102,9 @@ function renderLeaf(node: NodeView, now: number): string {
 function renderLeadingFields(node: NodeView, now: number): string {
   const fields: string[] = [];
   // The root has no key, no indexes, and never a value.
-  const key = node.key === keysPrefix ? '' : trimKey(node.key);
-  if (key !== '' && key !== '/') fields.push(`"key":${goString(key)}`);
-  if (node.value !== undefined && !node.dir) fields.push(`"value":${goString(node.value)}`);
+  const key = node.key === keysPrefix ? '' : toClientKey(node.key);
+  if (key !== '' && key !== '/') fields.push(`"key":${toGoJsonString(key)}`);
+  if (node.value !== undefined && !node.dir) fields.push(`"value":${toGoJsonString(node.value)}`);
   if (node.dir) fields.push('"dir":true');
   if (node.expiration !== undefined) {
     fields.push(`"expiration":"${renderTime(node.expiration)}"`);

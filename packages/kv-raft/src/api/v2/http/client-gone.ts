@@ -5,7 +5,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
  * Calls `callback`, possibly more than once, when the response closes or the client closes its side
  * of the connection.
  */
-export function onClientGone(
+export function onClientDisconnect(
   request: IncomingMessage,
   response: ServerResponse,
   callback: () => void,

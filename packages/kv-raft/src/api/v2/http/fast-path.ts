@@ -11,8 +11,8 @@ import { FastPathParser } from '@corral/kit';
 import type { Clock, FastPathRequest } from '@corral/kit';
 import { unchunkedBytesMax } from './responses.js';
 import type { BufferedResponse } from './responses.js';
-import { SocketReader } from './response-stream.js';
-import type { WatchReader } from './response-stream.js';
+import { SocketSink } from './response-stream.js';
+import type { ResponseSink } from './response-stream.js';
 
 export interface FastPathHandler {
   /**
@@ -22,7 +22,7 @@ export interface FastPathHandler {
    */
   answer(
     request: FastPathRequest,
-    createReader: () => WatchReader,
+    createSink: () => ResponseSink,
   ): BufferedResponse | 'pieces' | Promise<BufferedResponse | 'pieces'> | undefined;
   /** True while the member is shutting down. Each connection is then closed after its current response. */
   readonly isDraining: boolean;
@@ -46,7 +46,7 @@ export class FastPath {
   readonly options: FastPathOptions;
   #handler: FastPathHandler | undefined;
   #clock: Clock | undefined;
-  readonly #requests = new FastPathParser();
+  readonly #parser = new FastPathParser();
   #cachedDate = { second: 0, text: '' };
 
   constructor(options: FastPathOptions) {
@@ -73,7 +73,7 @@ export class FastPath {
 
   /** Parses the request at the start of `bytes`. Returns undefined if it is not eligible for the fast path. */
   parseRequest(bytes: Buffer, socket: Socket): FastPathRequest | undefined {
-    return this.#requests.read(bytes, socket);
+    return this.#parser.read(bytes, socket);
   }
 
   /** The value of the Date header, cached for one second. */
@@ -97,7 +97,7 @@ class FastPathConnection {
   readonly #fallback: Fallback;
   #isAwaitingResponse = false;
   /** Set while a response is being streamed. */
-  #reader: SocketReader | undefined;
+  #sink: SocketSink | undefined;
   /**
    * True if the client pipelined a request after a watch. The socket is then paused until the watch
    * ends, so only the idle timeout can detect a disconnect. Node's server would keep reading, but
@@ -143,7 +143,7 @@ class FastPathConnection {
       rest = rest.subarray(request.length);
     }
     if (rest.length > 0) {
-      this.#isBlockedByWatch = this.#reader !== undefined;
+      this.#isBlockedByWatch = this.#sink !== undefined;
       socket.pause();
       socket.unshift(rest);
     }
@@ -157,7 +157,7 @@ class FastPathConnection {
 
   /** Handles the request, or returns false if Node's server must handle it. */
   #tryHandle(request: FastPathRequest): boolean {
-    const response = this.#fastPath.handler?.answer(request, this.#createReader);
+    const response = this.#fastPath.handler?.answer(request, this.#createSink);
     if (response === undefined) return false;
     if (response instanceof Promise) {
       this.#isAwaitingResponse = true;
@@ -168,7 +168,7 @@ class FastPathConnection {
         this.#write(resolved);
       });
     } else if (response !== 'pieces') {
-      this.#endWatch();
+      this.#resetResponseState();
       this.#write(response);
     }
     return true;
@@ -176,12 +176,12 @@ class FastPathConnection {
 
   readonly #onEnd = (): void => {
     this.#hasClientEnded = true;
-    if (this.#reader !== undefined) this.#reader.notifyGone();
+    if (this.#sink !== undefined) this.#sink.notifyDisconnect();
     else if (!this.#isAwaitingResponse) this.#socket.end();
   };
 
   readonly #onClose = (): void => {
-    this.#reader?.notifyGone();
+    this.#sink?.notifyDisconnect();
   };
 
   readonly #onTimeout = (): void => {
@@ -194,30 +194,30 @@ class FastPathConnection {
     this.#socket.destroy();
   };
 
-  readonly #createReader = (): WatchReader => {
+  readonly #createSink = (): ResponseSink => {
     this.#isAwaitingResponse = true;
     this.#fastPath.options.onBusy(this.#socket);
-    this.#reader = new SocketReader(this.#socket, {
+    this.#sink = new SocketSink(this.#socket, {
       formatHead: (headers) => this.#formatHead(200, headers, false),
       onEnd: () => {
-        this.#endWatch();
+        this.#resetResponseState();
         // Keep the connection open even if the member is draining, because the headers already
         // promised keep-alive. The client's next request gets the shutdown error.
         this.#afterWrite(!this.#socket.writableNeedDrain, this.#hasClientEnded);
       },
     });
-    return this.#reader;
+    return this.#sink;
   };
 
-  #endWatch(): void {
+  #resetResponseState(): void {
     this.#isAwaitingResponse = false;
     this.#isBlockedByWatch = false;
-    this.#reader = undefined;
+    this.#sink = undefined;
   }
 
   /** Called when the response has been flushed. */
   readonly #onDrain = (): void => {
-    if (this.#reader !== undefined) return;
+    if (this.#sink !== undefined) return;
     this.#fastPath.options.onIdle(this.#socket);
     if (this.#socket.isPaused()) this.#socket.resume();
   };

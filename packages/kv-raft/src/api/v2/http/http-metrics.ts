@@ -5,7 +5,7 @@ import {
   DurationHistogram,
   exponentialBuckets,
   collectProcessMetrics,
-  renderFamily,
+  renderMetricFamily,
 } from '@corral/kit';
 import type { StoreStats } from '@corral/store';
 import type { Backend } from '../../../member/common/backend.js';
@@ -29,7 +29,7 @@ const aliases: ReadonlyMap<string, readonly string[]> = new Map([
  * successful requests.
  */
 export class HttpMetrics {
-  readonly #member: MemberMetrics | undefined;
+  readonly #memberMetrics: MemberMetrics | undefined;
   readonly #received = new Counter('etcd_http_received_total');
   readonly #failed = new Counter('etcd_http_failed_total');
   readonly #durations = new DurationHistogram(
@@ -43,7 +43,7 @@ export class HttpMetrics {
   #watchCount = 0;
 
   constructor(member?: MemberMetrics) {
-    this.#member = member;
+    this.#memberMetrics = member;
   }
 
   recordRequest(method: string): void {
@@ -85,14 +85,14 @@ export class HttpMetrics {
       .filter(({ id }) => id !== backend.memberId)
       .map(({ labels, isConnected }) => [labels, isConnected ? 1 : 0] as const);
     const lines = [
-      ...infoMetrics.flatMap(([name, labels]) => renderFamily(name, 'gauge', [[labels, 1]])),
+      ...infoMetrics.flatMap(([name, labels]) => renderMetricFamily(name, 'gauge', [[labels, 1]])),
       ...[...backend.counters(), ...processSamples].flatMap(([name, value]) => {
         const isCounter = name.endsWith('_total') && !gaugesNamedTotal.has(name);
-        return renderFamily(name, isCounter ? 'counter' : 'gauge', [['', value]]);
+        return renderMetricFamily(name, isCounter ? 'counter' : 'gauge', [['', value]]);
       }),
-      ...renderFamily('etcd_network_known_peers', 'gauge', knownPeers),
-      ...renderFamily('etcd_network_active_peers', 'gauge', activePeers),
-      ...(this.#member?.render() ?? []),
+      ...renderMetricFamily('etcd_network_known_peers', 'gauge', knownPeers),
+      ...renderMetricFamily('etcd_network_active_peers', 'gauge', activePeers),
+      ...(this.#memberMetrics?.render() ?? []),
       ...this.#healthy.render(),
       ...this.#unhealthy.render(),
       ...this.#received.render(),
@@ -109,9 +109,11 @@ export class HttpMetrics {
 function renderStore(stats: StoreStats, watchCount: number, prefix: string): string[] {
   const action = (name: string, count: number) => [`action="${name}"`, count] as const;
   return [
-    ...renderFamily(`${prefix}_reads_total`, 'counter', [action('get', stats.getsSuccess)]),
-    ...renderFamily(`${prefix}_reads_failed_total`, 'counter', [action('get', stats.getsFail)]),
-    ...renderFamily(`${prefix}_writes_total`, 'counter', [
+    ...renderMetricFamily(`${prefix}_reads_total`, 'counter', [action('get', stats.getsSuccess)]),
+    ...renderMetricFamily(`${prefix}_reads_failed_total`, 'counter', [
+      action('get', stats.getsFail),
+    ]),
+    ...renderMetricFamily(`${prefix}_writes_total`, 'counter', [
       action('set', stats.setsSuccess),
       action('create', stats.createSuccess),
       action('update', stats.updateSuccess),
@@ -119,7 +121,7 @@ function renderStore(stats: StoreStats, watchCount: number, prefix: string): str
       action('compareAndSwap', stats.compareAndSwapSuccess),
       action('compareAndDelete', stats.compareAndDeleteSuccess),
     ]),
-    ...renderFamily(`${prefix}_writes_failed_total`, 'counter', [
+    ...renderMetricFamily(`${prefix}_writes_failed_total`, 'counter', [
       action('set', stats.setsFail),
       action('create', stats.createFail),
       action('update', stats.updateFail),
@@ -127,8 +129,8 @@ function renderStore(stats: StoreStats, watchCount: number, prefix: string): str
       action('compareAndSwap', stats.compareAndSwapFail),
       action('compareAndDelete', stats.compareAndDeleteFail),
     ]),
-    ...renderFamily(`${prefix}_expires_total`, 'counter', [['', stats.expireCount]]),
-    ...renderFamily(`${prefix}_watch_requests_total`, 'counter', [['', watchCount]]),
-    ...renderFamily(`${prefix}_watchers`, 'gauge', [['', stats.watchers]]),
+    ...renderMetricFamily(`${prefix}_expires_total`, 'counter', [['', stats.expireCount]]),
+    ...renderMetricFamily(`${prefix}_watch_requests_total`, 'counter', [['', watchCount]]),
+    ...renderMetricFamily(`${prefix}_watchers`, 'gauge', [['', stats.watchers]]),
   ];
 }

@@ -4,9 +4,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
-import { onClientGone } from './client-gone.js';
+import { onClientDisconnect } from './client-gone.js';
 
-export interface WatchReader {
+export interface ResponseSink {
   /** The underlying stream, for observing its events and state. To send data, use `write` and `end` instead. */
   readonly stream: Writable;
   /** Sends the response head with status 200. */
@@ -25,7 +25,7 @@ export interface WatchReader {
 const watchResponses = new WeakSet<ServerResponse>();
 
 /** Returns whether the response belongs to a watch, even one that has ended. */
-export function isWatch(response: ServerResponse): boolean {
+export function isWatchResponse(response: ServerResponse): boolean {
   return watchResponses.has(response);
 }
 
@@ -33,7 +33,7 @@ export function markAsWatch(response: ServerResponse): void {
   watchResponses.add(response);
 }
 
-export class ResponseReader implements WatchReader {
+export class ServerResponseSink implements ResponseSink {
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
 
@@ -68,7 +68,7 @@ export class ResponseReader implements WatchReader {
   }
 
   onGone(callback: () => void): void {
-    onClientGone(this.#request, this.#response, callback);
+    onClientDisconnect(this.#request, this.#response, callback);
   }
 }
 
@@ -80,14 +80,14 @@ const finalChunkCache = new WeakMap<Buffer, Buffer>();
  * Streams a response directly to the socket. This takes 60% of the CPU time of going through a
  * `ServerResponse` (`npm run bench -- watch`).
  */
-export class SocketReader implements WatchReader {
+export class SocketSink implements ResponseSink {
   readonly #socket: Socket;
-  readonly #events: SocketReaderEvents;
-  #onGone: (() => void) | undefined;
+  readonly #callbacks: SocketSinkCallbacks;
+  #onDisconnect: (() => void) | undefined;
 
-  constructor(socket: Socket, events: SocketReaderEvents) {
+  constructor(socket: Socket, callbacks: SocketSinkCallbacks) {
     this.#socket = socket;
-    this.#events = events;
+    this.#callbacks = callbacks;
   }
 
   get stream(): Writable {
@@ -95,7 +95,7 @@ export class SocketReader implements WatchReader {
   }
 
   begin(headers: string[]): void {
-    this.#socket.write(this.#events.formatHead(headers), 'latin1');
+    this.#socket.write(this.#callbacks.formatHead(headers), 'latin1');
   }
 
   write(chunk: Buffer): void {
@@ -105,7 +105,7 @@ export class SocketReader implements WatchReader {
   end(chunk?: Buffer): void {
     if (this.#socket.destroyed) return;
     this.#socket.write(chunk === undefined ? terminator : frameFinalChunk(chunk));
-    this.#events.onEnd();
+    this.#callbacks.onEnd();
   }
 
   destroy(): void {
@@ -117,16 +117,16 @@ export class SocketReader implements WatchReader {
   }
 
   onGone(callback: () => void): void {
-    this.#onGone = callback;
+    this.#onDisconnect = callback;
   }
 
   /** Reports that the client has disconnected or half-closed the connection. */
-  notifyGone(): void {
-    this.#onGone?.();
+  notifyDisconnect(): void {
+    this.#onDisconnect?.();
   }
 }
 
-export type SocketReaderEvents = {
+export type SocketSinkCallbacks = {
   readonly formatHead: (headers: readonly string[]) => string;
   /** Called after the final chunk has been written. */
   readonly onEnd: () => void;

@@ -3,8 +3,8 @@ import type { ServerResponse } from 'node:http';
 import type { StoreError } from '@corral/store';
 import { storeErrorMessages } from '@corral/store';
 import type { Backend, RequestFailure } from '../../../member/common/backend.js';
-import { goString } from '../encoding/json.js';
-import { trimKey } from '../encoding/render.js';
+import { toGoJsonString } from '../encoding/json.js';
+import { toClientKey } from '../encoding/render.js';
 
 /** A v2 API error. As in etcd, `index` is 0 if the request never reached the store. */
 export type ApiError = {
@@ -70,7 +70,7 @@ export const unchunkedBytesMax = 2048;
 
 export const plainTextType = 'text/plain; charset=utf-8';
 
-export function failureError(failure: RequestFailure): ApiError {
+export function failureToApiError(failure: RequestFailure): ApiError {
   const error = { code: 300, cause: failureCauses[failure], index: 0 };
   // A removed member responds like one that is shutting down: status 503 tells the client that the
   // request was not executed.
@@ -87,7 +87,7 @@ export function fromStoreError(error: StoreError): ApiError {
 }
 
 /** The headers of every key response, as a flat list. */
-export function stateHeaders(backend: Backend, storeIndex: number): string[] {
+export function keyResponseHeaders(backend: Backend, storeIndex: number): string[] {
   const { appliedIndex, term } = backend.raft;
   return [
     'Content-Type',
@@ -120,8 +120,8 @@ export function apiErrorResponse(
 ): BufferedResponse {
   const { code, cause, index } = error;
   const message = serverErrorMessages[code] ?? storeMessage(code);
-  const causeField = cause === '' ? '' : `"cause":${goString(cause)},`;
-  const body = `{"errorCode":${code},"message":${goString(message)},${causeField}"index":${index}}\n`;
+  const causeField = cause === '' ? '' : `"cause":${toGoJsonString(cause)},`;
+  const body = `{"errorCode":${code},"message":${toGoJsonString(message)},${causeField}"index":${index}}\n`;
   const headers = [
     'Content-Type',
     'application/json',
@@ -190,7 +190,7 @@ export function sendMessage(
 ): void {
   const headers = ['Content-Type', 'application/json'];
   if (clusterId !== undefined) headers.push('X-Etcd-Cluster-Id', clusterId);
-  sendText(response, status, headers, `{"message":${goString(message)}}`);
+  sendText(response, status, headers, `{"message":${toGoJsonString(message)}}`);
 }
 
 function storeMessage(code: number): string {
@@ -199,5 +199,5 @@ function storeMessage(code: number): string {
 
 /** Removes the store's internal prefix from an error cause that is a path. Other causes are left unchanged. */
 function trimCause(cause: string): string {
-  return cause.startsWith('/') ? trimKey(cause) : cause;
+  return cause.startsWith('/') ? toClientKey(cause) : cause;
 }

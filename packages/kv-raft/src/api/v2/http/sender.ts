@@ -2,9 +2,9 @@
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import { clientNetworkKey } from '@corral/kit';
-import type { Sender } from '../../../auth/gate.js';
+import type { RequestOrigin } from '../../../auth/gate.js';
 
-export function identifySender({ socket }: Pick<IncomingMessage, 'socket'>): Sender {
+export function identifySender({ socket }: Pick<IncomingMessage, 'socket'>): RequestOrigin {
   const address = clientNetworkKey(socket.remoteAddress);
   // A socket is authorized if a client certificate was requested (-client-cert-auth) and is valid.
   if (!isAuthorized(socket)) return { address };

@@ -2,7 +2,7 @@
 // some HTTP/1.1 routes.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2Handler } from '@corral/kit';
-import type { RootGate } from '../../../auth/gate.js';
+import type { RootAuthorizer } from '../../../auth/gate.js';
 
 export interface V3Service {
   readonly routes: V3Routes;
@@ -33,7 +33,7 @@ export type V3Routes = {
   /** Runs the health check at `path`. Returns undefined if there is no such check. */
   readonly health: (path: string, query: string) => Promise<HealthResult> | undefined;
   /** Checks that the sender is the v3 root user. It protects admin routes outside the v3 API. */
-  readonly root: RootGate;
+  readonly root: RootAuthorizer;
   /** The active alarms. Member IDs are in hex. */
   readonly alarms: () => readonly { readonly memberId: string; readonly alarm: string }[];
   /** Additional lines for /metrics. */

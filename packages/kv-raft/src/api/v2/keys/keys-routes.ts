@@ -3,11 +3,11 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '@corral/kit';
 import { readBody } from '@corral/server-kit';
 import type { Command, Event } from '@corral/store';
-import type { Gate } from '../../../auth/gate.js';
+import type { Authorizer } from '../../../auth/gate.js';
 import type { KeyAccess } from '../../../auth/permissions.js';
 import { keysPrefix } from '../../../member/common/backend.js';
 import type { Backend } from '../../../member/common/backend.js';
-import type { SuspiciousRequests, KeyRequest } from './suspicious-requests.js';
+import type { RequestLinter, KeyRequest } from './suspicious-requests.js';
 import { parseForm } from '../encoding/form.js';
 import type { LargeResponse, LargeResponses } from './large-responses.js';
 import { parseKeyParams } from './keys-params.js';
@@ -17,28 +17,28 @@ import type { MediaTypeResult } from '../encoding/media-type.js';
 import { ListingRenderer, renderEvent } from '../encoding/render.js';
 import {
   apiErrorResponse,
-  failureError,
+  failureToApiError,
   fromStoreError,
   send,
   sendMethodNotAllowed,
-  stateHeaders,
+  keyResponseHeaders,
 } from '../http/responses.js';
 import type { BufferedResponse, ApiError } from '../http/responses.js';
 import { checkKeyLimits, tooLargeError } from '../http/request-limits.js';
 import type { RequestLimits } from '../../../config/limits.js';
 import { identifySender } from '../http/sender.js';
-import { ResponseReader, markAsWatch } from '../http/response-stream.js';
-import type { WatchReader } from '../http/response-stream.js';
-import type { Watches } from './watches.js';
+import { ServerResponseSink, markAsWatch } from '../http/response-stream.js';
+import type { ResponseSink } from '../http/response-stream.js';
+import type { WatchManager } from './watches.js';
 
 export type KeysOptions = {
   readonly backend: Backend;
   readonly clock: Clock;
-  readonly watches: Watches;
+  readonly watches: WatchManager;
   readonly largeResponses: LargeResponses;
-  readonly gate: Gate;
+  readonly gate: Authorizer;
   readonly limits: RequestLimits;
-  readonly suspiciousRequests: SuspiciousRequests;
+  readonly requestLinter: RequestLinter;
 };
 
 const formType = 'application/x-www-form-urlencoded';
@@ -79,7 +79,7 @@ export async function handleKeys(
   const completeResponse = startStreaming(
     options,
     result,
-    () => new ResponseReader(request, response),
+    () => new ServerResponseSink(request, response),
   );
   if (completeResponse !== undefined) send(response, completeResponse, isHead);
 }
@@ -91,11 +91,11 @@ export async function handleKeys(
 export function startStreaming(
   { watches }: KeysOptions,
   result: KeysResult,
-  createReader: () => WatchReader,
+  createSink: () => ResponseSink,
 ): BufferedResponse | undefined {
-  if ('watch' in result) return watches.open(createReader(), result.key, result.watch);
+  if ('watch' in result) return watches.open(createSink(), result.key, result.watch);
   if (!('largeResponse' in result)) return result;
-  result.largeResponse.start(createReader(), result.headers);
+  result.largeResponse.start(createSink(), result.headers);
   return undefined;
 }
 
@@ -119,15 +119,13 @@ export function executeKeysRequest(
     readonly body: Buffer | undefined;
   },
 ): KeysResult | Promise<KeysResult> {
-  const { backend, limits, suspiciousRequests, gate } = options;
+  const { backend, limits, requestLinter, gate } = options;
   const { method, path, query, body } = parsedRequest;
   let form = noForm;
   if (method === 'PUT' || method === 'POST') {
     const parsedForm = readForm(request, body, limits);
     if (!parsedForm.ok) return apiErrorResponse(backend, parsedForm.error);
-    const rejection = parsedForm.isIgnored
-      ? suspiciousRequests.reportIgnoredBody(request)
-      : undefined;
+    const rejection = parsedForm.isIgnored ? requestLinter.reportIgnoredBody(request) : undefined;
     if (rejection !== undefined) return apiErrorResponse(backend, rejection);
     form = parsedForm.values;
   }
@@ -140,8 +138,8 @@ export function executeKeysRequest(
   const { params } = parsedParams;
   const key = keysPrefix + path.slice('/v2/keys'.length).replace(/\/+$/, '');
   const rejection =
-    suspiciousRequests.checkParamNames(request, parsedQuery.values.keys()) ??
-    suspiciousRequests.checkParamNames(request, form.keys()) ??
+    requestLinter.checkParamNames(request, parsedQuery.values.keys()) ??
+    requestLinter.checkParamNames(request, form.keys()) ??
     checkKeyLimits(limits, key.slice(keysPrefix.length), params.value);
   if (rejection !== undefined) return apiErrorResponse(backend, rejection);
   const execute = (): KeysResult | Promise<KeysResult> =>
@@ -167,7 +165,7 @@ async function checkAccess(
   );
   if (decision === 'allowed') return undefined;
   if (decision === 'busy') {
-    return apiErrorResponse(backend, failureError('E_RAFT_TOO_MANY_REQUESTS'), 503);
+    return apiErrorResponse(backend, failureToApiError('E_RAFT_TOO_MANY_REQUESTS'), 503);
   }
   return apiErrorResponse(backend, { code: 110, cause: 'Insufficient credentials', index: 0 });
 }
@@ -181,7 +179,7 @@ function executeRead(
   const { backend } = options;
   if (params.quorum && method === 'GET') {
     return backend.readBarrier().then((barrier) => {
-      if (!barrier.ok) return apiErrorResponse(backend, failureError(barrier.failure));
+      if (!barrier.ok) return apiErrorResponse(backend, failureToApiError(barrier.failure));
       return readNode(options, key, params);
     });
   }
@@ -198,7 +196,7 @@ function readNode(
   const now = clock.wallTime();
   if ('file' in result) {
     const body = renderEvent({ action: 'get', node: result.file, prevNode: undefined }, now);
-    return { status: 200, headers: stateHeaders(backend, backend.store.index), body };
+    return { status: 200, headers: keyResponseHeaders(backend, backend.store.index), body };
   }
   const { listing } = result;
   if (limits.nodes > 0 && listing.hasMoreThan(limits.nodes)) {
@@ -207,11 +205,11 @@ function readNode(
   }
   const renderer = new ListingRenderer(listing, now);
   const body = renderer.next(unstreamedLengthMax);
-  const headers = stateHeaders(backend, backend.store.index);
+  const headers = keyResponseHeaders(backend, backend.store.index);
   if (renderer.isDone) return { status: 200, headers, body };
   const largeResponse = largeResponses.open(listing, renderer, body);
   if (largeResponse !== undefined) return { headers, largeResponse };
-  return apiErrorResponse(backend, failureError('E_RAFT_TOO_MANY_REQUESTS'), 503);
+  return apiErrorResponse(backend, failureToApiError('E_RAFT_TOO_MANY_REQUESTS'), 503);
 }
 
 async function executeWrite(
@@ -222,14 +220,14 @@ async function executeWrite(
   const outcome = await backend.write(command);
   if (!outcome.ok) {
     const error =
-      'failure' in outcome ? failureError(outcome.failure) : fromStoreError(outcome.error);
+      'failure' in outcome ? failureToApiError(outcome.failure) : fromStoreError(outcome.error);
     return apiErrorResponse(backend, { ...error, cause: withExactPrevIndex(error.cause, params) });
   }
   const { event } = outcome;
   const omitsNodes = params.noValueOnSuccess && supportsNoValueOnSuccess(event);
   const body = omitsNodes ? `{"action":"${event.action}"}\n` : renderEvent(event, clock.wallTime());
   const status = event.created && isCreation(event) ? 201 : 200;
-  return { status, headers: stateHeaders(backend, event.storeIndex), body };
+  return { status, headers: keyResponseHeaders(backend, event.storeIndex), body };
 }
 
 /**

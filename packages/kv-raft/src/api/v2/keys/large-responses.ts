@@ -4,7 +4,7 @@
 import type { Clock } from '@corral/kit';
 import type { Listing } from '@corral/store';
 import type { ListingRenderer } from '../encoding/render.js';
-import type { WatchReader } from '../http/response-stream.js';
+import type { ResponseSink } from '../http/response-stream.js';
 
 /**
  * The length of a chunk. Longer strings would go to V8's large object space, where allocation is
@@ -30,9 +30,9 @@ export type LargeResponsesOptions = {
 export class LargeResponses {
   readonly #clock: Clock;
   readonly #defer: (run: () => void) => void;
-  readonly #open = new Set<LargeResponse>();
+  readonly #openResponses = new Set<LargeResponse>();
   /** Responses whose clients can take more data, in round-robin order. */
-  readonly #ready = new Set<LargeResponse>();
+  readonly #writableResponses = new Set<LargeResponse>();
   #isScheduled = false;
 
   constructor({ clock, defer = setImmediate }: LargeResponsesOptions) {
@@ -41,7 +41,7 @@ export class LargeResponses {
   }
 
   get size(): number {
-    return this.#open.size;
+    return this.#openResponses.size;
   }
 
   /**
@@ -49,21 +49,21 @@ export class LargeResponses {
    * to the store do not affect it. Returns undefined if too many responses are open.
    */
   open(listing: Listing, renderer: ListingRenderer, firstChunk: string): LargeResponse | undefined {
-    if (this.#open.size >= responsesMax) this.#evictStalled();
-    if (this.#open.size >= responsesMax) return undefined;
+    if (this.#openResponses.size >= responsesMax) this.#evictStalled();
+    if (this.#openResponses.size >= responsesMax) return undefined;
     const response = new LargeResponse(listing, renderer, firstChunk, (isWritable) => {
       response.blockedSince = isWritable ? undefined : this.#clock.now();
-      if (isWritable) this.#ready.add(response);
+      if (isWritable) this.#writableResponses.add(response);
       if (response.isDone) this.#remove(response);
       else if (isWritable) this.#schedule();
     });
-    this.#open.add(response);
+    this.#openResponses.add(response);
     return response;
   }
 
   #evictStalled(): void {
     let slowest: LargeResponse | undefined;
-    for (const response of this.#open) {
+    for (const response of this.#openResponses) {
       const { blockedSince = Infinity } = response;
       if (blockedSince < (slowest?.blockedSince ?? Infinity)) slowest = response;
     }
@@ -72,8 +72,8 @@ export class LargeResponses {
   }
 
   #remove(response: LargeResponse): void {
-    this.#open.delete(response);
-    this.#ready.delete(response);
+    this.#openResponses.delete(response);
+    this.#writableResponses.delete(response);
   }
 
   #schedule(): void {
@@ -81,11 +81,11 @@ export class LargeResponses {
     this.#isScheduled = true;
     this.#defer(() => {
       this.#isScheduled = false;
-      const [response] = this.#ready;
+      const [response] = this.#writableResponses;
       if (response === undefined) return;
-      this.#ready.delete(response);
+      this.#writableResponses.delete(response);
       response.writeNextChunks();
-      if (this.#ready.size > 0) this.#schedule();
+      if (this.#writableResponses.size > 0) this.#schedule();
     });
   }
 }
@@ -99,7 +99,7 @@ export class LargeResponse {
   readonly #renderer: ListingRenderer;
   readonly #firstChunk: string;
   readonly #onChange: (isWritable: boolean) => void;
-  #reader: WatchReader | undefined;
+  #sink: ResponseSink | undefined;
 
   constructor(
     listing: Listing,
@@ -114,16 +114,16 @@ export class LargeResponse {
     listing.hold(this.abort);
   }
 
-  start(reader: WatchReader, headers: string[]): void {
-    this.#reader = reader;
-    if (reader.stream.destroyed) {
+  start(sink: ResponseSink, headers: string[]): void {
+    this.#sink = sink;
+    if (sink.stream.destroyed) {
       this.abort();
       return;
     }
-    reader.stream.on('drain', this.#onDrain);
-    reader.stream.on('close', this.abort);
-    reader.begin(headers);
-    reader.write(Buffer.from(this.#firstChunk));
+    sink.stream.on('drain', this.#onDrain);
+    sink.stream.on('close', this.abort);
+    sink.begin(headers);
+    sink.write(Buffer.from(this.#firstChunk));
     this.#reportWritability();
   }
 
@@ -131,12 +131,12 @@ export class LargeResponse {
     for (let remaining = chunksPerIteration; remaining > 0; remaining -= 1) {
       const chunk = this.#renderer.next(chunkLength);
       if (this.#renderer.isDone) {
-        const reader = this.#reader;
+        const sink = this.#sink;
         this.#finish();
-        reader?.end(Buffer.from(chunk));
+        sink?.end(Buffer.from(chunk));
         return;
       }
-      if (chunk !== '') this.#reader?.write(Buffer.from(chunk));
+      if (chunk !== '') this.#sink?.write(Buffer.from(chunk));
     }
     this.#reportWritability();
   }
@@ -144,9 +144,9 @@ export class LargeResponse {
   /** Abandons the response, because the client has gone or the response was evicted. */
   readonly abort = (): void => {
     if (this.isDone) return;
-    const reader = this.#reader;
+    const sink = this.#sink;
     this.#finish();
-    reader?.destroy();
+    sink?.destroy();
   };
 
   /**
@@ -154,7 +154,7 @@ export class LargeResponse {
    * resumes the response later.
    */
   #reportWritability(): void {
-    this.#onChange(this.#reader?.stream.writableNeedDrain === false);
+    this.#onChange(this.#sink?.stream.writableNeedDrain === false);
   }
 
   readonly #onDrain = (): void => {
@@ -164,8 +164,8 @@ export class LargeResponse {
   #finish(): void {
     this.isDone = true;
     this.#listing.end();
-    this.#reader?.stream.off('drain', this.#onDrain);
-    this.#reader?.stream.off('close', this.abort);
+    this.#sink?.stream.off('drain', this.#onDrain);
+    this.#sink?.stream.off('close', this.abort);
     this.#onChange(false);
   }
 }

@@ -23,18 +23,18 @@ const nameLengthMax = 32;
  */
 const comparedNamesMax = 32;
 
-export type SuspiciousRequestsOptions = {
+export type RequestLinterOptions = {
   /** Whether to reject suspicious requests (-strict-requests). Otherwise they are logged and handled as in etcd. */
   readonly strict: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
 };
 
-export class SuspiciousRequests {
-  readonly #options: SuspiciousRequestsOptions;
+export class RequestLinter {
+  readonly #options: RequestLinterOptions;
   readonly #lastLoggedAt = new Map<number, number>();
 
-  constructor(options: SuspiciousRequestsOptions) {
+  constructor(options: RequestLinterOptions) {
     this.#options = options;
   }
 

@@ -4,8 +4,8 @@
 import type { RpcName } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
 import type { Backend } from '../../../member/common/backend.js';
-import type { Caller, Callers } from './callers.js';
-import type { StreamClient, OpenStream, StreamCall, UnaryCall } from './calls.js';
+import type { Caller, CallerAuthenticator } from './callers.js';
+import type { StreamClient, StreamHandler, StreamCall, UnaryCall } from './calls.js';
 import { callAfterToken, openAfterToken } from './token-wait.js';
 import { LeaderMonitor, leaderlessChecksMax } from './leader-monitor.js';
 import { etcdError } from './errors.js';
@@ -14,7 +14,7 @@ type AnyUnary = UnaryCall<object, object>;
 type AnyStream = StreamCall<object, object>;
 type AdmissionMember = {
   readonly backend: Backend;
-  readonly callers: Pick<Callers, 'waitForToken'>;
+  readonly authenticator: Pick<CallerAuthenticator, 'waitForToken'>;
 };
 
 export class Admission {
@@ -36,10 +36,10 @@ export class Admission {
     bytes: Uint8Array,
     caller: Caller,
   ): ReturnType<AnyUnary> {
-    const { backend, callers } = this.#member;
+    const { backend, authenticator } = this.#member;
     if (backend.isLearner && !isAllowedOnLearner(name, request)) throw etcdError('notForLearners');
     if (requiresLeader(caller)) this.#requireLeader();
-    const tokenArrival = callers.waitForToken(caller);
+    const tokenArrival = authenticator.waitForToken(caller);
     if (tokenArrival === undefined) return call(request, bytes, caller);
     return callAfterToken(
       tokenArrival,
@@ -55,11 +55,11 @@ export class Admission {
     open: AnyStream,
     client: StreamClient<object>,
     caller: Caller,
-  ): OpenStream<object> {
-    const { backend, callers } = this.#member;
+  ): StreamHandler<object> {
+    const { backend, authenticator } = this.#member;
     if (backend.isLearner && name !== 'snapshot') throw etcdError('notForLearners');
-    const openWithToken = (streamClient: StreamClient<object>): OpenStream<object> => {
-      const tokenArrival = callers.waitForToken(caller);
+    const openWithToken = (streamClient: StreamClient<object>): StreamHandler<object> => {
+      const tokenArrival = authenticator.waitForToken(caller);
       if (tokenArrival === undefined) return open(streamClient, caller);
       return openAfterToken(tokenArrival, () => open(streamClient, caller), streamClient);
     };

@@ -6,7 +6,7 @@ import { GrpcError, grpcStatus } from '@corral/grpc';
 import { rootName } from '@corral/mvcc';
 import type { HeaderResponse } from '@corral/mvcc';
 import { passwordBytesMax } from '../../../auth/hasher.js';
-import type { Passwords } from '../../../auth/passwords.js';
+import type { PasswordVerifier } from '../../../auth/passwords.js';
 import { identifySender } from '../../v2/http/sender.js';
 import type { UnaryCalls } from './calls.js';
 import { commandType } from '../machine/commands.js';
@@ -15,23 +15,27 @@ import type { V3Member } from './v3-member.js';
 import { authChangeNames } from '../machine/auth-changes.js';
 import type { AuthChangeName } from '../machine/auth-changes.js';
 import type { Caller } from './callers.js';
-import type { WebTokens } from './jwt.js';
+import type { JwtProvider } from './jwt.js';
 
 const tokenLength = 16;
 const tokenAlphabet = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 
-export function authCalls(member: V3Member, passwords: Passwords, webTokens?: WebTokens) {
+export function authCalls(
+  member: V3Member,
+  passwords: PasswordVerifier,
+  jwtProvider?: JwtProvider,
+) {
   return {
-    ...directChanges(member),
-    ...passwordChanges(member, passwords),
-    ...loginCalls(member, passwords, webTokens),
+    ...passthroughCalls(member),
+    ...passwordCalls(member, passwords),
+    ...loginCalls(member, passwords, jwtProvider),
     ...readCalls(member),
   } satisfies UnaryCalls;
 }
 
 /** Creates the calls that carry a password, which is hashed before the request is proposed. */
-function passwordChanges(member: V3Member, passwords: Passwords) {
-  const { callers } = member;
+function passwordCalls(member: V3Member, passwords: PasswordVerifier) {
+  const { authenticator } = member;
   const hashPassword = async (password: string): Promise<string> => {
     if (Buffer.byteLength(password) > passwordBytesMax) {
       const message = `bcrypt: password length exceeds ${passwordBytesMax} bytes`;
@@ -43,13 +47,13 @@ function passwordChanges(member: V3Member, passwords: Passwords) {
   };
   return {
     async userAdd({ name, password, options }, _bytes, caller) {
-      callers.requireRoot(caller);
+      authenticator.requireRoot(caller);
       const hashedPassword = options?.noPassword === true ? '' : await hashPassword(password);
       const bytes = rpcs.userAdd.request.encode({ name, options, hashedPassword });
       return member.write<HeaderResponse>(commandType.userAdd, bytes, caller);
     },
     async userChangePassword({ name, password, hashedPassword: providedHash }, _bytes, caller) {
-      callers.requireRoot(caller);
+      authenticator.requireRoot(caller);
       const hashedPassword = password === '' ? providedHash : await hashPassword(password);
       const bytes = rpcs.userChangePassword.request.encode({ name, hashedPassword });
       return member.write<HeaderResponse>(commandType.userChangePassword, bytes, caller);
@@ -57,7 +61,11 @@ function passwordChanges(member: V3Member, passwords: Passwords) {
   } satisfies UnaryCalls;
 }
 
-function loginCalls(member: V3Member, passwords: Passwords, webTokens: WebTokens | undefined) {
+function loginCalls(
+  member: V3Member,
+  passwords: PasswordVerifier,
+  jwtProvider: JwtProvider | undefined,
+) {
   const { auth, store } = member.machine;
   const issueSimpleToken = async (name: string): Promise<string> => {
     const login = internalAuthenticateRequest.encode({ name, simpleToken: randomLetters() });
@@ -65,7 +73,7 @@ function loginCalls(member: V3Member, passwords: Passwords, webTokens: WebTokens
   };
   return {
     async authenticate({ name, password }, _bytes, { socket }) {
-      await member.catchUp();
+      await member.readBarrier();
       for (;;) {
         if (!auth.enabled) throw etcdError('authNotEnabled');
         const { revision } = auth;
@@ -75,10 +83,10 @@ function loginCalls(member: V3Member, passwords: Passwords, webTokens: WebTokens
         const verdict = await passwords.verify({ name, password }, user?.password, address);
         if (verdict === 'busy') throw etcdError('tooManyRequests');
         if (verdict === 'wrong') throw etcdError('authenticationFailed');
-        const token = webTokens?.issue({ name, revision }) ?? (await issueSimpleToken(name));
+        const token = jwtProvider?.issue({ name, revision }) ?? (await issueSimpleToken(name));
         // A JWT login does not go through the Raft log, so use a read barrier to see the latest
         // changes to users.
-        if (webTokens !== undefined) await member.catchUp();
+        if (jwtProvider !== undefined) await member.readBarrier();
         // Retry if the auth data changed meanwhile, because the password may have changed.
         if (revision === auth.revision) return { header: member.header(store.revision), token };
       }
@@ -88,36 +96,36 @@ function loginCalls(member: V3Member, passwords: Passwords, webTokens: WebTokens
 
 function readCalls(member: V3Member) {
   const { auth, store } = member.machine;
-  const { callers } = member;
+  const { authenticator } = member;
   const currentHeader = () => member.header(store.revision);
   return {
     async authStatus(_request, _bytes, caller) {
-      await member.catchUp();
-      callers.requireRoot(caller);
+      await member.readBarrier();
+      authenticator.requireRoot(caller);
       return { header: currentHeader(), enabled: auth.enabled, authRevision: auth.revision };
     },
     async userList(_request, _bytes, caller) {
-      await member.catchUp();
-      callers.requireRoot(caller);
+      await member.readBarrier();
+      authenticator.requireRoot(caller);
       return { header: currentHeader(), users: auth.userNames() };
     },
     async roleList(_request, _bytes, caller) {
-      await member.catchUp();
-      callers.requireRoot(caller);
+      await member.readBarrier();
+      authenticator.requireRoot(caller);
       return { header: currentHeader(), roles: auth.roleNames() };
     },
     /** Users may read their own record and their own roles without being root. */
     async userGet({ name }, _bytes, caller) {
-      await member.catchUp();
-      if (callers.authenticate(caller).name !== name) callers.requireRoot(caller);
+      await member.readBarrier();
+      if (authenticator.authenticate(caller).name !== name) authenticator.requireRoot(caller);
       const user = auth.user(name);
       if (user === undefined) throw etcdError('userNotFound');
       return { header: currentHeader(), roles: user.roles };
     },
     async roleGet({ role: name }, _bytes, caller) {
-      await member.catchUp();
-      const currentUser = auth.user(callers.authenticate(caller).name);
-      if (currentUser?.roles.includes(name) !== true) callers.requireRoot(caller);
+      await member.readBarrier();
+      const currentUser = auth.user(authenticator.authenticate(caller).name);
+      if (currentUser?.roles.includes(name) !== true) authenticator.requireRoot(caller);
       const role = auth.role(name);
       if (role === undefined) throw etcdError('roleNotFound');
       return {
@@ -147,7 +155,7 @@ type ChangeCall = (
 ) => Promise<{ header: ReturnType<V3Member['header']> }>;
 
 /** Creates the auth calls whose requests are proposed to Raft unchanged. */
-function directChanges(member: V3Member) {
+function passthroughCalls(member: V3Member) {
   const createCall =
     (name: AuthChangeName): ChangeCall =>
     (_request, bytes, caller) =>

@@ -4,8 +4,8 @@ import type { Requester, AuthStore } from '@corral/mvcc';
 import { anonymous } from '@corral/mvcc';
 import { identifySender } from '../../v2/http/sender.js';
 import { etcdError, throwIfRejected } from './errors.js';
-import type { Tokens } from '../machine/tokens.js';
-import type { WebTokens } from './jwt.js';
+import type { SimpleTokenStore } from '../machine/tokens.js';
+import type { JwtProvider } from './jwt.js';
 
 export type Caller = {
   readonly metadata: { get(name: string): string | undefined };
@@ -16,13 +16,16 @@ export type Caller = {
   readonly isJson?: boolean;
 };
 
-type LogProgress = { readonly appliedIndex: () => number; readonly catchUp: () => Promise<void> };
+type LogProgress = {
+  readonly appliedIndex: () => number;
+  readonly readBarrier: () => Promise<void>;
+};
 
-export class Callers {
+export class CallerAuthenticator {
   readonly #auth: AuthStore;
-  readonly #tokens: Tokens;
-  readonly #webTokens: WebTokens | undefined;
-  readonly #log: LogProgress;
+  readonly #simpleTokens: SimpleTokenStore;
+  readonly #jwtProvider: JwtProvider | undefined;
+  readonly #logProgress: LogProgress;
   /**
    * The common name in each connection's client certificate. It is cached because reading a
    * certificate is slow.
@@ -30,11 +33,16 @@ export class Callers {
   readonly #commonNames = new WeakMap<Socket, string | undefined>();
 
   /** If `jwtProvider` is given, simple tokens are not accepted. */
-  constructor(auth: AuthStore, tokens: Tokens, log: LogProgress, webTokens?: WebTokens) {
+  constructor(
+    auth: AuthStore,
+    tokens: SimpleTokenStore,
+    logProgress: LogProgress,
+    jwtProvider?: JwtProvider,
+  ) {
     this.#auth = auth;
-    this.#tokens = tokens;
-    this.#log = log;
-    this.#webTokens = webTokens;
+    this.#simpleTokens = tokens;
+    this.#logProgress = logProgress;
+    this.#jwtProvider = jwtProvider;
   }
 
   /**
@@ -45,12 +53,13 @@ export class Callers {
     const { enabled, revision } = this.#auth;
     if (!enabled) return anonymous;
     const token = tokenOf(caller);
-    if (token !== undefined && this.#webTokens !== undefined) {
-      const requester = this.#webTokens.verify(token);
+    if (token !== undefined && this.#jwtProvider !== undefined) {
+      const requester = this.#jwtProvider.verify(token);
       if (requester === undefined) throw etcdError('invalidAuthToken');
       return requester;
     }
-    const name = token === undefined ? this.#certificateName(caller) : this.#tokens.use(token);
+    const name =
+      token === undefined ? this.#certificateName(caller) : this.#simpleTokens.use(token);
     if (name !== undefined) return { name, revision };
     if (token !== undefined) throw etcdError('invalidAuthToken');
     return anonymous;
@@ -67,7 +76,7 @@ export class Callers {
       if (name === undefined) {
         this.requireUser(caller);
         const requester = this.authenticate(caller);
-        const isCheckedEachTime = this.#webTokens === undefined || tokenOf(caller) === undefined;
+        const isCheckedEachTime = this.#jwtProvider === undefined || tokenOf(caller) === undefined;
         if (isCheckedEachTime || requester === anonymous) return requester;
         name = requester.name;
       }
@@ -92,13 +101,13 @@ export class Callers {
   waitForToken(caller: Caller): Promise<void> | undefined {
     const token = this.#auth.enabled ? tokenOf(caller) : undefined;
     if (token === undefined) return undefined;
-    if (this.#webTokens !== undefined) {
-      const { revision = 0 } = this.#webTokens.verify(token) ?? {};
-      return revision > this.#auth.revision ? this.#log.catchUp() : undefined;
+    if (this.#jwtProvider !== undefined) {
+      const { revision = 0 } = this.#jwtProvider.verify(token) ?? {};
+      return revision > this.#auth.revision ? this.#logProgress.readBarrier() : undefined;
     }
-    if (this.#tokens.use(token) !== undefined) return undefined;
+    if (this.#simpleTokens.use(token) !== undefined) return undefined;
     const index = Number(/\.(\d+)$/.exec(token)?.[1] ?? 0);
-    return index > this.#log.appliedIndex() ? this.#log.catchUp() : undefined;
+    return index > this.#logProgress.appliedIndex() ? this.#logProgress.readBarrier() : undefined;
   }
 
   #certificateName({ socket, isJson }: Caller): string | undefined {

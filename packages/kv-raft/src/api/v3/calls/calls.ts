@@ -25,7 +25,7 @@ export interface StreamClient<Response> {
 }
 
 /** The handler of an open stream. Only `receive` may throw. */
-export interface OpenStream<Request> {
+export interface StreamHandler<Request> {
   receive(request: Request): void;
   /** Called when the client can take messages again. */
   resume?(): void;
@@ -38,7 +38,7 @@ export interface OpenStream<Request> {
 export type StreamCall<Request, Response> = (
   client: StreamClient<Response>,
   caller: Caller,
-) => OpenStream<Request>;
+) => StreamHandler<Request>;
 
 /** The calls in which at least one side streams messages. */
 export type StreamName = 'watch' | 'leaseKeepAlive' | 'snapshot' | 'observe';
@@ -57,4 +57,4 @@ type StreamCalls = {
   readonly [Name in StreamName]: StreamCall<MessagesOf<Name>[0], MessagesOf<Name>[1]>;
 };
 /** The complete table of calls. */
-export type Calls = { readonly unary: Required<UnaryCalls>; readonly streams: StreamCalls };
+export type CallTable = { readonly unary: Required<UnaryCalls>; readonly streams: StreamCalls };

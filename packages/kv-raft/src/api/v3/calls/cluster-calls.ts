@@ -14,7 +14,7 @@ import { parseHexId } from './v3-member.js';
 import type { V3Member } from './v3-member.js';
 
 export function clusterCalls(member: V3Member) {
-  const { backend, callers } = member;
+  const { backend, authenticator } = member;
   const listResponse = () => ({
     header: member.header(0),
     members: backend.members().map(toMemberEntry),
@@ -28,16 +28,16 @@ export function clusterCalls(member: V3Member) {
    * know that a permission was revoked.
    */
   const requireRoot = async (caller: Caller): Promise<void> => {
-    await member.catchUp();
-    callers.requireRoot(caller);
+    await member.readBarrier();
+    authenticator.requireRoot(caller);
   };
   return {
     memberList({ linearizable }, _bytes, caller) {
       const list = () => {
-        callers.requireUser(caller);
+        authenticator.requireUser(caller);
         return listResponse();
       };
-      return linearizable ? member.catchUp().then(list) : list();
+      return linearizable ? member.readBarrier().then(list) : list();
     },
     async memberAdd({ peerUrls, isLearner }, _bytes, caller) {
       checkUrls(peerUrls);

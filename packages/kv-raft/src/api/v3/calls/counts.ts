@@ -1,9 +1,9 @@
 // Counters of the v3 API for /metrics.
 import type { ResponseOp, Result, TxnResponse } from '@corral/mvcc';
 import type { V3Command } from '../../../disk/request-codec.js';
-import { commandType, decodeNumbers } from '../machine/commands.js';
+import { commandType, decodeInt64List } from '../machine/commands.js';
 
-export class V3Counts {
+export class V3Counters {
   puts = 0;
   deletions = 0;
   ranges = 0;
@@ -40,7 +40,7 @@ export class V3Counts {
           if (ttl > 0) this.leasesRenewed += 1;
         break;
       case commandType.leaseExpire: {
-        const [, , ...ids] = decodeNumbers(bytes);
+        const [, , ...ids] = decodeInt64List(bytes);
         this.leasesExpired += ids.length;
         break;
       }

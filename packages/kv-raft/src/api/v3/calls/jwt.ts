@@ -14,7 +14,7 @@ import { CodedError, errorMessage, readLimitedSync } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Requester } from '@corral/mvcc';
-import type { WebTokenOptions } from '../../../config/auth-token.js';
+import type { JwtOptions } from '../../../config/auth-token.js';
 
 export class WebTokenError extends CodedError<'E_AUTH_TOKEN_KEY'> {}
 
@@ -24,14 +24,14 @@ type Signer = {
   readonly verify: (text: string, signature: Buffer) => boolean;
 };
 
-export class WebTokens {
+export class JwtProvider {
   readonly #clock: Clock;
   readonly #ttlMs: number;
   readonly #encodedHeader: string;
   readonly #signer: Signer;
 
   /** Reads the key files. Throws `WebTokenError` if they are unusable. */
-  constructor(options: WebTokenOptions, clock: Clock) {
+  constructor(options: JwtOptions, clock: Clock) {
     this.#clock = clock;
     this.#ttlMs = options.ttlMs;
     this.#encodedHeader = encode({ alg: options.signMethod, typ: 'JWT' });
@@ -80,7 +80,7 @@ function decode(text: string): Readonly<Record<string, unknown>> {
   }
 }
 
-function createSigner(options: WebTokenOptions): Signer {
+function createSigner(options: JwtOptions): Signer {
   const { signMethod, privateKey, publicKey } = options;
   const hash = `sha${signMethod.slice(2)}`;
   if (signMethod.startsWith('HS')) {

@@ -23,31 +23,31 @@ import type { CallResult, V3Member } from './v3-member.js';
 
 export function kvCalls(member: V3Member) {
   const { access, store, scheduler } = member.machine;
-  const { callers, times } = member;
+  const { authenticator, durations } = member;
   return {
     range(request, _bytes, caller): CallResult<RangeResponse> {
-      const requestedAt = times.now();
+      const requestedAt = durations.now();
       throwIfRejected(checkRange(request));
       const authorize = () => {
-        throwIfRejected(access.refusalOfRange(callers.authenticate(caller), request));
-        member.counts.ranges += 1;
+        throwIfRejected(access.refusalOfRange(authenticator.authenticate(caller), request));
+        member.counters.ranges += 1;
       };
       const read = () => {
-        const startedAt = request.serializable ? requestedAt : times.now();
+        const startedAt = request.serializable ? requestedAt : durations.now();
         if (request.rangeEnd !== '') {
           const steps = withAuthorization(authorize, store.rangeInParts(request));
           return whenDone(scheduler.run(steps, caller), (result) => {
-            times.recordRange(result.ok, requestedAt, startedAt);
+            durations.recordRange(result.ok, requestedAt, startedAt);
             return member.toResponse(result);
           });
         }
         authorize();
         const result = store.range(request);
-        times.recordRange(result.ok, requestedAt, startedAt);
+        durations.recordRange(result.ok, requestedAt, startedAt);
         return member.toResponse(result);
       };
       if (request.serializable) return read();
-      const barrier = member.catchUp();
+      const barrier = member.readBarrier();
       // Cancellation is tracked only for a read of several keys. For a single key, tracking it
       // would cost more than the read itself.
       return request.rangeEnd === ''
@@ -71,22 +71,24 @@ export function kvCalls(member: V3Member) {
         return member.write<TxnResponse>(commandType.txn, bytes, caller);
       }
       const authorize = () =>
-        throwIfRejected(access.refusalOfTxn(callers.authenticate(caller), request));
+        throwIfRejected(access.refusalOfTxn(authenticator.authenticate(caller), request));
       const read = () => {
-        const startedAt = times.now();
+        const startedAt = durations.now();
         const steps = withAuthorization(authorize, store.readTxnInParts(request));
         return whenDone(scheduler.run(steps, caller), (result) => {
-          times.recordReadOnlyTxn(startedAt);
-          if (result.ok) member.counts.recordTxn(result.response);
+          durations.recordReadOnlyTxn(startedAt);
+          if (result.ok) member.counters.recordTxn(result.response);
           return member.toResponse(result);
         });
       };
-      return isSerializable(request) ? read() : scheduler.runBehind(member.catchUp(), read, caller);
+      return isSerializable(request)
+        ? read()
+        : scheduler.runBehind(member.readBarrier(), read, caller);
     },
     async compact({ physical }, bytes, caller) {
       requireNoCorruption(member);
       const { compact } = commandType;
-      const { header } = await member.proposeAsAdmin<HeaderResponse>(compact, bytes, caller);
+      const { header } = await member.proposeAsRoot<HeaderResponse>(compact, bytes, caller);
       if (physical) await member.machine.freed();
       return { header: member.header(header.revision) };
     },

@@ -2,7 +2,7 @@
 // too long, as etcd does.
 import type { Clock } from '@corral/kit';
 import type { Backend } from '../../../member/common/backend.js';
-import type { StreamClient, OpenStream } from './calls.js';
+import type { StreamClient, StreamHandler } from './calls.js';
 import { etcdError } from './errors.js';
 
 /**
@@ -25,9 +25,9 @@ export class LeaderMonitor {
 
   /** Opens a stream that is terminated if the member stays leaderless. */
   open(
-    open: (client: StreamClient<object>) => OpenStream<object>,
+    open: (client: StreamClient<object>) => StreamHandler<object>,
     client: StreamClient<object>,
-  ): OpenStream<object> {
+  ): StreamHandler<object> {
     const unregister = (): boolean => this.#streams.delete(terminate);
     const stream = open(withUnregister(client, unregister));
     const terminate = (): void => {

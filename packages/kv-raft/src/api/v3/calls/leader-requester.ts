@@ -73,8 +73,8 @@ export class LeaderRequester {
     send: () => Promise<Response | undefined>,
     deadline: number,
   ): Promise<Response | undefined> {
-    if (this.#isLost(leader)) return Promise.resolve(undefined);
-    const link = this.#backend.linkTo(leader);
+    if (this.#isLeaderLost(leader)) return Promise.resolve(undefined);
+    const connectionState = this.#backend.linkTo(leader);
     return new Promise((resolve) => {
       const timer = this.#clock.every(retryIntervalMs, () => check(), { background: true });
       const settle = (response?: Promise<Response | undefined>): void => {
@@ -82,10 +82,11 @@ export class LeaderRequester {
         resolve(response);
       };
       const check = (): void => {
-        const currentLink = this.#backend.linkTo(leader);
+        const currentConnectionState = this.#backend.linkTo(leader);
         // After a reconnect, retry: the request may have been lost with the old connection.
-        const hasReconnected = typeof currentLink === 'number' && currentLink !== link;
-        if (hasReconnected || this.#isLost(leader) || this.#clock.now() >= deadline) settle();
+        const hasReconnected =
+          typeof currentConnectionState === 'number' && currentConnectionState !== connectionState;
+        if (hasReconnected || this.#isLeaderLost(leader) || this.#clock.now() >= deadline) settle();
       };
       const response = send();
       response.then(
@@ -99,15 +100,15 @@ export class LeaderRequester {
    * Returns whether `leader` can no longer serve the request: its process has exited, or it is
    * reachable but has stepped down. An unresponsive leader does not count as lost.
    */
-  #isLost(leader: string): boolean {
+  #isLeaderLost(leader: string): boolean {
     const backend = this.#backend;
     const { leaderId } = backend.raft;
     const now = this.#clock.now();
     if (leaderId !== this.#observedLeader.leader)
       this.#observedLeader = { leader: leaderId, since: now };
     if (leader === backend.memberId) return leaderId !== leader;
-    const link = backend.linkTo(leader);
-    if (typeof link !== 'number') return link === 'ended';
+    const connectionState = backend.linkTo(leader);
+    if (typeof connectionState !== 'number') return connectionState === 'ended';
     // The connection to a paused member looks healthy for one election timeout, so wait that long
     // before concluding that the old leader is reachable.
     return leaderId !== leader && now - this.#observedLeader.since > this.#electionMs;

@@ -20,20 +20,20 @@ export type LeaseOptions = {
   /** The minimum TTL in seconds. Shorter TTLs are raised to it, so that a lease survives an election. */
   readonly ttlMin: number;
   /** Resolves once this member's lease state is as recent as the leader's. Default: the read barrier. */
-  readonly catchUp?: () => Promise<void>;
+  readonly readBarrier?: () => Promise<void>;
 };
 
 export function leaseCalls(
   member: V3Member,
-  { prng, ttlMin, catchUp = () => member.catchUp() }: LeaseOptions,
+  { prng, ttlMin, readBarrier = () => member.readBarrier() }: LeaseOptions,
 ) {
   const { access, store, leaseTimes } = member.machine;
-  const { callers } = member;
+  const { authenticator } = member;
   return {
     leaseGrant(request, _bytes, caller) {
       requireSpace(member, leaseBytes);
       throwIfRejected(checkLeaseGrant(request));
-      callers.requireUser(caller);
+      authenticator.requireUser(caller);
       const id = request.id === 0n ? randomLeaseId(prng) : request.id;
       const grantRequest: LeaseGrantRequest = { id, ttl: Math.max(request.ttl, ttlMin) };
       const bytes = leaseGrantRequest.encode(grantRequest);
@@ -41,13 +41,14 @@ export function leaseCalls(
     },
     leaseRevoke(_request, bytes, caller) {
       requireNoCorruption(member);
-      callers.requireUser(caller);
+      authenticator.requireUser(caller);
       return member.write<HeaderResponse>(commandType.leaseRevoke, bytes, caller);
     },
     async leaseTimeToLive({ id, keys }, _bytes, caller) {
-      await catchUp();
-      callers.requireUser(caller);
-      if (keys) throwIfRejected(access.refusalOfLease(callers.authenticate(caller), 'read', id));
+      await readBarrier();
+      authenticator.requireUser(caller);
+      if (keys)
+        throwIfRejected(access.refusalOfLease(authenticator.authenticate(caller), 'read', id));
       const header = member.header(store.revision);
       const lease = store.lease(id);
       if (lease === undefined) return { header, id, ttl: -1 };
@@ -56,8 +57,8 @@ export function leaseCalls(
       return { header, id, ttl, grantedTtl: lease.grantedTtl, keys: attachedKeys };
     },
     leaseLeases(_request, _bytes, caller) {
-      callers.requireUser(caller);
-      const requester = callers.authenticate(caller);
+      authenticator.requireUser(caller);
+      const requester = authenticator.authenticate(caller);
       for (const { id } of store.leases())
         throwIfRejected(access.refusalOfLease(requester, 'read', id));
       const leases = store.leases().map(({ id }) => ({ id, remainingMs: leaseTimes.left(id) }));
@@ -73,9 +74,9 @@ export function keepAliveCall(
   leaseManager: LeaseManager,
 ): StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
   const { access, store } = member.machine;
-  const { callers } = member;
+  const { authenticator } = member;
   return (client: StreamClient<LeaseKeepAliveResponse>, caller) => {
-    const authenticate = callers.streamAuthenticator(caller);
+    const authenticate = authenticator.streamAuthenticator(caller);
     const unregister = leaseManager.register(client);
     let pendingCount = 0;
     let isHalfClosed = false;

@@ -4,11 +4,11 @@ import type { Clock } from '@corral/kit';
 import type { Result } from '@corral/mvcc';
 import type { RequestFailure } from '../../../member/common/backend.js';
 import type { StreamClient } from './calls.js';
-import { commandType, encodeNumbers } from '../machine/commands.js';
+import { commandType, encodeInt64List } from '../machine/commands.js';
 import { LeaderRequester, leaderFailures } from './leader-requester.js';
 import { raftError, etcdError } from './errors.js';
 import type { V3Member } from './v3-member.js';
-import { Waiters } from './waiters.js';
+import { WaitingCalls } from './waiters.js';
 
 /** How often the leader checks for expired leases (the same interval as in etcd). */
 const expiryCheckIntervalMs = 500;
@@ -31,8 +31,8 @@ export class LeaseManager {
   /** Sends requests to the leader with etcd's retry behavior. Undefined in the 'quick' failover mode. */
   readonly #leaderRequester: LeaderRequester | undefined;
   /** The open keep-alive streams. */
-  readonly #clients = new Waiters();
-  #renewals: Renewal[] = [];
+  readonly #keepAliveStreams = new WaitingCalls();
+  #queuedRenewals: Renewal[] = [];
   #isRenewing = false;
   #isExpiring = false;
   /** The term of the last leader that this member observed. */
@@ -53,15 +53,15 @@ export class LeaseManager {
   /** Resets a lease to its full TTL. Resolves to the TTL in seconds, or 0 if the lease does not exist. */
   renew(id: bigint): Promise<number> {
     return new Promise((resolve, reject) => {
-      this.#renewals.push({ id, resolve, reject });
+      this.#queuedRenewals.push({ id, resolve, reject });
       if (!this.#isRenewing) void this.#renewAll();
     });
   }
 
   /** Resolves once this member's lease state is as recent as the leader's. */
-  async catchUp(): Promise<void> {
+  async readBarrier(): Promise<void> {
     const { backend } = this.#member;
-    if (this.#leaderRequester === undefined) return this.#member.catchUp();
+    if (this.#leaderRequester === undefined) return this.#member.readBarrier();
     await this.#leaderRequester.request(async () => {
       const outcome = await backend.readBarrierV3();
       if (outcome.ok) return true;
@@ -75,13 +75,14 @@ export class LeaseManager {
    * failover mode. Returns a function that unregisters it.
    */
   register(client: Pick<StreamClient<never>, 'fail'>): () => void {
-    return this.#clients.register(client);
+    return this.#keepAliveStreams.register(client);
   }
 
   close(): void {
     this.#timer.cancel();
     this.#leaderRequester?.close();
-    if (this.#leaderRequester === undefined) this.#clients.close(etcdError('serverStopped'));
+    if (this.#leaderRequester === undefined)
+      this.#keepAliveStreams.close(etcdError('serverStopped'));
   }
 
   /**
@@ -92,19 +93,19 @@ export class LeaseManager {
     this.#isRenewing = true;
     // Yield, so that other renewals that arrived at the same time can join the batch.
     await Promise.resolve();
-    while (this.#renewals.length > 0) {
-      const batch = this.#renewals;
-      this.#renewals = [];
-      const sendPromise = this.#send(batch);
+    while (this.#queuedRenewals.length > 0) {
+      const batch = this.#queuedRenewals;
+      this.#queuedRenewals = [];
+      const sendPromise = this.#renewBatch(batch);
       if (this.#leaderRequester === undefined) await sendPromise;
     }
     this.#isRenewing = false;
   }
 
-  async #send(batch: readonly Renewal[]): Promise<void> {
+  async #renewBatch(batch: readonly Renewal[]): Promise<void> {
     const ids = batch.map(({ id }) => id);
     try {
-      const ttls = await this.#renewAtLeader(encodeNumbers(ids));
+      const ttls = await this.#renewAtLeader(encodeInt64List(ids));
       batch.forEach(({ resolve }, i) => resolve(ttls[i] ?? 0));
     } catch (error) {
       for (const { reject } of batch) reject(error);
@@ -141,7 +142,7 @@ export class LeaseManager {
     const ids = machine.leaseTimes.over().slice(0, expiredPerEntryMax);
     if (ids.length === 0 || this.#isExpiring) return;
     this.#isExpiring = true;
-    const expireCommand = encodeNumbers([BigInt(term), BigInt(machine.seen), ...ids]);
+    const expireCommand = encodeInt64List([BigInt(term), BigInt(machine.seen), ...ids]);
     const done = (): void => {
       this.#isExpiring = false;
     };

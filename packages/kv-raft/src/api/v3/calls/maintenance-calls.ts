@@ -14,11 +14,11 @@ const downgradeAction = { cancel: 2 } as const;
 const clusterVersion = v3ServerVersion.replace(/\.\d+$/, '');
 
 export function maintenanceCalls(member: V3Member) {
-  const { backend, callers, machine, limits, times } = member;
+  const { backend, authenticator, machine, limits, durations } = member;
   const { store, alarms, scheduler } = machine;
   return {
     status(_request, _bytes, caller) {
-      callers.requireUser(caller);
+      authenticator.requireUser(caller);
       const { leaderId, term, commitIndex, appliedIndex } = backend.raft;
       return {
         header: member.header(store.revision),
@@ -43,10 +43,10 @@ export function maintenanceCalls(member: V3Member) {
     async alarm(request, bytes, caller) {
       const currentHeader = () => member.header(store.revision);
       if (request.action === alarmAction.get) {
-        callers.requireUser(caller);
+        authenticator.requireUser(caller);
         return { header: currentHeader(), alarms: alarms.list(request.alarm) };
       }
-      const changed = await member.proposeAsAdmin<readonly AlarmMember[]>(
+      const changed = await member.proposeAsRoot<readonly AlarmMember[]>(
         commandType.alarm,
         bytes,
         caller,
@@ -54,24 +54,24 @@ export function maintenanceCalls(member: V3Member) {
       return { header: currentHeader(), alarms: changed };
     },
     async hashKv({ revision }, _bytes, caller) {
-      callers.requireRoot(caller);
-      const startedAt = times.now();
+      authenticator.requireRoot(caller);
+      const startedAt = durations.now();
       const result = await scheduler.run(store.hashInParts(revision), caller);
-      if (result.ok) times.revisionHashes.add(times.now() - startedAt);
+      if (result.ok) durations.revisionHashes.add(durations.now() - startedAt);
       return member.toResponse(result);
     },
     /** Hashes the store up to the current revision. */
     async hash(_request, _bytes, caller) {
-      callers.requireRoot(caller);
-      const startedAt = times.now();
+      authenticator.requireRoot(caller);
+      const startedAt = durations.now();
       const result = await scheduler.run(store.hashInParts(0), caller);
-      times.hashes.add(times.now() - startedAt);
+      durations.hashes.add(durations.now() - startedAt);
       const { header, hash } = member.toResponse(result);
       return { header, hash };
     },
     /** No older version can read the data, so every downgrade is rejected. */
     downgrade({ action, version }, _bytes, caller) {
-      callers.requireRoot(caller);
+      authenticator.requireRoot(caller);
       // Like etcd, report success even though there is no downgrade to cancel.
       if (action === downgradeAction.cancel) {
         return { header: member.header(store.revision), version: clusterVersion };
@@ -83,7 +83,7 @@ export function maintenanceCalls(member: V3Member) {
       throw etcdError(isVersion ? 'invalidDowngradeVersion' : 'wrongDowngradeVersionFormat');
     },
     async moveLeader({ targetId }, _bytes, caller) {
-      callers.requireRoot(caller);
+      authenticator.requireRoot(caller);
       const { leaderId } = backend.raft;
       if (leaderId === undefined || parseHexId(leaderId) !== member.id)
         throw etcdError('notLeader');
@@ -94,13 +94,13 @@ export function maintenanceCalls(member: V3Member) {
       return {};
     },
     async defragment(_request, _bytes, caller) {
-      callers.requireRoot(caller);
-      const startedAt = times.now();
-      times.activeDefragmentations += 1;
+      authenticator.requireRoot(caller);
+      const startedAt = durations.now();
+      durations.activeDefragmentations += 1;
       await machine.freed();
       machine.defragment();
-      times.activeDefragmentations -= 1;
-      times.defragmentations.add(times.now() - startedAt);
+      durations.activeDefragmentations -= 1;
+      durations.defragmentations.add(durations.now() - startedAt);
       return {};
     },
   } satisfies UnaryCalls;

@@ -1,11 +1,11 @@
 // Streams the store as an etcd database file, which `etcdctl snapshot restore` accepts.
 import type { SnapshotResponse } from '@corral/etcd3';
 import { storageVersion } from '../../../config/version.js';
-import type { StreamClient, OpenStream } from './calls.js';
+import type { StreamClient, StreamHandler } from './calls.js';
 import { buildDatabaseFile } from '../machine/snapshot-file.js';
 import type { V3Member } from './v3-member.js';
 
-export class SnapshotStream implements OpenStream<object> {
+export class SnapshotStream implements StreamHandler<object> {
   readonly #member: V3Member;
   readonly #client: StreamClient<SnapshotResponse>;
   #chunks: Iterator<Buffer> | undefined;
@@ -30,8 +30,8 @@ export class SnapshotStream implements OpenStream<object> {
       if (next.done === true) {
         this.#isDone = true;
         this.#client.end();
-        const { times } = this.#member;
-        times.snapshots.add(times.now() - this.#startedAt);
+        const { durations } = this.#member;
+        durations.snapshots.add(durations.now() - this.#startedAt);
         return;
       }
       this.#remainingBytes = Math.max(0, this.#remainingBytes - next.value.length);
@@ -48,8 +48,8 @@ export class SnapshotStream implements OpenStream<object> {
   }
 
   async #start(): Promise<void> {
-    const { machine, backend, times } = this.#member;
-    this.#startedAt = times.now();
+    const { machine, backend, durations } = this.#member;
+    this.#startedAt = durations.now();
     const { appliedIndex, term: appliedTerm } = backend.raft;
     const pause = (): Promise<void> => this.#member.yieldToEventLoop();
     const file = await buildDatabaseFile(machine, { appliedIndex, appliedTerm }, pause);

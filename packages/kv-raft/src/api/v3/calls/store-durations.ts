@@ -41,7 +41,7 @@ const operations: ReadonlyMap<number, Operation> = new Map(
   }),
 );
 
-export class StoreTimes {
+export class StoreDurations {
   readonly hashes = new DurationHistogram(
     hashBuckets,
     'etcd_mvcc_hash_duration_seconds',
@@ -134,7 +134,7 @@ export class StoreTimes {
 export function createSlowRequestLogger(
   logger: Pick<Logger, 'warn'>,
   clock: Pick<Clock, 'now'>,
-): NonNullable<StoreTimes['onSlow']> {
+): NonNullable<StoreDurations['onSlow']> {
   let lastLoggedAt = -Infinity;
   let suppressedCount = 0;
   return (operation, tookMs) => {

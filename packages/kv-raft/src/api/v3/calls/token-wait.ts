@@ -1,6 +1,6 @@
 // Delays calls until their auth token, issued by another member, has been replicated to this one.
 import type { Caller } from './callers.js';
-import type { StreamClient, OpenStream } from './calls.js';
+import type { StreamClient, StreamHandler } from './calls.js';
 import { etcdError } from './errors.js';
 
 /**
@@ -25,13 +25,13 @@ export function callAfterToken<Response>(
 /** Opens a stream once the token has arrived, and queues the requests that come in before then. */
 export function openAfterToken(
   tokenArrival: Promise<void>,
-  open: () => OpenStream<object>,
+  open: () => StreamHandler<object>,
   client: StreamClient<object>,
-): OpenStream<object> {
-  let stream: OpenStream<object> | undefined;
-  const queued: ((stream: OpenStream<object>) => void)[] = [];
+): StreamHandler<object> {
+  let stream: StreamHandler<object> | undefined;
+  const queued: ((stream: StreamHandler<object>) => void)[] = [];
   let isClosed = false;
-  const runOrQueue = (run: (stream: OpenStream<object>) => void): void => {
+  const runOrQueue = (run: (stream: StreamHandler<object>) => void): void => {
     if (stream === undefined) queued.push(run);
     else run(stream);
   };

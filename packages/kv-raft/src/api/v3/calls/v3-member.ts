@@ -4,12 +4,12 @@ import type { Clock } from '@corral/kit';
 import type { Result } from '@corral/mvcc';
 import type { Backend, ProposalOutcome } from '../../../member/common/backend.js';
 import type { V3Command } from '../../../disk/request-codec.js';
-import { Callers } from './callers.js';
+import { CallerAuthenticator } from './callers.js';
 import type { Caller } from './callers.js';
-import type { WebTokens } from './jwt.js';
+import type { JwtProvider } from './jwt.js';
 import { wrapWithSender } from '../machine/commands.js';
-import { V3Counts } from './counts.js';
-import { StoreTimes } from './store-durations.js';
+import { V3Counters } from './counts.js';
+import { StoreDurations } from './store-durations.js';
 import { defaultV3Limits } from '../../../config/limits.js';
 import type { V3Limits } from '../../../config/limits.js';
 import { raftError, etcdError } from './errors.js';
@@ -34,9 +34,9 @@ export class V3Member {
   readonly backend: Backend;
   readonly id: bigint;
   readonly limits: V3Limits;
-  readonly callers: Callers;
-  readonly counts = new V3Counts();
-  readonly times: StoreTimes;
+  readonly authenticator: CallerAuthenticator;
+  readonly counters = new V3Counters();
+  readonly durations: StoreDurations;
   readonly #clusterId: bigint;
   readonly #clock: Clock;
 
@@ -45,24 +45,29 @@ export class V3Member {
     machine: V3Machine,
     clock: Clock,
     limits: Partial<V3Limits> = {},
-    webTokens?: WebTokens,
+    jwtProvider?: JwtProvider,
   ) {
     this.limits = { ...defaultV3Limits, ...limits };
     this.#clock = clock;
-    this.times = new StoreTimes(clock, this.limits.slowMs);
+    this.durations = new StoreDurations(clock, this.limits.slowMs);
     this.backend = backend;
     this.machine = machine;
     this.id = parseHexId(backend.memberId);
     this.#clusterId = parseHexId(backend.clusterId);
     machine.onApplied = (command, result, startedAt) => {
-      this.counts.recordApplied(command, result);
-      this.times.recordApply(command.type, result, startedAt);
+      this.counters.recordApplied(command, result);
+      this.durations.recordApply(command.type, result, startedAt);
     };
-    const log = {
+    const logProgress = {
       appliedIndex: () => backend.raft.appliedIndex,
-      catchUp: () => this.catchUp(),
+      readBarrier: () => this.readBarrier(),
     };
-    this.callers = new Callers(machine.auth, machine.tokens, log, webTokens);
+    this.authenticator = new CallerAuthenticator(
+      machine.auth,
+      machine.tokens,
+      logProgress,
+      jwtProvider,
+    );
   }
 
   /**
@@ -86,7 +91,9 @@ export class V3Member {
     if (bytes.length > this.limits.requestBytes) throw etcdError('requestTooLarge');
     const command = { type, bytes };
     const { enabled } = this.machine.auth;
-    const proposal = enabled ? wrapWithSender(this.callers.authenticate(caller), command) : command;
+    const proposal = enabled
+      ? wrapWithSender(this.authenticator.authenticate(caller), command)
+      : command;
     return this.toResponse((await this.#replicate(proposal)) as Result<Response, FailureName>);
   }
 
@@ -94,13 +101,13 @@ export class V3Member {
    * Proposes a command that requires root. The command always names its sender, even if auth seems
    * disabled, because this member may not know yet that auth has been enabled.
    */
-  async proposeAsAdmin<Response>(
+  async proposeAsRoot<Response>(
     type: number,
     bytes: Uint8Array,
     caller: Caller,
   ): Promise<Response> {
     if (bytes.length > this.limits.requestBytes) throw etcdError('requestTooLarge');
-    const command = wrapWithSender(this.callers.authenticate(caller), { type, bytes });
+    const command = wrapWithSender(this.authenticator.authenticate(caller), { type, bytes });
     return this.propose(command.type, command.bytes);
   }
 
@@ -112,7 +119,7 @@ export class V3Member {
   }
 
   /** A read barrier. Resolves once the store reflects every write that was acknowledged before the call. */
-  async catchUp(): Promise<void> {
+  async readBarrier(): Promise<void> {
     const outcome = await this.backend.readBarrierV3();
     if (!outcome.ok) throw raftError(outcome.failure);
   }

@@ -2,32 +2,32 @@
 // will come.
 import type { GrpcError } from '@corral/grpc';
 
-type Waiter = { fail(error: GrpcError): void };
+type WaitingCall = { fail(error: GrpcError): void };
 
-export class Waiters {
-  readonly #waiters = new Set<Waiter>();
-  #finalError: GrpcError | undefined;
+export class WaitingCalls {
+  readonly #calls = new Set<WaitingCall>();
+  #closeError: GrpcError | undefined;
 
   /** Registers a call. Returns a function that unregisters it. */
-  register(waiter: Waiter): () => void {
-    this.#waiters.add(waiter);
+  register(call: WaitingCall): () => void {
+    this.#calls.add(call);
     // Fail a call that registers during shutdown. This is common, because clients reopen a lost
     // stream immediately.
-    if (this.#finalError !== undefined) queueMicrotask(() => this.#fail(waiter));
-    return () => this.#waiters.delete(waiter);
+    if (this.#closeError !== undefined) queueMicrotask(() => this.#fail(call));
+    return () => this.#calls.delete(call);
   }
 
   /** Fails only the calls that are registered now. Use `close` to fail future ones as well. */
   failAll(error: GrpcError): void {
-    for (const waiter of this.#waiters) waiter.fail(error);
+    for (const call of this.#calls) call.fail(error);
   }
 
   close(error: GrpcError): void {
-    this.#finalError = error;
+    this.#closeError = error;
     this.failAll(error);
   }
 
-  #fail(waiter: Waiter): void {
-    if (this.#finalError !== undefined && this.#waiters.has(waiter)) waiter.fail(this.#finalError);
+  #fail(call: WaitingCall): void {
+    if (this.#closeError !== undefined && this.#calls.has(call)) call.fail(this.#closeError);
   }
 }

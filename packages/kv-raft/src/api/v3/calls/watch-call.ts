@@ -6,7 +6,7 @@ import { GrpcError } from '@corral/grpc';
 import { checkWatch } from '@corral/mvcc';
 import type { Event, WatchReadResult, Watcher } from '@corral/mvcc';
 import type { Caller } from './callers.js';
-import type { StreamClient, OpenStream } from './calls.js';
+import type { StreamClient, StreamHandler } from './calls.js';
 import { etcdError, throwIfRejected, formatGoError } from './errors.js';
 import { whenDone } from '../machine/scheduler.js';
 import type { V3Member } from './v3-member.js';
@@ -28,7 +28,7 @@ type Watch = {
 
 type Response = Parameters<StreamClient<WatchResponse>['send']>[0];
 
-export class WatchStream implements OpenStream<WatchRequest> {
+export class WatchStream implements StreamHandler<WatchRequest> {
   readonly #member: V3Member;
   readonly #client: StreamClient<WatchResponse>;
   readonly #caller: Caller;
@@ -123,11 +123,13 @@ export class WatchStream implements OpenStream<WatchRequest> {
 
   #validate(request: WatchCreateRequest): string | undefined {
     if (request.startRevision < 0) return etcdError('compacted').message;
-    const { callers, machine } = this.#member;
+    const { authenticator, machine } = this.#member;
     try {
       // An empty key means the smallest possible key.
       const keys = request.key === '' ? { ...request, key: '\0' } : request;
-      throwIfRejected(machine.access.refusalOfRange(callers.authenticate(this.#caller), keys));
+      throwIfRejected(
+        machine.access.refusalOfRange(authenticator.authenticate(this.#caller), keys),
+      );
     } catch (error) {
       if (error instanceof GrpcError) return formatGoError(error);
       throw error;
@@ -253,7 +255,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
   #write(response: Response): void {
     const { length = 0 } = response.events ?? {};
     this.#pendingEvents -= length;
-    this.#member.counts.events += length;
+    this.#member.counters.events += length;
     if (this.#client.send(response) || this.#isBlocked) return;
     this.#isBlocked = true;
     for (const { watcher } of this.#watches.values()) watcher.pause();

@@ -8,7 +8,7 @@ import type { Caller } from './callers.js';
 import type { StreamClient } from './calls.js';
 import { etcdError } from './errors.js';
 import type { V3Member } from './v3-member.js';
-import { Waiters } from './waiters.js';
+import { WaitingCalls } from './waiters.js';
 import { WatchStream } from './watch-call.js';
 
 export type WatchStats = {
@@ -20,21 +20,21 @@ export type WatchStats = {
   readonly pendingEvents: number;
 };
 
-export class Watches {
+export class WatchRegistry {
   readonly #member: V3Member;
   readonly #streams = new Set<WatchStream>();
-  readonly #waiters = new Waiters();
+  readonly #waitingCalls = new WaitingCalls();
   readonly #timers: readonly { cancel(): void }[];
-  readonly #leaderlessMs: number;
+  readonly #leaderlessTimeoutMs: number;
 
-  constructor(member: V3Member, clock: Clock, leaderlessMs: number) {
+  constructor(member: V3Member, clock: Clock, leaderlessTimeoutMs: number) {
     this.#member = member;
-    this.#leaderlessMs = leaderlessMs;
+    this.#leaderlessTimeoutMs = leaderlessTimeoutMs;
     this.#timers = [
       clock.every(member.limits.watchProgressMs, () => this.#notifyIdleWatches(), {
         background: true,
       }),
-      clock.every(leaderlessMs / 3, () => this.#checkLeader(), { background: true }),
+      clock.every(leaderlessTimeoutMs / 3, () => this.#checkLeader(), { background: true }),
     ];
   }
 
@@ -44,7 +44,7 @@ export class Watches {
       unregister();
     });
     this.#streams.add(stream);
-    const unregister = this.#waiters.register(stream);
+    const unregister = this.#waitingCalls.register(stream);
     return stream;
   }
 
@@ -61,15 +61,15 @@ export class Watches {
   }
 
   /** Registers another call that waits for events. Returns a function that unregisters it. */
-  register(waiter: Parameters<Waiters['register']>[0]): () => void {
-    return this.#waiters.register(waiter);
+  register(call: Parameters<WaitingCalls['register']>[0]): () => void {
+    return this.#waitingCalls.register(call);
   }
 
   close(): void {
     for (const timer of this.#timers) timer.cancel();
     // In the 'etcd' failover mode, clients just lose their connections, without an error.
     const { failover } = this.#member.backend;
-    if (failover === 'quick') this.#waiters.close(etcdError('serverStopped'));
+    if (failover === 'quick') this.#waitingCalls.close(etcdError('serverStopped'));
   }
 
   #notifyIdleWatches(): void {
@@ -82,8 +82,10 @@ export class Watches {
     if (backend.failover === 'etcd') return;
     // The message must not be "no leader", because Go clients give up on that one. On any other
     // message, they reconnect to another member.
-    if (backend.raft.leaderlessMs > this.#leaderlessMs && backend.members().length > 1) {
-      this.#waiters.failAll(new GrpcError(grpcStatus.unavailable, 'etcdserver: lost the leader'));
+    if (backend.raft.leaderlessMs > this.#leaderlessTimeoutMs && backend.members().length > 1) {
+      this.#waitingCalls.failAll(
+        new GrpcError(grpcStatus.unavailable, 'etcdserver: lost the leader'),
+      );
     }
   }
 }

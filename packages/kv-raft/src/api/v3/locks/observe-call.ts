@@ -3,13 +3,13 @@
 import type { LeaderResponse } from '@corral/etcd3';
 import type { Watcher } from '@corral/mvcc';
 import type { Caller } from '../calls/callers.js';
-import type { StreamClient, OpenStream } from '../calls/calls.js';
+import type { StreamClient, StreamHandler } from '../calls/calls.js';
 import { throwIfRejected } from '../calls/errors.js';
 import { oldestKeyRequest, queueRange } from './queue.js';
-import type { QueueDependencies } from './queue.js';
+import type { LockQueueDependencies } from './queue.js';
 
-export class ObserveStream implements OpenStream<{ readonly name: string }> {
-  readonly #dependencies: QueueDependencies;
+export class ObserveStream implements StreamHandler<{ readonly name: string }> {
+  readonly #dependencies: LockQueueDependencies;
   readonly #client: StreamClient<LeaderResponse>;
   readonly #caller: Caller;
   readonly #unregister: () => void;
@@ -21,7 +21,7 @@ export class ObserveStream implements OpenStream<{ readonly name: string }> {
   #isClosed = false;
 
   constructor(
-    dependencies: QueueDependencies,
+    dependencies: LockQueueDependencies,
     client: StreamClient<LeaderResponse>,
     caller: Caller,
   ) {
@@ -49,9 +49,9 @@ export class ObserveStream implements OpenStream<{ readonly name: string }> {
 
   async #start(): Promise<void> {
     const { member } = this.#dependencies;
-    await member.catchUp();
+    await member.readBarrier();
     if (this.#isClosed) return;
-    const requester = member.callers.authenticate(this.#caller);
+    const requester = member.authenticator.authenticate(this.#caller);
     throwIfRejected(member.machine.access.refusalOfRange(requester, queueRange(this.#name)));
     this.#watch();
   }

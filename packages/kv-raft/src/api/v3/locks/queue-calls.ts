@@ -4,14 +4,14 @@ import type { LeaderKey } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Caller } from '../calls/callers.js';
 import type { UnaryCall, UnaryCalls } from '../calls/calls.js';
-import { createdAtCompare, oldestKeyRequest, WaitingClient } from './queue.js';
-import type { Queue, QueueDependencies } from './queue.js';
+import { compareCreateRevision, oldestKeyRequest, WaitingClient } from './queue.js';
+import type { LockQueue, LockQueueDependencies } from './queue.js';
 
-export function lockCalls({ member, kv }: QueueDependencies, queue: Queue) {
+export function lockCalls({ member, kv }: LockQueueDependencies, queue: LockQueue) {
   return withUnknownCodes({
     async lock({ name, lease }, _bytes, caller) {
       const client = new WaitingClient(caller);
-      const { entry, isHeld } = await queue.enter(name, lease, '', caller);
+      const { entry, isHeld } = await queue.enqueue(name, lease, '', caller);
       if (!isHeld && !(await queue.wait(name, entry, client))) {
         throw new GrpcError(grpcStatus.unknown, 'mutex: session is expired');
       }
@@ -26,7 +26,7 @@ export function lockCalls({ member, kv }: QueueDependencies, queue: Queue) {
   } satisfies UnaryCalls);
 }
 
-export function electionCalls({ kv }: QueueDependencies, queue: Queue) {
+export function electionCalls({ kv }: LockQueueDependencies, queue: LockQueue) {
   /**
    * Updates a candidate's value. Fails if the candidate's key no longer exists, because the
    * candidate has then left the election.
@@ -34,7 +34,7 @@ export function electionCalls({ kv }: QueueDependencies, queue: Queue) {
   const proclaim = async ({ key, rev, lease }: LeaderKey, value: string, caller: Caller) => {
     const requestPut = { key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false };
     const request = {
-      compare: [createdAtCompare(key, rev)],
+      compare: [compareCreateRevision(key, rev)],
       success: [{ requestPut }],
       failure: [],
     };
@@ -45,7 +45,7 @@ export function electionCalls({ kv }: QueueDependencies, queue: Queue) {
   return withUnknownCodes({
     async campaign({ name, lease, value }, _bytes, caller) {
       const client = new WaitingClient(caller);
-      const { entry, existing, isHeld, header } = await queue.enter(name, lease, value, caller);
+      const { entry, existing, isHeld, header } = await queue.enqueue(name, lease, value, caller);
       const leader = { name, ...entry };
       if (existing !== undefined && existing.value !== value) await proclaim(leader, value, caller);
       if (!isHeld && !(await queue.wait(name, entry, client))) {
@@ -64,7 +64,7 @@ export function electionCalls({ kv }: QueueDependencies, queue: Queue) {
     },
     async resign({ leader }, _bytes, caller) {
       if (leader === undefined) throw unknownError(missingLeaderMessage);
-      const { header } = await queue.leave(leader, caller);
+      const { header } = await queue.dequeue(leader, caller);
       return { header };
     },
   } satisfies UnaryCalls);

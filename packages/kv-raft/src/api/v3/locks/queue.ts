@@ -8,7 +8,7 @@ import type { kvCalls } from '../calls/kv-calls.js';
 import type { leaseCalls } from '../calls/lease-calls.js';
 import { etcdError } from '../calls/errors.js';
 import type { V3Member } from '../calls/v3-member.js';
-import type { Watches } from '../calls/watches.js';
+import type { WatchRegistry } from '../calls/watches.js';
 
 /** The TTL of the lease that is created when a request specifies none. */
 const defaultLeaseTtlSeconds = 60;
@@ -16,17 +16,17 @@ const noBytes = new Uint8Array(0);
 
 export type QueueEntry = { readonly key: string; readonly rev: number; readonly lease: bigint };
 
-export type QueueDependencies = {
+export type LockQueueDependencies = {
   readonly member: V3Member;
   readonly kv: ReturnType<typeof kvCalls>;
   readonly leases: ReturnType<typeof leaseCalls>;
-  readonly watches: Watches;
+  readonly watches: WatchRegistry;
 };
 
-export class Queue {
-  readonly #dependencies: QueueDependencies;
+export class LockQueue {
+  readonly #dependencies: LockQueueDependencies;
 
-  constructor(dependencies: QueueDependencies) {
+  constructor(dependencies: LockQueueDependencies) {
     this.#dependencies = dependencies;
   }
 
@@ -34,7 +34,7 @@ export class Queue {
    * Adds the client to the queue. If the client is already queued, its entry and value stay
    * unchanged. The transaction also reads the queue, so that joining requires read permission.
    */
-  async enter(name: string, requestedLease: bigint, value: string, caller: Caller) {
+  async enqueue(name: string, requestedLease: bigint, value: string, caller: Caller) {
     const lease = requestedLease === 0n ? await this.#grantLease(caller) : requestedLease;
     // Like Go, format a negative ID as hex with a minus sign.
     const key = `${name}/${lease.toString(16)}`;
@@ -62,23 +62,23 @@ export class Queue {
    */
   async wait(name: string, entry: QueueEntry, client: WaitingClient): Promise<boolean> {
     const predecessorOptions = { sortOrder: sortOrders.descend, maxCreateRevision: entry.rev - 1 };
-    while (!client.isGone && this.#exists(entry)) {
+    while (!client.isCanceled && this.#exists(entry)) {
       const predecessor = this.#readFirst({ ...oldestKeyRequest(name), ...predecessorOptions });
       if (predecessor === undefined) break;
       await this.#waitForChange([predecessor.key, entry.key], client);
     }
     // Catch up with the leader first, because the lease may have expired without this member
     // knowing it yet.
-    if (!client.isGone) await this.#dependencies.member.catchUp();
-    if (!client.isGone) return this.#exists(entry);
-    await this.leave(entry, client.caller);
+    if (!client.isCanceled) await this.#dependencies.member.readBarrier();
+    if (!client.isCanceled) return this.#exists(entry);
+    await this.dequeue(entry, client.caller);
     throw etcdError('requestCanceled');
   }
 
   /** Deletes an entry, unless its key has been re-created since. */
-  leave({ key, rev }: QueueEntry, caller: Caller) {
+  dequeue({ key, rev }: QueueEntry, caller: Caller) {
     const request = {
-      compare: [createdAtCompare(key, rev)],
+      compare: [compareCreateRevision(key, rev)],
       success: [{ requestDeleteRange: { key, rangeEnd: '', prevKv: false } }],
       failure: [],
     };
@@ -108,9 +108,9 @@ export class Queue {
         member.machine.store.watch({ ...watchOptions, key }, callbacks),
       );
       const unregister = watches.register({ fail: (error) => finish(() => reject(error)) });
-      client.onGone = () => finish(resolve);
+      client.onCancel = () => finish(resolve);
       const finish = (settle: () => void): void => {
-        client.onGone = undefined;
+        client.onCancel = undefined;
         unregister();
         for (const watcher of watchers) watcher.close();
         settle();
@@ -167,30 +167,30 @@ export function oldestKeyRequest(name: string) {
   return { ...defaultRange, ...queueRange(name), ...sort };
 }
 
-export function createdAtCompare(key: string, rev: number) {
+export function compareCreateRevision(key: string, rev: number) {
   return { ...equalCompare, target: compareTargets.create, key, createRevision: rev };
 }
 
 /** Tracks whether a queued client has canceled, which can happen at any time after its request arrives. */
 export class WaitingClient {
   readonly caller: Caller;
-  #isGone = false;
-  #onGone: (() => void) | undefined;
+  #isCanceled = false;
+  #onCancel: (() => void) | undefined;
 
   constructor(caller: Caller) {
     this.caller = caller;
     caller.onCancel = () => {
-      this.#isGone = true;
-      this.#onGone?.();
+      this.#isCanceled = true;
+      this.#onCancel?.();
     };
   }
 
-  get isGone(): boolean {
-    return this.#isGone;
+  get isCanceled(): boolean {
+    return this.#isCanceled;
   }
 
   /** Replaces the single cancellation listener. Undefined removes it. */
-  set onGone(callback: (() => void) | undefined) {
-    this.#onGone = callback;
+  set onCancel(callback: (() => void) | undefined) {
+    this.#onCancel = callback;
   }
 }

@@ -4,13 +4,13 @@ import { internalAuthenticateRequest, rpcs } from '@corral/etcd3';
 import type { RpcName } from '@corral/etcd3';
 import type { AuthError, AuthStore } from '@corral/mvcc';
 import { commandType } from './commands.js';
-import type { Tokens } from './tokens.js';
+import type { SimpleTokenStore } from './tokens.js';
 
-type AuthContext = { readonly auth: AuthStore; readonly tokens: Tokens };
-type Change<Request> = (context: AuthContext, request: Request) => AuthError | undefined;
+type AuthContext = { readonly auth: AuthStore; readonly tokens: SimpleTokenStore };
+type AuthChangeHandler<Request> = (context: AuthContext, request: Request) => AuthError | undefined;
 type RequestOf<Name extends RpcName> = ReturnType<(typeof rpcs)[Name]['request']['decode']>;
 
-const changes = {
+const handlers = {
   authEnable: ({ auth }) => auth.enable(),
   authDisable({ auth, tokens }) {
     tokens.clear();
@@ -36,11 +36,11 @@ const changes = {
   roleGrantPermission: ({ auth }, { name, perm }) => auth.grantPermission(name, perm),
   roleRevokePermission: ({ auth }, { role, key, rangeEnd }) =>
     auth.revokePermission(role, key, rangeEnd),
-} satisfies { readonly [Name in RpcName]?: Change<RequestOf<Name>> };
+} satisfies { readonly [Name in RpcName]?: AuthChangeHandler<RequestOf<Name>> };
 
-export type AuthChangeName = keyof typeof changes;
+export type AuthChangeName = keyof typeof handlers;
 
-export const authChangeNames = Object.keys(changes) as readonly AuthChangeName[];
+export const authChangeNames = Object.keys(handlers) as readonly AuthChangeName[];
 
 /**
  * Decodes an auth command into a function that applies it, or returns undefined for other commands.
@@ -53,11 +53,11 @@ export function decodeAuthChange(
   const name = namesByType.get(type);
   if (name === undefined) return undefined;
   const request = rpcs[name].request.decode(bytes);
-  return (context) => (changes[name] as Change<object>)(context, request);
+  return (context) => (handlers[name] as AuthChangeHandler<object>)(context, request);
 }
 
 /** Applies a login whose password was already verified, and returns its token. */
-export function logIn(
+export function applyLogin(
   { auth, tokens }: AuthContext,
   bytes: Uint8Array,
   index: number,

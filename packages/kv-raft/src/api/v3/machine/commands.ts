@@ -83,13 +83,13 @@ export function unwrapSender(command: V3Command): UnwrappedCommand {
   };
 }
 
-export function encodeNumbers(numbers: readonly bigint[]): Buffer {
+export function encodeInt64List(numbers: readonly bigint[]): Buffer {
   const bytes = Buffer.allocUnsafe(8 * numbers.length);
   numbers.forEach((number, i) => bytes.writeBigInt64BE(BigInt.asIntN(64, number), 8 * i));
   return bytes;
 }
 
-export function decodeNumbers(bytes: Uint8Array): bigint[] {
+export function decodeInt64List(bytes: Uint8Array): bigint[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   return Array.from({ length: bytes.length / 8 }, (_, i) => view.getBigInt64(8 * i));
 }

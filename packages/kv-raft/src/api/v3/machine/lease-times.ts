@@ -3,7 +3,7 @@
 import type { Clock } from '@corral/kit';
 import type { Lease } from '@corral/mvcc';
 
-export class LeaseTimes {
+export class LeaseExpiryTracker {
   readonly #clock: Clock;
   readonly #expiries = new Map<bigint, number>();
 

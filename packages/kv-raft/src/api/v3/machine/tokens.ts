@@ -8,7 +8,7 @@ export const defaultTokenTtlSeconds = 300;
 
 type Login = { readonly name: string; readonly expiresAt: number };
 
-export class Tokens {
+export class SimpleTokenStore {
   readonly #clock: Clock;
   readonly #ttlMs: number;
   /** The logins by token, ordered by expiry time. */

@@ -14,20 +14,20 @@ import {
   encodeAuthData,
 } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
-import { Access, AuthStore, MvccStore, errorResult } from '@corral/mvcc';
+import { PermissionChecker, AuthStore, MvccStore, errorResult } from '@corral/mvcc';
 import type { AuthData, AuthError, LeaseGrantRequest, Result } from '@corral/mvcc';
 import type { Entry } from '@corral/raft';
 import type { SnapshotInProgress } from '@corral/store';
 import { LongCommand } from '../../../member/state/machine.js';
-import type { Machine } from '../../../member/state/machine.js';
+import type { StateMachine } from '../../../member/state/machine.js';
 import { decodeV3Command, isValidRequest } from '../../../disk/request-codec.js';
 import type { V3Command } from '../../../disk/request-codec.js';
 import { Alarms } from './alarms.js';
-import { decodeAuthChange, logIn } from './auth-changes.js';
-import { Tokens } from './tokens.js';
+import { decodeAuthChange, applyLogin } from './auth-changes.js';
+import { SimpleTokenStore } from './tokens.js';
 import { isValidCommand } from './command-check.js';
-import { commandType, decodeNumbers, unwrapSender } from './commands.js';
-import { LeaseTimes } from './lease-times.js';
+import { commandType, decodeInt64List, unwrapSender } from './commands.js';
+import { LeaseExpiryTracker } from './lease-times.js';
 import { Scheduler } from './scheduler.js';
 
 export type V3MachineOptions = {
@@ -39,14 +39,14 @@ export type V3MachineOptions = {
   readonly defer: (run: () => void) => void;
 };
 
-export class V3Machine implements Machine {
+export class V3Machine implements StateMachine {
   readonly tag = 'v3';
   readonly store = new MvccStore();
   readonly alarms = new Alarms();
   readonly auth = new AuthStore();
-  readonly access = new Access(this.auth, (id) => this.store.lease(id));
-  readonly tokens: Tokens;
-  readonly leaseTimes: LeaseTimes;
+  readonly access = new PermissionChecker(this.auth, (id) => this.store.lease(id));
+  readonly tokens: SimpleTokenStore;
+  readonly leaseTimes: LeaseExpiryTracker;
   /** Interleaves long reads of the store with other work. */
   readonly scheduler: Scheduler;
   /** Called after each command is applied, with its result and start time. */
@@ -54,14 +54,14 @@ export class V3Machine implements Machine {
   readonly #clock: Clock;
   readonly #defer: V3MachineOptions['defer'];
   #lastAppliedIndex = 0;
-  #heldBytes = 0;
+  #peakBytes = 0;
   #isCompactionScheduled = false;
   #compactionWaiters: (() => void)[] = [];
 
   constructor({ clock, tokenSeconds, defer }: V3MachineOptions) {
     this.#clock = clock;
-    this.leaseTimes = new LeaseTimes(clock);
-    this.tokens = new Tokens(clock, tokenSeconds);
+    this.leaseTimes = new LeaseExpiryTracker(clock);
+    this.tokens = new SimpleTokenStore(clock, tokenSeconds);
     this.#defer = defer;
     // Compaction pauses while reads are in progress, so resume it whenever one finishes.
     this.scheduler = new Scheduler(defer, () => this.#continueCompaction());
@@ -72,13 +72,13 @@ export class V3Machine implements Machine {
    * shrinks by itself.
    */
   get heldBytes(): number {
-    this.#heldBytes = Math.max(this.#heldBytes, this.store.bytes);
-    return this.#heldBytes;
+    this.#peakBytes = Math.max(this.#peakBytes, this.store.bytes);
+    return this.#peakBytes;
   }
 
   /** Releases the space that compactions have freed, by resetting `heldBytes`. */
   defragment(): void {
-    this.#heldBytes = 0;
+    this.#peakBytes = 0;
   }
 
   /** The log index of the last applied v3 command. */
@@ -156,7 +156,7 @@ export class V3Machine implements Machine {
     const { store, access } = this;
     // Compaction and alarm commands from a client always have a sender, who must be root. Those
     // without a sender were proposed by a member itself, and need no check.
-    const checkAdmin = () => (isAnonymous ? undefined : this.auth.refusalOfRoot(requester));
+    const checkRoot = () => (isAnonymous ? undefined : this.auth.refusalOfRoot(requester));
     this.#lastAppliedIndex = index;
     switch (type) {
       case commandType.put: {
@@ -178,7 +178,7 @@ export class V3Machine implements Machine {
       }
       case commandType.compact: {
         const { revision } = compactionRequest.decode(bytes);
-        return runIfAllowed(checkAdmin(), () => this.#compact(revision));
+        return runIfAllowed(checkRoot(), () => this.#compact(revision));
       }
       case commandType.leaseGrant:
         return this.#grant(leaseGrantRequest.decode(bytes), index);
@@ -189,9 +189,9 @@ export class V3Machine implements Machine {
         );
       }
       case commandType.leaseRenew:
-        return { ok: true, response: decodeNumbers(bytes).map((id) => this.#renew(id, index)) };
+        return { ok: true, response: decodeInt64List(bytes).map((id) => this.#renew(id, index)) };
       case commandType.leaseExpire: {
-        const [proposalTerm, leaderAppliedIndex = 0n, ...ids] = decodeNumbers(bytes);
+        const [proposalTerm, leaderAppliedIndex = 0n, ...ids] = decodeInt64List(bytes);
         // Ignore an expiry from a deposed leader, which may have missed later renewals.
         if (proposalTerm !== BigInt(term)) return noOpResult;
         // Do not revoke a lease that was renewed after `leaderAppliedIndex`. The leader did not
@@ -203,10 +203,10 @@ export class V3Machine implements Machine {
       case commandType.alarm: {
         const change = rpcs.alarm.request.decode(bytes);
         const apply = () => ({ ok: true, response: this.alarms.apply(change) }) as const;
-        return runIfAllowed(checkAdmin(), apply);
+        return runIfAllowed(checkRoot(), apply);
       }
       case commandType.authenticate: {
-        const login = logIn(this, bytes, index);
+        const login = applyLogin(this, bytes, index);
         return 'error' in login ? errorResult(login.error) : { ok: true, response: login };
       }
       default: {
@@ -238,7 +238,7 @@ export class V3Machine implements Machine {
   }
 
   #compact(revision: number): Result<unknown> {
-    this.#heldBytes = this.heldBytes;
+    this.#peakBytes = this.heldBytes;
     const result = this.store.compact(revision);
     this.#continueCompaction();
     return result;

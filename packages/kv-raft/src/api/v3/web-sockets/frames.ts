@@ -88,7 +88,7 @@ export class FrameReader {
   #readHeader(bytes: Buffer): FrameHeader | undefined {
     const [first, second] = bytes;
     if (first === undefined || second === undefined) return undefined;
-    this.#check(first, second);
+    this.#validateHeader(first, second);
     const shortLength = second & ~maskBit;
     const extendedLengthBytes = shortLength === 127 ? 8 : shortLength === 126 ? 2 : 0;
     const length = 2 + extendedLengthBytes + maskBytes;
@@ -109,7 +109,7 @@ export class FrameReader {
     };
   }
 
-  #check(first: number, second: number): void {
+  #validateHeader(first: number, second: number): void {
     const opcode = first & 0xf;
     const reserved = first & reservedBits;
     if (reserved !== 0) throw new FrameError(`unexpected reserved bits 0x${reserved.toString(16)}`);
@@ -138,7 +138,7 @@ function unmask(bytes: Buffer, mask: Buffer, payloadOffset: number): Buffer {
 }
 
 /** Encodes an unfragmented frame. */
-export function writeFrame(kind: 'text' | 'close' | 'pong', payload: Buffer): Buffer {
+export function encodeFrame(kind: 'text' | 'close' | 'pong', payload: Buffer): Buffer {
   const { length } = payload;
   const extendedLengthBytes = length < 126 ? 0 : length < 2 ** 16 ? 2 : 8;
   const header = Buffer.alloc(2 + extendedLengthBytes);

@@ -6,14 +6,14 @@ import { createServer, request as httpRequest } from 'node:http';
 import type { ClientRequest, IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { JsonValueScanner } from '@corral/etcd3';
-import { LineSplitter, memoryConnection, hijackConnection } from '@corral/kit';
+import { LineSplitter, createMemoryConnection, hijackConnection } from '@corral/kit';
 import { sendPlainError } from '../../v2/http/responses.js';
-import { FrameError, FrameReader, writeFrame } from './frames.js';
+import { FrameError, FrameReader, encodeFrame } from './frames.js';
 import type { Frame } from './frames.js';
 
 const protocolVersion = '13';
 /** The handshake GUID from RFC 6455, section 1.3. */
-const acceptSuffix = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
+const handshakeGuid = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
 const lineFeed = Buffer.from('\n');
 const protocolErrorCode = 1002;
 /** The close codes that a client may send (RFC 6455, section 7.4). */
@@ -44,7 +44,7 @@ export function serveWebSocket(
     Upgrade: 'websocket',
     Connection: 'Upgrade',
     'Sec-WebSocket-Accept': createHash('sha1')
-      .update(key + acceptSuffix)
+      .update(key + handshakeGuid)
       .digest('base64'),
     ...(protocol?.startsWith('Bearer') === true ? { 'Sec-WebSocket-Protocol': 'Bearer' } : {}),
   });
@@ -63,7 +63,7 @@ function startGatewayRequest(
   handler: RequestListener,
   authorization: string | undefined,
 ): ClientRequest {
-  const [clientSide, serverSide] = memoryConnection();
+  const [clientSide, serverSide] = createMemoryConnection();
   const server = createServer(
     { requestTimeout: 0, headersTimeout: 0, keepAliveTimeout: 0 },
     handler,
@@ -93,14 +93,14 @@ function extractAuthorization(headers: IncomingMessage['headers']): string | und
 class WebSocketSession {
   readonly #socket: Socket;
   readonly #gatewayRequest: ClientRequest;
-  readonly #frames = new FrameReader();
+  readonly #frameReader = new FrameReader();
   /** Finds the end of the JSON request. It is set only for calls that take a single request. */
-  readonly #requestEnd: JsonValueScanner | undefined;
+  readonly #requestScanner: JsonValueScanner | undefined;
 
   constructor(socket: Socket, gatewayRequest: ClientRequest, isSingleRequest: boolean) {
     this.#socket = socket;
     this.#gatewayRequest = gatewayRequest;
-    this.#requestEnd = isSingleRequest ? new JsonValueScanner() : undefined;
+    this.#requestScanner = isSingleRequest ? new JsonValueScanner() : undefined;
     socket.on('data', (bytes: Buffer) => this.#read(bytes));
     socket.on('end', () => socket.destroy());
     socket.on('close', () => gatewayRequest.destroy());
@@ -111,7 +111,7 @@ class WebSocketSession {
 
   #read(bytes: Buffer): void {
     try {
-      for (const frame of this.#frames.read(bytes)) {
+      for (const frame of this.#frameReader.read(bytes)) {
         this.#handleFrame(frame);
         if (this.#socket.writableEnded) return;
       }
@@ -122,7 +122,7 @@ class WebSocketSession {
   }
 
   #handleFrame(frame: Frame): void {
-    if (frame.kind === 'ping') this.#socket.write(writeFrame('pong', frame.payload));
+    if (frame.kind === 'ping') this.#socket.write(encodeFrame('pong', frame.payload));
     else if (frame.kind === 'close') this.#handleClose(frame.payload);
     else if (frame.kind === 'message') {
       this.#forward(frame.chunk);
@@ -133,7 +133,7 @@ class WebSocketSession {
   #forward(chunk: Buffer): void {
     const gatewayRequest = this.#gatewayRequest;
     if (gatewayRequest.writableEnded) return;
-    const end = this.#requestEnd?.find(chunk.toString('latin1'));
+    const end = this.#requestScanner?.find(chunk.toString('latin1'));
     if (end !== undefined) gatewayRequest.end(chunk.subarray(0, end));
     else if (chunk.length > 0 && !gatewayRequest.write(chunk)) this.#socket.pause();
   }
@@ -153,7 +153,7 @@ class WebSocketSession {
   #close(code?: number, reason = ''): void {
     const payload = Buffer.alloc(code === undefined ? 0 : 2);
     if (code !== undefined) payload.writeUInt16BE(code);
-    this.#socket.write(writeFrame('close', Buffer.concat([payload, Buffer.from(reason)])));
+    this.#socket.write(encodeFrame('close', Buffer.concat([payload, Buffer.from(reason)])));
     this.#socket.destroySoon();
   }
 
@@ -166,7 +166,7 @@ class WebSocketSession {
     const lines = new LineSplitter(Infinity);
     const send = (text: string): void => {
       if (text === '' || !socket.writable) return;
-      if (!socket.write(writeFrame('text', Buffer.from(text)))) response.pause();
+      if (!socket.write(encodeFrame('text', Buffer.from(text)))) response.pause();
     };
     socket.on('drain', () => response.resume());
     response.on('data', (chunk: Buffer) => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { exchange, get, listMembers } from '../../../support/exchange.js';
+import { sendRawRequest, get, listMembers } from '../../../support/exchange.js';
 import type { RawResponse, ListedMember } from '../../../support/exchange.js';
 import { sharedMember, startSingleMember } from '../../../support/member.js';
 
@@ -9,7 +9,7 @@ const member = sharedMember(['--strict-reconfig-check']);
 
 function send(method: string, path: string, body: string | Buffer): Promise<RawResponse> {
   const headers = { 'Content-Type': 'application/json' };
-  return exchange(member.url, { method, path, headers, body });
+  return sendRawRequest(member.url, { method, path, headers, body });
 }
 
 describe('the members API', () => {
@@ -81,7 +81,7 @@ describe('the members API', () => {
   });
 
   it('rejects the removal of the only member and says why', async () => {
-    const response = await exchange(member.url, {
+    const response = await sendRawRequest(member.url, {
       method: 'DELETE',
       path: `/v2/members/${member.memberId}`,
     });
@@ -101,9 +101,12 @@ describe('a cluster without --strict-reconfig-check', () => {
 
     // Adding the member costs the cluster its quorum, because both members are then needed and the
     // new one is not running.
-    const added = await exchange(lenient.url, { method: 'POST', path, headers, body });
+    const added = await sendRawRequest(lenient.url, { method: 'POST', path, headers, body });
     const { id } = JSON.parse(added.body) as ListedMember;
-    const unknownRemoval = await exchange(lenient.url, { method: 'DELETE', path: `${path}/00abc` });
+    const unknownRemoval = await sendRawRequest(lenient.url, {
+      method: 'DELETE',
+      path: `${path}/00abc`,
+    });
 
     expect(added.status).toBe(201);
     expect(added.body).toBe(

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import { encodeUser } from '../../../../src/auth/auth-data.js';
 import { createAuthBackend, setKeyCommand } from '../../../support/auth-backend.js';
-import { exchange, get } from '../../../support/exchange.js';
+import { sendRawRequest, get } from '../../../support/exchange.js';
 import { FakeHasher, fakeHash } from '../../../support/fake-hasher.js';
 import { serveBackend } from '../../../support/fake-backend.js';
 
@@ -91,7 +91,7 @@ describe('/debug/pprof', () => {
       const headers = { Authorization: `Basic ${Buffer.from('root:r').toString('base64')}` };
       const path = `/debug/pprof/${name}`;
 
-      const response = await exchange(api.url, { method: 'GET', path, headers });
+      const response = await sendRawRequest(api.url, { method: 'GET', path, headers });
 
       expect(response.status).toBe(status);
     });
@@ -121,7 +121,7 @@ describe('/debug/pprof', () => {
   ] as const)('responds to %s "%s" with %d', async (method, name, status) => {
     await using api = await startServer(profiling);
 
-    const response = await exchange(api.url, { method, path: `/debug/pprof/${name}` });
+    const response = await sendRawRequest(api.url, { method, path: `/debug/pprof/${name}` });
 
     expect(response.status).toBe(status);
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { exchange, sendForm, get } from '../../../support/exchange.js';
+import { sendRawRequest, sendForm, get } from '../../../support/exchange.js';
 import { sharedMember } from '../../../support/member.js';
 
 const member = sharedMember();
@@ -41,8 +41,8 @@ describe('the status endpoints', () => {
 
   it("report the store's current counters in etcd's field order", async () => {
     const before = await getJson('/v2/stats/store');
-    await exchange(member.url, { method: 'PUT', path: '/v2/keys/counted?value=1' });
-    await exchange(member.url, { method: 'DELETE', path: '/v2/keys/never' });
+    await sendRawRequest(member.url, { method: 'PUT', path: '/v2/keys/counted?value=1' });
+    await sendRawRequest(member.url, { method: 'DELETE', path: '/v2/keys/never' });
     const after = await getJson('/v2/stats/store');
 
     expect(Object.keys(after)).toEqual([
@@ -150,7 +150,7 @@ describe('the status endpoints', () => {
 
   it('change the log level', async () => {
     const put = (body: string): Promise<{ status: number }> =>
-      exchange(member.url, { method: 'PUT', path: '/config/local/log', body });
+      sendRawRequest(member.url, { method: 'PUT', path: '/config/local/log', body });
 
     const responses = [await put('{"Level":"debug"}'), await put('{"level":"Warning"}')];
 
@@ -171,7 +171,7 @@ describe('the peer port', () => {
 
   it('rejects client API requests and methods other than GET', async () => {
     const keys = await get(member.peerUrl, '/v2/keys');
-    const post = await exchange(member.peerUrl, { method: 'POST', path: '/members' });
+    const post = await sendRawRequest(member.peerUrl, { method: 'POST', path: '/members' });
 
     expect([keys.status, post.status]).toEqual([404, 405]);
   });

@@ -1,19 +1,19 @@
 // Changes to users and roles under concurrent changes and cluster failures.
 import { describe, expect, it } from 'vitest';
-import { AuthChanges } from '../../../../src/api/v2/auth/auth-changes.js';
+import { AuthManager } from '../../../../src/api/v2/auth/auth-changes.js';
 import type { UserRequest } from '../../../../src/api/v2/auth/auth-changes.js';
 import { encodeUser } from '../../../../src/auth/auth-data.js';
-import { Passwords } from '../../../../src/auth/passwords.js';
+import { PasswordVerifier } from '../../../../src/auth/passwords.js';
 import type { Backend } from '../../../../src/member/common/backend.js';
 import { createAuthBackend, setKeyCommand } from '../../../support/auth-backend.js';
 import type { AuthBackend } from '../../../support/auth-backend.js';
 import { FakeHasher } from '../../../support/fake-hasher.js';
 import { idleBackend } from '../../../support/fake-backend.js';
 
-function createFixture(): { changes: AuthChanges; backend: AuthBackend; hasher: FakeHasher } {
+function createFixture(): { changes: AuthManager; backend: AuthBackend; hasher: FakeHasher } {
   const backend = createAuthBackend();
   const hasher = new FakeHasher();
-  const passwords = new Passwords(hasher, () => backend.auth.revision);
+  const passwords = new PasswordVerifier(hasher, () => backend.auth.revision);
   const fullBackend: Backend = {
     ...idleBackend,
     store: backend.store,
@@ -21,7 +21,7 @@ function createFixture(): { changes: AuthChanges; backend: AuthBackend; hasher: 
     write: (command) => backend.write(command),
     readBarrier: () => backend.readBarrier(),
   };
-  return { changes: new AuthChanges(fullBackend, passwords), backend, hasher };
+  return { changes: new AuthManager(fullBackend, passwords), backend, hasher };
 }
 
 const emptyRequest: UserRequest = { user: 'bob', password: '', roles: null, grant: [], revoke: [] };

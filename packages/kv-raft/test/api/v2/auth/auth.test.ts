@@ -3,7 +3,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { encodeUser } from '../../../../src/auth/auth-data.js';
 import { createAuthBackend, setKeyCommand } from '../../../support/auth-backend.js';
-import { exchange, sendForm, get } from '../../../support/exchange.js';
+import { sendRawRequest, sendForm, get } from '../../../support/exchange.js';
 import type { RawResponse } from '../../../support/exchange.js';
 import { FakeHasher, fakeHash } from '../../../support/fake-hasher.js';
 import {
@@ -30,7 +30,7 @@ function put(
   body: unknown,
   headers: Record<string, string> = {},
 ): Promise<RawResponse> {
-  return exchange(url, { method: 'PUT', path, headers, body: JSON.stringify(body) });
+  return sendRawRequest(url, { method: 'PUT', path, headers, body: JSON.stringify(body) });
 }
 
 /** Enables auth. User bob has full access under /a, and guests have none. */
@@ -103,7 +103,7 @@ const hostilePaths = [
 
 describe('access without permission', () => {
   it.each(hostilePaths)('cannot read the secret through %s', async (path) => {
-    const user = await exchange(member.url, { method: 'GET', path, headers: asBob });
+    const user = await sendRawRequest(member.url, { method: 'GET', path, headers: asBob });
     const guest = await get(member.url, path);
 
     for (const { status, body } of [user, guest]) {
@@ -116,12 +116,16 @@ describe('access without permission', () => {
     for (const method of ['PUT', 'POST', 'DELETE', 'PATCH', 'put', 'TRACE', 'LOCK']) {
       const headers = { ...asBob, 'Content-Type': 'application/x-www-form-urlencoded' };
       const body = 'value=changed&recursive=true&dir=true';
-      await exchange(member.url, { method, path, headers, body }).catch(() => undefined);
+      await sendRawRequest(member.url, { method, path, headers, body }).catch(() => undefined);
     }
 
     const headers = asRoot;
-    const secret = await exchange(member.url, { method: 'GET', path: '/v2/keys/secret', headers });
-    const listing = await exchange(member.url, {
+    const secret = await sendRawRequest(member.url, {
+      method: 'GET',
+      path: '/v2/keys/secret',
+      headers,
+    });
+    const listing = await sendRawRequest(member.url, {
       method: 'GET',
       path: '/v2/keys/?sorted=true',
       headers,
@@ -136,7 +140,7 @@ describe('access without permission', () => {
 
     const [wrongPassword, unknownUser, root] = await Promise.all(
       [basicAuth('bob', 'no'), basicAuth('nobody', 'no'), basicAuth('root', 'no')].map((headers) =>
-        exchange(member.url, { method: 'GET', path, headers }),
+        sendRawRequest(member.url, { method: 'GET', path, headers }),
       ),
     );
 
@@ -177,13 +181,18 @@ describe('permitted requests with auth enabled', () => {
     const path = '/v2/keys/a/__proto__';
     const headers = { ...asBob, 'Content-Type': 'application/x-www-form-urlencoded' };
 
-    const created = await exchange(member.url, { method: 'PUT', path, headers, body: 'value=x' });
-    const watched = await exchange(member.url, {
+    const created = await sendRawRequest(member.url, {
+      method: 'PUT',
+      path,
+      headers,
+      body: 'value=x',
+    });
+    const watched = await sendRawRequest(member.url, {
       method: 'GET',
       path: '/v2/keys/a?wait=true&recursive=true&waitIndex=1',
       headers: asBob,
     });
-    const deleted = await exchange(member.url, { method: 'DELETE', path, headers: asBob });
+    const deleted = await sendRawRequest(member.url, { method: 'DELETE', path, headers: asBob });
 
     expect([created.status, watched.status, deleted.status]).toEqual([201, 200, 200]);
     expect(watched.body).toContain('"key":"/a/own"');
@@ -202,7 +211,11 @@ describe('users and roles', () => {
     const restarted = await startFromArgs(args);
     const url = restarted.clientUrls[0]!;
     const guest = await get(url, '/v2/keys/a/own');
-    const bob = await exchange(url, { method: 'GET', path: '/v2/keys/a/own', headers: asBob });
+    const bob = await sendRawRequest(url, {
+      method: 'GET',
+      path: '/v2/keys/a/own',
+      headers: asBob,
+    });
     await restarted.stop({ graceMs: 0 });
 
     expect([guest.status, bob.status]).toEqual([401, 200]);
@@ -226,7 +239,7 @@ describe('users and roles', () => {
   it('cannot be created from a JSON body over 1 MiB', async () => {
     const body = `{"user":"x","password":"y"}${' '.repeat(1024 * 1024)}`;
 
-    const response = await exchange(member.url, {
+    const response = await sendRawRequest(member.url, {
       method: 'PUT',
       path: '/v2/auth/users/x',
       headers: asRoot,
@@ -260,8 +273,12 @@ describe('a full password hashing queue', () => {
     await using served = await serveBackend(overrides, undefined, hasher);
     const headers = asRoot;
 
-    const key = await exchange(served.url, { method: 'DELETE', path: '/v2/keys/a', headers });
-    const users = await exchange(served.url, { method: 'GET', path: '/v2/auth/users', headers });
+    const key = await sendRawRequest(served.url, { method: 'DELETE', path: '/v2/keys/a', headers });
+    const users = await sendRawRequest(served.url, {
+      method: 'GET',
+      path: '/v2/auth/users',
+      headers,
+    });
 
     expect([key.status, users.status]).toEqual([503, 503]);
     expect(key.body).toContain('"cause":"etcdserver: too many requests"');

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { goJson, goString } from '../../../../src/api/v2/encoding/json.js';
+import { toGoJson, toGoJsonString } from '../../../../src/api/v2/encoding/json.js';
 
 const text = fc.string({ unit: 'binary', maxLength: 40 });
 
@@ -8,9 +8,9 @@ describe('Go-compatible JSON encoding', () => {
   it('round-trips any string through JSON.parse', () => {
     fc.assert(
       fc.property(text, (value) => {
-        expect(JSON.parse(goString(value))).toBe(value);
-        expect(goString(value)).toBe(goJson(value));
-        expect(JSON.parse(goJson({ value }))).toEqual({ value });
+        expect(JSON.parse(toGoJsonString(value))).toBe(value);
+        expect(toGoJsonString(value)).toBe(toGoJson(value));
+        expect(JSON.parse(toGoJson({ value }))).toEqual({ value });
       }),
     );
   });
@@ -19,11 +19,13 @@ describe('Go-compatible JSON encoding', () => {
     const characters = Array.from({ length: 0xd800 }, (_, code) => String.fromCharCode(code));
     for (let code = 0xe000; code <= 0xffff; code += 1) characters.push(String.fromCharCode(code));
 
-    expect(characters.filter((character) => goString(character) !== goJson(character))).toEqual([]);
+    expect(
+      characters.filter((character) => toGoJsonString(character) !== toGoJson(character)),
+    ).toEqual([]);
   });
 
   it('does not mistake a literal backslash before "b" or "f" for an escape', () => {
-    expect(goString('C:\\bin\\files')).toBe('"C:\\\\bin\\\\files"');
+    expect(toGoJsonString('C:\\bin\\files')).toBe('"C:\\\\bin\\\\files"');
   });
 
   it.each([
@@ -34,6 +36,6 @@ describe('Go-compatible JSON encoding', () => {
     ['\ufffd', '"\\ufffd"'],
     ['é€😀', '"é€😀"'],
   ])('writes %j as %s', (value, expected) => {
-    expect(goString(value)).toBe(expected);
+    expect(toGoJsonString(value)).toBe(expected);
   });
 });

@@ -2,7 +2,7 @@
 // backend is a stub.
 import { describe, expect, it } from 'vitest';
 import type { MemberRejection, RequestFailure } from '../../../../src/member/common/backend.js';
-import { exchange, get } from '../../../support/exchange.js';
+import { sendRawRequest, get } from '../../../support/exchange.js';
 import { serveBackend } from '../../../support/fake-backend.js';
 
 const failureCases: readonly (readonly [RequestFailure, string])[] = [
@@ -32,7 +32,10 @@ describe('a request that fails in the member', () => {
         readBarrier: () => Promise.resolve(outcome),
       });
 
-      const written = await exchange(server.url, { method: 'PUT', path: '/v2/keys/a?value=1' });
+      const written = await sendRawRequest(server.url, {
+        method: 'PUT',
+        path: '/v2/keys/a?value=1',
+      });
       const read = await get(server.url, '/v2/keys/a?quorum=true');
 
       const body = `{"errorCode":300,"message":"Raft Internal Error","cause":"${cause}","index":0}\n`;
@@ -47,7 +50,10 @@ describe('a request that fails in the member', () => {
       write: () => Promise.resolve({ ok: false, failure: 'E_RAFT_REMOVED' }),
     });
 
-    const response = await exchange(server.url, { method: 'PUT', path: '/v2/keys/a?value=1' });
+    const response = await sendRawRequest(server.url, {
+      method: 'PUT',
+      path: '/v2/keys/a?value=1',
+    });
 
     expect(response.status).toBe(503);
     expect(response.body).toContain('"cause":"etcdserver: server stopped"');
@@ -58,7 +64,10 @@ describe('a request that fails in the member', () => {
       write: () => Promise.reject(new Error('secret detail')),
     });
 
-    const response = await exchange(server.url, { method: 'PUT', path: '/v2/keys/a?value=1' });
+    const response = await sendRawRequest(server.url, {
+      method: 'PUT',
+      path: '/v2/keys/a?value=1',
+    });
 
     expect([response.status, response.body]).toEqual([500, 'Internal Server Error\n']);
     expect(server.log.lines.at(-1)).toMatchObject({
@@ -89,7 +98,7 @@ describe('a rejected membership change', () => {
         },
       });
 
-      const response = await exchange(server.url, {
+      const response = await sendRawRequest(server.url, {
         method: 'PUT',
         path: '/v2/members/AB',
         headers: { 'Content-Type': 'application/json' },
@@ -104,7 +113,10 @@ describe('a rejected membership change', () => {
   it('returns 410 when deleting a member that was already removed', async () => {
     await using server = await serveBackend({});
 
-    const response = await exchange(server.url, { method: 'DELETE', path: '/v2/members/00ab' });
+    const response = await sendRawRequest(server.url, {
+      method: 'DELETE',
+      path: '/v2/members/00ab',
+    });
 
     expect([response.status, response.body]).toEqual([
       410,

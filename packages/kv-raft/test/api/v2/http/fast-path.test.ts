@@ -16,7 +16,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { FastPath } from '../../../../src/api/v2/http/fast-path.js';
 import type { FastPathHandler } from '../../../../src/api/v2/http/fast-path.js';
 import type { BufferedResponse } from '../../../../src/api/v2/http/responses.js';
-import type { WatchReader } from '../../../../src/api/v2/http/response-stream.js';
+import type { ResponseSink } from '../../../../src/api/v2/http/response-stream.js';
 import { randomRequest } from '../../../fuzz/requests.js';
 import type { RawRequest } from '../../../support/exchange.js';
 import { startSingleMember } from '../../../support/member.js';
@@ -448,7 +448,7 @@ describe('a watch', () => {
   });
 
   it('keeps its connection open when it is ended during shutdown, so that Node handles the next request', async () => {
-    const readers: WatchReader[] = [];
+    const readers: ResponseSink[] = [];
     const respond: FastPathHandler['answer'] = (_request, createReader) => {
       if (readers.length > 0) return undefined;
       const reader = createReader();
@@ -469,7 +469,7 @@ describe('a watch', () => {
   });
 
   it('delays the next request until the client has read all events', async () => {
-    const readers: WatchReader[] = [];
+    const readers: ResponseSink[] = [];
     const { responders, respond: respondLater } = manualResponses();
     const respond: FastPathHandler['answer'] = (request, createReader) => {
       if (request.method === 'PUT') return respondLater(request, createReader);

@@ -1,7 +1,13 @@
 // Tests the -limit-* flags. Most tests send the same oversized request to a member with the limit
 // and to one without it.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { exchange, sendForm, get, open, parseV2Response } from '../../../support/exchange.js';
+import {
+  sendRawRequest,
+  sendForm,
+  get,
+  openRawRequest,
+  parseV2Response,
+} from '../../../support/exchange.js';
 import type { RawRequest } from '../../../support/exchange.js';
 import { startSingleMember } from '../../../support/member.js';
 import type { TestMember } from '../../../support/member.js';
@@ -72,8 +78,8 @@ describe('a request over a limit', () => {
   ])(
     'is rejected under -limit-%s, and accepted without it',
     async (_name, request, status, cause) => {
-      const rejected = await exchange(limited.url, request);
-      const accepted = await exchange(unlimited.url, request);
+      const rejected = await sendRawRequest(limited.url, request);
+      const accepted = await sendRawRequest(unlimited.url, request);
 
       expect([rejected.status, parseV2Response(rejected).cause]).toEqual([status, cause]);
       expect([200, 201]).toContain(accepted.status);
@@ -83,13 +89,13 @@ describe('a request over a limit', () => {
   it('is rejected with status 431 under -limit-head-bytes', async () => {
     const request = { method: 'GET', path: '/v2/keys', headers: { X: 'x'.repeat(9_000) } };
 
-    expect((await exchange(limited.url, request)).status).toBe(431);
-    expect((await exchange(unlimited.url, request)).status).toBe(200);
+    expect((await sendRawRequest(limited.url, request)).status).toBe(431);
+    expect((await sendRawRequest(unlimited.url, request)).status).toBe(200);
   });
 
   it('is rejected with 503 under -limit-watches until another watch ends', async () => {
     const path = '/v2/keys/watched?wait=true';
-    const first = await open(limited.url, { method: 'GET', path });
+    const first = await openRawRequest(limited.url, { method: 'GET', path });
 
     const rejected = await get(limited.url, path);
     first.destroy();
@@ -114,7 +120,7 @@ describe('a request over a limit', () => {
 
 describe('a key with thousands of segments', () => {
   it('is listed completely', async () => {
-    await exchange(unlimited.url, put(`/deep${'/a'.repeat(3_000)}`));
+    await sendRawRequest(unlimited.url, put(`/deep${'/a'.repeat(3_000)}`));
 
     const { status, body } = await get(unlimited.url, '/v2/keys/deep?recursive=true');
 
@@ -123,9 +129,9 @@ describe('a key with thousands of segments', () => {
   });
 
   it('is streamed when listed recursively, without blocking the member', async () => {
-    await exchange(unlimited.url, put(`/deeper${'/a'.repeat(30_000)}`));
+    await sendRawRequest(unlimited.url, put(`/deeper${'/a'.repeat(30_000)}`));
 
-    const hugeListing = await open(unlimited.url, {
+    const hugeListing = await openRawRequest(unlimited.url, {
       method: 'GET',
       path: '/v2/keys/deeper?recursive=true',
     });

@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { exchange, formType, get, parseV2Response } from '../../../support/exchange.js';
+import { sendRawRequest, formType, get, parseV2Response } from '../../../support/exchange.js';
 import { sharedMember, startSingleMember } from '../../../support/member.js';
 
 const member = sharedMember(['--cors', 'http://good.example,http://also.example']);
@@ -113,7 +113,7 @@ describe('the HTTP server', () => {
   });
 
   it('routes an absolute URL, as sent to a proxy, by its path', async () => {
-    const response = await exchange(member.url, {
+    const response = await sendRawRequest(member.url, {
       method: 'GET',
       path: `${member.url}/v2/keys/nothing-here`,
     });
@@ -164,7 +164,7 @@ describe('the HTTP server', () => {
 describe('CORS', () => {
   it('allows a listed origin', async () => {
     const headers = { Origin: 'http://also.example' };
-    const response = await exchange(member.url, { method: 'GET', path: '/version', headers });
+    const response = await sendRawRequest(member.url, { method: 'GET', path: '/version', headers });
 
     expect(response.headers).toMatchObject({
       'access-control-allow-origin': 'http://also.example',
@@ -175,7 +175,7 @@ describe('CORS', () => {
 
   it('serves an unlisted origin without CORS headers', async () => {
     const headers = { Origin: 'http://bad.example' };
-    const response = await exchange(member.url, { method: 'GET', path: '/version', headers });
+    const response = await sendRawRequest(member.url, { method: 'GET', path: '/version', headers });
 
     expect(response.status).toBe(200);
     expect(response.headers['access-control-allow-origin']).toBeUndefined();
@@ -184,7 +184,7 @@ describe('CORS', () => {
   it('allows any origin if "*" is listed', async () => {
     await using permissive = await startSingleMember(['--cors', '*']);
 
-    const response = await exchange(permissive.url, { method: 'OPTIONS', path: '/v2/keys' });
+    const response = await sendRawRequest(permissive.url, { method: 'OPTIONS', path: '/v2/keys' });
 
     expect(response.status).toBe(200);
     expect(response.headers['access-control-allow-origin']).toBe('*');
@@ -201,7 +201,7 @@ describe('requests pipelined after a pending one', () => {
     socket.write(watch + next);
     // Receiving the response head shows that the watch is open.
     let text = String(((await once(socket, 'data')) as [Buffer])[0]);
-    await exchange(member.url, { method: 'PUT', path: '/v2/keys/quiet?value=1' });
+    await sendRawRequest(member.url, { method: 'PUT', path: '/v2/keys/quiet?value=1' });
     for await (const chunk of socket) {
       text += String(chunk);
       if (text.includes('etcdserver')) break;

@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
-import { exchange, sendForm, formType, get, parseV2Response } from '../../../support/exchange.js';
+import {
+  sendRawRequest,
+  sendForm,
+  formType,
+  get,
+  parseV2Response,
+} from '../../../support/exchange.js';
 import { sharedMember } from '../../../support/member.js';
 
 const member = sharedMember();
@@ -39,7 +45,7 @@ describe('values', () => {
     const small = await sendForm(member.url, 'PUT', '/v2/keys/small', 'value=x');
     const headResponses = await Promise.all(
       ['large', 'small'].map((key) =>
-        exchange(member.url, { method: 'HEAD', path: `/v2/keys/${key}` }),
+        sendRawRequest(member.url, { method: 'HEAD', path: `/v2/keys/${key}` }),
       ),
     );
 
@@ -146,7 +152,7 @@ describe('DELETE', () => {
   it('ignores conditions in the request body', async () => {
     await sendForm(member.url, 'PUT', '/v2/keys/unguarded', 'value=1');
 
-    const response = await exchange(member.url, {
+    const response = await sendRawRequest(member.url, {
       method: 'DELETE',
       path: '/v2/keys/unguarded',
       headers: { 'Content-Type': formType },

@@ -7,8 +7,8 @@ import { describe, expect, it } from 'vitest';
 import { LargeResponses } from '../../../../src/api/v2/keys/large-responses.js';
 import type { LargeResponse } from '../../../../src/api/v2/keys/large-responses.js';
 import { ListingRenderer } from '../../../../src/api/v2/encoding/render.js';
-import type { WatchReader } from '../../../../src/api/v2/http/response-stream.js';
-import { exchange, get } from '../../../support/exchange.js';
+import type { ResponseSink } from '../../../../src/api/v2/http/response-stream.js';
+import { sendRawRequest, get } from '../../../support/exchange.js';
 import { serveBackend } from '../../../support/fake-backend.js';
 
 const fileFields = { dir: false, expiration: undefined, refresh: false };
@@ -24,7 +24,7 @@ function createStore(keyCount: number, valueLength = 2_048): Store {
 }
 
 /** A client that consumes its data only when the test calls `consume`. */
-class SlowReader implements WatchReader {
+class SlowReader implements ResponseSink {
   text = '';
   isEnded = false;
   #acknowledge: (() => void) | undefined;
@@ -175,7 +175,7 @@ describe('a large listing', () => {
 
       const fast = await get(server.url, path);
       // The TE header forces this request through Node's server.
-      const viaNode = await exchange(server.url, {
+      const viaNode = await sendRawRequest(server.url, {
         method: 'GET',
         path: `${path}&x=%2f`,
         headers: { TE: 'x' },
@@ -197,7 +197,7 @@ describe('a large listing', () => {
   it.each([10, 500])('has no Content-Length for HEAD, as in etcd (%i keys)', async (keyCount) => {
     await using server = await serveBackend({ store: createStore(keyCount) });
 
-    const { status, headers, body } = await exchange(server.url, {
+    const { status, headers, body } = await sendRawRequest(server.url, {
       method: 'HEAD',
       path: '/v2/keys?recursive=true',
     });

@@ -4,8 +4,8 @@ import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { SuspiciousRequests } from '../../../../src/api/v2/keys/suspicious-requests.js';
-import { exchange, formType, get, parseV2Response } from '../../../support/exchange.js';
+import { RequestLinter } from '../../../../src/api/v2/keys/suspicious-requests.js';
+import { sendRawRequest, formType, get, parseV2Response } from '../../../support/exchange.js';
 import type { RawRequest } from '../../../support/exchange.js';
 import { startSingleMember } from '../../../support/member.js';
 import type { TestMember } from '../../../support/member.js';
@@ -64,7 +64,7 @@ describe('a suspicious request', () => {
   it.each(suspiciousCases)(
     'is rejected with -strict-requests: %s',
     async (_label, request, status, code, cause) => {
-      const response = await exchange(strict.url, request);
+      const response = await sendRawRequest(strict.url, request);
 
       expect([
         response.status,
@@ -76,16 +76,16 @@ describe('a suspicious request', () => {
   );
 
   it('is rejected in strict mode even if the parameter resembles no known one', async () => {
-    const response = await exchange(strict.url, put(formType, 'value=a&b', '?x=1'));
+    const response = await sendRawRequest(strict.url, put(formType, 'value=a&b', '?x=1'));
 
     expect(parseV2Response(response).cause).toBe('unknown parameter "x"');
   });
 
   it('is executed by default, and logged once a minute without its values', async () => {
     for (const [, request] of [...suspiciousCases, ...suspiciousCases]) {
-      expect([200, 201]).toContain((await exchange(lenient.url, request)).status);
+      expect([200, 201]).toContain((await sendRawRequest(lenient.url, request)).status);
     }
-    await exchange(lenient.url, put(formType, 'value=a&secret'));
+    await sendRawRequest(lenient.url, put(formType, 'value=a&secret'));
 
     const warnings = lenient.log.lines.filter(({ level }) => level === 'warn');
     expect(warnings.map(({ message, fields }) => [message, fields])).toEqual(
@@ -98,7 +98,7 @@ describe('a suspicious request', () => {
 
   it('has only a limited number of its parameter names checked', () => {
     const log = new RecordingLog();
-    const suspiciousRequests = new SuspiciousRequests({
+    const suspiciousRequests = new RequestLinter({
       strict: false,
       clock: new ManualClock(),
       logger: log,
@@ -116,7 +116,9 @@ describe('a suspicious request', () => {
   it('is not reported if the body is empty, whatever its content type', async () => {
     const types = ['application/json', `${formType}; charset=utf-8`];
 
-    const responses = await Promise.all(types.map((type) => exchange(strict.url, put(type, ''))));
+    const responses = await Promise.all(
+      types.map((type) => sendRawRequest(strict.url, put(type, ''))),
+    );
 
     expect(responses.map(({ status }) => status).sort()).toEqual([200, 201]);
   });

@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { Store } from '@corral/store';
-import { readResponse, get, open, parseV2Response } from '../../../support/exchange.js';
+import { readResponse, get, openRawRequest, parseV2Response } from '../../../support/exchange.js';
 import { serveBackend } from '../../../support/fake-backend.js';
 
 function createStore(changeCount: number): Store {
@@ -105,7 +105,7 @@ describe('a watch', () => {
     async (stream) => {
       const store = createStore(3);
       await using server = await serveBackend({ store });
-      const response = await open(server.url, {
+      const response = await openRawRequest(server.url, {
         method: 'GET',
         path: `/v2/keys/a?wait=true&waitIndex=4${stream}`,
       });

@@ -2,11 +2,11 @@ import { describe, expect, it } from 'vitest';
 import type { IncomingMessage } from 'node:http';
 import { poll, systemClock } from '@corral/kit';
 import {
-  exchange,
+  sendRawRequest,
   readResponse,
   sendForm,
   get,
-  open,
+  openRawRequest,
   parseV2Response,
 } from '../../../support/exchange.js';
 import type { V2Response } from '../../../support/exchange.js';
@@ -17,7 +17,7 @@ const member = sharedMember();
 /** Opens a watch. A keep-alive connection uses the fast path, and any other goes through Node's server. */
 function watch(path: string, connection = 'keep-alive'): Promise<IncomingMessage> {
   const headers = { Connection: connection };
-  return open(member.url, { method: 'GET', path: `/v2/keys${path}`, headers });
+  return openRawRequest(member.url, { method: 'GET', path: `/v2/keys${path}`, headers });
 }
 
 async function countWatchers(): Promise<number> {
@@ -187,7 +187,7 @@ describe('a watch', () => {
 describe('open watches', () => {
   it('end with an empty body when a member with --failover=quick stops', async () => {
     const stoppingMember = await startSingleMember(['--failover=quick']);
-    const response = await open(stoppingMember.url, {
+    const response = await openRawRequest(stoppingMember.url, {
       method: 'GET',
       path: '/v2/keys/x?wait=true',
     });
@@ -202,7 +202,7 @@ describe('open watches', () => {
       Array.from({ length: 600 }, () => watch('/fan?wait=true&recursive=true')),
     );
 
-    await exchange(member.url, { method: 'PUT', path: '/v2/keys/fan/out?value=1' });
+    await sendRawRequest(member.url, { method: 'PUT', path: '/v2/keys/fan/out?value=1' });
     const responses = await Promise.all(openWatches.map(readResponse));
 
     expect(new Set(responses.map((result) => result.body)).size).toBe(1);

@@ -3,9 +3,9 @@ import { ManualClock } from '@corral/kit/testing';
 import { AuthStore } from '@corral/mvcc';
 import { expect, it } from 'vitest';
 import { Admission } from '../../../../src/api/v3/calls/admission.js';
-import { Callers } from '../../../../src/api/v3/calls/callers.js';
+import { CallerAuthenticator } from '../../../../src/api/v3/calls/callers.js';
 import type { Caller } from '../../../../src/api/v3/calls/callers.js';
-import { Tokens } from '../../../../src/api/v3/machine/tokens.js';
+import { SimpleTokenStore } from '../../../../src/api/v3/machine/tokens.js';
 import { anonymousCaller } from '../../../support/anonymous-caller.js';
 import { idleBackend } from '../../../support/fake-backend.js';
 
@@ -14,18 +14,22 @@ it('delays a call until its auth token has been replicated to this member', asyn
   auth.addUser({ name: 'root', password: '', noPassword: true });
   auth.grantRole('root', 'root');
   auth.enable();
-  const tokens = new Tokens(new ManualClock());
+  const tokens = new SimpleTokenStore(new ManualClock());
   const catchUpResolvers: (() => void)[] = [];
-  const callers = new Callers(auth, tokens, {
+  const callers = new CallerAuthenticator(auth, tokens, {
     appliedIndex: () => 9,
-    catchUp: () => new Promise((resolve) => catchUpResolvers.push(resolve)),
+    readBarrier: () => new Promise((resolve) => catchUpResolvers.push(resolve)),
   });
   const callerWithToken = (token: string): Caller => ({
     ...anonymousCaller,
     metadata: { get: () => token },
   });
   const received: unknown[] = [];
-  const admission = new Admission({ backend: idleBackend, callers }, new ManualClock(), 1_000);
+  const admission = new Admission(
+    { backend: idleBackend, authenticator: callers },
+    new ManualClock(),
+    1_000,
+  );
   const put = (request: object, _bytes: Uint8Array, caller: Caller): object => {
     received.push([request, callers.authenticate(caller).name]);
     return {};

@@ -9,14 +9,14 @@ import { ManualClock } from '@corral/kit/testing';
 import { AuthStore } from '@corral/mvcc';
 import { afterAll, describe, expect, it } from 'vitest';
 import { authCalls } from '../../../../src/api/v3/calls/auth-calls.js';
-import { Callers } from '../../../../src/api/v3/calls/callers.js';
+import { CallerAuthenticator } from '../../../../src/api/v3/calls/callers.js';
 import type { Caller } from '../../../../src/api/v3/calls/callers.js';
-import { Tokens } from '../../../../src/api/v3/machine/tokens.js';
-import { WebTokens } from '../../../../src/api/v3/calls/jwt.js';
+import { SimpleTokenStore } from '../../../../src/api/v3/machine/tokens.js';
+import { JwtProvider } from '../../../../src/api/v3/calls/jwt.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import type { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
-import { Passwords } from '../../../../src/auth/passwords.js';
-import { readAuthToken, signMethods } from '../../../../src/config/auth-token.js';
+import { PasswordVerifier } from '../../../../src/auth/passwords.js';
+import { parseAuthTokenFlag, signMethods } from '../../../../src/config/auth-token.js';
 import { etcd } from '../../../../src/config/flags.js';
 import { anonymousCaller } from '../../../support/anonymous-caller.js';
 import { FakeHasher, fakeHash } from '../../../support/fake-hasher.js';
@@ -62,8 +62,8 @@ function keyOptions(method: string): string {
   return method.startsWith('ES') ? curves[method as keyof typeof curves].keyPair : rsa.keyPair;
 }
 
-function createTokens(options: string, clock = new ManualClock()): WebTokens {
-  return new WebTokens(readAuthToken(`jwt,${options}`)!, clock);
+function createTokens(options: string, clock = new ManualClock()): JwtProvider {
+  return new JwtProvider(parseAuthTokenFlag(`jwt,${options}`)!, clock);
 }
 
 const ann = { name: 'ann', revision: 7 };
@@ -118,8 +118,13 @@ it("waits for the member to catch up if a token's auth revision is newer than it
     auth.addUser({ name: 'ann', password: '', noPassword: true });
     return Promise.resolve();
   };
-  const log = { appliedIndex: () => 0, catchUp };
-  const callers = new Callers(auth, new Tokens(new ManualClock()), log, webTokens);
+  const log = { appliedIndex: () => 0, readBarrier: catchUp };
+  const callers = new CallerAuthenticator(
+    auth,
+    new SimpleTokenStore(new ManualClock()),
+    log,
+    webTokens,
+  );
   const callerWithRevision = (tokenRevision: number): Caller => {
     const token = webTokens.issue({ name: 'ann', revision: tokenRevision });
     return { ...anonymousCaller, metadata: { get: () => token } };
@@ -143,8 +148,8 @@ it('issues no token if the password changes during verification', async () => {
   auth.enable();
   const hasher = new FakeHasher();
   hasher.hold();
-  const member = { machine, header: () => ({}), catchUp: () => Promise.resolve() };
-  const passwords = new Passwords(hasher, () => auth.revision);
+  const member = { machine, header: () => ({}), readBarrier: () => Promise.resolve() };
+  const passwords = new PasswordVerifier(hasher, () => auth.revision);
   const webTokens = createTokens(`sign-method=HS256,${hmacKeyOption}`, clock);
   const calls = authCalls(member as unknown as V3Member, passwords, webTokens);
 
@@ -198,8 +203,8 @@ it('keeps a stream authenticated after its token expires', async () => {
   auth.enable();
   const { revision } = auth;
   const webTokens = createTokens(`sign-method=HS256,${hmacKeyOption}`, clock);
-  const log = { appliedIndex: () => 0, catchUp: () => Promise.resolve() };
-  const callers = new Callers(auth, new Tokens(clock), log, webTokens);
+  const log = { appliedIndex: () => 0, readBarrier: () => Promise.resolve() };
+  const callers = new CallerAuthenticator(auth, new SimpleTokenStore(clock), log, webTokens);
   const token = webTokens.issue({ name: 'root', revision });
   const caller = { ...anonymousCaller, metadata: { get: () => token } };
   const authenticate = callers.streamAuthenticator(caller);
@@ -245,7 +250,7 @@ it.each([
     'match',
   ],
 ])('fails to start with --auth-token=%s', (text, message) => {
-  const start = (): unknown => new WebTokens(readAuthToken(text)!, new ManualClock());
+  const start = (): unknown => new JwtProvider(parseAuthTokenFlag(text)!, new ManualClock());
 
   expect(start).toThrow(message);
 });

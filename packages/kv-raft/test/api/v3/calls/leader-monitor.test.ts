@@ -3,8 +3,8 @@ import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Admission } from '../../../../src/api/v3/calls/admission.js';
 import type { Caller } from '../../../../src/api/v3/calls/callers.js';
-import type { StreamClient, OpenStream } from '../../../../src/api/v3/calls/calls.js';
-import type { Failover } from '../../../../src/config/failover.js';
+import type { StreamClient, StreamHandler } from '../../../../src/api/v3/calls/calls.js';
+import type { FailoverMode } from '../../../../src/config/failover.js';
 import { anonymousCaller } from '../../../support/anonymous-caller.js';
 import { idleBackend } from '../../../support/fake-backend.js';
 
@@ -17,7 +17,7 @@ const leaderRequiringCaller: Caller = {
  * Creates a fake member that serves one unary call and one stream. It has a leader until
  * `loseLeader` is called.
  */
-function createFixture(failover: Failover) {
+function createFixture(failover: FailoverMode) {
   const clock = new ManualClock();
   let lostAt: number | undefined;
   const backend = {
@@ -33,10 +33,10 @@ function createFixture(failover: Failover) {
     },
   };
   const callers = { waitForToken: () => undefined };
-  const admission = new Admission({ backend, callers }, clock, 1_000);
+  const admission = new Admission({ backend, authenticator: callers }, clock, 1_000);
   onTestFinished(() => admission.close());
   const closed: string[] = [];
-  const watch = (client: StreamClient<object>): OpenStream<object> => ({
+  const watch = (client: StreamClient<object>): StreamHandler<object> => ({
     receive: () => client.end(),
     onClose: () => closed.push('watch'),
   });

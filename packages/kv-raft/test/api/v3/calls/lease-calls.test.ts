@@ -9,7 +9,7 @@ it('reports the revision from before the renewal, when the lease still existed',
   const store = { revision: 7 };
   const member: unknown = {
     machine: { store, access: { refusalOfLease: () => undefined } },
-    callers: { streamAuthenticator: () => () => undefined },
+    authenticator: { streamAuthenticator: () => () => undefined },
     header: (revision: number) => ({ revision }),
   };
   // Simulate a revocation that is applied right after the renewal, and raises the revision.

@@ -2,7 +2,7 @@
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import {
-  StoreTimes,
+  StoreDurations,
   createSlowRequestLogger,
 } from '../../../../src/api/v3/calls/store-durations.js';
 import { commandType } from '../../../../src/api/v3/machine/commands.js';
@@ -10,7 +10,7 @@ import { commandType } from '../../../../src/api/v3/machine/commands.js';
 it('counts every slow request, and logs at most one line per second', async () => {
   const clock = new ManualClock();
   const log = new RecordingLog();
-  const times = new StoreTimes(clock, 100);
+  const times = new StoreDurations(clock, 100);
   times.onSlow = createSlowRequestLogger(log, clock);
   const startedAt = clock.now();
   const success = { ok: true, response: undefined } as const;

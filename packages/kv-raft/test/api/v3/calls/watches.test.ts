@@ -6,8 +6,8 @@ import { describe, expect, it } from 'vitest';
 import type { StreamClient } from '../../../../src/api/v3/calls/calls.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
-import { Watches } from '../../../../src/api/v3/calls/watches.js';
-import type { Failover } from '../../../../src/config/failover.js';
+import { WatchRegistry } from '../../../../src/api/v3/calls/watches.js';
+import type { FailoverMode } from '../../../../src/config/failover.js';
 import type { Backend, Member } from '../../../../src/member/common/backend.js';
 import { idleBackend } from '../../../support/fake-backend.js';
 import { anonymousCaller } from '../../../support/anonymous-caller.js';
@@ -31,7 +31,11 @@ class FakeClient implements StreamClient<WatchResponse> {
 }
 
 /** Opens a watch stream on a member of a cluster of `size`, with or without a leader. */
-function createFixture(size: number, leaderId: string | undefined, failover: Failover = 'quick') {
+function createFixture(
+  size: number,
+  leaderId: string | undefined,
+  failover: FailoverMode = 'quick',
+) {
   const clock = new ManualClock();
   const startedAt = clock.now();
   const defer = (run: () => void): void => void setImmediate(run);
@@ -46,7 +50,7 @@ function createFixture(size: number, leaderId: string | undefined, failover: Fai
     },
     members: () => Array.from({ length: size }, () => member),
   };
-  const watches = new Watches(new V3Member(backend, machine, clock), clock, 3_000);
+  const watches = new WatchRegistry(new V3Member(backend, machine, clock), clock, 3_000);
   const client = new FakeClient();
   const stream = watches.open(client, anonymousCaller);
   const watch = (

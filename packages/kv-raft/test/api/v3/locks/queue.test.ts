@@ -5,10 +5,10 @@ import type { Caller } from '../../../../src/api/v3/calls/callers.js';
 import { kvCalls } from '../../../../src/api/v3/calls/kv-calls.js';
 import { leaseCalls } from '../../../../src/api/v3/calls/lease-calls.js';
 import { lockCalls } from '../../../../src/api/v3/locks/queue-calls.js';
-import { Queue } from '../../../../src/api/v3/locks/queue.js';
+import { LockQueue } from '../../../../src/api/v3/locks/queue.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
-import { Watches } from '../../../../src/api/v3/calls/watches.js';
+import { WatchRegistry } from '../../../../src/api/v3/calls/watches.js';
 import { anonymousCaller } from '../../../support/anonymous-caller.js';
 import { startCluster } from '../../../support/test-cluster.js';
 
@@ -25,11 +25,11 @@ async function startLockService() {
   const { server } = await testCluster.leader();
   const { store } = machines[0]!;
   const member = new V3Member(server.backend, machines[0]!, testCluster.clock);
-  const watches = new Watches(member, testCluster.clock, 3_000);
+  const watches = new WatchRegistry(member, testCluster.clock, 3_000);
   onTestFinished(() => watches.close());
   const leases = leaseCalls(member, { prng: seededPrng(1), ttlMin: 2 });
   const dependencies = { member, kv: kvCalls(member), leases, watches };
-  const calls = lockCalls(dependencies, new Queue(dependencies));
+  const calls = lockCalls(dependencies, new LockQueue(dependencies));
   /** Requests the lock, and resolves to the response or the error. */
   const requestLock = (lease: bigint, caller: Caller) => {
     const pending = calls.lock({ name: 'l', lease }, Buffer.alloc(0), caller);

@@ -1,11 +1,11 @@
 // Lease expiry times after a leader change.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { LeaseTimes } from '../../../../src/api/v3/machine/lease-times.js';
+import { LeaseExpiryTracker } from '../../../../src/api/v3/machine/lease-times.js';
 
 it('extends leases that were granted before a leader change, but not those granted after it', async () => {
   const clock = new ManualClock();
-  const times = new LeaseTimes(clock);
+  const times = new LeaseExpiryTracker(clock);
   times.granted(1n, 10);
   await clock.advance(4_000);
   const electedAt = clock.now();

@@ -4,7 +4,7 @@ import { ManualClock } from '@corral/kit/testing';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { alarmAction, alarmKind } from '../../../../src/api/v3/machine/alarms.js';
-import { commandType, encodeNumbers } from '../../../../src/api/v3/machine/commands.js';
+import { commandType, encodeInt64List } from '../../../../src/api/v3/machine/commands.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import { Applier } from '../../../../src/member/state/applier.js';
 import type { LongCommand } from '../../../../src/member/state/machine.js';
@@ -125,16 +125,16 @@ describe('V3Machine', () => {
     const log = new TestLog();
     log.run(commandType.leaseGrant, grant);
     const { seen: appliedIndex } = log.machine;
-    log.run(commandType.leaseRenew, encodeNumbers([7n]));
+    log.run(commandType.leaseRenew, encodeInt64List([7n]));
     const restored = new TestLog();
     restored.machine.restore(takeSnapshot(log.machine, 10));
 
     for (const { machine, run } of [log, restored]) {
-      run(commandType.leaseExpire, encodeNumbers([1n, BigInt(appliedIndex), 7n]));
+      run(commandType.leaseExpire, encodeInt64List([1n, BigInt(appliedIndex), 7n]));
       expect(machine.store.lease(7n)).toBeDefined();
     }
 
-    log.run(commandType.leaseExpire, encodeNumbers([1n, BigInt(log.machine.seen), 7n]));
+    log.run(commandType.leaseExpire, encodeInt64List([1n, BigInt(log.machine.seen), 7n]));
     expect(log.machine.store.lease(7n)).toBeUndefined();
   });
 

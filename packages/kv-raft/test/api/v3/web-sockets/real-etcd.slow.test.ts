@@ -1,6 +1,6 @@
 // Runs the WebSocket scenarios against a real etcd, if one with the 3.6 JSON gateway is installed.
 import { expect, it } from 'vitest';
-import { exchange } from '../../../support/exchange.js';
+import { sendRawRequest } from '../../../support/exchange.js';
 import { startEtcd, readVersion } from '../../../support/programs.js';
 import { runScenario, scenarios } from './scenarios.js';
 
@@ -11,7 +11,7 @@ if (!mayHaveNewGateway) console.log(`etcd is "${version}" here: skipping the Web
 
 it.runIf(mayHaveNewGateway)('gets the same WebSocket responses from etcd', async () => {
   await using etcd = await startEtcd();
-  const { headers } = await exchange(etcd.url, { method: 'GET', path: '/v3/none' });
+  const { headers } = await sendRawRequest(etcd.url, { method: 'GET', path: '/v3/none' });
   if (headers['content-type'] !== 'application/json') {
     console.log(`etcd ${version} has the JSON gateway of 3.4 here: skipping the comparison`);
     return;

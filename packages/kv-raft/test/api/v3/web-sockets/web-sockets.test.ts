@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { exchange } from '../../../support/exchange.js';
+import { sendRawRequest } from '../../../support/exchange.js';
 import { sharedMember, startSingleMember, temporaryDirectory } from '../../../support/member.js';
 import { V3Client } from '../../../support/v3-client.js';
 import { WebSocketClient } from '../../../support/web-socket.js';
@@ -39,7 +39,7 @@ describe('a WebSocket', () => {
     const body = '{"key":"YQ=="}';
     const post = { method: 'POST', path: '/v3/kv/range', headers, body };
 
-    expect((await exchange(member.url, post)).status).toBe(200);
+    expect((await sendRawRequest(member.url, post)).status).toBe(200);
     await expect(WebSocketClient.open(member.url, '/version')).rejects.toThrow('refused with 200');
   });
 
@@ -64,7 +64,7 @@ describe('a WebSocket', () => {
 
   it('ends the watch of a client that disconnects', async () => {
     const countWatchers = async (): Promise<string> => {
-      const { body } = await exchange(member.url, { method: 'GET', path: '/metrics' });
+      const { body } = await sendRawRequest(member.url, { method: 'GET', path: '/metrics' });
       return /^etcd_debugging_mvcc_watcher_total (\d+)/m.exec(body)?.[1] ?? 'none';
     };
     const before = await countWatchers();
