@@ -24,7 +24,7 @@ export type {
   Verdict,
   Violation,
 } from './checkers/check.js';
-export type { CommitLookup } from './checkers/compile.js';
+export type { CommitLookup } from './checkers/search-problem.js';
 export { acknowledgedChanges, findLostWrites, findWriteGaps } from './history/writes.js';
 export type { WriteGap } from './history/writes.js';
 export { checkWatch } from './checkers/watch.js';
@@ -62,7 +62,7 @@ export type {
 export type {
   /** @deprecated Use `CommitLookup`. */
   CommitLookup as Committed,
-} from './checkers/compile.js';
+} from './checkers/search-problem.js';
 export type {
   /** @deprecated Use `TimelineEvent`. */
   TimelineEvent as Mark,

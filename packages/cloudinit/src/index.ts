@@ -11,8 +11,8 @@ export { CloudinitError } from './read/errors.js';
 export type { CloudinitErrorCode } from './read/errors.js';
 export { formatFindingWithExcerpt, groupFindings } from './check/findings/findings.js';
 export type { Finding } from './check/findings/findings.js';
-export { toLegacyReport, formatLegacyFinding } from './check/reference-report.js';
-export type { LegacyReportEntry } from './check/reference-report.js';
+export { toLegacyReport, formatLegacyFinding } from './check/legacy-report.js';
+export type { LegacyReportEntry } from './check/legacy-report.js';
 export { allFindings, checkParsedUserData, checkUserData } from './check/check.js';
 export type { CheckResult } from './check/check.js';
 export { buildCheckReport } from './check/report.js';
@@ -33,7 +33,7 @@ export type { UnitSetup as UnitManager } from '@corral/units';
 export { substituteAddresses, findUnresolvedVariables } from './read/substitute.js';
 export { readUserData, userDataBytesMax, userDataText } from './read/user-data.js';
 export type { DecodedUserData } from './read/user-data.js';
-export type { FormatWarning } from './read/unwrap.js';
+export type { FormatWarning } from './read/extract-cloud-config.js';
 export type { Addresses } from './read/substitute.js';
 export { explainPlan, explainPlanWithContent } from './explain/explain-plan.js';
 export type { ExplainedFile, ExplainedStep } from './explain/explain-plan.js';
@@ -71,7 +71,7 @@ export {
   formatLegacyFinding as renderReference,
   /** @deprecated Use `LegacyReportEntry`. */
   type LegacyReportEntry as ReferenceEntry,
-} from './check/reference-report.js';
+} from './check/legacy-report.js';
 export {
   /** @deprecated Use `checkParsedUserData`. */
   checkParsedUserData as checkParsed,
@@ -95,7 +95,7 @@ export {
 export type {
   /** @deprecated Use `FormatWarning`. */
   FormatWarning as Note,
-} from './read/unwrap.js';
+} from './read/extract-cloud-config.js';
 export {
   /** @deprecated Use `redactSecrets`. */
   redactSecrets as hideSecrets,

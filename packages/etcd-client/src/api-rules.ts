@@ -3,7 +3,7 @@
 // not serve v2 by default.
 import { failures } from '@corral/etcd3';
 import { parseError, parseJson } from './responses.js';
-import type { Transport, HttpResponse } from './connections.js';
+import type { Transport, HttpResponse } from './http-transport.js';
 
 export type FailoverRules = {
   /**

@@ -10,14 +10,14 @@ export type { Permissions, RoleInfo, UserInfo } from './auth.js';
 export { ClientError, EtcdApiError, isEtcdError, isUnmetCondition } from './errors.js';
 export type { ClientErrorCode } from './errors.js';
 export { defaultEndpoints, parseEndpointList } from './endpoints.js';
-export { HttpTransport } from './connections.js';
+export { HttpTransport } from './http-transport.js';
 export type {
   Transport,
   HttpResponse,
   HttpFailure,
   HttpRequest,
   HttpResult,
-} from './connections.js';
+} from './http-transport.js';
 export { isUnknownPath, explainMissingV2 } from './api-rules.js';
 // Reads and formats the member list that etcd serves on its peer port.
 export { fetchCluster, parseMembers, renderMembers } from './peer-info.js';
@@ -31,7 +31,7 @@ export {
 export type {
   /** @deprecated Use `HttpResponse`. */
   HttpResponse as HttpAnswer,
-} from './connections.js';
+} from './http-transport.js';
 export {
   /** @deprecated Use `explainMissingV2`. */
   explainMissingV2 as whyWithoutV2,
@@ -41,4 +41,4 @@ export {
   HttpTransport as Connections,
   /** @deprecated Use `Transport`. */
   type Transport as Exchange,
-} from './connections.js';
+} from './http-transport.js';

@@ -2,7 +2,7 @@
 // response are JSON numbers that can exceed 2^53, so they are parsed as strings.
 import type { DialOptions } from '@corral/kit';
 import { ClientError } from './errors.js';
-import { HttpTransport } from './connections.js';
+import { HttpTransport } from './http-transport.js';
 
 export type RemoteMember = {
   /** The member ID in hexadecimal, without leading zeros. */

@@ -1,6 +1,6 @@
 // Parses the JSON responses of the v2 API into typed values.
 import { ClientError } from './errors.js';
-import type { HttpResponse } from './connections.js';
+import type { HttpResponse } from './http-transport.js';
 
 export type EtcdNode = {
   readonly key: string;

@@ -7,14 +7,14 @@ import { EndpointList } from './endpoints.js';
 import { ClientError, EtcdApiError } from './errors.js';
 import type { ClientErrorCode } from './errors.js';
 import { parseError, parseJson } from './responses.js';
-import { HttpTransport } from './connections.js';
+import { HttpTransport } from './http-transport.js';
 import type {
   ConnectionOptions,
   Transport,
   HttpResponse,
   HttpFailure,
   HttpRequest,
-} from './connections.js';
+} from './http-transport.js';
 import { isUnknownPath, v2Rules } from './api-rules.js';
 import type { FailoverRules } from './api-rules.js';
 

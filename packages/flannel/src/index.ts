@@ -8,8 +8,8 @@ export type { Subnet } from './subnet.js';
 // Leases
 export { LeaseRegistry, defaultPrefix } from './lease-registry.js';
 export type { LeaseHolder, Lease } from './lease.js';
-export { acquireSubnet } from './claim.js';
-export type { AcquireSubnetOptions, AcquireSubnetResult } from './claim.js';
+export { acquireSubnet } from './acquire-subnet.js';
+export type { AcquireSubnetOptions, AcquireSubnetResult } from './acquire-subnet.js';
 export { LeaseManager } from './lease-manager.js';
 export type { LeaseManagerOptions } from './lease-manager.js';
 export type { LeaseChanges } from './lease-changes.js';
@@ -30,7 +30,7 @@ export type {
 export type {
   /** @deprecated Use `AcquireSubnetResult`. */
   AcquireSubnetResult as Claimed,
-} from './claim.js';
+} from './acquire-subnet.js';
 export {
   /** @deprecated Use `LeaseManager`. */
   LeaseManager as LeaseKeeper,
@@ -46,7 +46,7 @@ export {
   acquireSubnet as claimSubnet,
   /** @deprecated Use `AcquireSubnetOptions`. */
   type AcquireSubnetOptions as ClaimOptions,
-} from './claim.js';
+} from './acquire-subnet.js';
 export {
   /** @deprecated Use `formatSubnetFile`. */
   formatSubnetFile as subnetFileText,

@@ -2,8 +2,8 @@
 // all leases shortly after a change, and once a minute in case a watch hangs on a broken
 // connection.
 import { PeriodicTask, errorMessage, silentLogger } from '@corral/kit';
-import { acquireSubnet } from './claim.js';
-import type { AcquireSubnetOptions, AcquireSubnetResult } from './claim.js';
+import { acquireSubnet } from './acquire-subnet.js';
+import type { AcquireSubnetOptions, AcquireSubnetResult } from './acquire-subnet.js';
 import { FlannelError } from './errors.js';
 import { diffLeases } from './lease-changes.js';
 import type { LeaseChanges } from './lease-changes.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findFreeSubnets } from '../src/claim.js';
+import { findFreeSubnets } from '../src/acquire-subnet.js';
 import { diffLeases } from '../src/lease-changes.js';
 import { leaseName, formatLeaseValue, parseLease } from '../src/lease.js';
 import type { Lease } from '../src/lease.js';

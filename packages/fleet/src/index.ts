@@ -17,7 +17,7 @@ export type { FleetErrorCode } from './model/errors.js';
 export { Registry, defaultKeyPrefix } from './registry/registry.js';
 export type { NewUnit, RegistryOptions } from './registry/registry.js';
 export { Placements } from './registry/placements.js';
-export { AgentRegistry } from './registry/presence.js';
+export { AgentRegistry } from './registry/agent-registry.js';
 export { currentState, targetStates } from './model/snapshot.js';
 export type {
   SchedulingState,
@@ -59,7 +59,7 @@ export {
 export {
   /** @deprecated Use `AgentRegistry`. */
   AgentRegistry as Presence,
-} from './registry/presence.js';
+} from './registry/agent-registry.js';
 export type {
   /** @deprecated Use `SchedulingState`. */
   SchedulingState as Assignments,

@@ -22,7 +22,7 @@ import { HeaderBlockReader, headerListBytesMax } from './header-blocks.js';
 import type { GrpcOptions } from './api/options.js';
 import { PingPolicy } from './guards/ping-policy.js';
 import { FrameSender } from './streams/sender.js';
-import { StreamManager, connectionWindow, streamWindow } from './streams/streams.js';
+import { StreamManager, connectionWindow, streamWindow } from './streams/stream-manager.js';
 
 /**
  * The connection is closed if the client leaves more output than this unread. Otherwise, replies to

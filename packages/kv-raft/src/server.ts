@@ -17,7 +17,7 @@ import type { ServerConfig } from './config/config.js';
 import { v3ServerVersion } from './config/version.js';
 import { inspectDataDir, openMember } from './disk/data-dir.js';
 import type { DataDirOptions } from './disk/data-dir.js';
-import { supportedFormatLevel } from './disk/entry-level.js';
+import { supportedFormatLevel } from './disk/format-level.js';
 import { acquireDataDirLock } from './disk/acquire-data-dir.js';
 import type { RecoveredState, Storage } from './disk/storage.js';
 import { ServerError, bindListeners } from './member-listeners.js';

@@ -3,9 +3,9 @@
 import { freePorts } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { etcd } from '../src/config/flags.js';
-import { get } from './support/exchange.js';
+import { get } from './support/api/exchange.js';
 import { singleMemberArgs, startFromArgs, temporaryDirectory } from './support/member.js';
-import { V3Client } from './support/v3-client.js';
+import { V3Client } from './support/api/v3-client.js';
 
 it('serves HTTP and gRPC only on their respective addresses', async () => {
   await using directory = await temporaryDirectory();

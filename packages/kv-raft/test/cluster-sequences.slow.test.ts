@@ -14,7 +14,7 @@ import { differsFromEtcd, parseSequences, withResponses } from './sequences/sequ
 import type { Sequence } from './sequences/sequence.js';
 import { createMemberConfigs } from './support/etcd2.js';
 import type { MemberConfig } from './support/etcd2.js';
-import { sendRawRequest, get, listMembers } from './support/exchange.js';
+import { sendRawRequest, get, listMembers } from './support/api/exchange.js';
 import { startOptions, temporaryDirectory } from './support/member.js';
 import { cleanEnvironment, stopChild, hasEtcd } from './support/programs.js';
 

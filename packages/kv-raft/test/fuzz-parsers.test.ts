@@ -30,8 +30,8 @@ import {
 } from '../src/peer/codec.js';
 import { FrameReader, encodeFrameHeader } from '../src/peer/frame.js';
 import { decodeRequest, encodeRequest, isValidRequest } from '../src/disk/request-codec.js';
-import { entries, makeHardState, identity } from './support/entries.js';
-import { MemoryDisk } from './support/memory-disk.js';
+import { entries, makeHardState, identity } from './support/disk/entries.js';
+import { MemoryDisk } from './support/disk/memory-disk.js';
 import {
   createStorage,
   openStorage,
@@ -39,8 +39,8 @@ import {
   snapDir,
   saveSnapshot,
   walDir,
-} from './support/storage-helpers.js';
-import { lastSegment, findRecords } from './support/segments.js';
+} from './support/disk/storage-helpers.js';
+import { lastSegment, findRecords } from './support/disk/segments.js';
 
 const rounds = Number(process.env['PARSER_FUZZ'] ?? 3_000);
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));

@@ -6,8 +6,8 @@ import { describe, expect, it } from 'vitest';
 import { Connection, describeDifference } from './fuzz/compare.js';
 import type { FuzzResponse } from './fuzz/compare.js';
 import { randomRequest, cleanupRequests } from './fuzz/requests.js';
-import { get, parseV2Response } from './support/exchange.js';
-import type { RawRequest } from './support/exchange.js';
+import { get, parseV2Response } from './support/api/exchange.js';
+import type { RawRequest } from './support/api/exchange.js';
 import { startSingleMember } from './support/member.js';
 import { hasEtcd, startEtcd } from './support/programs.js';
 

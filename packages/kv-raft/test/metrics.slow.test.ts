@@ -10,8 +10,8 @@ import { MemberMetrics } from '../src/member/common/member-metrics.js';
 import { Proposals } from '../src/member/requests/proposals.js';
 import { PeerMetrics } from '../src/peer/peer-metrics.js';
 import { frameType } from '../src/peer/codec.js';
-import { get } from './support/exchange.js';
-import { idleBackend } from './support/fake-backend.js';
+import { get } from './support/api/exchange.js';
+import { idleBackend } from './support/api/fake-backend.js';
 import { startSingleMember } from './support/member.js';
 import { hasEtcd, startEtcd } from './support/programs.js';
 

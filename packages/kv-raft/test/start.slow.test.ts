@@ -20,7 +20,7 @@ import {
   listMembers,
   openRawRequest,
   parseV2Response,
-} from './support/exchange.js';
+} from './support/api/exchange.js';
 import {
   waitForStartup,
   singleMemberArgs,

@@ -8,7 +8,7 @@ import { systemErrorCode } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { etcd } from '../src/config/flags.js';
 import { singleMemberArgs, startFromArgs, temporaryDirectory } from './support/member.js';
-import { V3Client } from './support/v3-client.js';
+import { V3Client } from './support/api/v3-client.js';
 
 /** Longer than the test timeout. */
 const longGraceMs = 600_000;

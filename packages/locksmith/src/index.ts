@@ -2,7 +2,7 @@
 export { listLockGroups } from './lock-groups.js';
 export { RebootLock } from './reboot-lock.js';
 export type { LockStatus, LockResult, RebootLockOptions } from './reboot-lock.js';
-export type { LockHolderMetadata } from './holder-notes.js';
+export type { LockHolderMetadata } from './holder-metadata.js';
 export { currentOrNextPeriod, parseWindow } from './windows.js';
 export type { Period, RebootWindow } from './windows.js';
 export {
@@ -36,7 +36,7 @@ export {
 export type {
   /** @deprecated Use `LockHolderMetadata`. */
   LockHolderMetadata as HolderNote,
-} from './holder-notes.js';
+} from './holder-metadata.js';
 export {
   /** @deprecated Use `idleUpdateStatus`. */
   idleUpdateStatus as idleUpdate,

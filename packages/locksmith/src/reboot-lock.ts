@@ -5,8 +5,8 @@ import type { CallOptions, EtcdClient } from '@corral/etcd-client';
 import { backoff, shellQuote } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import { LocksmithError } from './errors.js';
-import { HolderMetadataStore } from './holder-notes.js';
-import type { LockHolderMetadata } from './holder-notes.js';
+import { HolderMetadataStore } from './holder-metadata.js';
+import type { LockHolderMetadata } from './holder-metadata.js';
 import { lockDirForGroup } from './lock-keys.js';
 import {
   isConsistent,

@@ -38,7 +38,7 @@ export type {
 } from './requests/requests.js';
 
 // Users and roles
-export { PermissionChecker } from './auth/access.js';
+export { PermissionChecker } from './auth/permission-checker.js';
 export { AuthStore, rootName } from './auth/auth-store.js';
 export { anonymous } from './auth/records.js';
 export type {
@@ -94,4 +94,4 @@ export {
 export {
   /** @deprecated Use `PermissionChecker`. */
   PermissionChecker as Access,
-} from './auth/access.js';
+} from './auth/permission-checker.js';

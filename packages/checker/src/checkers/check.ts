@@ -7,7 +7,7 @@ import {
   type CommitLookup,
   type SearchProblemOptions,
   type Contradiction,
-} from './compile.js';
+} from './search-problem.js';
 import {
   sortByInvocation,
   explainViolation,

@@ -8,7 +8,11 @@ import {
   writtenIndex,
   observedIndex,
 } from '../history/describe.js';
-import { buildSearchProblem, type SearchProblemOptions, type SearchProblem } from './compile.js';
+import {
+  buildSearchProblem,
+  type SearchProblemOptions,
+  type SearchProblem,
+} from './search-problem.js';
 import { search, type SearchResult } from './search.js';
 import type { KeyState } from './step.js';
 

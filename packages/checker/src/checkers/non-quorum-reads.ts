@@ -4,7 +4,7 @@
 // not return a future state.
 import type { Operation } from '../history/history.js';
 import { describeOperation, observedIndex } from '../history/describe.js';
-import type { SearchProblem } from './compile.js';
+import type { SearchProblem } from './search-problem.js';
 import type { ObservedVersion, Step } from './step.js';
 
 /**

@@ -8,7 +8,7 @@
 // So the search only branches on writes without an index. A write with an unknown outcome is only
 // tried if it enables a step that would otherwise be impossible. This misses no valid order,
 // because such a write may also never have taken effect.
-import type { SearchProblem } from './compile.js';
+import type { SearchProblem } from './search-problem.js';
 import {
   canApply,
   isObservedVersionOverwritten,

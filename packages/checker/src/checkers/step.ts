@@ -1,5 +1,5 @@
 // An operation as the search sees it: the interval in which it may take effect, its preconditions
-// on the key, and its effect. `compile.ts` creates the steps, and `search.ts` orders them.
+// on the key, and its effect. `search-problem.ts` creates the steps, and `search.ts` orders them.
 import type { Operation, Precondition } from '../history/history.js';
 
 /** The placeholder index for a write whose real index appears in no response. */

@@ -3,10 +3,10 @@ import type { History, Operation } from '../history/history.js';
 import { describeAction, describeOutcome, describeVersion } from '../history/describe.js';
 import { findWriteGaps } from '../history/writes.js';
 import type { Verdict, Violation } from '../checkers/check.js';
-import { drawDiagram } from './draw-scene.js';
+import { drawDiagram } from './draw-diagram.js';
 import { escapeHtml } from './escape.js';
 import { htmlPage } from './html.js';
-import { buildDiagram } from './scene.js';
+import { buildDiagram } from './diagram.js';
 import { renderTimeline } from './timeline.js';
 
 /**

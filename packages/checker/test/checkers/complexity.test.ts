@@ -3,8 +3,8 @@
 import { expect, it } from 'vitest';
 import { checkLocks, checkWatch, findWriteGaps } from '../../src/index.js';
 import type { TimelineEvent, Operation } from '../../src/index.js';
-import { buildSearchProblem } from '../../src/checkers/compile.js';
-import type { SearchProblem } from '../../src/checkers/compile.js';
+import { buildSearchProblem } from '../../src/checkers/search-problem.js';
+import type { SearchProblem } from '../../src/checkers/search-problem.js';
 import { checkNonQuorumRead } from '../../src/checkers/non-quorum-reads.js';
 
 type CountReads = <T>(list: readonly T[]) => readonly T[];

@@ -13,7 +13,7 @@ import {
 import { runProgram } from '@corral/units';
 import { allFindings } from '../check/check.js';
 import { formatFindingWithExcerpt, groupFindings } from '../check/findings/findings.js';
-import { toLegacyReport, formatLegacyEntry } from '../check/reference-report.js';
+import { toLegacyReport, formatLegacyEntry } from '../check/legacy-report.js';
 import { parseUserData } from '../check/parse.js';
 import { emptyConfig } from '../config/decode.js';
 import { coreosDir } from '../apply/coreos-dir.js';

@@ -3,7 +3,7 @@
 // so that no input can exhaust resources.
 import { parseWithYamlLibrary } from './library-tree.js';
 import { formatMebibytes, limits } from './limits.js';
-import { tryParseSimpleYaml } from './fast-tree.js';
+import { tryParseSimpleYaml } from './simple-yaml-parser.js';
 import type { MapEntry, TreeNode } from './tree-node.js';
 import { YamlError, checkControlCharacters } from './yaml-errors.js';
 

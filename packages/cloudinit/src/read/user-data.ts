@@ -4,8 +4,8 @@ import { decodeText } from '@corral/kit';
 import { gunzip } from './content.js';
 import { CloudinitError } from './errors.js';
 import { formatMebibytes, limits } from './limits.js';
-import { byteOrderMarkWarning } from './unwrap.js';
-import type { FormatWarning } from './unwrap.js';
+import { byteOrderMarkWarning } from './extract-cloud-config.js';
+import type { FormatWarning } from './extract-cloud-config.js';
 
 /** The maximum number of bytes of user-data to read from a file or stream. */
 export const userDataBytesMax: number = limits.textBytes;

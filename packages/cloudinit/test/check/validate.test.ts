@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { parseUserData } from '../../src/check/parse.js';
 import { formatFindingWithExcerpt } from '../../src/check/findings/findings.js';
-import { formatLegacyFinding } from '../../src/check/reference-report.js';
+import { formatLegacyFinding } from '../../src/check/legacy-report.js';
 
 /** Returns the findings for a cloud-config body, formatted as the original coreos-cloudinit prints them. */
 function referenceFindings(body: string): string[] {

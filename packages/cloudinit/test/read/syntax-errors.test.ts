@@ -2,7 +2,7 @@
 // coreos-cloudinit's report format, it has libyaml's message and line number instead.
 import { describe, expect, it } from 'vitest';
 import { parseUserData } from '../../src/check/parse.js';
-import { formatLegacyFinding } from '../../src/check/reference-report.js';
+import { formatLegacyFinding } from '../../src/check/legacy-report.js';
 
 const mappingValuesMessage = 'mapping values are not allowed in this context';
 const missingColonMessage = "could not find expected ':'";

@@ -3,7 +3,7 @@ import { CodedError } from '@corral/kit';
 import type { ClientError } from '../errors.js';
 import type { EtcdClient } from '../etcd-client.js';
 import type { CallOptions, EtcdClientOptions } from '../sender.js';
-import type { ConnectionOptions } from '../connections.js';
+import type { ConnectionOptions } from '../http-transport.js';
 import type { Io } from '../command-line/io.js';
 import type { ParsedCommandLine } from './flags.js';
 

@@ -6,7 +6,7 @@ import { formatStartError, etcd2Program } from '../command-line/etcd2-executable
 import { EtcdApiError } from '../errors.js';
 import { EtcdClient } from '../etcd-client.js';
 import type { CallOptions } from '../sender.js';
-import type { HttpRequest } from '../connections.js';
+import type { HttpRequest } from '../http-transport.js';
 import { runAuth } from './auth-commands.js';
 import { commands } from './command-table.js';
 import { runExecWatch } from './exec-watch.js';

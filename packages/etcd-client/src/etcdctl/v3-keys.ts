@@ -5,7 +5,7 @@ import { isApiMissingError, isServerV3OrLater } from '../both-apis/api-detection
 import { toByteString } from '../command-line/bytes.js';
 import { errorText } from '../command-line/error-text.js';
 import type { EtcdApiError } from '../errors.js';
-import { createPrinter } from '../etcdctl3/cli/display.js';
+import { createPrinter } from '../etcdctl3/cli/printer.js';
 import { watchRenderers } from '../etcdctl3/commands/watch.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';

@@ -15,7 +15,7 @@ import { errorText, formatEndpointErrors } from '../command-line/error-text.js';
 import { ExitError, exitCodes } from './cli/exit-error.js';
 import type { CommandContext } from './cli/context.js';
 import type { Io } from '../command-line/io.js';
-import { createPrinter } from './cli/display.js';
+import { createPrinter } from './cli/printer.js';
 import { createDowngradeHandler } from './commands/downgrade.js';
 import * as endpoints from './commands/endpoint-commands.js';
 import { findCommand } from './cli/find-command.js';

@@ -1,6 +1,6 @@
 // Raw clients for tests of servers: one endpoint, no retries, and responses as they are on the wire.
-export { sendRawRequest, readResponse, openRawRequest } from './exchange.js';
-export type { RawResponse, RawRequest } from './exchange.js';
+export { sendRawRequest, readResponse, openRawRequest } from './raw-request.js';
+export type { RawResponse, RawRequest } from './raw-request.js';
 export { CallFailure, V3Client, V3Stream } from './v3-client.js';
 
 // Deprecated aliases for names that earlier releases exported.
@@ -11,10 +11,10 @@ export {
   type RawResponse as Answer,
   /** @deprecated Use `RawRequest`. */
   type RawRequest as Asked,
-} from './exchange.js';
+} from './raw-request.js';
 export {
   /** @deprecated Use `sendRawRequest`. */
   sendRawRequest as exchange,
   /** @deprecated Use `openRawRequest`. */
   openRawRequest as open,
-} from './exchange.js';
+} from './raw-request.js';

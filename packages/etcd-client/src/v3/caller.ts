@@ -8,16 +8,16 @@ import { isUnknownPath, v3Rules } from '../api-rules.js';
 import { FailoverSender } from '../sender.js';
 import type { EndpointResponse, CallOptions, EtcdClientOptions } from '../sender.js';
 import { ClientError } from '../errors.js';
-import { HttpTransport } from '../connections.js';
-import type { ResponseStream, Transport } from '../connections.js';
+import { HttpTransport } from '../http-transport.js';
+import type { ResponseStream, Transport } from '../http-transport.js';
 import {
   Etcd3ApiError,
   isEtcd3Failure,
   staleTokenMessages,
   unknownOutcomeError,
 } from './errors.js';
-import { GrpcTransport } from './grpc-connections.js';
-import { AuthTokenCache } from './login.js';
+import { GrpcTransport } from './grpc-transport.js';
+import { AuthTokenCache } from './auth-token-cache.js';
 
 export type Etcd3Options = Omit<EtcdClientOptions, 'exchange' | 'rounds'> & {
   readonly rounds?: number | undefined;

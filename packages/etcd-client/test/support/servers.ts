@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
-import { HttpTransport } from '../../src/connections.js';
+import { HttpTransport } from '../../src/http-transport.js';
 
 export const realEtcd = '/usr/bin/etcd';
 export const realEtcdctl = '/usr/bin/etcdctl';

@@ -6,7 +6,7 @@ import type { EtcdClient } from '@corral/etcd-client';
 import { startTestStore } from '@corral/kv-raft/testing';
 import type { TestStore } from '@corral/kv-raft/testing';
 import { afterAll, beforeAll, vi } from 'vitest';
-import type { AcquireSubnetOptions } from '../../src/claim.js';
+import type { AcquireSubnetOptions } from '../../src/acquire-subnet.js';
 import { LeaseManager } from '../../src/lease-manager.js';
 import type { LeaseManagerOptions } from '../../src/lease-manager.js';
 import { LeaseRegistry } from '../../src/lease-registry.js';

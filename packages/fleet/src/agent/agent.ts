@@ -6,14 +6,14 @@ import type { Clock, Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { ClusterView } from '../registry/cluster-view.js';
 import { desiredUnitsOn } from '../engine/desired-units.js';
-import type { AgentRegistry } from '../registry/presence.js';
+import type { AgentRegistry } from '../registry/agent-registry.js';
 import type { Registry } from '../registry/registry.js';
 import type { SchedulingState, Job, Machine } from '../model/snapshot.js';
 import { Fence } from './fence.js';
 import type { FenceStorage, FenceOptions } from './fence.js';
-import { HeartbeatSender } from './heartbeats.js';
+import { HeartbeatSender } from './heartbeat-sender.js';
 import { LoadedUnits } from './loaded-units.js';
-import { unitsToLoad, unitsToStart, unitsToStop, unitsToUnload } from './known-units.js';
+import { unitsToLoad, unitsToStart, unitsToStop, unitsToUnload } from './unit-records.js';
 import { StatePublisher } from './state-publisher.js';
 
 export type AgentOptions = {

@@ -6,7 +6,7 @@ import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import { isLongOutage, updateOutage } from '../model/outage.js';
 import type { Outage } from '../model/outage.js';
-import type { EtcdMemberProber } from './store-members.js';
+import type { EtcdMemberProber } from './etcd-member-prober.js';
 
 /**
  * Persists the fence's countdown across daemon restarts. While the daemon is down, units keep

@@ -4,8 +4,8 @@ import { errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { Job, Snapshot } from '../model/snapshot.js';
-import { isBatchJob, emptyUnitRecord } from './known-units.js';
-import type { UnitRecord, StartAction } from './known-units.js';
+import { isBatchJob, emptyUnitRecord } from './unit-records.js';
+import type { UnitRecord, StartAction } from './unit-records.js';
 
 export type LoadedUnitsOptions = {
   readonly units: UnitManager;

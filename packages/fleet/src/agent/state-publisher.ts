@@ -3,7 +3,7 @@
 import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import type { UnitManager, UnitStatus } from '@corral/units';
-import type { AgentRegistry } from '../registry/presence.js';
+import type { AgentRegistry } from '../registry/agent-registry.js';
 import type { LoadedUnits } from './loaded-units.js';
 
 export type StatePublisherOptions = {

@@ -7,7 +7,7 @@ import type { StartRequest } from '../model/snapshot.js';
 import { explanationToJson } from './json.js';
 import { errorResponse } from './resource.js';
 import type { ApiResponse, ApiRequest, Resource } from './resource.js';
-import type { SnapshotProvider } from './snapshots.js';
+import type { SnapshotProvider } from './snapshot-provider.js';
 import { unitNotFound } from './units.js';
 
 /**

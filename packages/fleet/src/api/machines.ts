@@ -4,7 +4,7 @@ import { machineToJson, asObject, omitEmpty } from './json.js';
 import { paginate } from './pagination.js';
 import { parseJsonBody, errorResponse } from './resource.js';
 import type { ApiResponse, ApiRequest, Resource } from './resource.js';
-import type { SnapshotProvider } from './snapshots.js';
+import type { SnapshotProvider } from './snapshot-provider.js';
 
 export function machineResources(
   registry: Pick<Registry, 'setMachineMetadata'>,

@@ -13,7 +13,7 @@ import { machineResources } from './machines.js';
 import { RecentStops } from './recent-stops.js';
 import { errorResponse } from './resource.js';
 import type { ApiResponse, ApiRequest, Method, Resource } from './resource.js';
-import { SnapshotProvider, isUnavailable } from './snapshots.js';
+import { SnapshotProvider, isUnavailable } from './snapshot-provider.js';
 import { stateResources } from './states.js';
 import { unitResources } from './units.js';
 

@@ -5,7 +5,7 @@ import { stateToJson, omitEmpty } from './json.js';
 import { paginate } from './pagination.js';
 import { errorResponse } from './resource.js';
 import type { Resource } from './resource.js';
-import type { SnapshotProvider } from './snapshots.js';
+import type { SnapshotProvider } from './snapshot-provider.js';
 import { unitNotFound } from './units.js';
 
 export function stateResources(

@@ -12,7 +12,7 @@ import { paginate } from './pagination.js';
 import type { RecentStops } from './recent-stops.js';
 import { parseJsonBody, errorResponse } from './resource.js';
 import type { ApiResponse, ApiRequest, Resource } from './resource.js';
-import type { SnapshotProvider } from './snapshots.js';
+import type { SnapshotProvider } from './snapshot-provider.js';
 
 export const unitNotFound = errorResponse(404, 'unit does not exist');
 

@@ -2,7 +2,7 @@
 // whether another one fits.
 import type { Requirements } from '../model/requirements.js';
 import type { Job, Machine } from '../model/snapshot.js';
-import { MachineUnits } from './occupants.js';
+import { MachineUnits } from './machine-units.js';
 import type { UnitRelations } from './relations.js';
 
 export class CandidateMachine {

@@ -6,11 +6,11 @@ import type { ClusterView } from '../registry/cluster-view.js';
 import type { Placements } from '../registry/placements.js';
 import { isLongOutage } from '../model/outage.js';
 import type { SchedulingState } from '../model/snapshot.js';
-import { planScheduling } from './decide.js';
-import type { SchedulingDecision, SchedulingTask } from './decide.js';
-import type { LeaderElection } from './leadership.js';
-import { updateLiveness } from './memory.js';
-import type { MachineLiveness } from './memory.js';
+import { planScheduling } from './scheduler.js';
+import type { SchedulingDecision, SchedulingTask } from './scheduler.js';
+import type { LeaderElection } from './leader-election.js';
+import { updateLiveness } from './liveness.js';
+import type { MachineLiveness } from './liveness.js';
 import { EngineMetrics } from './metrics.js';
 
 export type EngineOptions = {

@@ -1,7 +1,7 @@
 // The engine's metrics, under fleet's metric names.
 import { Counter, DurationHistogram, exponentialBuckets, renderMetricFamily } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import type { SchedulingTask } from './decide.js';
+import type { SchedulingTask } from './scheduler.js';
 
 export class EngineMetrics {
   readonly #tasks = new Counter('fleet_engine_task_count_total');

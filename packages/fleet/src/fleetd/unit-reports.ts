@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import type { Clock, DialMap } from '@corral/kit';
 import { runProgram } from '@corral/units';
 import type { LogOptions, UnitLocation, UnitReports } from '../api/extensions.js';
-import { FleetApiClient } from '../api/requests.js';
+import { FleetApiClient } from '../api/api-client.js';
 
 export type MachineReportsOptions = {
   readonly machineId: string;

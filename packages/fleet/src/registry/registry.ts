@@ -18,8 +18,8 @@ import { readJobEntries, readMachines, readStates, attachUnitFiles } from './dir
 import type { InvalidKeyHandler } from './directories.js';
 import { encodeJob } from './encoding.js';
 import { RegistryKeys } from './keys.js';
-import { EngineLeaseStore } from './lease-keys.js';
-import { UnitFileStore } from './unit-texts.js';
+import { EngineLeaseStore } from './engine-lease-store.js';
+import { UnitFileStore } from './unit-file-store.js';
 
 /** fleet's default prefix, where its clients look. */
 export const defaultKeyPrefix = '/_coreos.com/fleet/';

@@ -2,7 +2,7 @@
 // rules that compare every pair of units.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { planScheduling } from '../../src/engine/decide.js';
+import { planScheduling } from '../../src/engine/scheduler.js';
 import { desiredUnitsOn } from '../../src/engine/desired-units.js';
 import type { SchedulingState, Job } from '../../src/model/snapshot.js';
 import { applyTasks, buildCluster } from '../support/builders.js';

@@ -1,6 +1,6 @@
 import type { EtcdClient, SetOptions } from '@corral/etcd-client';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { AgentRegistry } from '../../src/registry/presence.js';
+import { AgentRegistry } from '../../src/registry/agent-registry.js';
 import type { Registry } from '../../src/registry/registry.js';
 import { currentState } from '../../src/model/snapshot.js';
 import { TestCluster } from '../support/cluster.js';

@@ -4,7 +4,7 @@ import { FakeUnits } from '@corral/units/testing';
 import { vi } from 'vitest';
 import { Agent } from '../../src/agent/agent.js';
 import { ClusterView } from '../../src/registry/cluster-view.js';
-import { AgentRegistry } from '../../src/registry/presence.js';
+import { AgentRegistry } from '../../src/registry/agent-registry.js';
 import { Registry } from '../../src/registry/registry.js';
 import type { ProbeResult } from '../../src/model/outage.js';
 import type { TargetState } from '../../src/model/snapshot.js';

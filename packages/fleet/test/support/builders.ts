@@ -1,5 +1,5 @@
 // Builds cluster states as the registry would describe them, without a registry.
-import type { SchedulingTask } from '../../src/engine/decide.js';
+import type { SchedulingTask } from '../../src/engine/scheduler.js';
 import { readRequirements } from '../../src/model/requirements.js';
 import type { SchedulingState, Job, Machine } from '../../src/model/snapshot.js';
 import { parseUnitText, unitFile } from '../../src/model/unit-text.js';

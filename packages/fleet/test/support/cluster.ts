@@ -2,7 +2,7 @@
 import type { EtcdClient } from '@corral/etcd-client';
 import { RecordingLog } from '@corral/kit/testing';
 import { Placements } from '../../src/registry/placements.js';
-import { AgentRegistry } from '../../src/registry/presence.js';
+import { AgentRegistry } from '../../src/registry/agent-registry.js';
 import { Registry } from '../../src/registry/registry.js';
 import type { Machine, TargetState, UnitState } from '../../src/model/snapshot.js';
 import { parseUnitText } from '../../src/model/unit-text.js';

@@ -13,7 +13,7 @@ import type { CallObserver } from '../api/options.js';
 import type { RequestHead } from './request-head.js';
 import { checkSendLength } from '../api/send-limit.js';
 import { GrpcError, grpcStatus } from '../api/status.js';
-import type { StreamOwner } from './stream-host.js';
+import type { StreamOwner } from './stream-owner.js';
 import { Stream } from './stream.js';
 
 export class GrpcCall extends Stream implements StreamCall {

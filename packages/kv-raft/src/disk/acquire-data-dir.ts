@@ -3,11 +3,11 @@
 // check.
 import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { acquireDirectoryLock, removeStaleMarker } from './claim.js';
-import type { DirectoryLock } from './claim.js';
+import { acquireDirectoryLock, removeStaleMarker } from './directory-lock.js';
+import type { DirectoryLock } from './directory-lock.js';
 import { inspectDataDir, acquirePidLock, spacePollIntervalMs } from './data-dir.js';
 import type { DataDirOptions } from './data-dir.js';
-import { lockName } from './dir-lock.js';
+import { lockName } from './pid-lock.js';
 import { realDiskFs } from './disk-fs.js';
 import { DiskError, accessError, isOutOfSpace } from './errors.js';
 import { ReserveFile } from './reserve.js';

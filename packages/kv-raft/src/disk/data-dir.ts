@@ -7,7 +7,7 @@ import type { Clock, Logger } from '@corral/kit';
 import type { Entry, HardState, SnapshotMeta } from '@corral/raft';
 import { catchUpBytesMax, catchUpEntries } from './storage.js';
 import type { Identity, RecoveredState, StorageMetrics } from './storage.js';
-import { createPidLock, lockName } from './dir-lock.js';
+import { createPidLock, lockName } from './pid-lock.js';
 import type { DiskFs, ReaderFs } from './disk-fs.js';
 import { realDiskFs } from './disk-fs.js';
 import { DiskError, accessError, replaceMemberAdvice, isOutOfSpace } from './errors.js';
@@ -22,7 +22,7 @@ import {
   requiredLevelForSnapshot,
   formatLevel,
   firstVersionWithV3,
-} from './entry-level.js';
+} from './format-level.js';
 import { hasExtraSections } from './state-snapshot.js';
 import {
   createSnapshotFile,

@@ -21,7 +21,7 @@ import {
   snapshotName,
 } from './snapshot-file.js';
 import type { Wal } from './wal.js';
-import { requiredLevelForSnapshot } from './entry-level.js';
+import { requiredLevelForSnapshot } from './format-level.js';
 import { hasExtraSections } from './state-snapshot.js';
 
 export type FileStorageOptions = {

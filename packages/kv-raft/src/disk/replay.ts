@@ -9,7 +9,7 @@ import type { HardState } from '@corral/raft';
 import type { Identity } from './storage.js';
 import type { FileContent, ReaderFs } from './disk-fs.js';
 import { DiskError, replaceMemberAdvice } from './errors.js';
-import { ReplayedEntries } from './logged-entries.js';
+import { ReplayedEntries } from './replayed-entries.js';
 import { decodeBatch, decodeMarker, readRecord, recordHeaderBytes, recordType } from './record.js';
 import type { SnapshotMarker, WalRecord } from './record.js';
 import {

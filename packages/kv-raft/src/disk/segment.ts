@@ -6,7 +6,7 @@ import { crc32 } from 'node:zlib';
 import { errorMessage } from '@corral/kit';
 import type { Identity } from './storage.js';
 import { readUint64, writeUint64 } from './entry-codec.js';
-import { formatLevel } from './entry-level.js';
+import { formatLevel } from './format-level.js';
 import type { DiskFile, DiskFs } from './disk-fs.js';
 import { DiskError, replaceMemberAdvice, isOutOfSpace } from './errors.js';
 

@@ -12,7 +12,7 @@ import type { EncodedRecord, SnapshotMarker } from './record.js';
 import type { SegmentInfo } from './replay.js';
 import type { ReserveFile } from './reserve.js';
 import { SegmentPreallocator, encodeSegmentHeader, segmentName } from './segment.js';
-import { requiredLevelForEntries } from './entry-level.js';
+import { requiredLevelForEntries } from './format-level.js';
 import { SpaceManager } from './space-manager.js';
 import type { FullDiskPolicy } from './space-manager.js';
 

@@ -7,7 +7,7 @@ import { alreadyBootstrappedError } from './common/ids.js';
 import { Applier } from './state/applier.js';
 import type { ApplyListener } from './state/applier.js';
 import type { Backend } from './common/backend.js';
-import { EtcdReadQueue } from './requests/etcd-reads.js';
+import { EtcdReadQueue } from './requests/etcd-read-queue.js';
 import {
   EtcdFailover,
   QuickFailover,
@@ -15,16 +15,16 @@ import {
   peerSilenceTimeoutMs,
 } from './requests/failover.js';
 import type { FailoverPolicy } from './requests/failover.js';
-import { ChangeForwarder } from './membership/forwarded-changes.js';
-import { DiskFullHandler } from './raft/full-disk.js';
+import { ChangeForwarder } from './membership/change-forwarder.js';
+import { DiskFullHandler } from './raft/disk-full-handler.js';
 import { MemberBackend } from './member-backend.js';
 import { MemberChanges } from './membership/member-changes.js';
 import { transferLeadership } from './raft/leadership-transfer.js';
 import { ConnectionUptime } from './membership/connection-uptime.js';
 import { Housekeeping } from './housekeeping.js';
-import { ReadIndexRouter } from './requests/leader-reads.js';
+import { ReadIndexRouter } from './requests/read-index-router.js';
 import { KnownPeers } from './membership/known-peers.js';
-import { LeaderTracker, shouldCampaignFirst } from './raft/leadership.js';
+import { LeaderTracker, shouldCampaignFirst } from './raft/leader-tracker.js';
 import { bootstrapTerm } from './state/members.js';
 import { pendingBytesMax, requestTimeoutMs } from './common/limits.js';
 import { Proposals } from './requests/proposals.js';
@@ -38,7 +38,7 @@ import type { RequestId } from '../disk/request-codec.js';
 import { Snapshotter } from './raft/snapshotter.js';
 import type { EtcdServerOptions } from './etcd-server-options.js';
 import { FeatureGate } from './membership/feature-gate.js';
-import { supportedFormatLevel } from '../disk/entry-level.js';
+import { supportedFormatLevel } from '../disk/format-level.js';
 import type { HostMessage, PeerDownReason, Transport, TransportEvents } from '../peer/transport.js';
 import { catchUpEntries } from '../disk/storage.js';
 import type { RecoveredState } from '../disk/storage.js';

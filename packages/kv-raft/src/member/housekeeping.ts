@@ -8,7 +8,7 @@ import type { Capabilities } from './state/members.js';
 import type { Proposals } from './requests/proposals.js';
 import { clusterVersion, serverVersion } from '../config/version.js';
 import type { EtcdServerOptions } from './etcd-server-options.js';
-import { formatLevel, supportedFormatLevel } from '../disk/entry-level.js';
+import { formatLevel, supportedFormatLevel } from '../disk/format-level.js';
 
 export type HousekeepingOptions = {
   readonly memberId: NodeId;

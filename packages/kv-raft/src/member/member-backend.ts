@@ -17,7 +17,7 @@ import type {
 import { runtimeMemberId } from './common/ids.js';
 import type { EtcdServerOptions } from './etcd-server-options.js';
 import { transferLeadershipTo } from './raft/leadership-transfer.js';
-import type { LeaderTracker } from './raft/leadership.js';
+import type { LeaderTracker } from './raft/leader-tracker.js';
 import type { MemberChanges } from './membership/member-changes.js';
 import type { Proposals } from './requests/proposals.js';
 import type { RaftStats } from './raft/raft-stats.js';

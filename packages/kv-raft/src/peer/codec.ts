@@ -10,7 +10,7 @@ import {
   writeUint64,
 } from '../disk/entry-codec.js';
 import type { HostMessage } from './transport.js';
-import { formatLevel } from '../disk/entry-level.js';
+import { formatLevel } from '../disk/format-level.js';
 import { FrameError } from './frame.js';
 
 /** The type byte of each kind of frame. These values are part of the wire format. */

@@ -9,7 +9,7 @@ import type { PeerAddress, PeerDownReason, PeerStats } from './transport.js';
 import type { EncodedFrame, Hello, HelloResponse } from './codec.js';
 import { encodeLevel } from './codec.js';
 import { dialPeer, discardSocket } from './handshake.js';
-import { v3Requirement } from '../disk/entry-level.js';
+import { v3Requirement } from '../disk/format-level.js';
 import { Link } from './link.js';
 import type { LinkCloseInfo } from './link.js';
 import type { PeerMetrics } from './peer-metrics.js';

@@ -32,7 +32,7 @@ import {
 import type { EncodedFrame, Hello, HelloResponse } from './codec.js';
 import { encodeFrameHeader, magic } from './frame.js';
 import { discardSocket, readFirstFrame } from './handshake.js';
-import { formatLevel, v3Requirement } from '../disk/entry-level.js';
+import { formatLevel, v3Requirement } from '../disk/format-level.js';
 import { PeerConnection } from './peer-connection.js';
 import { boundAddress } from './peer-listeners.js';
 import { PeerMetrics } from './peer-metrics.js';

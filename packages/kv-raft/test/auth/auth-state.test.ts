@@ -6,7 +6,7 @@ import { Applier } from '../../src/member/state/applier.js';
 import { AuthState } from '../../src/auth/auth-state.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { noopListener, takeSnapshot } from '../support/applier-helpers.js';
-import { setKeyCommand } from '../support/auth-backend.js';
+import { setKeyCommand } from '../support/api/auth-backend.js';
 
 function createState(files: Readonly<Record<string, string>>): AuthState {
   const store = new Store({ namespaces: ['/0', '/1'] });

@@ -1,7 +1,7 @@
 // Which passwords are passed to bcrypt, and which results are cached.
 import { describe, expect, it } from 'vitest';
 import { PasswordVerifier } from '../../src/auth/passwords.js';
-import { FakeHasher, fakeHash } from '../support/fake-hasher.js';
+import { FakeHasher, fakeHash } from '../support/api/fake-hasher.js';
 
 function createFixture(): {
   hasher: FakeHasher;

@@ -8,8 +8,8 @@ import { backUp } from '../../src/backup/backup.js';
 import type { BackupOptions, BackupResult } from '../../src/backup/backup.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import type { DiskFs } from '../../src/disk/disk-fs.js';
-import { entries, makeHardState, identity, formatEntries } from '../support/entries.js';
-import { MemoryDisk } from '../support/memory-disk.js';
+import { entries, makeHardState, identity, formatEntries } from '../support/disk/entries.js';
+import { MemoryDisk } from '../support/disk/memory-disk.js';
 import {
   createStorage,
   dataDir,
@@ -21,7 +21,7 @@ import {
   snapDir,
   snapshotText,
   walDir,
-} from '../support/storage-helpers.js';
+} from '../support/disk/storage-helpers.js';
 import { createTestDir } from '../support/test-dir.js';
 
 const backupDir = '/backup';

@@ -11,7 +11,7 @@ import {
 } from '@corral/server-kit/discovery';
 import type { DiscoveryOptions } from '@corral/server-kit/discovery';
 import { memberId } from '../../src/member/common/ids.js';
-import { sendRawRequest, sendForm, get, parseV2Response } from '../support/exchange.js';
+import { sendRawRequest, sendForm, get, parseV2Response } from '../support/api/exchange.js';
 import { startFakeHttp } from '../support/fake-http.js';
 import type { FakeResponse } from '../support/fake-http.js';
 import { startSingleMember, temporaryDirectory } from '../support/member.js';

@@ -12,7 +12,7 @@ import { decodeChangeContext, encodeChangeContext } from '../../src/member/state
 import type { RecoveredState } from '../../src/disk/storage.js';
 import { noopListener, takeSnapshot } from '../support/applier-helpers.js';
 import { createMemberConfigs } from '../support/etcd2.js';
-import { sendForm, get, listMembers, parseV2Response } from '../support/exchange.js';
+import { sendForm, get, listMembers, parseV2Response } from '../support/api/exchange.js';
 import { startFromArgs, temporaryDirectory } from '../support/member.js';
 
 function waitFor<T>(description: string, check: () => Promise<T | undefined>): Promise<T> {

@@ -10,7 +10,7 @@ import {
 } from '@corral/server-kit/srv';
 import type { DnsResolver, SrvRecord } from '@corral/server-kit/srv';
 import { startMember } from '../../src/server.js';
-import { sendForm } from '../support/exchange.js';
+import { sendForm } from '../support/api/exchange.js';
 import { startFromArgs, startOptions, temporaryDirectory } from '../support/member.js';
 
 const addresses: Readonly<Record<string, string>> = {

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { DataDirOptions } from '../../src/disk/data-dir.js';
-import { createPidLock } from '../../src/disk/dir-lock.js';
+import { createPidLock } from '../../src/disk/pid-lock.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { acquireDataDirLock } from '../../src/disk/acquire-data-dir.js';
-import { createStaleLock, runWithClock, disableSockets } from '../support/lock-holders.js';
-import { dataDirOptions } from '../support/storage-helpers.js';
+import { createStaleLock, runWithClock, disableSockets } from '../support/disk/lock-holders.js';
+import { dataDirOptions } from '../support/disk/storage-helpers.js';
 import { replaceBuiltin } from '../support/replace-builtin.js';
 import { createTestDir } from '../support/test-dir.js';
 

@@ -13,9 +13,9 @@ import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it, vi } from 'vitest';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { acquireDataDirLock } from '../../src/disk/acquire-data-dir.js';
-import { runWithClock, disableSockets } from '../support/lock-holders.js';
-import { systemError } from '../support/memory-disk.js';
-import { dataDirOptions } from '../support/storage-helpers.js';
+import { runWithClock, disableSockets } from '../support/disk/lock-holders.js';
+import { systemError } from '../support/disk/memory-disk.js';
+import { dataDirOptions } from '../support/disk/storage-helpers.js';
 import { replaceBuiltin } from '../support/replace-builtin.js';
 import { createTestDir } from '../support/test-dir.js';
 

@@ -21,7 +21,7 @@ import {
 } from '../../src/disk/request-codec.js';
 import type { Request } from '../../src/disk/request-codec.js';
 import { thrownErrorCode } from '../support/error-code.js';
-import { entries, setEntry } from '../support/entries.js';
+import { entries, setEntry } from '../support/disk/entries.js';
 
 const safeInteger = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const data = fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes));

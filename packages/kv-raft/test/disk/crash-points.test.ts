@@ -7,16 +7,16 @@ import { seededPrng } from '@corral/kit';
 import type { HardState } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import type { RecoveredState } from '../../src/disk/storage.js';
-import { entries, entry, makeHardState, formatEntries } from '../support/entries.js';
-import { MachineStoppedError, MemoryDisk } from '../support/memory-disk.js';
-import type { CrashKind } from '../support/memory-disk.js';
+import { entries, entry, makeHardState, formatEntries } from '../support/disk/entries.js';
+import { MachineStoppedError, MemoryDisk } from '../support/disk/memory-disk.js';
+import type { CrashKind } from '../support/disk/memory-disk.js';
 import {
   createStorage,
   openStorage,
   save,
   saveSnapshot,
   snapshotText,
-} from '../support/storage-helpers.js';
+} from '../support/disk/storage-helpers.js';
 
 const lowRetention = { maxWals: 1, maxSnapshots: 2 };
 const longValue = 'x'.repeat(700);

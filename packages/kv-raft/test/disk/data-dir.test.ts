@@ -10,8 +10,8 @@ import {
   openMember,
 } from '../../src/disk/data-dir.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
-import { entries, entry, makeHardState, identity, formatEntries } from '../support/entries.js';
-import { MemoryDisk, systemError } from '../support/memory-disk.js';
+import { entries, entry, makeHardState, identity, formatEntries } from '../support/disk/entries.js';
+import { MemoryDisk, systemError } from '../support/disk/memory-disk.js';
 import {
   createStorage,
   openStorage,
@@ -19,7 +19,7 @@ import {
   dataDirOptions,
   save,
   saveSnapshot,
-} from '../support/storage-helpers.js';
+} from '../support/disk/storage-helpers.js';
 import { replaceBuiltin } from '../support/replace-builtin.js';
 import { createTestDir } from '../support/test-dir.js';
 

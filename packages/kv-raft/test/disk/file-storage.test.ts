@@ -3,8 +3,8 @@ import { ManualClock } from '@corral/kit/testing';
 import { expect, it, vi } from 'vitest';
 import { openMember } from '../../src/disk/data-dir.js';
 import { parseSnapshotName } from '../../src/disk/snapshot-file.js';
-import { entries, entry, makeHardState } from '../support/entries.js';
-import { MemoryDisk } from '../support/memory-disk.js';
+import { entries, entry, makeHardState } from '../support/disk/entries.js';
+import { MemoryDisk } from '../support/disk/memory-disk.js';
 import {
   createStorage,
   openStorage,
@@ -14,7 +14,7 @@ import {
   snapDir,
   saveSnapshot,
   walDir,
-} from '../support/storage-helpers.js';
+} from '../support/disk/storage-helpers.js';
 
 it.each([
   ['all', 0, [2, 4, 6, 7, 8, 9]],

@@ -2,8 +2,8 @@
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { parseSegmentName } from '../../src/disk/segment.js';
-import { entries, entry, makeHardState } from '../support/entries.js';
-import { MemoryDisk } from '../support/memory-disk.js';
+import { entries, entry, makeHardState } from '../support/disk/entries.js';
+import { MemoryDisk } from '../support/disk/memory-disk.js';
 import {
   createStorage,
   installSnapshot,
@@ -14,8 +14,8 @@ import {
   saveSnapshot,
   snapshotText,
   walDir,
-} from '../support/storage-helpers.js';
-import { lastSegment, findRecords, maxTextBytes, listSegments } from '../support/segments.js';
+} from '../support/disk/storage-helpers.js';
+import { lastSegment, findRecords, maxTextBytes, listSegments } from '../support/disk/segments.js';
 
 const lowRetention = { maxWals: 1, maxSnapshots: 2 };
 

@@ -2,8 +2,8 @@
 import { silentLogger } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { readMember } from '../../src/disk/read-member.js';
-import { entries, makeHardState, formatEntries } from '../support/entries.js';
-import { MemoryDisk, systemError } from '../support/memory-disk.js';
+import { entries, makeHardState, formatEntries } from '../support/disk/entries.js';
+import { MemoryDisk, systemError } from '../support/disk/memory-disk.js';
 import {
   createStorage,
   dataDir,
@@ -12,7 +12,7 @@ import {
   snapDir,
   saveSnapshot,
   snapshotText,
-} from '../support/storage-helpers.js';
+} from '../support/disk/storage-helpers.js';
 
 it('returns the member’s full state without writing to its disk', async () => {
   const { disk, storage } = await openNewStorage({

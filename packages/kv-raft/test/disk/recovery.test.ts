@@ -10,13 +10,13 @@ import {
   parseSegmentName,
 } from '../../src/disk/segment.js';
 import { createSnapshotFile } from '../../src/disk/snapshot-file.js';
-import { entries, entry, makeHardState, identity, formatEntries } from '../support/entries.js';
+import { entries, entry, makeHardState, identity, formatEntries } from '../support/disk/entries.js';
 import {
   MachineStoppedError,
   MemoryDisk,
   sectorBytes,
   systemError,
-} from '../support/memory-disk.js';
+} from '../support/disk/memory-disk.js';
 import {
   createStorage,
   openStorage,
@@ -26,8 +26,8 @@ import {
   snapshotText,
   walDir,
   snapDir,
-} from '../support/storage-helpers.js';
-import { lastSegment, findRecords, maxTextBytes, listSegments } from '../support/segments.js';
+} from '../support/disk/storage-helpers.js';
+import { lastSegment, findRecords, maxTextBytes, listSegments } from '../support/disk/segments.js';
 
 /**
  * Creates a log of five acknowledged batches in one segment. With `unclean`, the member is killed,

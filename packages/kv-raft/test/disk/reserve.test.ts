@@ -1,7 +1,7 @@
 // Tests the disk space that a member reserves for a full disk.
 import { expect, it } from 'vitest';
 import { ReserveFile } from '../../src/disk/reserve.js';
-import { MemoryDisk } from '../support/memory-disk.js';
+import { MemoryDisk } from '../support/disk/memory-disk.js';
 
 const path = '/reserve';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { SegmentPreallocator } from '../../src/disk/segment.js';
-import { MemoryDisk } from '../support/memory-disk.js';
+import { MemoryDisk } from '../support/disk/memory-disk.js';
 
 const path = `/wal/${SegmentPreallocator.temporaryName}`;
 

@@ -9,7 +9,7 @@ import {
   readSnapshotFile,
   snapshotName,
 } from '../../src/disk/snapshot-file.js';
-import { MemoryDisk } from '../support/memory-disk.js';
+import { MemoryDisk } from '../support/disk/memory-disk.js';
 import { createTestDir } from '../support/test-dir.js';
 
 const identity = { clusterId: 'c1', memberId: 'a' };

@@ -3,7 +3,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { ReserveFile } from '../../src/disk/reserve.js';
 import { SpaceManager } from '../../src/disk/space-manager.js';
-import { MemoryDisk, systemError } from '../support/memory-disk.js';
+import { MemoryDisk, systemError } from '../support/disk/memory-disk.js';
 
 function createSpaceManager(disk: MemoryDisk): {
   space: SpaceManager;

@@ -2,7 +2,7 @@
 import type { Entry, HardState } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import type { RecoveredState, Storage } from '../../src/disk/storage.js';
-import { entries, makeHardState, formatEntries } from '../support/entries.js';
+import { entries, makeHardState, formatEntries } from '../support/disk/entries.js';
 
 export type ContractStorage = {
   readonly storage: Storage;

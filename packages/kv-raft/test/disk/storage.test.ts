@@ -1,9 +1,9 @@
 import { onTestFinished } from 'vitest';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { describeStorage } from './storage.contract.js';
-import { identity } from '../support/entries.js';
-import { createStorage, openStorage, openNewStorage } from '../support/storage-helpers.js';
-import { MemoryStorage } from '../support/memory-storage.js';
+import { identity } from '../support/disk/entries.js';
+import { createStorage, openStorage, openNewStorage } from '../support/disk/storage-helpers.js';
+import { MemoryStorage } from '../support/disk/memory-storage.js';
 import { createTestDir } from '../support/test-dir.js';
 
 describeStorage('memory', (initial) => {

@@ -3,12 +3,12 @@
 import type { Entry } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { Applier } from '../../src/member/state/applier.js';
-import { supportedFormatLevel } from '../../src/disk/entry-level.js';
+import { supportedFormatLevel } from '../../src/disk/format-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { noopListener, takeSnapshot } from '../support/applier-helpers.js';
 import { Counter, addCommand } from '../support/counter-machine.js';
-import { makeHardState, setEntry } from '../support/entries.js';
-import { MemoryDisk } from '../support/memory-disk.js';
+import { makeHardState, setEntry } from '../support/disk/entries.js';
+import { MemoryDisk } from '../support/disk/memory-disk.js';
 import {
   createStorage,
   installSnapshot,
@@ -16,7 +16,7 @@ import {
   dataDirOptions,
   openNewStorage,
   save,
-} from '../support/storage-helpers.js';
+} from '../support/disk/storage-helpers.js';
 
 const versionMarkerName = 'needs-corral-0.2.0';
 

@@ -2,9 +2,9 @@ import { Counter, DurationHistogram } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it, vi } from 'vitest';
 import { catchUpEntries } from '../../src/disk/storage.js';
-import { lastSegment, findRecords, listSegments } from '../support/segments.js';
-import { entries, entry, makeHardState, formatEntries } from '../support/entries.js';
-import { MachineStoppedError, MemoryDisk } from '../support/memory-disk.js';
+import { lastSegment, findRecords, listSegments } from '../support/disk/segments.js';
+import { entries, entry, makeHardState, formatEntries } from '../support/disk/entries.js';
+import { MachineStoppedError, MemoryDisk } from '../support/disk/memory-disk.js';
 import {
   createStorage,
   dataDir,
@@ -15,7 +15,7 @@ import {
   saveSnapshot,
   snapshotText,
   walDir,
-} from '../support/storage-helpers.js';
+} from '../support/disk/storage-helpers.js';
 
 describe('WAL', () => {
   it('recovers the saved entries in order, with the latest hard state', async () => {

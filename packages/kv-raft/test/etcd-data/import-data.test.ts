@@ -15,12 +15,12 @@ import { silentLogger, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { importData } from '../../src/etcd-data/import-data.js';
 import { readInitialData } from '../../src/etcd-data/initial-data.js';
-import { checksums, unpackFixture } from '../support/etcd-data.js';
+import { checksums, unpackFixture } from '../support/etcd-data/etcd-data.js';
 import {
   expectedAuthState,
   unpackRecordedFixture,
   readImportedState,
-} from '../support/etcd3-data.js';
+} from '../support/etcd-data/etcd3-data.js';
 import { createTestDir } from '../support/test-dir.js';
 
 const deps = { clock: systemClock, logger: silentLogger, pid: process.pid };

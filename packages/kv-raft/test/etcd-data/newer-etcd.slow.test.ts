@@ -7,8 +7,8 @@ import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { readInitialData } from '../../src/etcd-data/initial-data.js';
 import { writeEtcdMember } from '../../src/etcd-data/write-member.js';
-import { checksums } from '../support/etcd-data.js';
-import type { V3State } from '../support/etcd3-data.js';
+import { checksums } from '../support/etcd-data/etcd-data.js';
+import type { V3State } from '../support/etcd-data/etcd3-data.js';
 import {
   writeV3Data,
   expectedAuthState,
@@ -18,7 +18,7 @@ import {
   readImportedState,
   readV3State,
   withEtcd,
-} from '../support/etcd3-data.js';
+} from '../support/etcd-data/etcd3-data.js';
 import { hasEtcd } from '../support/programs.js';
 import { createTestDir } from '../support/test-dir.js';
 

@@ -10,7 +10,7 @@ import {
   unpackRecordedFixture,
   readImportedState,
   recordedReleases,
-} from '../support/etcd3-data.js';
+} from '../support/etcd-data/etcd3-data.js';
 import { createTestDir } from '../support/test-dir.js';
 
 it.each(recordedReleases)('reads the same data that a real etcd %s served', async (release) => {

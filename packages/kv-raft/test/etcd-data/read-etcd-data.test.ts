@@ -18,8 +18,8 @@ import {
   encodeMessage,
   snapshotFile,
   v2Request,
-} from '../support/etcd-files.js';
-import type { V2Request } from '../support/etcd-files.js';
+} from '../support/etcd-data/etcd-files.js';
+import type { V2Request } from '../support/etcd-data/etcd-files.js';
 import { createTestDir } from '../support/test-dir.js';
 
 const memberId = 0xb8fc_9da1_2462_0778n;

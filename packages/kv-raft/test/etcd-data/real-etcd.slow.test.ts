@@ -18,10 +18,10 @@ import {
   readV2State,
   startWithDataDir,
   writeFixture,
-} from '../support/etcd-data.js';
-import { sendRawRequest, sendForm, get, parseV2Response } from '../support/exchange.js';
-import type { V2Node } from '../support/exchange.js';
-import { V3Client } from '../support/v3-client.js';
+} from '../support/etcd-data/etcd-data.js';
+import { sendRawRequest, sendForm, get, parseV2Response } from '../support/api/exchange.js';
+import type { V2Node } from '../support/api/exchange.js';
+import { V3Client } from '../support/api/v3-client.js';
 import { cleanEnvironment, hasEtcd, hasEtcdctl, startEtcd } from '../support/programs.js';
 
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));

@@ -21,9 +21,19 @@ import { snapshotName } from '../../src/disk/snapshot-file.js';
 import { createFromEtcd } from '../../src/etcd-data/new-member.js';
 import { isEtcdData } from '../../src/etcd-data/detect.js';
 import { readEtcdData } from '../../src/etcd-data/state.js';
-import { checksums, unpackFixture, readV2State, startWithDataDir } from '../support/etcd-data.js';
-import { EtcdLogWriter, memberChange, snapshotFile, v2Request } from '../support/etcd-files.js';
-import { sendForm, get, parseV2Response } from '../support/exchange.js';
+import {
+  checksums,
+  unpackFixture,
+  readV2State,
+  startWithDataDir,
+} from '../support/etcd-data/etcd-data.js';
+import {
+  EtcdLogWriter,
+  memberChange,
+  snapshotFile,
+  v2Request,
+} from '../support/etcd-data/etcd-files.js';
+import { sendForm, get, parseV2Response } from '../support/api/exchange.js';
 import { createTestDir } from '../support/test-dir.js';
 
 const stopOptions = { graceMs: 0 };

@@ -1,7 +1,7 @@
 // Sends the same request to two servers and reports where their responses differ.
 import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
-import type { RawRequest } from '../support/exchange.js';
+import type { RawRequest } from '../support/api/exchange.js';
 
 export type FuzzResponse = {
   readonly status: number;

@@ -3,8 +3,8 @@
 // It avoids membership changes, TTLs that would expire during the run, and the known differences:
 // ";" as a separator, TTLs beyond 64 bits, and names that differ only in invalid UTF-8.
 import type { Prng } from '@corral/kit';
-import type { RawRequest } from '../support/exchange.js';
-import { formType } from '../support/exchange.js';
+import type { RawRequest } from '../support/api/exchange.js';
+import { formType } from '../support/api/exchange.js';
 
 const methods = ['GET', 'PUT', 'POST', 'DELETE', 'HEAD'] as const;
 const rareMethods = ['PATCH', 'OPTIONS', 'TRACE', 'PROPFIND', 'PURGE', 'SEARCH'] as const;

@@ -7,7 +7,7 @@ import type { Socket } from 'node:net';
 import { poll, collectProcessMetrics, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { sharedCluster } from '../support/etcd2.js';
-import { sendForm, get } from '../support/exchange.js';
+import { sendForm, get } from '../support/api/exchange.js';
 
 const requestedClients = Number(process.env['HOSTILE_CLIENTS'] ?? 1_500);
 const descriptorLimit = (await collectProcessMetrics()).get('process_max_fds') ?? Infinity;

@@ -4,7 +4,7 @@ import { Agent, request as httpRequest } from 'node:http';
 import { connect } from 'node:net';
 import { poll, systemClock } from '@corral/kit';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { sendRawRequest } from '../support/exchange.js';
+import { sendRawRequest } from '../support/api/exchange.js';
 import { startSingleMember } from '../support/member.js';
 import type { TestMember } from '../support/member.js';
 

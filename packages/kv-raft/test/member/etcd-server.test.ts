@@ -7,8 +7,8 @@ import { NoSpaceError } from '../../src/disk/errors.js';
 import type { HostMessage } from '../../src/peer/transport.js';
 import { MemberMetrics } from '../../src/member/common/member-metrics.js';
 import { noopListener, takeSnapshot } from '../support/applier-helpers.js';
-import { makeHardState, identity, setEntry } from '../support/entries.js';
-import { MemoryStorage } from '../support/memory-storage.js';
+import { makeHardState, identity, setEntry } from '../support/disk/entries.js';
+import { MemoryStorage } from '../support/disk/memory-storage.js';
 import {
   TestCluster,
   startCluster,

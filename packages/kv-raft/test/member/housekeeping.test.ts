@@ -8,12 +8,12 @@ import { Housekeeping } from '../../src/member/housekeeping.js';
 import { clusterVersionCommand, publishCommand } from '../../src/member/state/members.js';
 import type { ProposalOutcome } from '../../src/member/common/backend.js';
 import type { Proposals } from '../../src/member/requests/proposals.js';
-import { formatLevel } from '../../src/disk/entry-level.js';
+import { formatLevel } from '../../src/disk/format-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import type { Request } from '../../src/disk/request-codec.js';
 import { noopListener } from '../support/applier-helpers.js';
 import { Counter } from '../support/counter-machine.js';
-import { memberEntry } from '../support/entries.js';
+import { memberEntry } from '../support/disk/entries.js';
 import { setCommand } from '../support/test-cluster.js';
 
 type Proposal = {

@@ -11,7 +11,7 @@ import { RaftStats } from '../../src/member/raft/raft-stats.js';
 import type { ReadOutcome } from '../../src/member/requests/read-barrier.js';
 import { noopListener } from '../support/applier-helpers.js';
 import { addCommand } from '../support/counter-machine.js';
-import { entry, makeHardState, identity, memberEntry } from '../support/entries.js';
+import { entry, makeHardState, identity, memberEntry } from '../support/disk/entries.js';
 import { setCommand } from '../support/test-cluster.js';
 
 type FixtureOptions = {

@@ -2,10 +2,10 @@
 // requests to the leader.
 import { describe, expect, it } from 'vitest';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import { formatLevel } from '../../src/disk/entry-level.js';
+import { formatLevel } from '../../src/disk/format-level.js';
 import { publishCommand } from '../../src/member/state/members.js';
 import { Counter } from '../support/counter-machine.js';
-import { entry, counterEntry, removalEntry, setEntry } from '../support/entries.js';
+import { entry, counterEntry, removalEntry, setEntry } from '../support/disk/entries.js';
 import { MemberHarness, bootstrapEntries } from '../support/member-harness.js';
 import { setCommand, runEventLoop } from '../support/test-cluster.js';
 

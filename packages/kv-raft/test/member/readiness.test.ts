@@ -1,8 +1,8 @@
 // Tests when a member reports that it is ready (`isAnnounced`), and when it stops waiting for other
 // members (`isAlone`).
 import { expect, it } from 'vitest';
-import { makeHardState } from '../support/entries.js';
-import { MemoryStorage } from '../support/memory-storage.js';
+import { makeHardState } from '../support/disk/entries.js';
+import { MemoryStorage } from '../support/disk/memory-storage.js';
 import { startCluster, waitForPublishedNames, runEventLoop } from '../support/test-cluster.js';
 
 it('is ready only while it knows a leader and has applied an entry from that leader', async () => {

@@ -1,12 +1,12 @@
 // Tests a single member whose peers are scripted: request timeouts, the effects of leader changes,
 // snapshots and disk failures, and shutdown.
 import { describe, expect, it } from 'vitest';
-import { formatLevel } from '../../src/disk/entry-level.js';
+import { formatLevel } from '../../src/disk/format-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { Applier } from '../../src/member/state/applier.js';
 import { Counter, addCommand } from '../support/counter-machine.js';
 import { noopListener, takeSnapshot } from '../support/applier-helpers.js';
-import { counterEntry, removalEntry, setEntry } from '../support/entries.js';
+import { counterEntry, removalEntry, setEntry } from '../support/disk/entries.js';
 import { MemberHarness, bootstrapEntries } from '../support/member-harness.js';
 import { startCluster, setCommand, runEventLoop } from '../support/test-cluster.js';
 

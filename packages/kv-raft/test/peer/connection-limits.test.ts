@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { poll, systemClock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { sendRawRequest } from '../support/exchange.js';
-import { dialRaw, helloBytes } from '../support/raw-peer.js';
-import type { RawConnection } from '../support/raw-peer.js';
-import { startPeer } from '../support/real-peers.js';
+import { sendRawRequest } from '../support/api/exchange.js';
+import { dialRaw, helloBytes } from '../support/peer/raw-peer.js';
+import type { RawConnection } from '../support/peer/raw-peer.js';
+import { startPeer } from '../support/peer/real-peers.js';
 
 async function sendHello(port: number, from: string): Promise<RawConnection> {
   const raw = await dialRaw(port);

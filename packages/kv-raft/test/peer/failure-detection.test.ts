@@ -5,10 +5,10 @@ import { poll, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { helloAccepted, listenRaw } from '../support/raw-peer.js';
-import type { RawListener } from '../support/raw-peer.js';
-import { startPeer } from '../support/real-peers.js';
-import type { RealPeer } from '../support/real-peers.js';
+import { helloAccepted, listenRaw } from '../support/peer/raw-peer.js';
+import type { RawListener } from '../support/peer/raw-peer.js';
+import { startPeer } from '../support/peer/real-peers.js';
+import type { RealPeer } from '../support/peer/real-peers.js';
 
 /** Starts member a, and a raw listener that it dials as member b. */
 async function startDialing(

@@ -12,8 +12,8 @@ import {
   helloAcceptedWithClock,
   helloBytes,
   listenRaw,
-} from '../support/raw-peer.js';
-import { startPeer } from '../support/real-peers.js';
+} from '../support/peer/raw-peer.js';
+import { startPeer } from '../support/peer/real-peers.js';
 
 describe('an incoming handshake', () => {
   it('is accepted if the cluster, recipient and protocol match', async () => {

@@ -2,8 +2,8 @@
 // heartbeats.
 import { expect, it } from 'vitest';
 import { frameType } from '../../src/peer/codec.js';
-import { dialRaw, frame, helloBytes } from '../support/raw-peer.js';
-import { startPeer } from '../support/real-peers.js';
+import { dialRaw, frame, helloBytes } from '../support/peer/raw-peer.js';
+import { startPeer } from '../support/peer/real-peers.js';
 import { startCluster, tickMs, runEventLoop } from '../support/test-cluster.js';
 
 it('reports progress on a large message before it has fully arrived', async () => {

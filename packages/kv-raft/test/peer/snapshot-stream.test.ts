@@ -4,9 +4,9 @@ import { EventEmitter } from 'node:events';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { frameType } from '../../src/peer/codec.js';
-import { dialRaw, frame, helloBytes, listenRaw } from '../support/raw-peer.js';
-import { connectPeers, startPeer } from '../support/real-peers.js';
-import type { RealPeer } from '../support/real-peers.js';
+import { dialRaw, frame, helloBytes, listenRaw } from '../support/peer/raw-peer.js';
+import { connectPeers, startPeer } from '../support/peer/real-peers.js';
+import type { RealPeer } from '../support/peer/real-peers.js';
 
 const meta = { index: 40, term: 2, voters: ['a', 'b'] };
 const message = { kind: 'snapshot', from: 'a', to: 'b', term: 3, meta } as const;

@@ -2,9 +2,9 @@
 import type { Message, NodeId } from '@corral/raft';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { HostMessage, Transport } from '../../src/peer/transport.js';
-import { entries } from '../support/entries.js';
-import type { MemorySnapshots } from '../support/memory-snapshots.js';
-import type { RecordingEvents } from '../support/recording-events.js';
+import { entries } from '../support/disk/entries.js';
+import type { MemorySnapshots } from '../support/disk/memory-snapshots.js';
+import type { RecordingEvents } from '../support/peer/recording-events.js';
 
 export type ContractPeer = {
   readonly transport: Transport;

@@ -1,8 +1,8 @@
 import { describeTransport } from './transport.contract.js';
-import { MemoryNetwork } from '../support/memory-network.js';
-import { MemorySnapshots } from '../support/memory-snapshots.js';
-import { connectPeers, startPeer } from '../support/real-peers.js';
-import { RecordingEvents } from '../support/recording-events.js';
+import { MemoryNetwork } from '../support/peer/memory-network.js';
+import { MemorySnapshots } from '../support/disk/memory-snapshots.js';
+import { connectPeers, startPeer } from '../support/peer/real-peers.js';
+import { RecordingEvents } from '../support/peer/recording-events.js';
 
 describeTransport('sockets', async (ids) => {
   const peers = await Promise.all(ids.map((id) => startPeer(id)));

@@ -7,7 +7,7 @@ import { silentLogger, systemClock } from '@corral/kit';
 import { runBackup } from '../../src/backup/backup-command.js';
 import { acquirePidLock, openMember } from '../../src/disk/data-dir.js';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
-import { sendForm, get, listMembers, parseV2Response } from '../support/exchange.js';
+import { sendForm, get, listMembers, parseV2Response } from '../support/api/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { corralEtcdctl, run } from '../support/programs.js';
 import type { RunResult } from '../support/programs.js';

@@ -3,9 +3,9 @@ import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
-import { unpackFixture, readV2State } from '../support/etcd-data.js';
-import { sendRawRequest, listMembers } from '../support/exchange.js';
-import { EtcdLogWriter, memberChange } from '../support/etcd-files.js';
+import { unpackFixture, readV2State } from '../support/etcd-data/etcd-data.js';
+import { sendRawRequest, listMembers } from '../support/api/exchange.js';
+import { EtcdLogWriter, memberChange } from '../support/etcd-data/etcd-files.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { corralEtcdctl, run } from '../support/programs.js';
 

@@ -6,10 +6,10 @@ import { freePorts } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
-import { sendRawRequest, get } from '../support/exchange.js';
+import { sendRawRequest, get } from '../support/api/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
 import { createTestDir } from '../support/test-dir.js';
-import { V3Client } from '../support/v3-client.js';
+import { V3Client } from '../support/api/v3-client.js';
 
 const program = join(import.meta.dirname, '../../bin/etcd.js');
 const spawnEtcd = (...args: readonly string[]): Etcd2 => spawnEtcd2(args, {}, program);

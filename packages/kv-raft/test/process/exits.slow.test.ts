@@ -13,7 +13,7 @@ import {
   get,
   listMembers,
   parseV2Response,
-} from '../support/exchange.js';
+} from '../support/api/exchange.js';
 import { waitForStartup, singleMemberArgs, temporaryDirectory } from '../support/member.js';
 
 describe('etcd2 startup errors', () => {

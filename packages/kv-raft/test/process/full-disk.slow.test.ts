@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
-import { sendForm, get, parseV2Response } from '../support/exchange.js';
+import { sendForm, get, parseV2Response } from '../support/api/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { loopbackPrefix } from '../support/loopback.js';
 import { cleanEnvironment, stopChild } from '../support/programs.js';

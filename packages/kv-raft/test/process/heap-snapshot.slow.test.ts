@@ -2,7 +2,7 @@
 // heap, and the test runner's is large.
 import { expect, it } from 'vitest';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
-import { get } from '../support/exchange.js';
+import { get } from '../support/api/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 
 it('serves a heap snapshot at /debug/pprof/heap', async () => {

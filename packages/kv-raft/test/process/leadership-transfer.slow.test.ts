@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { EtcdClient } from '@corral/etcd-client';
 import { poll, systemClock } from '@corral/kit';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
-import { get } from '../support/exchange.js';
+import { get } from '../support/api/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
 
 describe('SIGTERM to the leader', () => {

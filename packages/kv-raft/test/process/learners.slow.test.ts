@@ -5,11 +5,11 @@ import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { MemberConfig } from '../support/etcd2.js';
-import { get } from '../support/exchange.js';
+import { get } from '../support/api/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, stopChild, hasEtcd } from '../support/programs.js';
-import { V3Client } from '../support/v3-client.js';
-import type { CallFailure } from '../support/v3-client.js';
+import { V3Client } from '../support/api/v3-client.js';
+import type { CallFailure } from '../support/api/v3-client.js';
 
 type StartServer = (args: readonly string[]) => void;
 

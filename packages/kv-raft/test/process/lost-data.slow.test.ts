@@ -5,7 +5,7 @@ import { poll, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
-import { sendForm, get } from '../support/exchange.js';
+import { sendForm, get } from '../support/api/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
 
 const pollOptions = { clock: systemClock, timeoutMs: 30_000 };

@@ -7,10 +7,10 @@ import { createMember } from '../../src/disk/data-dir.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { addCommand } from '../support/counter-machine.js';
-import { makeHardState, memberEntry } from '../support/entries.js';
+import { makeHardState, memberEntry } from '../support/disk/entries.js';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { MemberConfig, Etcd2 } from '../support/etcd2.js';
-import { dataDirOptions } from '../support/storage-helpers.js';
+import { dataDirOptions } from '../support/disk/storage-helpers.js';
 import { createTestDir } from '../support/test-dir.js';
 
 const releaseArchive = join(

@@ -6,9 +6,9 @@ import { freePorts } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { disposeAll, createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { MemberConfig, Etcd2 } from '../support/etcd2.js';
-import { get } from '../support/exchange.js';
+import { get } from '../support/api/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
-import { V3Client } from '../support/v3-client.js';
+import { V3Client } from '../support/api/v3-client.js';
 
 const program = join(import.meta.dirname, '../../bin/etcd.js');
 const readyMessage = 'ready to serve client requests';

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { MemberConfig, Etcd2 } from '../support/etcd2.js';
-import { get, parseV2Response } from '../support/exchange.js';
+import { get, parseV2Response } from '../support/api/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, stopChild, hasEtcdctl } from '../support/programs.js';
 

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 import { createMemberConfigs, sharedCluster, spawnEtcd2 } from '../support/etcd2.js';
-import { sendForm, get, parseV2Response } from '../support/exchange.js';
+import { sendForm, get, parseV2Response } from '../support/api/exchange.js';
 import { cleanEnvironment, stopChild, hasEtcd, hasEtcdctl, run } from '../support/programs.js';
 import type { RunResult } from '../support/programs.js';
 

@@ -17,16 +17,16 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runBackup } from '../../src/backup/backup-command.js';
 import { exportForEtcd } from '../../src/etcd-data/export-to-etcd.js';
 import { runRestore } from '../../src/etcd-data/restore-command.js';
-import { writeV2Data, readV2State, startWithDataDir } from '../support/etcd-data.js';
-import type { V2State } from '../support/etcd-data.js';
+import { writeV2Data, readV2State, startWithDataDir } from '../support/etcd-data/etcd-data.js';
+import type { V2State } from '../support/etcd-data/etcd-data.js';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { MemberConfig } from '../support/etcd2.js';
-import { sendRawRequest, sendForm, get, parseV2Response } from '../support/exchange.js';
-import type { V2Node } from '../support/exchange.js';
+import { sendRawRequest, sendForm, get, parseV2Response } from '../support/api/exchange.js';
+import type { V2Node } from '../support/api/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { hasEtcd, hasEtcdctl, corralEtcdctl, run, startEtcd } from '../support/programs.js';
 import type { RunResult } from '../support/programs.js';
-import { V3Client } from '../support/v3-client.js';
+import { V3Client } from '../support/api/v3-client.js';
 
 function etcdctlSnapshot(...args: string[]): Promise<RunResult> {
   return run(corralEtcdctl, ['snapshot', ...args], { ETCDCTL_API: '3' });

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { once } from 'node:events';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { sendRawRequest, formType, get } from '../support/exchange.js';
+import { sendRawRequest, formType, get } from '../support/api/exchange.js';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
 import { canSpawnEtcd2 } from '../support/process-cluster.js';

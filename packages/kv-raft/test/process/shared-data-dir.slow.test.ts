@@ -8,7 +8,7 @@ import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { disposeAll, etcd2Bin, createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { MemberConfig, Etcd2 } from '../support/etcd2.js';
-import { sendForm, get, parseV2Response } from '../support/exchange.js';
+import { sendForm, get, parseV2Response } from '../support/api/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, stopChild } from '../support/programs.js';
 

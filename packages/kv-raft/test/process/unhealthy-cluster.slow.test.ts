@@ -7,10 +7,10 @@ import { poll, systemClock } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { MemberConfig } from '../support/etcd2.js';
-import { sendRawRequest, listMembers } from '../support/exchange.js';
+import { sendRawRequest, listMembers } from '../support/api/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, stopChild, hasEtcd } from '../support/programs.js';
-import { V3Client } from '../support/v3-client.js';
+import { V3Client } from '../support/api/v3-client.js';
 
 const corralEtcd = join(import.meta.dirname, '../../bin/etcd.js');
 /** How long a member stays paused. It is longer than the election timeout. */

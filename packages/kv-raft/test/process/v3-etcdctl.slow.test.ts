@@ -6,9 +6,9 @@ import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { sharedCluster } from '../support/etcd2.js';
 import type { MemberConfig } from '../support/etcd2.js';
-import { get } from '../support/exchange.js';
+import { get } from '../support/api/exchange.js';
 import { cleanEnvironment, hasEtcdctl } from '../support/programs.js';
-import { V3Client } from '../support/v3-client.js';
+import { V3Client } from '../support/api/v3-client.js';
 
 const run = promisify(execFile);
 

@@ -5,8 +5,8 @@
 // previous one.
 // $ida and $peera stand for the ID and peer URL of "a", and $new for the ID of the member that was
 // added last.
-import { sendRawRequest, get, listMembers } from '../support/exchange.js';
-import type { RawResponse, ListedMember } from '../support/exchange.js';
+import { sendRawRequest, get, listMembers } from '../support/api/exchange.js';
+import type { RawResponse, ListedMember } from '../support/api/exchange.js';
 import { formatShape } from './masks.js';
 import type { Sequence } from './sequence.js';
 

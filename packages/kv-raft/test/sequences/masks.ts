@@ -1,6 +1,6 @@
 // Normalizes responses for recording. Values that vary between runs are masked, indexes are
 // relative to the start of the sequence, and common headers are reduced to one word each.
-import type { RawResponse } from '../support/exchange.js';
+import type { RawResponse } from '../support/api/exchange.js';
 
 /** The run-specific values that are masked. */
 export type Scope = {

@@ -8,8 +8,8 @@ import {
   get,
   openRawRequest,
   parseV2Response,
-} from '../support/exchange.js';
-import type { RawResponse, RawRequest } from '../support/exchange.js';
+} from '../support/api/exchange.js';
+import type { RawResponse, RawRequest } from '../support/api/exchange.js';
 import { formatBody, formatHead, formatShape } from './masks.js';
 import type { Scope } from './masks.js';
 import { differsFromEtcd } from './sequence.js';

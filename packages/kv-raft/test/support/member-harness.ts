@@ -7,8 +7,8 @@ import type { Entry, Message, NodeId } from '@corral/raft';
 import type { EtcdServer } from '../../src/member/etcd-server.js';
 import type { EtcdServerOptions } from '../../src/member/etcd-server-options.js';
 import type { HostMessage, PeerAddress, Transport } from '../../src/peer/transport.js';
-import { makeHardState, memberEntry } from './entries.js';
-import { MemoryStorage } from './memory-storage.js';
+import { makeHardState, memberEntry } from './disk/entries.js';
+import { MemoryStorage } from './disk/memory-storage.js';
 import { TestCluster, runEventLoop } from './test-cluster.js';
 
 /** A Raft core that records what it is told about peer connections and snapshots. */

@@ -11,7 +11,7 @@ import { etcd2 } from '../../src/config/flags.js';
 import { startMember } from '../../src/server.js';
 import type { RunningMember } from '../../src/server.js';
 import type { StartOptions } from '../../src/bootstrap/start-options.js';
-import { sendRawRequest } from './exchange.js';
+import { sendRawRequest } from './api/exchange.js';
 
 export type TestMember = AsyncDisposable & {
   readonly url: string;

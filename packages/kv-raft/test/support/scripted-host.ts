@@ -5,8 +5,8 @@ import { ManualClock } from '@corral/kit/testing';
 import type { Entry, Message, Ready, Role, SnapshotMeta } from '@corral/raft';
 import { RaftHost } from '../../src/member/raft/raft-host.js';
 import type { HostListener, HostRaftNode, HostApplier } from '../../src/member/raft/raft-host.js';
-import { entry, makeHardState, identity } from './entries.js';
-import { MemoryStorage } from './memory-storage.js';
+import { entry, makeHardState, identity } from './disk/entries.js';
+import { MemoryStorage } from './disk/memory-storage.js';
 import { makeReady } from './ready.js';
 import { runEventLoop } from './test-cluster.js';
 

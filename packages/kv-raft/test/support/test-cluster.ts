@@ -10,9 +10,9 @@ import type { WriteOutcome } from '../../src/member/common/backend.js';
 import { EtcdServer } from '../../src/member/etcd-server.js';
 import type { EtcdServerOptions } from '../../src/member/etcd-server-options.js';
 import type { StateMachine } from '../../src/member/state/machine.js';
-import { memberEntry } from './entries.js';
-import { MemoryNetwork } from './memory-network.js';
-import { MemoryStorage } from './memory-storage.js';
+import { memberEntry } from './disk/entries.js';
+import { MemoryNetwork } from './peer/memory-network.js';
+import { MemoryStorage } from './disk/memory-storage.js';
 
 export type TestMember = {
   readonly id: NodeId;

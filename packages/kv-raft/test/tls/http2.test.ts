@@ -6,9 +6,9 @@ import type { ClientHttp2Session } from 'node:http2';
 import { buffer } from 'node:stream/consumers';
 import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { get } from '../support/exchange.js';
+import { get } from '../support/api/exchange.js';
 import { startSingleMember, temporaryDirectory } from '../support/member.js';
-import { CallFailure, V3Client } from '../support/v3-client.js';
+import { CallFailure, V3Client } from '../support/api/v3-client.js';
 
 it.runIf(hasOpenssl)(
   'authenticates gRPC calls by client certificate, but not JSON calls',

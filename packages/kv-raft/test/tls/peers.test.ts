@@ -5,7 +5,7 @@ import { TlsFiles, poll, systemClock } from '@corral/kit';
 import { RecordingLog, createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import type { TestAuthority, CertFiles } from '@corral/kit/testing';
 import { temporaryDirectory } from '../support/member.js';
-import { connectPeers, startPeer } from '../support/real-peers.js';
+import { connectPeers, startPeer } from '../support/peer/real-peers.js';
 import { describeTransport } from '../peer/transport.contract.js';
 
 const directory = await temporaryDirectory();

@@ -78,7 +78,7 @@ export const reads: readonly Mutant[] = [
     name: 'own-commit-index',
     rule: 'R20',
     does: "as follower, serves reads from its own commit index instead of the leader's",
-    file: 'kv-raft/src/member/requests/leader-reads.ts',
+    file: 'kv-raft/src/member/requests/read-index-router.ts',
     from: 'else reads.confirm(round, index);',
     to: 'else reads.confirm(round, this.#options.core.commit);',
     judge: 'tests',

@@ -1,5 +1,5 @@
 // Lists all readable versions, for export to another storage format.
-import { VersionWalker } from './content-walk.js';
+import { VersionWalker } from './version-walker.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { StepBudget } from '../keyspace/incremental.js';
 import type { Incremental } from '../keyspace/incremental.js';

@@ -1,7 +1,7 @@
 // Utilities shared by all Raft simulations, regardless of the host.
 export { RaftChecker } from './raft-checker.js';
 export type { DurableLog, MemberView } from './raft-checker.js';
-export { CheckResults, Violation } from './verdicts.js';
+export { CheckResults, Violation } from './check-results.js';
 export { extendLogHash, mixHash } from './hash.js';
 export { EventHeap } from './event-heap.js';
 export type { TimedEvent } from './event-heap.js';
@@ -26,4 +26,4 @@ export type {
 export {
   /** @deprecated Use `CheckResults`. */
   CheckResults as Verdicts,
-} from './verdicts.js';
+} from './check-results.js';

@@ -6,7 +6,7 @@ import type { RaftNode } from '../node.js';
 import type { Ready } from '../ready.js';
 import { extendLogHash } from './hash.js';
 import { MembershipTracker, formatMembers } from './membership-tracker.js';
-import type { CheckResults } from './verdicts.js';
+import type { CheckResults } from './check-results.js';
 
 /** What a member's disk is known to contain. The member's messages are checked against it. */
 export type DurableLog = {

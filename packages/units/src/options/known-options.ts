@@ -12,7 +12,7 @@ import {
   ignorableOptions,
   unsupportedOptions,
 } from './option-names.js';
-import { isDependencyOption } from './relations.js';
+import { isDependencyOption } from './dependencies.js';
 
 export type Sections = Readonly<Record<string, ReadonlySet<string>>>;
 

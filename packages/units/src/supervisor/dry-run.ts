@@ -6,8 +6,8 @@ import { planBoot } from './boot.js';
 import type { BootOptions, UnitCommand } from './boot.js';
 import { inspectNodeUnit, planStart } from './start-plan.js';
 import type { NodeUnitSource } from './start-plan.js';
-import { decideStart } from './start-verdict.js';
-import type { StartDecision } from './start-verdict.js';
+import { decideStart } from './start-decision.js';
+import type { StartDecision } from './start-decision.js';
 
 export type DryRunUnit = {
   readonly name: string;

@@ -1,6 +1,6 @@
 // Orders a set of units by After= and Before=, dropping the edges that would close a cycle. It has
 // no side effects. (systemd.unit(5))
-import type { UnitDependencies } from '../options/relations.js';
+import type { UnitDependencies } from '../options/dependencies.js';
 
 /** The ordering options of one unit. */
 export type OrderingOptions = Pick<UnitDependencies, 'After' | 'Before'>;

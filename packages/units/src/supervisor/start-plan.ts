@@ -3,8 +3,8 @@
 import { listLinkedUnits, loadUnit, resolveAlias } from '../files/load.js';
 import type { Unit } from '../files/unit-file.js';
 import type { JobResult } from '../manager/unit-manager.js';
-import { noDependencies, readDependencies } from '../options/relations.js';
-import type { UnitDependencies } from '../options/relations.js';
+import { noDependencies, readDependencies } from '../options/dependencies.js';
+import type { UnitDependencies } from '../options/dependencies.js';
 import type { HostMapping } from '../services/command-builder.js';
 import { getLoadInfo, inspectUnit } from './inspect.js';
 import type { UnitLoadInfo, InspectContext, UnitInspection, StartableUnit } from './inspect.js';

@@ -7,7 +7,7 @@ import { PassiveUnit } from '../kinds/passive-unit.js';
 import type { PassiveUnitConfig, TriggeredUnit, TriggerWatcher } from '../kinds/passive-unit.js';
 import type { RunningUnit } from '../kinds/running-unit.js';
 import type { JobResult } from '../manager/unit-manager.js';
-import type { UnitDependencies } from '../options/relations.js';
+import type { UnitDependencies } from '../options/dependencies.js';
 import { allExecLines } from '../options/service.js';
 import type { Service } from '../options/service.js';
 import { hostProcessManager } from '../processes/processes.js';
@@ -21,7 +21,7 @@ import type { StartableUnit } from './inspect.js';
 import type { Job, JobQueue, JobRequest } from './job-queue.js';
 import { computeSequentialOrdering } from './ordering.js';
 import { inspectNodeUnit, planStart } from './start-plan.js';
-import { decideStart } from './start-verdict.js';
+import { decideStart } from './start-decision.js';
 import type { UnitTable } from './unit-table.js';
 
 export type Jobs = ReadonlyMap<string, Job>;

@@ -8,7 +8,7 @@ import { enableUnit } from '../files/enable.js';
 import { findUnitFiles, resolveAlias } from '../files/load.js';
 import { parseBoolean } from '../files/unit-file.js';
 import type { JobResult, UnitManager } from '../manager/unit-manager.js';
-import type { UnitDependencies } from '../options/relations.js';
+import type { UnitDependencies } from '../options/dependencies.js';
 import type { UnitState } from '../services/service-state.js';
 import { planBoot } from './boot.js';
 import type { BootOptions, UnitCommand } from './boot.js';

@@ -4,7 +4,7 @@ import type { Clock } from '@corral/kit';
 import type { UnitRunHistory } from '../kinds/passive-unit.js';
 import type { RunningUnit } from '../kinds/running-unit.js';
 import type { JobResult } from '../manager/unit-manager.js';
-import type { DependencyOption, UnitDependencies } from '../options/relations.js';
+import type { DependencyOption, UnitDependencies } from '../options/dependencies.js';
 import type { InheritedSocket } from '../services/command-builder.js';
 import { StartRateLimiter } from '../services/restart-policy.js';
 import type { UnitState } from '../services/service-state.js';

@@ -4,7 +4,7 @@ import type { DualApiAccounts } from '../../both-apis/dual-api-accounts.js';
 import type { CallOptions } from '../../sender.js';
 import type { Etcd3Caller } from '../../v3/caller.js';
 import type { Endpoint } from './connection-settings.js';
-import type { Printer } from './display.js';
+import type { Printer } from './printer.js';
 import type { Flags } from './flags.js';
 import type { Io } from '../../command-line/io.js';
 

@@ -1,7 +1,7 @@
 // The `downgrade` commands, which validate, enable or cancel a downgrade to an older version.
 import { rpcs } from '@corral/etcd3';
 import type { CommandContext } from '../cli/context.js';
-import { messageRenderers } from '../cli/display.js';
+import { messageRenderers } from '../cli/printer.js';
 import { badArguments } from '../cli/exit-error.js';
 
 const actions = { validate: 0, enable: 1, cancel: 2 };

@@ -8,7 +8,7 @@ import type { Endpoint } from '../cli/connection-settings.js';
 import { errorText } from '../../command-line/error-text.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { CommandContext } from '../cli/context.js';
-import { fieldLine, headerFields, messageRenderers, tableRenderers } from '../cli/display.js';
+import { fieldLine, headerFields, messageRenderers, tableRenderers } from '../cli/printer.js';
 import { parseMemberId, requireSingleArg } from '../cli/flags.js';
 import { goJson, goJsonString } from '../go-format/go-json.js';
 import { formatGoDuration, formatSize } from '../go-format/go-text.js';

@@ -6,8 +6,8 @@ import type { RequestOf, ResponseOf } from '../../v3/caller.js';
 import { toByteString } from '../../command-line/bytes.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { CommandContext } from '../cli/context.js';
-import type { Renderers, Printer } from '../cli/display.js';
-import { fieldLine, headerFields, messageRenderers, keyValueFields } from '../cli/display.js';
+import type { Renderers, Printer } from '../cli/printer.js';
+import { fieldLine, headerFields, messageRenderers, keyValueFields } from '../cli/printer.js';
 import { parseDecimal, parseLeaseId, requireSingleArg } from '../cli/flags.js';
 import type { Flags } from '../cli/flags.js';
 

@@ -5,8 +5,8 @@ import { responseHeader } from '@corral/etcd3';
 import { errorText } from '../../command-line/error-text.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { CommandContext } from '../cli/context.js';
-import type { Renderers } from '../cli/display.js';
-import { fieldLine, headerFields, messageRenderers } from '../cli/display.js';
+import type { Renderers } from '../cli/printer.js';
+import { fieldLine, headerFields, messageRenderers } from '../cli/printer.js';
 import { parseDecimal, parseLeaseId, requireSingleArg } from '../cli/flags.js';
 import { goJsonFields } from '../go-format/go-json.js';
 

@@ -4,7 +4,7 @@ import type { Member, ResponseHeader } from '@corral/etcd3';
 import { toByteString } from '../../command-line/bytes.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { CommandContext } from '../cli/context.js';
-import { fieldLine, headerFields, messageRenderers, tableRenderers } from '../cli/display.js';
+import { fieldLine, headerFields, messageRenderers, tableRenderers } from '../cli/printer.js';
 import { parseMemberId, requireSingleArg } from '../cli/flags.js';
 import { quote } from '../go-format/go-text.js';
 

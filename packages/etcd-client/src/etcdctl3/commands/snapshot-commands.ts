@@ -11,7 +11,7 @@ import { errorText } from '../../command-line/error-text.js';
 import { ExitError } from '../cli/exit-error.js';
 import { requireSingleArg } from '../cli/flags.js';
 import type { CommandContext } from '../cli/context.js';
-import { fieldLine, tableRenderers } from '../cli/display.js';
+import { fieldLine, tableRenderers } from '../cli/printer.js';
 import { formatSize } from '../go-format/go-text.js';
 
 const accessFailures = [

@@ -9,8 +9,8 @@ import { inputBytesMax } from '../../command-line/io.js';
 import { commandFlags } from '../cli/command-table.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { CommandContext } from '../cli/context.js';
-import type { Renderers, Printer } from '../cli/display.js';
-import { fieldLine, headerFields, messageRenderers } from '../cli/display.js';
+import type { Renderers, Printer } from '../cli/printer.js';
+import { fieldLine, headerFields, messageRenderers } from '../cli/printer.js';
 import { parseDecimal, parseLeaseId, parseArgs, splitLine } from '../cli/flags.js';
 import { quote, unquote } from '../go-format/go-text.js';
 import {

@@ -11,7 +11,7 @@ import { endOfPrefix } from '../../v3/bytes.js';
 import { toByteString, fromByteString } from '../../command-line/bytes.js';
 import { badArguments } from '../cli/exit-error.js';
 import type { CommandContext } from '../cli/context.js';
-import { fieldLine, headerFields, messageRenderers } from '../cli/display.js';
+import { fieldLine, headerFields, messageRenderers } from '../cli/printer.js';
 import { requireArgCount, requireSingleArg } from '../cli/flags.js';
 import type { Flags } from '../cli/flags.js';
 import { quote } from '../go-format/go-text.js';

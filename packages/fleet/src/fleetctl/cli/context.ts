@@ -2,7 +2,7 @@
 import type { Readable, Writable } from 'node:stream';
 import type { Clock } from '@corral/kit';
 import type { Flags } from './command-line.js';
-import type { FleetDriver } from '../drivers/fleet.js';
+import type { FleetDriver } from '../drivers/driver.js';
 
 export type BackgroundProcess = {
   /** Rejects if the program cannot be started. */

@@ -1,7 +1,7 @@
 // The `cat` and `explain` commands, which print a unit's stored contents and the reason for its
 // placement.
 import type { CommandContext } from '../cli/context.js';
-import { MachineNameResolver } from './machine-names.js';
+import { MachineNameResolver } from './machine-name-resolver.js';
 import { toUnitName } from './unit-args.js';
 
 export async function run(context: CommandContext): Promise<number> {

@@ -4,7 +4,7 @@ import type { UnitState } from '../../model/snapshot.js';
 import { isGlobal } from '../../model/views.js';
 import type { MachineView, UnitView } from '../../model/views.js';
 import type { CommandContext } from '../cli/context.js';
-import { MachineNameResolver, shortId } from './machine-names.js';
+import { MachineNameResolver, shortId } from './machine-name-resolver.js';
 
 type Columns<T> = Readonly<Record<string, (item: T) => string | Promise<string>>>;
 

@@ -3,9 +3,9 @@
 import { isGlobal } from '../../model/views.js';
 import type { UnitView } from '../../model/views.js';
 import type { CommandContext } from '../cli/context.js';
-import type { ReportRequest } from '../drivers/fleet.js';
+import type { ReportRequest } from '../drivers/driver.js';
 import { runningStates } from './unit-checkers.js';
-import { MachineNameResolver } from './machine-names.js';
+import { MachineNameResolver } from './machine-name-resolver.js';
 import { shellQuote, runSsh } from '../connection/ssh-program.js';
 import { toUnitName } from './unit-args.js';
 

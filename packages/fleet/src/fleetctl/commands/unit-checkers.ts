@@ -4,7 +4,7 @@ import type { Clock } from '@corral/kit';
 import type { UnitState } from '../../model/snapshot.js';
 import type { UnitView } from '../../model/views.js';
 import type { CommandContext } from '../cli/context.js';
-import { MachineNameResolver } from './machine-names.js';
+import { MachineNameResolver } from './machine-name-resolver.js';
 import { doneResult } from './wait-for-units.js';
 import type { UnitChecker, UnitObservation, CheckResult } from './wait-for-units.js';
 

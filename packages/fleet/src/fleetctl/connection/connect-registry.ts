@@ -5,7 +5,7 @@ import type { ClientTls } from '@corral/kit';
 import { Registry } from '../../registry/registry.js';
 import type { Flags } from '../cli/command-line.js';
 import type { Io } from '../cli/context.js';
-import type { FleetDriver } from '../drivers/fleet.js';
+import type { FleetDriver } from '../drivers/driver.js';
 import { RegistryDriver } from '../drivers/registry-driver.js';
 
 export function connectRegistry(flags: Flags, io: Io, tls: Partial<ClientTls>): FleetDriver {

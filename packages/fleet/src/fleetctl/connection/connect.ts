@@ -3,11 +3,11 @@
 import { createDialMap, dialVariable, readClientTls } from '@corral/kit';
 import type { ClientTls } from '@corral/kit';
 import { ApiDriver } from '../drivers/api-driver.js';
-import { FleetApiClient } from '../../api/requests.js';
-import type { ApiAddress } from '../../api/requests.js';
+import { FleetApiClient } from '../../api/api-client.js';
+import type { ApiAddress } from '../../api/api-client.js';
 import type { Flags } from '../cli/command-line.js';
 import type { Io } from '../cli/context.js';
-import type { FleetDriver } from '../drivers/fleet.js';
+import type { FleetDriver } from '../drivers/driver.js';
 import type { Tunnel } from './tunnel.js';
 
 /** Connects with the driver that the flags select. Rejects with an explanation if the endpoint is invalid. */

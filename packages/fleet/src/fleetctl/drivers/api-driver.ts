@@ -13,8 +13,8 @@ import { FleetError } from '../../model/errors.js';
 import type { NewUnit } from '../../registry/registry.js';
 import type { StartRequest, TargetState, UnitState } from '../../model/snapshot.js';
 import type { MachineView, UnitView } from '../../model/views.js';
-import type { BufferedResponse, FleetApiClient } from '../../api/requests.js';
-import type { FleetDriver, ReportRequest } from './fleet.js';
+import type { BufferedResponse, FleetApiClient } from '../../api/api-client.js';
+import type { FleetDriver, ReportRequest } from './driver.js';
 
 export type ApiDriverEvents = {
   /** Called once, for the first response with stale data. `age` is in seconds. */

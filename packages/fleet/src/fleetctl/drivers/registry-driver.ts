@@ -6,7 +6,7 @@ import type { NewUnit, Registry } from '../../registry/registry.js';
 import type { StartRequest, TargetState, UnitState } from '../../model/snapshot.js';
 import { allStates, unitView, unitViews } from '../../model/views.js';
 import type { MachineView, UnitView } from '../../model/views.js';
-import type { FleetDriver } from './fleet.js';
+import type { FleetDriver } from './driver.js';
 
 export class RegistryDriver implements FleetDriver {
   readonly #registry: Registry;

@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers';
 import { ClientError } from '@corral/etcd-client';
 import { createTestAuthority, hasOpenssl, connectionRefusedUrl } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { FleetApiClient } from '../../../src/api/requests.js';
+import { FleetApiClient } from '../../../src/api/api-client.js';
 import { FleetctlFixture } from '../../support/fleetctl-fixture.js';
 import { fleetctl } from '../../support/fleetctl.js';
 import { useStore } from '../../support/store.js';

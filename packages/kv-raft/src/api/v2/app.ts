@@ -4,14 +4,14 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import { errorMessage, pathForLog } from '@corral/kit';
 import type { Clock, Logger, FastPathRequest } from '@corral/kit';
 import { AuthManager } from './auth/auth-changes.js';
-import { Authorizer, combineRootAuthorizers } from '../../auth/gate.js';
+import { Authorizer, combineRootAuthorizers } from '../../auth/authorizer.js';
 import { BcryptHasher } from '../../auth/hasher.js';
 import type { PasswordHasher } from '../../auth/hasher.js';
 import { PasswordVerifier } from '../../auth/passwords.js';
 import type { Backend } from '../../member/common/backend.js';
 import type { MemberMetrics } from '../../member/common/member-metrics.js';
 import { handleAuth } from './auth/auth-routes.js';
-import { RequestLinter } from './keys/suspicious-requests.js';
+import { RequestLinter } from './keys/request-linter.js';
 import { unescape } from './encoding/form.js';
 import { HttpMetrics } from './http/http-metrics.js';
 import type { FastPathHandler } from './http/fast-path.js';

@@ -7,7 +7,7 @@ import type { Admission } from './calls/admission.js';
 import type { CallTable, StreamCall, UnaryCall } from './calls/calls.js';
 import { whenDone } from './machine/scheduler.js';
 import type { EncodedMessage, MessageEncoder } from './message-encoder.js';
-import { SendQueue } from './outbox.js';
+import { SendQueue } from './send-queue.js';
 
 type AnyRpc = Rpc<object, object>;
 // These types erase the message types. At run time, each call gets the request type that `rpcs`

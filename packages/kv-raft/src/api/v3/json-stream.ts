@@ -5,7 +5,7 @@ import type { Failure, MessageType } from '@corral/etcd3';
 import type { StreamClient } from './calls/calls.js';
 import { writeOkHead, sendStreamFailure } from './json-body-writer.js';
 import type { JsonBodyWriter } from './json-body-writer.js';
-import { SendQueue } from './outbox.js';
+import { SendQueue } from './send-queue.js';
 
 export class JsonStream implements StreamClient<object> {
   readonly #response: ServerResponse;

@@ -2,7 +2,7 @@
 // certificate.
 import type { AuthStore } from '@corral/mvcc';
 import { parseBasicAuth } from '../../auth/basic.js';
-import type { AuthDecision, RootAuthorizer, RequestOrigin } from '../../auth/gate.js';
+import type { AuthDecision, RootAuthorizer, RequestOrigin } from '../../auth/authorizer.js';
 import type { PasswordVerifier } from '../../auth/passwords.js';
 
 export class V3RootGate implements RootAuthorizer {

@@ -9,7 +9,7 @@ import type { Logger } from '@corral/kit';
 import type { Entry, NodeId } from '@corral/raft';
 import type { Applier } from '../state/applier.js';
 import type { Member } from '../common/backend.js';
-import { requiredLevelForEntries, formatLevel, v3Requirement } from '../../disk/entry-level.js';
+import { requiredLevelForEntries, formatLevel, v3Requirement } from '../../disk/format-level.js';
 
 export type FeatureGateOptions = {
   readonly self: NodeId;

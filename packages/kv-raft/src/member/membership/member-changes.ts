@@ -7,7 +7,7 @@
 // mistyped address, cannot block the cluster.
 import type { Clock, Logger } from '@corral/kit';
 import type { MembershipChange, NodeId, RaftNode } from '@corral/raft';
-import { formatLevel } from '../../disk/entry-level.js';
+import { formatLevel } from '../../disk/format-level.js';
 import type { Member, MemberOutcome, MemberRejection, RequestFailure } from '../common/backend.js';
 import {
   validateChange,

@@ -3,9 +3,9 @@
 import type { Clock } from '@corral/kit';
 import type { NodeId, RaftConfig, RaftNode } from '@corral/raft';
 import type { RequestFailure } from '../common/backend.js';
-import type { EtcdReadQueue } from './etcd-reads.js';
+import type { EtcdReadQueue } from './etcd-read-queue.js';
 import { tcpKeepAliveTimeoutMs } from '../membership/connection-uptime.js';
-import type { LeaderTracker } from '../raft/leadership.js';
+import type { LeaderTracker } from '../raft/leader-tracker.js';
 import type { MemberChanges } from '../membership/member-changes.js';
 import type { Proposals, PendingProposal } from './proposals.js';
 import type { ReadBarrier } from './read-barrier.js';

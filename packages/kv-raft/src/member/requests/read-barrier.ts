@@ -5,7 +5,7 @@
 // A follower sends its requests to the leader, which passes them to its core. A response is valid
 // however late it arrives, because the index was confirmed after the round started.
 //
-// In the `etcd` failover mode, v3 reads use etcd-reads.ts instead. v2 quorum reads use this class
+// In the `etcd` failover mode, v3 reads use etcd-read-queue.ts instead. v2 quorum reads use this class
 // without retries, because etcd treats them like writes, which time out if the leader is lost.
 import type { Clock } from '@corral/kit';
 import type { RequestFailure } from '../common/backend.js';

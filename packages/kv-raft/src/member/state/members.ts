@@ -6,7 +6,7 @@ import type { Command, NodeView, Store } from '@corral/store';
 import { clusterVersion } from '../../config/version.js';
 import { clusterPrefix } from '../common/backend.js';
 import type { Member } from '../common/backend.js';
-import { formatLevel } from '../../disk/entry-level.js';
+import { formatLevel } from '../../disk/format-level.js';
 import { compareIds } from '../common/ids.js';
 
 /** The payload of a membership entry, apart from the member ID. */

@@ -6,7 +6,7 @@ import { alarmAction, alarmKind } from '../../../src/api/v3/machine/alarms.js';
 import { SimpleTokenStore } from '../../../src/api/v3/machine/tokens.js';
 import { etcd } from '../../../src/config/flags.js';
 import { sharedMember } from '../../support/member.js';
-import { CallFailure, V3Client } from '../../support/v3-client.js';
+import { CallFailure, V3Client } from '../../support/api/v3-client.js';
 
 describe('a token', () => {
   it("expires when unused for its TTL, or when its user's tokens are invalidated", async () => {

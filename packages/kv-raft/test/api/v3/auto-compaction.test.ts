@@ -12,8 +12,8 @@ import { createV3Components } from '../../../src/api/v3/v3-api.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import { readV3Settings } from '../../../src/config/v3-settings.js';
-import { FakeHasher } from '../../support/fake-hasher.js';
-import { idleBackend } from '../../support/fake-backend.js';
+import { FakeHasher } from '../../support/api/fake-hasher.js';
+import { idleBackend } from '../../support/api/fake-backend.js';
 import { startCluster } from '../../support/test-cluster.js';
 
 const minuteMs = 60_000;

@@ -11,9 +11,9 @@ import type { CallTable } from '../../../src/api/v3/calls/calls.js';
 import { createGateway } from '../../../src/api/v3/gateway.js';
 import { JsonBodyWriter } from '../../../src/api/v3/json-body-writer.js';
 import { Scheduler } from '../../../src/api/v3/machine/scheduler.js';
-import { sendRawRequest, openRawRequest } from '../../support/exchange.js';
+import { sendRawRequest, openRawRequest } from '../../support/api/exchange.js';
 import { sharedMember } from '../../support/member.js';
-import { idleBackend } from '../../support/fake-backend.js';
+import { idleBackend } from '../../support/api/fake-backend.js';
 
 const member = sharedMember(['--enable-v3']);
 const largeLimitMember = sharedMember(['--enable-v3', '--max-request-bytes', '10485760']);

@@ -2,9 +2,9 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { sendForm, get, parseV2Response } from '../../support/exchange.js';
+import { sendForm, get, parseV2Response } from '../../support/api/exchange.js';
 import { sharedMember } from '../../support/member.js';
-import { V3Client } from '../../support/v3-client.js';
+import { V3Client } from '../../support/api/v3-client.js';
 
 const member = sharedMember(['--enable-v3']);
 let client: V3Client;

@@ -2,9 +2,9 @@
 import { rangeResponse, readJson } from '@corral/etcd3';
 import type { WatchResponse } from '@corral/etcd3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { sendRawRequest, openRawRequest } from '../../support/exchange.js';
+import { sendRawRequest, openRawRequest } from '../../support/api/exchange.js';
 import { sharedMember } from '../../support/member.js';
-import { V3Client } from '../../support/v3-client.js';
+import { V3Client } from '../../support/api/v3-client.js';
 
 const member = sharedMember(['--enable-v3', '--max-txn-ops', '10000']);
 let client: V3Client;

@@ -11,7 +11,7 @@ import type { FailoverMode } from '../../../src/config/failover.js';
 import { putRequest } from '@corral/etcd3';
 import { startCluster } from '../../support/test-cluster.js';
 import type { TestCluster } from '../../support/test-cluster.js';
-import { anonymousCaller } from '../../support/anonymous-caller.js';
+import { anonymousCaller } from '../../support/api/anonymous-caller.js';
 
 const electionMs = 1_000;
 

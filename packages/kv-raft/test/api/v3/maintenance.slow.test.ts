@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { alarmAction, alarmKind } from '../../../src/api/v3/machine/alarms.js';
 import { sharedMember, temporaryDirectory } from '../../support/member.js';
 import { cleanEnvironment, hasEtcdctl } from '../../support/programs.js';
-import { CallFailure, V3Client } from '../../support/v3-client.js';
+import { CallFailure, V3Client } from '../../support/api/v3-client.js';
 
 const run = promisify(execFile);
 

@@ -1,8 +1,8 @@
 // Tests the v3 metrics at /metrics by making a known number of calls.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { get } from '../../support/exchange.js';
+import { get } from '../../support/api/exchange.js';
 import { sharedMember } from '../../support/member.js';
-import { V3Client } from '../../support/v3-client.js';
+import { V3Client } from '../../support/api/v3-client.js';
 
 const member = sharedMember(['--enable-v3', '--feature-gates=CompactHashCheck=true']);
 let client: V3Client;

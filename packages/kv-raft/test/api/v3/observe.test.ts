@@ -7,9 +7,9 @@ import type { LockQueueDependencies } from '../../../src/api/v3/locks/queue.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import { WatchRegistry } from '../../../src/api/v3/calls/watches.js';
-import { anonymousCaller } from '../../support/anonymous-caller.js';
+import { anonymousCaller } from '../../support/api/anonymous-caller.js';
 import { takeSnapshot } from '../../support/applier-helpers.js';
-import { idleBackend } from '../../support/fake-backend.js';
+import { idleBackend } from '../../support/api/fake-backend.js';
 import { runEventLoop } from '../../support/test-cluster.js';
 
 it('keeps reporting leaders after installing a snapshot with a compacted history', async () => {

@@ -14,7 +14,7 @@ import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import type { Backend } from '../../../src/member/common/backend.js';
 import { encodeRequest } from '../../../src/disk/request-codec.js';
 import type { V3Command } from '../../../src/disk/request-codec.js';
-import { anonymousCaller } from '../../support/anonymous-caller.js';
+import { anonymousCaller } from '../../support/api/anonymous-caller.js';
 
 function createMachine(): V3Machine {
   const defer = (run: () => void): void => void setImmediate(run);

@@ -4,9 +4,9 @@ import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { freePorts } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { readResponse, openRawRequest } from '../../support/exchange.js';
+import { readResponse, openRawRequest } from '../../support/api/exchange.js';
 import { singleMemberArgs, startFromArgs, temporaryDirectory } from '../../support/member.js';
-import { CallFailure, V3Client } from '../../support/v3-client.js';
+import { CallFailure, V3Client } from '../../support/api/v3-client.js';
 
 it('stops cleanly even if peers connected while it was starting', async () => {
   await using directory = await temporaryDirectory();

@@ -2,7 +2,7 @@
 import type { WatchResponse } from '@corral/etcd3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sharedMember } from '../../support/member.js';
-import { V3Client } from '../../support/v3-client.js';
+import { V3Client } from '../../support/api/v3-client.js';
 
 const member = sharedMember(['--enable-v3']);
 let client: V3Client;

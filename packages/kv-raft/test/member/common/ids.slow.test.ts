@@ -1,7 +1,7 @@
 // Compares IDs with those of a real etcd, if one is installed.
 import { describe, expect, it } from 'vitest';
 import { clusterId, memberId } from '../../../src/member/common/ids.js';
-import { get } from '../../support/exchange.js';
+import { get } from '../../support/api/exchange.js';
 import { hasEtcd, startEtcd } from '../../support/programs.js';
 
 describe.runIf(hasEtcd)('a real etcd', () => {

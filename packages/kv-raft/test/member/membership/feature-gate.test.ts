@@ -5,12 +5,12 @@ import { describe, expect, it } from 'vitest';
 import { Applier } from '../../../src/member/state/applier.js';
 import { FeatureGate } from '../../../src/member/membership/feature-gate.js';
 import { publishCommand } from '../../../src/member/state/members.js';
-import { formatLevel, v3Requirement } from '../../../src/disk/entry-level.js';
+import { formatLevel, v3Requirement } from '../../../src/disk/format-level.js';
 import { encodeRequest } from '../../../src/disk/request-codec.js';
 import type { Request } from '../../../src/disk/request-codec.js';
 import { noopListener } from '../../support/applier-helpers.js';
 import { Counter, addCommand } from '../../support/counter-machine.js';
-import { memberEntry } from '../../support/entries.js';
+import { memberEntry } from '../../support/disk/entries.js';
 import { startCluster, waitUntilHealthy } from '../../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../../support/test-cluster.js';
 

@@ -7,7 +7,7 @@ import { KnownPeers } from '../../../src/member/membership/known-peers.js';
 import { publishCommand } from '../../../src/member/state/members.js';
 import { encodeRequest } from '../../../src/disk/request-codec.js';
 import { noopListener } from '../../support/applier-helpers.js';
-import { memberEntry, setEntry } from '../../support/entries.js';
+import { memberEntry, setEntry } from '../../support/disk/entries.js';
 
 const lingerMs = 1_000;
 

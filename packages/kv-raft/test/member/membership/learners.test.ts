@@ -4,9 +4,9 @@ import type { NodeId } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import type { Member, MemberOutcome } from '../../../src/member/common/backend.js';
 import { MemberMetrics } from '../../../src/member/common/member-metrics.js';
-import { formatLevel } from '../../../src/disk/entry-level.js';
+import { formatLevel } from '../../../src/disk/format-level.js';
 import { Counter } from '../../support/counter-machine.js';
-import { MemoryStorage } from '../../support/memory-storage.js';
+import { MemoryStorage } from '../../support/disk/memory-storage.js';
 import { startCluster, waitUntilHealthy, runEventLoop } from '../../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../../support/test-cluster.js';
 

@@ -1,8 +1,8 @@
 // Tests that a member stops if it restarts with an empty log. It must not vote, because it has lost
 // entries that it acknowledged.
 import { expect, it } from 'vitest';
-import { memberEntry } from '../../support/entries.js';
-import { MemoryStorage } from '../../support/memory-storage.js';
+import { memberEntry } from '../../support/disk/entries.js';
+import { MemoryStorage } from '../../support/disk/memory-storage.js';
 import { startCluster, waitForPublishedNames } from '../../support/test-cluster.js';
 
 const ids = ['a1', 'b2', 'c3'];

@@ -3,7 +3,7 @@
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import type { MembershipChange, AcceptedProposal, Rejection, Role } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
-import { formatLevel } from '../../../src/disk/entry-level.js';
+import { formatLevel } from '../../../src/disk/format-level.js';
 import { encodeRequest } from '../../../src/disk/request-codec.js';
 import { Applier } from '../../../src/member/state/applier.js';
 import type { MemberOutcome, MemberRejection } from '../../../src/member/common/backend.js';

@@ -4,10 +4,10 @@ import { describe, expect, it } from 'vitest';
 import type { MemberOutcome, WriteOutcome } from '../../../src/member/common/backend.js';
 import type { PeerAddress } from '../../../src/peer/transport.js';
 import { Counter, slowAddCommand } from '../../support/counter-machine.js';
-import { makeHardState, memberEntry } from '../../support/entries.js';
-import { MemoryNetwork } from '../../support/memory-network.js';
-import { MemorySnapshots } from '../../support/memory-snapshots.js';
-import { MemoryStorage } from '../../support/memory-storage.js';
+import { makeHardState, memberEntry } from '../../support/disk/entries.js';
+import { MemoryNetwork } from '../../support/peer/memory-network.js';
+import { MemorySnapshots } from '../../support/disk/memory-snapshots.js';
+import { MemoryStorage } from '../../support/disk/memory-storage.js';
 import {
   startCluster,
   waitUntilHealthy,

@@ -3,7 +3,7 @@
 import type { Message } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { entryOverheadBytes } from '../../../src/member/common/limits.js';
-import { entries, makeHardState, memberEntry } from '../../support/entries.js';
+import { entries, makeHardState, memberEntry } from '../../support/disk/entries.js';
 import { ScriptedHost, textEntries } from '../../support/scripted-host.js';
 
 const startHost = (): Promise<ScriptedHost> => new ScriptedHost().start();

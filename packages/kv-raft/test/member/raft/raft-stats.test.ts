@@ -6,7 +6,7 @@ import type { FollowerStats } from '../../../src/member/common/backend.js';
 import { MemberMetrics } from '../../../src/member/common/member-metrics.js';
 import { RaftStats } from '../../../src/member/raft/raft-stats.js';
 import { buildSelfStats } from '../../../src/member/server-views.js';
-import { entry } from '../../support/entries.js';
+import { entry } from '../../support/disk/entries.js';
 
 const envelope = { from: 'a1', to: 'b2', term: 1 };
 

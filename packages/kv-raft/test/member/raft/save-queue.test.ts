@@ -1,8 +1,8 @@
 import type { Message } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { SaveQueue } from '../../../src/member/raft/save-queue.js';
-import { entries, makeHardState, identity } from '../../support/entries.js';
-import { MemoryStorage } from '../../support/memory-storage.js';
+import { entries, makeHardState, identity } from '../../support/disk/entries.js';
+import { MemoryStorage } from '../../support/disk/memory-storage.js';
 import { makeReady } from '../../support/ready.js';
 import { runEventLoop } from '../../support/test-cluster.js';
 

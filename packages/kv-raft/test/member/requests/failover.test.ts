@@ -3,7 +3,7 @@
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import type { RequestFailure } from '../../../src/member/common/backend.js';
-import type { EtcdReadQueue } from '../../../src/member/requests/etcd-reads.js';
+import type { EtcdReadQueue } from '../../../src/member/requests/etcd-read-queue.js';
 import {
   EtcdFailover,
   QuickFailover,

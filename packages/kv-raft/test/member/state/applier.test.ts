@@ -9,7 +9,7 @@ import { noopListener, takeSnapshot } from '../../support/applier-helpers.js';
 import type { V3Command } from '../../../src/disk/request-codec.js';
 import { StateSnapshotReader } from '../../../src/disk/state-snapshot.js';
 import { Counter, addCommand, slowAddCommand } from '../../support/counter-machine.js';
-import { setEntry } from '../../support/entries.js';
+import { setEntry } from '../../support/disk/entries.js';
 import { setCommand } from '../../support/test-cluster.js';
 
 function createApplier(v3?: Counter): { applier: Applier; events: string[] } {

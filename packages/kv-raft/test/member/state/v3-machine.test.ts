@@ -7,7 +7,7 @@ import { Applier } from '../../../src/member/state/applier.js';
 import { encodeRequest } from '../../../src/disk/request-codec.js';
 import { noopListener, takeSnapshot } from '../../support/applier-helpers.js';
 import { Counter, addCommand, slowAddCommand } from '../../support/counter-machine.js';
-import { memberEntry, setEntry } from '../../support/entries.js';
+import { memberEntry, setEntry } from '../../support/disk/entries.js';
 import { startCluster, waitForPublishedNames } from '../../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../../support/test-cluster.js';
 

@@ -9,7 +9,7 @@ import type {
   MemberOutcome,
   MemberRejection,
 } from '../../../member/common/backend.js';
-import type { RootAuthorizer } from '../../../auth/gate.js';
+import type { RootAuthorizer } from '../../../auth/authorizer.js';
 import { requireRoot } from '../auth/auth-routes.js';
 import { goJsonError } from '../encoding/json-error.js';
 import { getFieldIgnoringCase, toGoJson } from '../encoding/json.js';

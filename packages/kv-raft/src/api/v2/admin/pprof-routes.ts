@@ -7,7 +7,7 @@ import { Session } from 'node:inspector/promises';
 import { pipeline } from 'node:stream/promises';
 import { getHeapSnapshot } from 'node:v8';
 import type { Clock } from '@corral/kit';
-import type { RootAuthorizer } from '../../../auth/gate.js';
+import type { RootAuthorizer } from '../../../auth/authorizer.js';
 import { requireRoot } from '../auth/auth-routes.js';
 import {
   plainTextType,

@@ -4,7 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { formatGoDuration } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { readBody } from '@corral/server-kit';
-import type { RootAuthorizer } from '../../../auth/gate.js';
+import type { RootAuthorizer } from '../../../auth/authorizer.js';
 import type { Backend } from '../../../member/common/backend.js';
 import { requireRoot } from '../auth/auth-routes.js';
 import type { HttpMetrics } from '../http/http-metrics.js';

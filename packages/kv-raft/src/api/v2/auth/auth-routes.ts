@@ -5,7 +5,7 @@ import { readBody } from '@corral/server-kit';
 import type { AuthManager, ChangeResult } from './auth-changes.js';
 import { roleBody } from '../../../auth/auth-data.js';
 import type { Role, User } from '../../../auth/auth-data.js';
-import type { Authorizer, RootAuthorizer } from '../../../auth/gate.js';
+import type { Authorizer, RootAuthorizer } from '../../../auth/authorizer.js';
 import type { Backend } from '../../../member/common/backend.js';
 import { hasNoPatterns, parseRoleBody, parseUserBody } from './auth-body.js';
 import { toGoJson } from '../encoding/json.js';

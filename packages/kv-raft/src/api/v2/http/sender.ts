@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import { clientNetworkKey } from '@corral/kit';
-import type { RequestOrigin } from '../../../auth/gate.js';
+import type { RequestOrigin } from '../../../auth/authorizer.js';
 
 export function identifySender({ socket }: Pick<IncomingMessage, 'socket'>): RequestOrigin {
   const address = clientNetworkKey(socket.remoteAddress);

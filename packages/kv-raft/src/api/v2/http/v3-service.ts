@@ -2,7 +2,7 @@
 // some HTTP/1.1 routes.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2Handler } from '@corral/kit';
-import type { RootAuthorizer } from '../../../auth/gate.js';
+import type { RootAuthorizer } from '../../../auth/authorizer.js';
 
 export interface V3Service {
   readonly routes: V3Routes;

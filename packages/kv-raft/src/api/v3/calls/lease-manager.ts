@@ -8,7 +8,7 @@ import { commandType, encodeInt64List } from '../machine/commands.js';
 import { LeaderRequester, leaderFailures } from './leader-requester.js';
 import { raftError, etcdError } from './errors.js';
 import type { V3Member } from './v3-member.js';
-import { WaitingCalls } from './waiters.js';
+import { WaitingCalls } from './waiting-calls.js';
 
 /** How often the leader checks for expired leases (the same interval as in etcd). */
 const expiryCheckIntervalMs = 500;

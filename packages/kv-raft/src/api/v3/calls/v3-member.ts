@@ -8,7 +8,7 @@ import { CallerAuthenticator } from './callers.js';
 import type { Caller } from './callers.js';
 import type { JwtProvider } from './jwt.js';
 import { wrapWithSender } from '../machine/commands.js';
-import { V3Counters } from './counts.js';
+import { V3Counters } from './counters.js';
 import { StoreDurations } from './store-durations.js';
 import { defaultV3Limits } from '../../../config/limits.js';
 import type { V3Limits } from '../../../config/limits.js';

@@ -8,7 +8,7 @@ import type { Caller } from './callers.js';
 import type { StreamClient } from './calls.js';
 import { etcdError } from './errors.js';
 import type { V3Member } from './v3-member.js';
-import { WaitingCalls } from './waiters.js';
+import { WaitingCalls } from './waiting-calls.js';
 import { WatchStream } from './watch-call.js';
 
 export type WatchStats = {

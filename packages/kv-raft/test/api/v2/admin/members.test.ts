@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { sendRawRequest, get, listMembers } from '../../../support/exchange.js';
-import type { RawResponse, ListedMember } from '../../../support/exchange.js';
+import { sendRawRequest, get, listMembers } from '../../../support/api/exchange.js';
+import type { RawResponse, ListedMember } from '../../../support/api/exchange.js';
 import { sharedMember, startSingleMember } from '../../../support/member.js';
 
 // --strict-reconfig-check rejects membership changes that would cost the shared single-member

@@ -3,10 +3,10 @@ import { request } from 'node:http';
 import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import { encodeUser } from '../../../../src/auth/auth-data.js';
-import { createAuthBackend, setKeyCommand } from '../../../support/auth-backend.js';
-import { sendRawRequest, get } from '../../../support/exchange.js';
-import { FakeHasher, fakeHash } from '../../../support/fake-hasher.js';
-import { serveBackend } from '../../../support/fake-backend.js';
+import { createAuthBackend, setKeyCommand } from '../../../support/api/auth-backend.js';
+import { sendRawRequest, get } from '../../../support/api/exchange.js';
+import { FakeHasher, fakeHash } from '../../../support/api/fake-hasher.js';
+import { serveBackend } from '../../../support/api/fake-backend.js';
 
 const profiling = { profiling: true };
 const startServer = (options: { readonly profiling?: boolean }): ReturnType<typeof serveBackend> =>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { sendRawRequest, sendForm, get } from '../../../support/exchange.js';
+import { sendRawRequest, sendForm, get } from '../../../support/api/exchange.js';
 import { sharedMember } from '../../../support/member.js';
 
 const member = sharedMember();

@@ -5,10 +5,10 @@ import type { UserRequest } from '../../../../src/api/v2/auth/auth-changes.js';
 import { encodeUser } from '../../../../src/auth/auth-data.js';
 import { PasswordVerifier } from '../../../../src/auth/passwords.js';
 import type { Backend } from '../../../../src/member/common/backend.js';
-import { createAuthBackend, setKeyCommand } from '../../../support/auth-backend.js';
-import type { AuthBackend } from '../../../support/auth-backend.js';
-import { FakeHasher } from '../../../support/fake-hasher.js';
-import { idleBackend } from '../../../support/fake-backend.js';
+import { createAuthBackend, setKeyCommand } from '../../../support/api/auth-backend.js';
+import type { AuthBackend } from '../../../support/api/auth-backend.js';
+import { FakeHasher } from '../../../support/api/fake-hasher.js';
+import { idleBackend } from '../../../support/api/fake-backend.js';
 
 function createFixture(): { changes: AuthManager; backend: AuthBackend; hasher: FakeHasher } {
   const backend = createAuthBackend();

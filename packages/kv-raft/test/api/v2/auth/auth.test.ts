@@ -2,10 +2,10 @@
 // compared with etcd's in sequences/auth-*.txt.
 import { beforeAll, describe, expect, it } from 'vitest';
 import { encodeUser } from '../../../../src/auth/auth-data.js';
-import { createAuthBackend, setKeyCommand } from '../../../support/auth-backend.js';
-import { sendRawRequest, sendForm, get } from '../../../support/exchange.js';
-import type { RawResponse } from '../../../support/exchange.js';
-import { FakeHasher, fakeHash } from '../../../support/fake-hasher.js';
+import { createAuthBackend, setKeyCommand } from '../../../support/api/auth-backend.js';
+import { sendRawRequest, sendForm, get } from '../../../support/api/exchange.js';
+import type { RawResponse } from '../../../support/api/exchange.js';
+import { FakeHasher, fakeHash } from '../../../support/api/fake-hasher.js';
 import {
   waitForStartup,
   singleMemberArgs,
@@ -13,7 +13,7 @@ import {
   sharedMember,
   temporaryDirectory,
 } from '../../../support/member.js';
-import { serveBackend } from '../../../support/fake-backend.js';
+import { serveBackend } from '../../../support/api/fake-backend.js';
 
 function basicAuth(name: string, password: string): Record<string, string> {
   return {

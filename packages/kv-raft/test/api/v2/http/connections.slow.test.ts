@@ -6,7 +6,7 @@ import { Socket, connect } from 'node:net';
 import { ConnectionTracker } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ClientListeners } from '../../../../src/api/listeners.js';
-import { get } from '../../../support/exchange.js';
+import { get } from '../../../support/api/exchange.js';
 
 type Limits = Parameters<typeof ClientListeners.bind>[1];
 

@@ -2,8 +2,8 @@
 // backend is a stub.
 import { describe, expect, it } from 'vitest';
 import type { MemberRejection, RequestFailure } from '../../../../src/member/common/backend.js';
-import { sendRawRequest, get } from '../../../support/exchange.js';
-import { serveBackend } from '../../../support/fake-backend.js';
+import { sendRawRequest, get } from '../../../support/api/exchange.js';
+import { serveBackend } from '../../../support/api/fake-backend.js';
 
 const failureCases: readonly (readonly [RequestFailure, string])[] = [
   ['E_RAFT_TIMEOUT', 'etcdserver: request timed out'],

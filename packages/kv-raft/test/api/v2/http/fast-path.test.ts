@@ -18,7 +18,7 @@ import type { FastPathHandler } from '../../../../src/api/v2/http/fast-path.js';
 import type { BufferedResponse } from '../../../../src/api/v2/http/responses.js';
 import type { ResponseSink } from '../../../../src/api/v2/http/response-stream.js';
 import { randomRequest } from '../../../fuzz/requests.js';
-import type { RawRequest } from '../../../support/exchange.js';
+import type { RawRequest } from '../../../support/api/exchange.js';
 import { startSingleMember } from '../../../support/member.js';
 
 const requestCount = Number(process.env['FUZZ_REQUESTS'] ?? 500);

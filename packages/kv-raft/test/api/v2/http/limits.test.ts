@@ -7,8 +7,8 @@ import {
   get,
   openRawRequest,
   parseV2Response,
-} from '../../../support/exchange.js';
-import type { RawRequest } from '../../../support/exchange.js';
+} from '../../../support/api/exchange.js';
+import type { RawRequest } from '../../../support/api/exchange.js';
 import { startSingleMember } from '../../../support/member.js';
 import type { TestMember } from '../../../support/member.js';
 

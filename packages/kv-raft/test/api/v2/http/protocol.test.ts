@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { sendRawRequest, formType, get, parseV2Response } from '../../../support/exchange.js';
+import { sendRawRequest, formType, get, parseV2Response } from '../../../support/api/exchange.js';
 import { sharedMember, startSingleMember } from '../../../support/member.js';
 
 const member = sharedMember(['--cors', 'http://good.example,http://also.example']);

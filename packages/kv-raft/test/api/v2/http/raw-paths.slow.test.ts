@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { get, parseV2Response } from '../../../support/exchange.js';
+import { get, parseV2Response } from '../../../support/api/exchange.js';
 import { startSingleMember, temporaryDirectory } from '../../../support/member.js';
 import type { TestMember } from '../../../support/member.js';
 import { hasEtcd, startEtcd } from '../../../support/programs.js';

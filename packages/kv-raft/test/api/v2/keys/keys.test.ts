@@ -6,7 +6,7 @@ import {
   formType,
   get,
   parseV2Response,
-} from '../../../support/exchange.js';
+} from '../../../support/api/exchange.js';
 import { sharedMember } from '../../../support/member.js';
 
 const member = sharedMember();

@@ -8,8 +8,8 @@ import { LargeResponses } from '../../../../src/api/v2/keys/large-responses.js';
 import type { LargeResponse } from '../../../../src/api/v2/keys/large-responses.js';
 import { ListingRenderer } from '../../../../src/api/v2/encoding/render.js';
 import type { ResponseSink } from '../../../../src/api/v2/http/response-stream.js';
-import { sendRawRequest, get } from '../../../support/exchange.js';
-import { serveBackend } from '../../../support/fake-backend.js';
+import { sendRawRequest, get } from '../../../support/api/exchange.js';
+import { serveBackend } from '../../../support/api/fake-backend.js';
 
 const fileFields = { dir: false, expiration: undefined, refresh: false };
 

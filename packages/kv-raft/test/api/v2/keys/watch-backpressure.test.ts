@@ -2,8 +2,13 @@
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { Store } from '@corral/store';
-import { readResponse, get, openRawRequest, parseV2Response } from '../../../support/exchange.js';
-import { serveBackend } from '../../../support/fake-backend.js';
+import {
+  readResponse,
+  get,
+  openRawRequest,
+  parseV2Response,
+} from '../../../support/api/exchange.js';
+import { serveBackend } from '../../../support/api/fake-backend.js';
 
 function createStore(changeCount: number): Store {
   const store = new Store({ namespaces: ['/0', '/1'] });

@@ -8,8 +8,8 @@ import {
   get,
   openRawRequest,
   parseV2Response,
-} from '../../../support/exchange.js';
-import type { V2Response } from '../../../support/exchange.js';
+} from '../../../support/api/exchange.js';
+import type { V2Response } from '../../../support/api/exchange.js';
 import { sharedMember, startSingleMember } from '../../../support/member.js';
 
 const member = sharedMember();

@@ -6,8 +6,8 @@ import { Admission } from '../../../../src/api/v3/calls/admission.js';
 import { CallerAuthenticator } from '../../../../src/api/v3/calls/callers.js';
 import type { Caller } from '../../../../src/api/v3/calls/callers.js';
 import { SimpleTokenStore } from '../../../../src/api/v3/machine/tokens.js';
-import { anonymousCaller } from '../../../support/anonymous-caller.js';
-import { idleBackend } from '../../../support/fake-backend.js';
+import { anonymousCaller } from '../../../support/api/anonymous-caller.js';
+import { idleBackend } from '../../../support/api/fake-backend.js';
 
 it('delays a call until its auth token has been replicated to this member', async () => {
   const auth = new AuthStore();

@@ -18,11 +18,11 @@ import type { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
 import { PasswordVerifier } from '../../../../src/auth/passwords.js';
 import { parseAuthTokenFlag, signMethods } from '../../../../src/config/auth-token.js';
 import { etcd } from '../../../../src/config/flags.js';
-import { anonymousCaller } from '../../../support/anonymous-caller.js';
-import { FakeHasher, fakeHash } from '../../../support/fake-hasher.js';
+import { anonymousCaller } from '../../../support/api/anonymous-caller.js';
+import { FakeHasher, fakeHash } from '../../../support/api/fake-hasher.js';
 import { startSingleMember } from '../../../support/member.js';
 import { hasEtcd, startEtcd } from '../../../support/programs.js';
-import { V3Client } from '../../../support/v3-client.js';
+import { V3Client } from '../../../support/api/v3-client.js';
 
 const dir = mkdtempSync(join(tmpdir(), 'corral-jwt-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));

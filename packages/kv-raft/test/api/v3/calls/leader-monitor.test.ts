@@ -5,8 +5,8 @@ import { Admission } from '../../../../src/api/v3/calls/admission.js';
 import type { Caller } from '../../../../src/api/v3/calls/callers.js';
 import type { StreamClient, StreamHandler } from '../../../../src/api/v3/calls/calls.js';
 import type { FailoverMode } from '../../../../src/config/failover.js';
-import { anonymousCaller } from '../../../support/anonymous-caller.js';
-import { idleBackend } from '../../../support/fake-backend.js';
+import { anonymousCaller } from '../../../support/api/anonymous-caller.js';
+import { idleBackend } from '../../../support/api/fake-backend.js';
 
 const leaderRequiringCaller: Caller = {
   ...anonymousCaller,

@@ -1,7 +1,7 @@
 // Tests the response to a lease renewal.
 import { expect, it } from 'vitest';
 import { keepAliveCall } from '../../../../src/api/v3/calls/lease-calls.js';
-import { anonymousCaller } from '../../../support/anonymous-caller.js';
+import { anonymousCaller } from '../../../support/api/anonymous-caller.js';
 
 type KeepAliveArgs = Parameters<typeof keepAliveCall>;
 

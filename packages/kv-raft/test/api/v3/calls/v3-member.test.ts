@@ -7,7 +7,7 @@ import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
 import type { Backend, ProposalOutcome } from '../../../../src/member/common/backend.js';
 import type { V3Command } from '../../../../src/disk/request-codec.js';
-import { anonymousCaller } from '../../../support/anonymous-caller.js';
+import { anonymousCaller } from '../../../support/api/anonymous-caller.js';
 
 it('retries a write with its original bytes, even if the caller has reused the buffer', async () => {
   const clock = new ManualClock();

@@ -9,8 +9,8 @@ import { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
 import { WatchRegistry } from '../../../../src/api/v3/calls/watches.js';
 import type { FailoverMode } from '../../../../src/config/failover.js';
 import type { Backend, Member } from '../../../../src/member/common/backend.js';
-import { idleBackend } from '../../../support/fake-backend.js';
-import { anonymousCaller } from '../../../support/anonymous-caller.js';
+import { idleBackend } from '../../../support/api/fake-backend.js';
+import { anonymousCaller } from '../../../support/api/anonymous-caller.js';
 
 const createDefaults = { rangeEnd: '', startRevision: 0, filters: [], prevKv: false, watchId: 0 };
 

@@ -9,7 +9,7 @@ import { LockQueue } from '../../../../src/api/v3/locks/queue.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
 import { WatchRegistry } from '../../../../src/api/v3/calls/watches.js';
-import { anonymousCaller } from '../../../support/anonymous-caller.js';
+import { anonymousCaller } from '../../../support/api/anonymous-caller.js';
 import { startCluster } from '../../../support/test-cluster.js';
 
 /** Starts the lock service of a single member. */

@@ -11,7 +11,7 @@ import type { LongCommand } from '../../../../src/member/state/machine.js';
 import { encodeRequest } from '../../../../src/disk/request-codec.js';
 import { hasExtraSections } from '../../../../src/disk/state-snapshot.js';
 import { noopListener, takeSnapshot } from '../../../support/applier-helpers.js';
-import { setEntry } from '../../../support/entries.js';
+import { setEntry } from '../../../support/disk/entries.js';
 
 class TestLog {
   readonly machine: V3Machine;

@@ -1,6 +1,6 @@
 // Runs the WebSocket scenarios against a real etcd, if one with the 3.6 JSON gateway is installed.
 import { expect, it } from 'vitest';
-import { sendRawRequest } from '../../../support/exchange.js';
+import { sendRawRequest } from '../../../support/api/exchange.js';
 import { startEtcd, readVersion } from '../../../support/programs.js';
 import { runScenario, scenarios } from './scenarios.js';
 

@@ -1,6 +1,6 @@
 // WebSocket scenarios: what a client sends, and what etcd 3.6 responds.
-import { WebSocketClient } from '../../../support/web-socket.js';
-import type { OutgoingFrame } from '../../../support/web-socket.js';
+import { WebSocketClient } from '../../../support/api/web-socket.js';
+import type { OutgoingFrame } from '../../../support/api/web-socket.js';
 
 /** A message or frame to send, followed by the expected responses. */
 type Step = readonly [sent: string | OutgoingFrame, ...received: string[]];

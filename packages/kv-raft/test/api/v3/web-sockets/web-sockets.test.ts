@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { sendRawRequest } from '../../../support/exchange.js';
+import { sendRawRequest } from '../../../support/api/exchange.js';
 import { sharedMember, startSingleMember, temporaryDirectory } from '../../../support/member.js';
-import { V3Client } from '../../../support/v3-client.js';
-import { WebSocketClient } from '../../../support/web-socket.js';
+import { V3Client } from '../../../support/api/v3-client.js';
+import { WebSocketClient } from '../../../support/api/web-socket.js';
 import { runScenario, scenarios } from './scenarios.js';
 
 const member = sharedMember(['--enable-v3']);
