@@ -9,7 +9,7 @@ import {
   checkUserData,
   parseUserData,
   planCloudConfig,
-  renderPretty,
+  formatFindingWithExcerpt,
 } from '@corral/cloudinit';
 import { seededPrng } from '@corral/kit';
 
@@ -126,7 +126,7 @@ function findProblem(text) {
       if (one.line < 1 || one.column < 1 || one.column > width + 2) {
         return `"${one.message}" is reported at ${one.line}:${one.column}, which is outside the input`;
       }
-      renderPretty(one, text, 'a.yaml');
+      formatFindingWithExcerpt(one, text, 'a.yaml');
     }
     if (data.kind === 'cloud-config') {
       const addresses = { privateIpv4: '10.0.0.1' };

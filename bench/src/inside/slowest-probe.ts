@@ -117,7 +117,7 @@ await around(proposals, 'Proposals.settle', (run, [settled]: [number]) => {
   mark(markKind.applied, settled);
   run();
 });
-await around('grpc/dist/streams/sender.js', 'Sender.flush', (run) => {
+await around('grpc/dist/streams/sender.js', 'FrameSender.flush', (run) => {
   run();
   mark(markKind.answered);
 });

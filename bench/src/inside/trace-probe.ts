@@ -17,7 +17,7 @@ const stops = [
   ['mvcc/dist/keyspace/chunk.js', 'Chunk.replace'],
   ['kv-raft/dist/member/requests/proposals.js', 'Proposals.settle'],
   ['kv-raft/dist/api/v3/message-encoder.js', 'MessageEncoder.encode'],
-  ['grpc/dist/streams/sender.js', 'Sender.sendResponse'],
+  ['grpc/dist/streams/sender.js', 'FrameSender.sendResponse'],
 ] as const;
 
 const seen: Stack[] = [];

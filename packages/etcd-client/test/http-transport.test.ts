@@ -51,7 +51,7 @@ function trackListenerCount(signal: AbortSignal): () => number {
   return () => count;
 }
 
-describe('Connections.exchange', () => {
+describe('HttpTransport.exchange', () => {
   it('removes its abort listener whether the request succeeds or fails', async () => {
     const controller = new AbortController();
     const listeners = trackListenerCount(controller.signal);
@@ -160,7 +160,7 @@ describe('Connections.exchange', () => {
   });
 });
 
-describe.runIf(hasOpenssl)('Connections.exchange over TLS', () => {
+describe.runIf(hasOpenssl)('HttpTransport.exchange over TLS', () => {
   /** Starts a server with a certificate for 127.0.0.1 that is signed by `ca`. */
   async function tlsServer(): Promise<{ url: string; ca: string; requests: () => number }> {
     let requests = 0;

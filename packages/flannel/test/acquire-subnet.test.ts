@@ -16,7 +16,7 @@ beforeEach(() => {
   network = new TestNetwork(store());
 });
 
-describe('claimSubnet', () => {
+describe('acquireSubnet', () => {
   it('gives each node a distinct subnet, even when 200 claim at once', async () => {
     // Requests are queued in order, so every node reads the leases before any node writes one. This
     // maximizes the races.

@@ -75,7 +75,7 @@ it('finds added, removed and changed leases between two reads', () => {
   expect(diffLeases(after, after)).toEqual({ added: [], removed: [] });
 });
 
-describe('freeSubnets', () => {
+describe('findFreeSubnets', () => {
   const findFree = (config: object, ...taken: readonly string[]): readonly string[] =>
     findFreeSubnets(parseNetworkConfig(JSON.stringify(config)), taken.map(toSubnet)).map(
       formatSubnet,

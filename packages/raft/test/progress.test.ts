@@ -18,7 +18,7 @@ const createReplicating = (): Progress => {
   progress.onEntriesSent(9, 10);
   return progress;
 };
-/** Like `replicating`, but a third message fills the in-flight window. */
+/** Like `createReplicating`, but a third message fills the in-flight window. */
 const createWithFullWindow = (): Progress => {
   const progress = createReplicating();
   progress.onEntriesSent(10, 10);

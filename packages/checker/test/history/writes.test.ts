@@ -51,7 +51,7 @@ describe('lostWrites', () => {
   });
 });
 
-describe('writeGaps', () => {
+describe('findWriteGaps', () => {
   const killFault: TimelineEvent = { at: 1_500, kind: 'fault', text: 'kill n1' };
 
   it('excludes idle time from a gap, and names the fault that overlaps it', () => {

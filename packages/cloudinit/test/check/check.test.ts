@@ -36,7 +36,7 @@ describe('checkUserData', () => {
   });
 });
 
-describe('checkReport', () => {
+describe('buildCheckReport', () => {
   it('lists each file with its findings', () => {
     const files = [
       { file: 'a.yaml', check: checkUserData('#cloud-config\nhostname: a\n') },

@@ -166,7 +166,7 @@ describe('valid configs', () => {
   });
 });
 
-describe('renderPretty', () => {
+describe('formatFindingWithExcerpt', () => {
   it('underlines the offending word and prints the hint', () => {
     const text = '#cloud-config\ncoreos:\n  etcd2:\n    advertise-client-url: http://x\n';
     const [finding] = parseUserData(text).findings;

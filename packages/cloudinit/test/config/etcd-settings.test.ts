@@ -22,7 +22,7 @@ const body = `coreos:
       command: start
 `;
 
-describe('etcd2FromEtcd', () => {
+describe('convertToEtcd2Settings', () => {
   it('converts addresses to URLs, and listens on all interfaces', () => {
     expect(translate({ ETCD_ADDR: '10.0.0.1:4001', ETCD_PEER_ADDR: '10.0.0.1:7001' })).toEqual({
       ETCD_ADVERTISE_CLIENT_URLS: 'http://10.0.0.1:4001',

@@ -85,7 +85,7 @@ const mutatedDocument = fc.tuple(yamlDocument, mutation).map(([original, edit]) 
   return original.slice(0, offset) + inserted + original.slice(offset + length);
 });
 
-describe('readFastTree', () => {
+describe('tryParseSimpleYaml', () => {
   it('produces the same tree as the YAML library', () => {
     const runs = Number(process.env['CORRAL_RUNS'] ?? 3_000);
     let acceptedCount = 0;

@@ -1,5 +1,5 @@
 // The registry operations available to users: reading a snapshot of the cluster, and changing units
-// and machine metadata. Engines write through `Placements` instead, and agents through `Presence`.
+// and machine metadata. Engines write through `Placements` instead, and agents through `AgentRegistry`.
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Logger } from '@corral/kit';
 import { FleetError } from '../model/errors.js';

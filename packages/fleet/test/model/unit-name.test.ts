@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { isTemplate, splitUnitName, validateUnitName } from '../../src/model/unit-name.js';
 
-describe('unitNameProblem', () => {
+describe('validateUnitName', () => {
   it.each([
     ['', 'unit name cannot be empty'],
     [`${'a'.repeat(249)}.service`, 'unit name exceeds maximum length (256)'],

@@ -5,7 +5,7 @@ import { validateUnit } from '../../src/model/validation.js';
 const validate = (name: string, ...lines: readonly string[]): string | undefined =>
   validateUnit(name, parseUnitText(`[X-Fleet]\n${lines.join('\n')}\n`));
 
-describe('unitProblem', () => {
+describe('validateUnit', () => {
   it.each([
     [['MachineID=a', 'MachineOf=b.service'], 'MachineID cannot be used with Peers'],
     [['MachineID=a', 'Global=true'], 'MachineID cannot be used with Global'],

@@ -208,7 +208,7 @@ describe('changing units', () => {
   );
 });
 
-describe('Presence', () => {
+describe('AgentRegistry', () => {
   it("replaces an earlier agent's registration, but not that of a clone with another IP", async () => {
     const machine = buildMachine('m1');
     await cluster.agent('m1').announce(machine);

@@ -47,7 +47,7 @@ const readAccess = (key: string): Parameters<Authorizer['mayAccess']>[1] => {
   return { method: 'GET', key, recursive: false };
 };
 
-describe('Gate', () => {
+describe('Authorizer', () => {
   it('allows everything while auth is disabled, regardless of the header', async () => {
     const { gate, backend, hasher } = createFixture();
     backend.apply(setKeyCommand('/2/enabled', 'false'));

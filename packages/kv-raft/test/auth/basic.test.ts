@@ -6,7 +6,7 @@ function basicAuth(text: string | Buffer): string {
   return `Basic ${Buffer.from(text).toString('base64')}`;
 }
 
-describe('parseBasic', () => {
+describe('parseBasicAuth', () => {
   it.each([
     [basicAuth('bob:pw'), { name: 'bob', password: 'pw' }],
     [basicAuth('bob:p:w'), { name: 'bob', password: 'p:w' }],

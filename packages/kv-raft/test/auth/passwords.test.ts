@@ -19,7 +19,7 @@ function createFixture(): {
 
 const bob = { name: 'bob', password: 'pw' };
 
-describe('Passwords', () => {
+describe('PasswordVerifier', () => {
   it('caches a correct password', async () => {
     const { hasher, passwords } = createFixture();
 

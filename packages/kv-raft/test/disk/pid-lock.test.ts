@@ -41,7 +41,7 @@ function expectLockRejected(dir: string, holderName = `process ${livePid}`): voi
   expect(readdirSync(dir)).toEqual(filesBefore);
 }
 
-describe('lockDirectory', () => {
+describe('createPidLock', () => {
   it('rejects a second process, naming the holder, until the lock is released', () => {
     const dir = createTestDir();
     const first = createPidLock(dir, livePid);
@@ -159,7 +159,7 @@ describe('lockDirectory', () => {
   );
 });
 
-describe('lockDirectory on a limited file system', () => {
+describe('createPidLock on a limited file system', () => {
   function failFsCall(call: 'linkSync' | 'writeFileSync', errno: string): void {
     const fail = (): never => {
       throw systemError(errno, { kind: 'create', path: lockName });

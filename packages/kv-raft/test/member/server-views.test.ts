@@ -30,7 +30,7 @@ const leader: Status = {
   ]),
 };
 
-describe('raftStatusView', () => {
+describe('formatRaftStatus', () => {
   const common = { id: 'a1', term: 3, commit: 7 };
 
   it.each([
@@ -66,7 +66,7 @@ describe('raftStatusView', () => {
   });
 });
 
-describe('countersView', () => {
+describe('collectCounters', () => {
   it('reports Raft, proposal and disk metrics', () => {
     const state = {
       leaderChanges: 2,

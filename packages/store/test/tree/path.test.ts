@@ -80,7 +80,7 @@ describe('compareNames', () => {
   });
 });
 
-describe('detachString', () => {
+describe('copyString', () => {
   it('returns an equal string at any length', () => {
     for (const length of [0, 1, 12, 13, 100, 1024, 1025, 5000]) {
       const text = 'aé😀'.repeat(length).slice(0, length);

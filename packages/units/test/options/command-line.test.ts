@@ -8,7 +8,7 @@ import {
   splitQuotedWords,
 } from '../../src/options/command-line.js';
 
-describe('splitWords', () => {
+describe('splitQuotedWords', () => {
   it.each([
     ['a  b\tc', ['a', 'b', 'c']],
     [`'a b' "c d" e`, ['a b', 'c d', 'e']],

@@ -65,7 +65,7 @@ describe('Restart=', () => {
   );
 });
 
-describe('StartLimit', () => {
+describe('StartRateLimiter', () => {
   it('allows five starts within a sliding window of ten seconds', () => {
     const limit = new StartRateLimiter();
     const config = parseService('');

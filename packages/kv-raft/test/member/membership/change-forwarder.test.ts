@@ -42,7 +42,7 @@ class Fixture {
   }
 }
 
-describe('ForwardedChanges on a follower', () => {
+describe('ChangeForwarder on a follower', () => {
   it('sends a change only while the leader is connected', () => {
     const fixture = new Fixture();
     fixture.connected = false;
@@ -65,7 +65,7 @@ describe('ForwardedChanges on a follower', () => {
   });
 });
 
-describe('ForwardedChanges on the leader', () => {
+describe('ChangeForwarder on the leader', () => {
   it('drops unknown fields from a change', () => {
     const fixture = new Fixture();
     fixture.receive({ ...change, more: 1 });

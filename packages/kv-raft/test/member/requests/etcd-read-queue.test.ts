@@ -46,7 +46,7 @@ class Fixture {
   }
 }
 
-describe('EtcdReads', () => {
+describe('EtcdReadQueue', () => {
   it('batches concurrent reads into one ReadIndex request, and later reads into the next', async () => {
     const fixture = new Fixture();
     fixture.reads.flush();

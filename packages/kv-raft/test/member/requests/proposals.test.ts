@@ -47,7 +47,7 @@ describe('Proposals', () => {
     ]);
   });
 
-  it('takeSequence() reserves a sequence number that no proposal uses', () => {
+  it('allocateSequence() reserves a sequence number that no proposal uses', () => {
     const { proposals } = createProposals();
     void proposals.add(setCommand('a'));
     const allocated = proposals.allocateSequence();

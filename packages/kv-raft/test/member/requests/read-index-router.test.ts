@@ -35,7 +35,7 @@ class Fixture {
 const responseLine = (round: number, index?: number): string =>
   `to b2: ${JSON.stringify({ kind: 'readIndexAnswer', round, index })}`;
 
-describe('LeaderReads on the leader', () => {
+describe('ReadIndexRouter on the leader', () => {
   it('responds exactly once to each ReadIndex request, local or from a peer', () => {
     const { reads, lines } = new Fixture();
 
@@ -76,7 +76,7 @@ describe('LeaderReads on the leader', () => {
   });
 });
 
-describe('LeaderReads on a follower', () => {
+describe('ReadIndexRouter on a follower', () => {
   it.each([
     { leader: 'c3', connected: true, forwards: true },
     { leader: 'c3', connected: false, forwards: false },

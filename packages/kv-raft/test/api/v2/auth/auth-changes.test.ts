@@ -30,7 +30,7 @@ function setUser(name: string, ...roles: string[]): ReturnType<typeof setKeyComm
   return setKeyCommand(`/2/users/${name}`, encodeUser({ user: name, password: 'h', roles }));
 }
 
-describe('AuthChanges', () => {
+describe('AuthManager', () => {
   it("creates the auth directories once, in etcd's order", async () => {
     const { changes, backend } = createFixture();
 

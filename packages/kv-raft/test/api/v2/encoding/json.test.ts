@@ -15,7 +15,7 @@ describe('Go-compatible JSON encoding', () => {
     );
   });
 
-  it('encodes each character identically in goString and goJson', () => {
+  it('encodes each character identically in toGoJsonString and goJson', () => {
     const characters = Array.from({ length: 0xd800 }, (_, code) => String.fromCharCode(code));
     for (let code = 0xe000; code <= 0xffff; code += 1) characters.push(String.fromCharCode(code));
 
