@@ -10,7 +10,12 @@ import { peerHttpHandler } from './api/v2/admin/peer-routes.js';
 import { BcryptHasher } from './auth/hasher.js';
 import { forceNewCluster } from './bootstrap/force-new-cluster.js';
 import type { BootstrapMember } from './bootstrap/plan.js';
-import { discoveryHelpers, resolveBootstrap } from './bootstrap/resolve.js';
+import {
+  findProxyPeers,
+  removeDiscoveryStateFile,
+  resolveBootstrap,
+  warnIfDiscoveryIsIgnored,
+} from './bootstrap/resolve.js';
 import type { StartOptions, StopMember } from './bootstrap/start-options.js';
 import { formatSettingsForLog } from './config/config.js';
 import type { ServerConfig } from './config/config.js';
@@ -78,10 +83,10 @@ export async function startMember(
   }
   if (content === 'proxy') {
     logger.info('the server is already initialized as proxy before, starting as etcd proxy...');
-    return { kind: 'proxy', peerUrls: await discoveryHelpers.findProxyPeers(options) };
+    return { kind: 'proxy', peerUrls: await findProxyPeers(options) };
   }
   if (content === 'empty' && config.proxy !== 'off') {
-    return { kind: 'proxy', peerUrls: await discoveryHelpers.findProxyPeers(options) };
+    return { kind: 'proxy', peerUrls: await findProxyPeers(options) };
   }
   if (content === 'member' && config.proxy !== 'off') {
     logger.info('the server is already initialized as member before, starting as etcd member...');
@@ -134,7 +139,7 @@ async function startLifecycle(
   await listeners.bindPeers();
   if (plan !== undefined) {
     await initializeMember(dataDirOptions, plan, config);
-    await discoveryHelpers.removeStateFile(config);
+    await removeDiscoveryStateFile(config);
   }
   const lockedOptions = { ...dataDirOptions, confirmHeld: () => lock.assertHeld() };
   const { storage, recovered: stored } = await openMember(lockedOptions, () => lock.release());
@@ -219,7 +224,7 @@ function toDataDirOptions(options: ResolvedOptions, metrics: MemberMetrics): Dat
 
 /** Logs the bootstrap settings that are ignored on a restart. */
 function warnAboutIgnoredSettings({ config, logger }: StartOptions): void {
-  discoveryHelpers.warnIfIgnored(config, logger);
+  warnIfDiscoveryIsIgnored(config, logger);
   if (config.initialData !== undefined) {
     logger.info('-initial-data is ignored: this member already has data');
   }

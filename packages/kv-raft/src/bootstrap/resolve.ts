@@ -82,24 +82,21 @@ async function resolveInitialCluster(options: StartOptions): Promise<ServerConfi
   return haveSameAddresses ? { ...config, initialAdvertisePeerUrls: listedUrls } : config;
 }
 
-/** The discovery-related steps of startup, other than resolving the bootstrap plan. */
-export const discoveryHelpers = {
-  /** Finds the peers for a process that is configured as a proxy. */
-  async findProxyPeers(options: StartOptions): Promise<readonly string[]> {
-    return (await import('@corral/proxy')).findPeers(options);
-  },
+/** Finds the peers for a process that is configured as a proxy. */
+export async function findProxyPeers(options: StartOptions): Promise<readonly string[]> {
+  return (await import('@corral/proxy')).findPeers(options);
+}
 
-  /** Deletes the saved discovery registration, which is no longer needed once the member exists. */
-  async removeStateFile(config: ServerConfig): Promise<void> {
-    if (config.discovery !== undefined) await rm(discoveryStateFile(config), { force: true });
-  },
+/** Deletes the saved discovery registration, which is no longer needed once the member exists. */
+export async function removeDiscoveryStateFile(config: ServerConfig): Promise<void> {
+  if (config.discovery !== undefined) await rm(discoveryStateFile(config), { force: true });
+}
 
-  warnIfIgnored(config: ServerConfig, logger: Logger): void {
-    if (config.discovery === undefined) return;
-    const walDir = config.walDir ?? join(config.dataDir, 'member', 'wal');
-    logger.warn(
-      'discovery token ignored since a cluster has already been initialized. Valid log found at ' +
-        `"${walDir}"`,
-    );
-  },
-};
+export function warnIfDiscoveryIsIgnored(config: ServerConfig, logger: Logger): void {
+  if (config.discovery === undefined) return;
+  const walDir = config.walDir ?? join(config.dataDir, 'member', 'wal');
+  logger.warn(
+    'discovery token ignored since a cluster has already been initialized. Valid log found at ' +
+      `"${walDir}"`,
+  );
+}
