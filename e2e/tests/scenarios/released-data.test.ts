@@ -132,10 +132,10 @@ describe.each([
 });
 
 describe.each([
-  ['d0acffe8', 201],
-  ['745b3ee7', 201],
-  ['f94488f1', 500],
-] as const)('data of %s for both APIs', (release, worstAddStatus) => {
+  ['d0acffe8', /^201 .*\n201 .*\n201 .*$/],
+  ['745b3ee7', /^201 .*\n201 .*\n201 .*$/],
+  ['f94488f1', /^500 .*(not enough started members|unhealthy cluster)/m],
+] as const)('data of %s for both APIs', (release, memberAddResponses) => {
   it('a member has the v2 keys beside those of v3', async () => {
     const url = await member(stored(release, 'v3'), '--enable-v3');
 
@@ -167,16 +167,16 @@ describe.each([
     ]);
     // A cluster keeps its defaults. Those of etcd 2.3 accept any number of unstarted members, while those of 3.6 (from
     // f94488f1 on) reject the third at the latest.
-    const statuses: number[] = [];
+    const responses: string[] = [];
     for (const port of await freePorts(3)) {
       const added = await fetch(`${url}/v2/members`, {
         method: 'POST',
         headers: { 'Content-Type': 'application/json' },
         body: JSON.stringify({ peerURLs: [`http://127.0.0.1:${port}`] }),
       });
-      statuses.push(added.status);
+      responses.push(`${added.status} ${(await added.text()).trim()}`);
     }
-    expect(Math.max(...statuses)).toBe(worstAddStatus);
+    expect(responses.join('\n')).toMatch(memberAddResponses);
   });
 });
 
