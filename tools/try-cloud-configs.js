@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { parseUserData, substitute } from '@corral/cloudinit';
+import { parseUserData, substituteAddresses } from '@corral/cloudinit';
 import { Cluster, readCloudConfig } from '@corral/cluster';
 import { programNamesIn } from '@corral/kit';
 
@@ -39,7 +39,9 @@ Files with "validate-only" in their names are never booted. Exits with 1 if a bo
  */
 function foreignPrograms({ text }) {
   const address = '127.0.0.1';
-  const data = parseUserData(substitute(text, { privateIpv4: address, publicIpv4: address }));
+  const data = parseUserData(
+    substituteAddresses(text, { privateIpv4: address, publicIpv4: address }),
+  );
   if (data.kind !== 'cloud-config') return [];
   const texts = data.config.units.flatMap((unit) => [
     unit.content,

@@ -1,7 +1,7 @@
 // The bin starts this: the bundle where there is a new one, else the compiled files themselves. Both are
 // the same program; the bundle starts sooner.
 import { runBundle } from '@corral/kit/bundled';
-import { assertNodeVersion } from '@corral/kit/needed-node';
+import { requireNode } from '@corral/kit/needed-node';
 
-assertNodeVersion(5);
+requireNode(5);
 if (!runBundle(new URL('bundle/', import.meta.url))) void import('./main.js');

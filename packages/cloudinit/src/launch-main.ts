@@ -2,7 +2,7 @@
 // the compiled files otherwise. The bundle is the same program, but runs in a third of the time
 // (measured by `node bench/cloudinit.js`).
 import { runBundle } from '@corral/kit/bundled';
-import { assertNodeVersion } from '@corral/kit/needed-node';
+import { requireNode } from '@corral/kit/needed-node';
 
-assertNodeVersion();
+requireNode();
 if (!runBundle(new URL('bundle/', import.meta.url))) void import('./main.js');

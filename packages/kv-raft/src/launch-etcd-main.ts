@@ -1,7 +1,7 @@
 // The entry point of the `etcd` bin. Runs the bundle if it is up to date, and otherwise the
 // compiled files, as launch-main.ts does for `etcd2`.
 import { runBundle } from '@corral/kit/bundled';
-import { assertNodeVersion } from '@corral/kit/needed-node';
+import { requireNode } from '@corral/kit/needed-node';
 
-assertNodeVersion();
+requireNode();
 if (!runBundle(new URL('etcd/bundle/', import.meta.url))) void import('./etcd-main.js');

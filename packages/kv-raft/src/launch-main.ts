@@ -2,7 +2,7 @@
 // compiled files. Both are the same program, but the bundle starts serving in 60% of the time (node
 // bench/startup.js).
 import { runBundle } from '@corral/kit/bundled';
-import { assertNodeVersion } from '@corral/kit/needed-node';
+import { requireNode } from '@corral/kit/needed-node';
 
-assertNodeVersion();
+requireNode();
 if (!runBundle(new URL('bundle/', import.meta.url))) void import('./main.js');

@@ -17,7 +17,7 @@ export function checkNodeVersion(version = process.versions.node): string | unde
 }
 
 /** Exits the process if the Node version is too old. */
-export function assertNodeVersion(exitCode = 1): void {
+export function requireNode(exitCode = 1): void {
   const problem = checkNodeVersion();
   if (problem === undefined) return;
   process.stderr.write(`${problem}\n`);
@@ -30,8 +30,4 @@ export {
   checkNodeVersion as lackOfNode,
   /** @deprecated Use `nodeVersionMin`. */
   nodeVersionMin as neededNode,
-};
-export {
-  /** @deprecated Use `assertNodeVersion`. */
-  assertNodeVersion as requireNode,
 };
