@@ -28,7 +28,7 @@ it('--trace leads from socket to socket, through the files of the page of one wr
     (file) => !page.includes(` ${file.replace('kv-raft/src/', '')} `),
   );
   expect(text).toMatch(/^at the follower:\n.* packages\/grpc\/src\/serve\.ts:\d+\n/);
-  expect(text).toMatch(/^ +fs\.write$[^]*Chunk\.replace[^]*Sender\.answer/m);
+  expect(text).toMatch(/^ +fs\.write$[^]*Chunk\.replace[^]*FrameSender\.sendResponse/m);
   expect(unnamed).toEqual([]);
   const [, line] = /kv-calls\.ts:(\d+)/.exec(text) ?? [];
   const source = readFileSync(

@@ -24,7 +24,7 @@ vi.mock('../../src/etcd-data/initial-data.js', async (importOriginal) => ({
 }));
 
 vi.mock('../../src/disk/acquire-data-dir.js', () => ({
-  acquireDataDir: (({ dataDir }) => {
+  acquireDataDirLock: (({ dataDir }) => {
     const file = join(dataDir, otherRestore.file);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, 'theirs');

@@ -32,7 +32,7 @@ afterAll(() => rmSync(tree, { recursive: true }));
 
 it('corral-sim judges a change of a source at once, and names it', () => {
   const text = readFileSync(election, 'utf8');
-  const changed = text.replace(/ = free && core\.log\.isUpToDate\(.*;/, ' = free;');
+  const changed = text.replace(/ = canVote && core\.log\.isUpToDate\(.*;/, ' = canVote;');
   expect(changed).not.toBe(text);
   const before = run('corral-sim', '--seed', '6');
 
