@@ -157,6 +157,6 @@ it('fails a call after its timeout', async () => {
   const url = await startMember(() => undefined);
 
   await expect(createCaller(url).call('put', { key: 'a' }, { timeoutMs: 50 })).rejects.toThrow(
-    '50 ms',
+    /no response within \d+ ms/,
   );
 });
