@@ -44,7 +44,7 @@ export type RunningDiscoveryService = {
   close(): Promise<void>;
 };
 
-/** Starts the discovery service. Rejects with `DiscoveryServiceError`, or with the embedded store's error. */
+/** Rejects with `DiscoveryServiceError`, or with the embedded store's error. */
 export async function startDiscoveryService(
   options: DiscoveryServiceOptions,
 ): Promise<RunningDiscoveryService> {
@@ -117,7 +117,6 @@ function throwListenError(url: string, flag: string, error: unknown): never {
   });
 }
 
-/** Serves the same routes without TLS. */
 async function listenWithoutTls(
   app: FastifyInstance,
   { host, port }: { readonly host: string; readonly port: number },

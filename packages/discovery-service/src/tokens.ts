@@ -26,7 +26,6 @@ export function isSafePathSegment(text: string): boolean {
   return text !== '' && text !== '.' && text !== '..' && !text.includes('/');
 }
 
-/** Whether text is a hexadecimal member ID, as used for a registration's key. */
 export function isMemberId(text: string): boolean {
   return memberIdPattern.test(text);
 }

@@ -11,7 +11,6 @@ export type RoleInfo = { readonly name: string; readonly permissions: Permission
 
 export type UserInfo = {
   readonly name: string;
-  /** The names of the user's roles. */
   readonly roles: readonly string[];
 };
 
@@ -28,8 +27,8 @@ export class AuthApi {
   }
 
   /**
-   * Turns authentication on. The user "root" must exist. Afterwards, requests without credentials
-   * have the permissions of the role "guest".
+   * The user "root" must exist. Afterwards, requests without credentials have the permissions of
+   * the role "guest".
    */
   async enable(options: CallOptions = {}): Promise<void> {
     await this.#request('PUT', 'enable', options);

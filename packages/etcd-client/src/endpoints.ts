@@ -20,7 +20,6 @@ export class EndpointList {
     this.#urls = [...new Set(urls.map(trimTrailingSlashes))];
   }
 
-  /** Returns the URLs in order of preference. */
   list(): readonly string[] {
     return this.#urls;
   }

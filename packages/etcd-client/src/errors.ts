@@ -58,7 +58,6 @@ export function isUnmetCondition(error: unknown): error is EtcdApiError {
   return error instanceof EtcdApiError && unmetConditionCodes.has(error.errorCode);
 }
 
-/** Whether `error` is an `EtcdApiError` with the given `errorCode`. */
 export function isEtcdError(error: unknown, errorCode: number): error is EtcdApiError {
   return error instanceof EtcdApiError && error.errorCode === errorCode;
 }

@@ -45,7 +45,7 @@ export class EtcdClient {
     this.#sender.endpoints.replace([...this.endpoints, ...urls]);
   }
 
-  /** Closes all connections. Requests in flight fail. */
+  /** Requests in flight fail. */
   close(): void {
     this.#sender.close();
   }

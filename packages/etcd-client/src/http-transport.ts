@@ -16,7 +16,6 @@ export type HttpRequest = {
   readonly path: string;
   readonly body?: string | undefined;
   readonly contentType?: string | undefined;
-  /** Additional request headers. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /** Timeout for the complete response. Undefined means no timeout, as for watches. */
   readonly timeoutMs?: number | undefined;
@@ -40,20 +39,18 @@ export type HttpFailure = {
   readonly error: Error;
 };
 
-/** The outcome of one request. On success, `answer` is the response. */
+/** On success, `answer` is the response. */
 export type HttpResult =
   | { readonly ok: true; readonly answer: HttpResponse }
   | { readonly ok: false; readonly failure: HttpFailure };
 
 export type ConnectionOptions = {
   readonly dialMap?: DialMap | undefined;
-  /** Timeout for establishing a connection. */
   readonly dialTimeoutMs?: number | undefined;
   /** PEM certificates of the CAs to trust for HTTPS, in place of Node's built-in list. */
   readonly ca?: readonly string[] | undefined;
   /** The client certificate in PEM format. */
   readonly cert?: string | undefined;
-  /** The private key for `cert`. */
   readonly key?: string | undefined;
   /** An OpenSSL cipher list. `legacyCipherOptions` in kit builds one that accepts SHA-1 certificates. */
   readonly ciphers?: string | undefined;
@@ -67,9 +64,7 @@ export type ConnectionOptions = {
   /** HTTP Basic credentials for every request. Without a user name, none are sent. */
   readonly username?: string | undefined;
   readonly password?: string | undefined;
-  /** Called before each request is sent. */
   readonly onRequest?: ((endpoint: string, request: HttpRequest) => void) | undefined;
-  /** Called when a new connection has been established. */
   readonly onConnect?: ((endpoint: string) => void) | undefined;
 };
 
@@ -97,11 +92,10 @@ type OpenAttempt =
 /** `stale` is true if the request failed on a reused connection, which the server may already have closed. */
 type StaleConnectionFlag = { readonly stale: boolean };
 
-/** The transport that carries requests to an endpoint. */
 export interface Transport {
   /** Sends a request and reads the complete response. Never rejects, because failures are part of the result. */
   exchange(endpoint: string, request: HttpRequest): Promise<HttpResult>;
-  /** Closes the transport. Requests in flight fail. */
+  /** Requests in flight fail. */
   close(): void;
 }
 
@@ -117,7 +111,6 @@ export class HttpTransport implements Transport {
   readonly #authorization: string | undefined;
   readonly #onRequest: ConnectionOptions['onRequest'];
   readonly #onConnect: ConnectionOptions['onConnect'];
-  /** The time of the last write request to each endpoint. */
   readonly #lastWriteAt = new Map<string, number>();
 
   constructor(options: ConnectionOptions = {}) {

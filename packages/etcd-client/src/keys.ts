@@ -69,10 +69,7 @@ export class KeysApi {
     return this.#write('POST', keyPath(key), options, encodeForm({ ttl: options.ttl, value }));
   }
 
-  /**
-   * Deletes a key. Deleting a directory requires `recursive`, or `dir` if it is empty. Rejects with
-   * the same errors as `set`.
-   */
+  /** Deleting a directory requires `recursive`, or `dir` if it is empty. Rejects with the same errors as `set`. */
   delete(key: string, options: DeleteOptions = {}): Promise<KeyResponse> {
     const { recursive, dir, prevValue, prevIndex } = options;
     const query = encodeForm({ dir, prevIndex, prevValue, recursive });

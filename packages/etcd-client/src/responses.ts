@@ -56,7 +56,7 @@ export function parseKeyResponse(
   };
 }
 
-/** Parses a v2 error body. Returns undefined if the body is not a v2 error. */
+/** Returns undefined if the body is not a v2 error. */
 export function parseError(
   response: HttpResponse,
 ): { errorCode: number; message: string; cause: string; index: number } | undefined {

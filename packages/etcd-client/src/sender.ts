@@ -51,7 +51,6 @@ export type CallOptions = {
   readonly timeoutMs?: number | undefined;
 };
 
-/** An endpoint that did not accept a request, and the cause. */
 export type FailedAttempt = {
   readonly endpoint: string;
   readonly cause: unknown;
@@ -76,7 +75,6 @@ type EndpointFailure = {
  */
 const [initialBackoffMs, backoffMaxMs] = [20, 500];
 
-/** A response and the endpoint that sent it. */
 export type EndpointResponse = HttpResponse & { readonly endpoint: string };
 
 /**
@@ -87,7 +85,6 @@ export class FailoverSender {
   readonly endpoints: EndpointList;
   readonly transport: Transport;
   readonly clock: Clock;
-  /** The default timeout of a request. */
   readonly timeoutMs: number;
   readonly #headerTimeoutMs: number;
   readonly #roundsMax: number;

@@ -70,7 +70,6 @@ type PollResult =
   | { readonly event: KeyResponse }
   | { readonly event: undefined; readonly scannedIndex: number };
 
-/** Performs one long poll. */
 async function pollForEvent(
   sender: FailoverSender,
   key: string,

@@ -5,7 +5,6 @@ import { createClient } from './support/clients.js';
 import { fakeMember, sendJson, setResponse } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
 
-/** Starts a fake member that responds to every request with `status` and `body`. */
 function startMemberWithResponse(status: number, body: unknown): Promise<FakeMember> {
   return fakeMember((response) => sendJson(response, status, body));
 }

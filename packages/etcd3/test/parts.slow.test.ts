@@ -8,7 +8,6 @@ import { encodeInParts } from '../src/wire/parts.js';
 import { arbitraryMessage } from './support/arbitrary.js';
 import { messageTypes } from './support/message-types.js';
 
-/** Runs the generator from `encodeInParts` to completion, and returns its result. */
 function finishMeasuring(steps: Generator<undefined, LongMessage, undefined>): LongMessage {
   for (;;) {
     const step = steps.next();

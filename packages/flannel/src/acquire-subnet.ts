@@ -35,9 +35,8 @@ const attemptsMax = 10;
 const livenessTimeoutMs = 5_000;
 
 /**
- * Acquires a subnet. `preferred` is the node's current or previous subnet, which it gets again if
- * that is free. Throws a `FlannelError` (E_OUT_OF_SUBNETS, E_LOST_RACES or E_ADDRESS_IN_USE), or
- * the store's error.
+ * `preferred` is the node's current or previous subnet, which it gets again if that is free. Throws
+ * a `FlannelError` (E_OUT_OF_SUBNETS, E_LOST_RACES or E_ADDRESS_IN_USE), or the store's error.
  */
 export async function acquireSubnet(
   options: AcquireSubnetOptions,
@@ -51,10 +50,7 @@ export async function acquireSubnet(
   throw new FlannelError('E_LOST_RACES', 'Max retries reached trying to acquire a subnet');
 }
 
-/**
- * Makes one attempt to acquire a subnet. Resolves to undefined if the leases have changed and must
- * be read again.
- */
+/** Resolves to undefined if the leases have changed and must be read again. */
 async function tryAcquireSubnet(
   options: AcquireSubnetOptions,
   leases: readonly Lease[],

@@ -4,7 +4,6 @@ import { CodedError } from '@corral/kit';
 export type FlannelErrorCode =
   /** The network configuration is invalid. The message gives the reason. */
   | 'E_NETWORK_CONFIG'
-  /** Every subnet of the network is taken. */
   | 'E_OUT_OF_SUBNETS'
   /** Another live node has the same public address. */
   | 'E_ADDRESS_IN_USE'
@@ -18,7 +17,6 @@ export type FlannelErrorCode =
   | 'E_NO_PROGRAM'
   /** The subnet.env file lacks a variable that flanneld writes, or has an invalid value. */
   | 'E_SUBNET_FILE'
-  /** flanneld cannot start with its settings on this machine. */
   | 'E_FLANNELD_CONFIG';
 
 export class FlannelError extends CodedError<FlannelErrorCode> {}

@@ -11,7 +11,6 @@ export const defaultPrefix = '/coreos.com/network';
 /** A lease's TTL is one day, as in flannel. */
 export const leaseTtlSeconds = 24 * 60 * 60;
 
-/** etcd's error codes. */
 const keyNotFound = 100;
 const compareFailed = 101;
 const keyExists = 105;

@@ -40,7 +40,6 @@ export function parseNetworkConfig(text: string): NetworkConfig {
   return { network, subnetLength, subnetMin, subnetMax, backendType, backendOptions };
 }
 
-/** Whether the configuration allows a node to get this subnet. */
 export function isAllocatable(config: NetworkConfig, { first, length }: Subnet): boolean {
   return length === config.subnetLength && first >= config.subnetMin && first <= config.subnetMax;
 }

@@ -103,7 +103,6 @@ export class Connection {
     this.#sender.sendControlFrame(buildFrame(frameType.ping, 0, 0, drainPing));
   }
 
-  /** Sends a keepalive PING. */
   ping(): void {
     if (this.#reader.isOpen)
       this.#sender.sendControlFrame(buildFrame(frameType.ping, 0, 0, keepalivePing));

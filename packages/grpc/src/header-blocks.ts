@@ -72,7 +72,6 @@ export class HeaderBlockReader {
     return { block: Buffer.concat(partial.fragments), endsStream: partial.endsStream };
   }
 
-  /** Decodes the block in `bytes` from `start` to `end`. */
   read(bytes: Buffer, start: number, end: number): RequestHead {
     const decoder = this.#decoder;
     if (this.#cacheVersion !== decoder.changes) {

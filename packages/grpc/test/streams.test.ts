@@ -12,7 +12,6 @@ import {
 } from './support/raw-client.js';
 import { withPrefix, startServer } from './support/server.js';
 
-/** Returns a SETTINGS payload that sets the initial stream window to `bytes`. */
 function initialWindowSettings(bytes: number): Buffer {
   const payload = Buffer.alloc(6);
   payload.writeUInt16BE(4);
@@ -20,7 +19,6 @@ function initialWindowSettings(bytes: number): Buffer {
   return payload;
 }
 
-/** Returns a streaming method that exposes its calls to the test. */
 function captureCalls(): { calls: StreamCall[]; method: { stream: (call: StreamCall) => void } } {
   const calls: StreamCall[] = [];
   return { calls, method: { stream: (call) => void calls.push(call) } };

@@ -29,10 +29,8 @@ const quietWaitMsMax = 1_000;
  * this long to exit.
  */
 const shutdownLingerMs = 100;
-/** The interval for polling for readiness and for pending requests. */
 const pollIntervalMs = 5;
 
-/** Returns how long in-flight requests may take after a member is told to stop. */
 export function stopGraceMs(failover: FailoverMode, electionTimeoutMs: number): number {
   return failover === 'quick' ? quickGraceMs : requestTimeoutMs(electionTimeoutMs);
 }

@@ -30,7 +30,6 @@ export type ServerErrorCode =
 
 export class ServerError extends CodedError<ServerErrorCode> {}
 
-/** The connection limit of the `--listen-metrics-urls` listeners. */
 const metricsConnectionsMax = 20;
 const metricsPathPattern = /^\/(metrics|health|livez|readyz)(?=[/?]|$)/;
 

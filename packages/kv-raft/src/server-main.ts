@@ -15,7 +15,7 @@ import type { MemberDirs } from './disk/data-dir.js';
 /** A removed member keeps running for this long, so that it can respond to the request that removed it. */
 const removedGraceMs = 1_000;
 
-/** Starts the server process. If `file` is given, the settings come from that configuration file. */
+/** If `file` is given, the settings come from that configuration file. */
 export async function runServer(program: ProgramSpec, file?: ConfigFile): Promise<void> {
   const config = configOrExit(readConfig(process.argv.slice(2), process.env, program, file));
   const { server, context } = initServerProcess(config);

@@ -222,7 +222,6 @@ function toDataDirOptions(options: ResolvedOptions, metrics: MemberMetrics): Dat
   return { ...settings, clock, logger: loggerFor('wal'), pid, metrics };
 }
 
-/** Logs the bootstrap settings that are ignored on a restart. */
 function warnAboutIgnoredSettings({ config, logger }: StartOptions): void {
   warnIfDiscoveryIsIgnored(config, logger);
   if (config.initialData !== undefined) {

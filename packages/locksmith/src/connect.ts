@@ -22,7 +22,7 @@ export type ConnectDependencies = {
 /** The request timeout, which is long enough to outlast a leader election. */
 const timeoutMs = 5_000;
 
-/** Creates an etcd client from the options. Throws TlsFilesError if the certificate files are unusable. */
+/** Throws TlsFilesError if the certificate files are unusable. */
 export function connect(
   options: Options,
   { environment, clock, stderr }: ConnectDependencies,

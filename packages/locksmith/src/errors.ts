@@ -13,7 +13,6 @@ export type LocksmithErrorCode =
   | 'E_LOCK_GROUP'
   /** The reboot window settings are invalid. The message names the invalid part. */
   | 'E_REBOOT_WINDOW'
-  /** The reboot strategy is unknown. */
   | 'E_STRATEGY'
   /** Another locksmithd already coordinates this machine's reboots. */
   | 'E_COORDINATOR'

@@ -28,7 +28,6 @@ export const options: readonly Option[] = [
   { name: 'version', kind: 'switch', usage: 'print the version' },
 ];
 
-/** The prefix of a program's environment variables. */
 export type VariablePrefix = 'LOCKSMITHCTL' | 'LOCKSMITHD';
 
 /** The values of the options that are set and not empty. */

@@ -61,7 +61,6 @@ type LockSnapshot = {
   readonly current: Semaphore;
   /** The key's modified index, or undefined if the lock does not exist yet. */
   readonly index: number | undefined;
-  /** The etcd index of the response. */
   readonly etcdIndex: number;
   readonly text: string;
 };
@@ -141,7 +140,7 @@ export class RebootLock {
     await this.#etcd.watch(this.#key, { waitIndex: etcdIndex + 1, signal }).next();
   }
 
-  /** Releases the machine's slot. Returns false if the machine did not hold the lock. */
+  /** Returns false if the machine did not hold the lock. */
   async unlock(id: string, options: CallOptions = {}): Promise<boolean> {
     const { kind } = await this.#update(
       (current) => (hasHolder(current, id) ? withoutHolder(current, id) : current),

@@ -49,7 +49,7 @@ export function withoutHolder({ semaphore, max, holders }: Semaphore, id: string
   return { semaphore: semaphore + 1, max, holders: sortBytewise(remaining) };
 }
 
-/** Changes the maximum. Current holders keep their slots, even if there are more of them than `newMax`. */
+/** Current holders keep their slots, even if there are more of them than `newMax`. */
 export function withMax({ semaphore, max, holders }: Semaphore, newMax: number): Semaphore {
   return { semaphore: semaphore + newMax - max, max: newMax, holders };
 }

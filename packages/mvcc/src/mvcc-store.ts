@@ -357,7 +357,6 @@ export class MvccStore {
     };
   }
 
-  /** Replaces the store's content with content imported from another store. */
   load(content: ImportedContent): void {
     this.#keyspace = importKeyspace(content);
     this.#hub.replaceKeyspace(this.#keyspace);

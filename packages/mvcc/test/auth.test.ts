@@ -10,7 +10,6 @@ import { deleteRange, put, range, txn } from './support/requests.js';
 const readPermType = 0;
 const writePermType = 1;
 
-/** Creates an auth store with the user root, and a user ann who has the given permissions. */
 function createAuthStore(permissions: readonly Permission[]): AuthStore {
   const auth = new AuthStore();
   for (const name of ['root', 'ann']) auth.addUser({ name, password: 'x', noPassword: false });

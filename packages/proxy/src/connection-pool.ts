@@ -10,7 +10,6 @@ import type { Clock, DialOptions, Timer } from '@corral/kit';
 import { ResponseParser } from './response-parser.js';
 import type { ResponseChunk } from './response-parser.js';
 
-/** Receives the response to one request. */
 export interface ResponseListener {
   onChunk(chunk: ResponseChunk): void;
   /**
@@ -274,7 +273,7 @@ export class MemberConnection {
   }
 }
 
-/** Connects to a member. `protocols` are the ALPN names to offer over TLS. */
+/** `protocols` are the ALPN names to offer over TLS. */
 export function dial(
   url: string,
   dialOptions: DialOptions,

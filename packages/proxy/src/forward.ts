@@ -15,7 +15,6 @@ import type { ProxyMetrics, RequestLine } from './proxy-metrics.js';
 
 export type ForwardOptions = {
   readonly endpoints: EndpointBalancer;
-  /** Called when an endpoint has failed. */
   readonly onFailure: () => void;
   /** Called when a response suggests that an endpoint lacks the v2 API. */
   readonly onPathNotFound: (url: string) => void;

@@ -42,7 +42,6 @@ export type MemberDirectoryOptions = {
   readonly isSelf: (url: string) => boolean;
 };
 
-/** The file in which a proxy saves the peer URLs. */
 export function peersFile(dataDir: string): string {
   return join(dataDir, 'proxy', 'cluster');
 }
@@ -53,7 +52,6 @@ export class MemberDirectory {
   #peerUrls: readonly string[];
   #clusterId: string | undefined;
   #timer: Timer | undefined;
-  /** Whether a member in the latest list has not published a client URL yet. */
   #hasUnpublishedMember = false;
   #isRefreshRequested = false;
   readonly #diagnosedUrls = new Set<string>();
@@ -146,7 +144,6 @@ export class MemberDirectory {
       logger.error('proxy: a member cannot serve clients', { url, why: reason });
   }
 
-  /** Schedules an early refresh because an endpoint has failed. */
   refreshSoon(): void {
     if (this.#closing.signal.aborted || this.#isRefreshRequested) return;
     this.#isRefreshRequested = true;

@@ -133,7 +133,6 @@ type Dependencies = {
   readonly prober: MemberProber;
 };
 
-/** Handles the requests of all listeners. */
 class RequestHandler {
   readonly #options: ProxyOptions;
   readonly #dependencies: Dependencies;

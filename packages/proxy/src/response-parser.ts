@@ -3,7 +3,6 @@ import { CodedError } from '@corral/kit';
 
 export class MalformedResponseError extends CodedError<'E_PROXY_ANSWER'> {}
 
-/** The result of parsing one chunk of a response. */
 export type ResponseChunk = {
   /** Present only in the chunk that completes the head. */
   readonly head: ResponseHead | undefined;
@@ -15,7 +14,6 @@ export type ResponseHead = {
   readonly status: number;
   /** The header lines, each ending in CRLF, without hop-by-hop headers. */
   readonly lines: string;
-  /** Content-Length, if there is one. */
   readonly length: string | undefined;
 };
 
@@ -52,7 +50,6 @@ const chunkSizePattern = /^([0-9a-f]{1,12})[ \t]*(?:;[^\r\n]*)?$/i;
 const noBytes: Buffer = Buffer.alloc(0);
 const lineFeed = 10;
 
-/** Parses the response to one request. */
 export class ResponseParser {
   /** The bytes that followed the end of the response. */
   rest = noBytes;
@@ -73,7 +70,6 @@ export class ResponseParser {
     return this.#bytesRemaining === Infinity;
   }
 
-  /** Whether the connection can be reused for another request. */
   get isKeepAlive(): boolean {
     return this.#isKeepAlive;
   }
@@ -157,7 +153,6 @@ export class ResponseParser {
   }
 }
 
-/** Decodes a body in chunked transfer encoding. */
 class ChunkedDecoder {
   /** What is expected next: a chunk's size, its data, the CRLF after the data, or the trailer. */
   #state: 'size' | 'bytes' | 'end' | 'trailer' = 'size';
@@ -207,13 +202,11 @@ class ChunkedDecoder {
   }
 }
 
-/** Returns the header names that a Connection header lists. */
 export function parseConnectionHeader(connection: string | undefined): readonly string[] {
   if (connection === undefined) return [];
   return connection.split(',').map((name) => name.trim().toLowerCase());
 }
 
-/** Removes the headers that a Connection header lists. */
 function removeHeaders(lines: string, connectionOptions: readonly string[]): string {
   const names = connectionOptions.filter((name) => name !== 'close' && !hopByHopHeaders.has(name));
   if (names.length === 0) return lines;

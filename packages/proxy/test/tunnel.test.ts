@@ -27,7 +27,6 @@ const startEchoMember = (name: string, onConnection: (socket: Socket) => void = 
     onConnection(socket);
   });
 
-/** Connects a client and sends the HTTP/2 preface. */
 function connectHttp2Client(url: string): RawClient {
   const client = new RawClient(url);
   client.socket.write(preface);

@@ -10,15 +10,12 @@ export type RaftConfig = {
   readonly id: NodeId;
   /** Ticks without a leader before an election starts. The actual timeout is randomized in [T, 2T). */
   readonly electionTicks: number;
-  /** Ticks between the leader's heartbeats. */
   readonly heartbeatTicks: number;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
   /** Maximum size of the entries in one append message. A single larger entry is still sent. */
   readonly maxAppendBytes: number;
-  /** Maximum number of append messages in flight to one follower. */
   readonly maxInflightMessages: number;
-  /** Maximum number of bytes in flight to one follower. */
   readonly maxInflightBytes: number;
   /** Maximum size of the uncommitted entries. Proposals that would exceed it are rejected. */
   readonly maxUncommittedBytes: number;

@@ -145,7 +145,6 @@ export class Core {
     return this.leader !== undefined && this.electionElapsed < this.config.electionTicks;
   }
 
-  /** True if any effect is waiting for the next Ready. */
   get hasEffects(): boolean {
     return (
       this.outbox.length > 0 ||
@@ -230,7 +229,6 @@ export class Core {
     this.progress.set(node, progress);
   }
 
-  /** Appends an entry with the current term to the log. */
   append(kind: Entry['kind'], data: Uint8Array, change: MembershipChange | undefined): Entry {
     const entry = { index: this.log.lastIndex + 1, term: this.term, kind, data, change };
     this.log.push(entry);

@@ -5,7 +5,6 @@ import type { Core, ElectionRound } from './core.js';
 import type { NodeId, TimeoutNow, VoteReply, VoteRequest } from './messages.js';
 import { tallyVotes } from './quorum.js';
 
-/** Delay before an unsuccessful fast election is retried. */
 const fastElectionRetryMs = 20;
 
 /**
@@ -24,7 +23,6 @@ export function campaign(core: Core, transfer = false): void {
   countVotes(core);
 }
 
-/** Advances the election timer of a member that is not the leader. */
 export function tickElection(core: Core): void {
   core.hasRepliedToAppend = false;
   core.electionElapsed += 1;
@@ -33,7 +31,7 @@ export function tickElection(core: Core): void {
   campaign(core);
 }
 
-/** Handles a vote request. The caller has already processed the message's term. */
+/** The caller has already processed the message's term. */
 export function onVoteRequest(core: Core, message: VoteRequest): void {
   // During a fast election, reject pre-votes while this member is a candidate or has voted for one.
   // The candidate may be about to win once a disk write completes, and a new election would depose
@@ -83,7 +81,6 @@ export function onVoteReply(core: Core, message: VoteReply): void {
   countVotes(core);
 }
 
-/** Handles the leader's request to take over leadership. */
 export function onTimeoutNow(core: Core, message: TimeoutNow): void {
   if (core.leader === message.from) campaign(core, true);
 }

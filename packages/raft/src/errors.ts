@@ -3,7 +3,6 @@
 
 export type RaftErrorCode = 'E_RAFT_CONFIG' | 'E_RAFT_INVARIANT';
 
-/** E_RAFT_CONFIG means an invalid configuration. E_RAFT_INVARIANT means that an invariant was violated. */
 export class RaftError extends Error {
   readonly code: RaftErrorCode;
 

@@ -154,7 +154,6 @@ export class Log {
     return start;
   }
 
-  /** Replaces the whole log with a snapshot. */
   restore(meta: SnapshotMeta): void {
     this.#snapshot = meta;
     this.#entries = [];

@@ -6,7 +6,6 @@ declare const brand: unique symbol;
 
 /** A member's ID. The core treats it as an opaque string and sorts it lexicographically. */
 export type NodeId = string & { readonly [brand]?: 'NodeId' };
-/** A Raft term. Starts at 0 and only increases. */
 export type Term = number;
 /** A position in the log; the first entry has index 1. */
 export type Index = number;
@@ -47,7 +46,6 @@ export type HardState = {
 export type SnapshotMeta = {
   readonly index: Index;
   readonly term: Term;
-  /** The voters as of `index`. */
   readonly voters: readonly NodeId[];
   /**
    * The learners as of `index`. Omitted if there are none, as in snapshots stored before learners

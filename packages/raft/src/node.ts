@@ -92,7 +92,6 @@ export class RaftNode {
     return this.#core.dropped;
   }
 
-  /** Advances the logical clock by one tick. */
   tick(): void {
     if (this.#core.role === 'leader') leadership.tickLeader(this.#core);
     else election.tickElection(this.#core);
@@ -183,7 +182,6 @@ export class RaftNode {
     this.#core.progress.get(node)?.onUnreachable();
   }
 
-  /** Reports whether a snapshot was delivered to `node`. */
   reportSnapshot(node: NodeId, succeeded: boolean): void {
     this.#core.progress.get(node)?.onSnapshotFinished(succeeded);
   }

@@ -50,7 +50,6 @@ export class Progress {
     }
   }
 
-  /** Records that entries up to `lastIndex` were sent. */
   onEntriesSent(lastIndex: Index, bytes: number): void {
     if (this.state === 'probe') {
       this.#probeSent = true;

@@ -1,6 +1,5 @@
 // Quorum arithmetic: pure functions over small arrays.
 
-/** The quorum size: the smallest number greater than half of `size`. */
 export function quorumSize(size: number): number {
   return Math.floor(size / 2) + 1;
 }
@@ -14,7 +13,7 @@ export function majorityIndex(matches: readonly number[]): number {
 
 export type VoteResult = 'won' | 'lost' | 'open';
 
-/** Returns the current result of an election. Votes from non-voters are ignored. */
+/** Votes from non-voters are ignored. */
 export function tallyVotes<Id>(voters: Iterable<Id>, votes: ReadonlyMap<Id, boolean>): VoteResult {
   let size = 0;
   let granted = 0;

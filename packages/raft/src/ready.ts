@@ -68,13 +68,11 @@ export type Rejection = {
     | 'not-a-voter'
     | 'already-a-voter'
     | 'last-voter';
-  /** The current leader, if known. */
   readonly leader: NodeId | undefined;
 };
 
 export type AcceptedProposal = { readonly ok: true; readonly index: Index; readonly term: Term };
 
-/** The leader's view of one follower's replication progress. */
 export type ProgressStatus = {
   readonly match: Index;
   readonly next: Index;

@@ -18,7 +18,6 @@ function createLeader(log: readonly number[] = []): Harness {
   return harness;
 }
 
-/** Returns the tokens of all requested wake-ups. */
 function wakeTokens(harness: Harness): readonly number[] {
   return harness.readys.flatMap(({ wake }) => wake?.token ?? []);
 }

@@ -13,7 +13,6 @@ import {
   lastWakeToken,
 } from './support/harness.js';
 
-/** Creates a follower of b that has been told that b's process is gone. */
 function createFollowerOfLostLeader(
   config: Partial<RaftConfig> = {},
   voters = ['a', 'b', 'c', 'd', 'e'],

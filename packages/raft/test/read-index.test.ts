@@ -10,7 +10,6 @@ import {
   createStableLeader,
 } from './support/harness.js';
 
-/** Returns the latest read round in the heartbeats of `sent`. */
 function latestReadRound(sent: Parameters<typeof filterByKind>[0]): number {
   return Math.max(0, ...filterByKind(sent, 'heartbeat').map(({ readRound }) => readRound));
 }

@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { defaultConfig } from '../src/index.js';
 import { Harness, voteReply } from './support/harness.js';
 
-/** Reports each of `nodes` as reachable and returns the messages sent as a result. */
 function messagesOnConnect(harness: Harness, ...nodes: readonly string[]): unknown[] {
   harness.drain();
   for (const node of nodes) harness.core.reportReachable(node);

@@ -12,7 +12,6 @@ import {
   createStableLeader,
 } from './support/harness.js';
 
-/** Returns the append with its first entry replaced by a membership change. */
 function withMembershipChange({ entries: [first, ...rest], ...message }: Append): Message {
   const changeEntry = {
     ...first!,

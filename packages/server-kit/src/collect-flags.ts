@@ -20,9 +20,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** A flag's value and its source, such as "flag -name" or an environment variable. */
 export type FlagValue = { readonly value: string; readonly where: string };
 
-/** The result of `collectFlags`. */
 export type CollectedFlags = {
-  /** The value of every flag, by name. */
   readonly values: Map<string, string>;
   /** The names of the flags that were set explicitly. */
   readonly given: ReadonlySet<string>;
@@ -33,7 +31,6 @@ export type CollectedFlags = {
 
 export type ConfigFile = {
   readonly path: string;
-  /** The values by flag name. */
   readonly values: ReadonlyMap<string, FlagValue>;
   readonly warnings: readonly string[];
 };
@@ -118,7 +115,6 @@ export function collectFlags(
   return { values, given: new Set(explicit.keys()), warnings, notices };
 }
 
-/** Maps each flag's former name to its current name. */
 function mapFormerNames({ flags }: ProgramSpec): ReadonlyMap<string, string> {
   return new Map(
     flags.flatMap(({ name, formerly }) => (formerly === undefined ? [] : [[formerly, name]])),

@@ -30,7 +30,7 @@ const bytesMax = 1024 * 1024;
 const formHeaders = { 'Content-Type': 'application/x-www-form-urlencoded' };
 const labels = { service: 'the discovery service', proxySetting: '-discovery-proxy ' };
 
-/** Sends one request to the discovery service. Rejects with the system error or the abort reason. */
+/** Rejects with the system error or the abort reason. */
 export async function sendDiscoveryRequest(
   { dialMap, trusted, proxy }: DiscoveryHttpOptions,
   { method, url, body, timeoutMs, signal: callerSignal }: DiscoveryRequest,

@@ -53,7 +53,6 @@ export function parsePackageLevels(text: string): {
   return { levels: packageLevels, warning: undefined };
 }
 
-/** The log levels of a process, which can change at run time. */
 export class LogLevels {
   #defaultLevel: LogLevel;
   #byPackage: ReadonlyMap<string, LogLevel>;

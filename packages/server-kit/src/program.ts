@@ -67,7 +67,6 @@ export function usageText({ name }: ProgramSpec): string {
        show all flags`;
 }
 
-/** The help text, which lists every flag with its default and description. */
 export function helpText(program: ProgramSpec): string {
   const lines = [usageText(program), ''];
   let group = '';

@@ -19,7 +19,6 @@ import type { BaseUrl } from './urls.js';
 export type LogConfig = ReturnType<typeof readLogConfig>;
 export type ListenConfig = ReturnType<typeof readListenConfig>;
 
-/** Typed accessors for flag values by name. */
 export type FlagReader = ReturnType<typeof createFlagReader>;
 
 export function createFlagReader({ values, given }: CollectedFlags) {

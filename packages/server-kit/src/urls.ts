@@ -17,7 +17,7 @@ export function parseUrls(text: string): BaseUrl[] {
   return parts.map(parseUrl).sort();
 }
 
-/** Parses one URL. Throws `UrlError` with etcd's message. */
+/** Throws `UrlError` with etcd's message. */
 export function parseUrl(text: string): BaseUrl {
   const match = /^([a-z][a-z0-9+.-]*):\/\/([^/?#]*)([^?#]*)/i.exec(text);
   const [, rawScheme = '', authority = '', path = ''] = match ?? [];
@@ -50,7 +50,6 @@ export function isBindable(url: BaseUrl): boolean {
 export type ListenAddress = {
   readonly host: string;
   readonly port: number;
-  /** Whether to use TLS. */
   readonly secure: boolean;
 };
 

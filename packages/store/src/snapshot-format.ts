@@ -90,7 +90,7 @@ export function writeEvent(writer: ByteWriter, { event, removedNames }: HistoryR
   if (removedNames !== undefined) writer.utf8(removedNames.pack());
 }
 
-/** Reads an event record. Returns undefined if its action is unknown to this version. */
+/** Returns undefined if its action is unknown to this version. */
 export function readEvent(reader: ByteReader): HistoryRecord | undefined {
   const action = actions[reader.byte()];
   if (action === undefined) return undefined;

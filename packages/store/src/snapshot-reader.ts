@@ -91,7 +91,6 @@ class ContentBuilder {
     return this.#isComplete;
   }
 
-  /** Reads one record. */
   read(reader: ByteReader): void {
     const tag = reader.byte();
     if (this.#isComplete) return throwDamaged('there is a record after its end');

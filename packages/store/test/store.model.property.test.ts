@@ -242,7 +242,6 @@ class StoreAndModel {
 
 type ListedNode = Omit<NodeView, 'nodes'> & { nodes: ListedNode[] | undefined };
 
-/** Assembles the parts of a listing into a tree. */
 class ListingCollector {
   root: ListedNode | undefined;
   readonly #listing: Listing;

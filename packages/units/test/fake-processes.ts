@@ -25,7 +25,6 @@ export class FakeProcesses implements ProcessManager {
   readonly #sockets = new Map<string, (text: string) => void>();
   #nextPid = 1000;
 
-  /** Makes the program at `path` exit as soon as it starts. */
   exitOnStart(path: string, exit: Partial<ProcessExit>): void {
     this.#scriptedExits.set(path, {
       code: exit.signal === undefined ? 0 : null,
@@ -34,7 +33,6 @@ export class FakeProcesses implements ProcessManager {
     });
   }
 
-  /** Makes the program at `path` ignore SIGTERM. */
   ignoreSigterm(path: string): void {
     this.#ignoringSigterm.add(path);
   }
@@ -114,7 +112,6 @@ export class FakeProcesses implements ProcessManager {
     this.#sockets.get(this.#findRunning(path).request.environment['NOTIFY_SOCKET'] ?? '')?.(text);
   }
 
-  /** The number of open notify sockets. */
   get openSocketCount(): number {
     return this.#sockets.size;
   }
@@ -138,7 +135,6 @@ export class FakeProcesses implements ProcessManager {
     this.#findRunning(path).request.onReady?.();
   }
 
-  /** Makes the most recently started process exit. */
   exitLatest(exit: Partial<ProcessExit>): void {
     [...this.#processes.values()].at(-1)?.exit({ code: null, signal: null, ...exit });
   }

@@ -119,7 +119,6 @@ export async function waitUntil(description: string, check: () => boolean): Prom
   await poll(attempt, { clock: systemClock, timeoutMs: 20_000, intervalMs: 20, what: description });
 }
 
-/** Lets pending promises settle. */
 export async function flushPromises(): Promise<void> {
   for (let i = 0; i < 20; i += 1) await new Promise((resolve) => setImmediate(resolve));
 }

@@ -72,10 +72,7 @@ export function validatorRoutes(
   done();
 }
 
-/**
- * Sends an error response. The message is repeated as a finding in `result`, for scripts that only
- * read findings.
- */
+/** The message is repeated as a finding in `result`, for scripts that only read findings. */
 function sendError(reply: FastifyReply, code: number, message: string): FastifyReply {
   return reply.code(code).send({ message, result: [{ kind: 'error', line: 0, message }] });
 }

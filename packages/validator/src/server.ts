@@ -27,7 +27,7 @@ export type RunningValidator = {
 
 export const defaultPort = 8088;
 
-/** Starts the HTTP server. Rejects with a ClusterError (E_PORT_TAKEN or E_FAILED) if it cannot listen. */
+/** Rejects with a ClusterError (E_PORT_TAKEN or E_FAILED) if it cannot listen. */
 export async function startValidator(options: ValidatorOptions): Promise<RunningValidator> {
   const { host, port = defaultPort, names: allowedHosts, requestTimeoutMs = 10_000 } = options;
   const app = fastify({

@@ -47,7 +47,6 @@ export type Linearizable = {
 export type Violation = {
   readonly kind: 'violation';
   readonly key: string;
-  /** A one-sentence explanation. */
   readonly reason: string;
   /** The smallest subset of the history that was found to contradict itself, in invocation order. */
   readonly operations: readonly Operation[];

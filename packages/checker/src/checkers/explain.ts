@@ -161,7 +161,6 @@ export function describeStaleIndex(stale: Operation, earlier: Operation): string
   return `${describeOperation(stale)}, ${gap} ms after ${describeOperation(earlier)}${keySuffix}${storeIndexSuffix}`;
 }
 
-/** Converts a search state to a `KeyVersion` for display. */
 export function stateToVersion(state: KeyState): KeyVersion | undefined {
   if (!state.present) return undefined;
   const { value = '?', index, createdIndex } = state;

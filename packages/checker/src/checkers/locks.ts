@@ -10,7 +10,6 @@ export type LockVerdict =
       readonly kind: 'violation';
       readonly lock: string;
       readonly client: number;
-      /** A one-sentence explanation. */
       readonly reason: string;
     };
 

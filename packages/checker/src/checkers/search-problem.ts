@@ -27,7 +27,6 @@ export type SearchProblemOptions = {
   readonly isSubset?: boolean | undefined;
 };
 
-/** The input of the linearizability search for one key. */
 export type SearchProblem = {
   readonly kind: 'problem';
   /** The steps of completed operations, in invocation order. */

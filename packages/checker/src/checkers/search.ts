@@ -333,7 +333,6 @@ class Search {
     if (step.next !== undefined) step.next.previous = step.previous;
   }
 
-  /** Undoes the last `#linearize`. */
   #undoLinearize(): void {
     const step = this.#linearized.pop();
     if (step === undefined) return;

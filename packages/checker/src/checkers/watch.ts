@@ -8,7 +8,6 @@ export type WatchVerdict =
       readonly kind: 'violation';
       readonly watcher: string;
       readonly index: number;
-      /** A one-sentence explanation. */
       readonly reason: string;
     };
 
@@ -23,10 +22,7 @@ export type WatchOptions = {
   readonly transactions?: boolean;
 };
 
-/**
- * Checks the events that the watchers received. `knownChanges` are changes that certainly happened,
- * according to acknowledged writes or the members' logs.
- */
+/** `knownChanges` are changes that certainly happened, according to acknowledged writes or the members' logs. */
 export function checkWatch(
   watchers: readonly Watcher[],
   knownChanges: readonly Change[] = [],

@@ -17,7 +17,7 @@ type JepsenEvent = {
   readonly value: string;
 };
 
-/** Parses a Jepsen history. Line numbers serve as timestamps, so only the order of the lines matters. */
+/** Line numbers serve as timestamps, so only the order of the lines matters. */
 export function readJepsen(lines: Iterable<string>): History {
   const operations: Operation[] = [];
   const pendingByProcess = new Map<string, number>();

@@ -142,7 +142,6 @@ function quoteShort(value: string): string {
   return JSON.stringify(value.length > 14 ? `${value.slice(0, 12)}…` : value);
 }
 
-/** Returns the key's version after `operation`, given its version `before`. */
 export function versionAfter(
   { action, outcome }: Operation,
   before: KeyVersion | undefined,

@@ -104,7 +104,6 @@ export type LockAttempt = {
   readonly client: number;
   /** The lock's name. All keys with this prefix are in its queue. */
   readonly lock: string;
-  /** The revision that created the key. */
   readonly createRevision: number;
   /** The lease's TTL in milliseconds, as granted by the store. */
   readonly ttl: number;
@@ -127,7 +126,6 @@ export type LockAttempt = {
   readonly goneAt?: number;
 };
 
-/** One change of one key. */
 export type Change = {
   readonly index: number;
   readonly key: string;

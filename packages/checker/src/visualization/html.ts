@@ -2,10 +2,7 @@
 import { escapeHtml } from './escape.js';
 import { style } from './style.js';
 
-/**
- * Returns the HTML document. `title` is plain text, `body` is HTML, and `extraCss` is appended to
- * the shared style sheet.
- */
+/** `title` is plain text, `body` is HTML, and `extraCss` is appended to the shared style sheet. */
 export function htmlPage(title: string, body: readonly string[], extraCss = ''): string {
   return [
     '<!doctype html>',

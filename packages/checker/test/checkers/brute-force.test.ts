@@ -51,7 +51,6 @@ function generateSmallHistory(random: Prng): readonly Operation[] {
   });
 }
 
-/** Randomly omits the optional fields of a response. */
 function omitDetails(random: Prng, outcome: Outcome, rate: number): Outcome {
   const shouldOmit = (): boolean => random.next() < rate;
   if (outcome.kind === 'refused')

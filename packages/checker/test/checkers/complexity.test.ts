@@ -24,7 +24,6 @@ function measureReads(work: (size: number, countReads: CountReads) => void, size
   return reads;
 }
 
-/** Returns the integers from 1 to `size`. */
 function range(size: number): readonly number[] {
   return Array.from({ length: size }, (_, i) => i + 1);
 }

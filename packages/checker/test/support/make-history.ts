@@ -25,7 +25,6 @@ type Request = {
   readonly key: string;
   readonly action: Action;
   readonly invokedAt: number;
-  /** When the request takes effect. */
   readonly appliedAt: number;
   /** When the client receives the response. Undefined if it never does. */
   readonly returnedAt?: number;

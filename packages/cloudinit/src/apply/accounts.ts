@@ -8,11 +8,11 @@ import { CloudinitError } from '../read/errors.js';
 export interface RootFiles {
   read(path: string): string | undefined;
   /**
-   * Writes a file. `owner` is USER:GROUP, by name or ID. If the process lacks permission to change
-   * the owner, the file stays owned by the current user.
+   * `owner` is USER:GROUP, by name or ID. If the process lacks permission to change the owner, the
+   * file stays owned by the current user.
    */
   write(path: string, text: string, mode: number, owner?: string): unknown;
-  /** Creates a directory. An existing directory is left unchanged. */
+  /** An existing directory is left unchanged. */
   makeDir(path: string, mode: number, owner?: string): void;
   /** Returns the sorted entry names, or an empty list if the directory does not exist. */
   list(path: string): readonly string[];

@@ -18,13 +18,12 @@ export type MachineTargetOptions = {
   readonly run?: ProgramRunner;
   /** The machine's root directory. Tests override it. */
   readonly root?: string;
-  /** Returns the kernel's current hostname. */
   readonly hostname?: () => string;
 };
 
 const scriptDescription = 'Unit generated and executed by coreos-cloudinit on behalf of user';
 
-/** Creates a target for the real machine. Throws a CloudinitError (E_APPLY) if `sshKeyName` is invalid. */
+/** Throws a CloudinitError (E_APPLY) if `sshKeyName` is invalid. */
 export function createMachineTarget(options: MachineTargetOptions): Target {
   const { run = runProgram, root = '/', hostname: currentHostname = hostname } = options;
   const { sshKeyName } = options;

@@ -23,7 +23,7 @@ export interface Target extends UnitSetup {
   unmask(path: string): Promise<'done' | 'refused'>;
   /** Takes a network interface down. A directory target returns 'skipped'. */
   takeDown(name: string): Promise<'done' | 'missing' | 'skipped'>;
-  /** Loads a kernel module. A directory target returns 'skipped'. */
+  /** A directory target returns 'skipped'. */
   loadModule(name: string, options: readonly string[]): Promise<'done' | 'skipped'>;
   /** Starts the script as a unit without waiting for it to finish. Only the machine target implements this. */
   startScript?(path: string, unit: string): Promise<void>;

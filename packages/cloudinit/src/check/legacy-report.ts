@@ -6,7 +6,6 @@ import type { Severity } from './findings/rule.js';
 
 export type LegacyReportEntry = {
   readonly kind: Severity;
-  /** The line number as the original reports it. */
   readonly line: number;
   readonly message: string;
 };

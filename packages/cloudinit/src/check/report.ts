@@ -7,7 +7,6 @@ export type CheckedFile = { readonly file: string; readonly check: CheckResult }
 
 export type CheckReport = {
   readonly schema: 1;
-  /** True if every file is valid. */
   readonly valid: boolean;
   readonly files: readonly {
     readonly file: string;

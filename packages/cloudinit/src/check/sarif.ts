@@ -58,10 +58,7 @@ const levelBySeverity: Readonly<Record<Severity, Level>> = {
 };
 const ruleIds: readonly string[] = Object.keys(rules);
 
-/**
- * Builds the SARIF report. `version` is the version of the reporting tool. File names should be
- * relative to the repository root.
- */
+/** `version` is the version of the reporting tool. File names should be relative to the repository root. */
 export function buildSarifReport(files: readonly CheckedFile[], version: string): SarifReport {
   const driver = {
     name: 'corral',

@@ -3,7 +3,6 @@ import type { Discovery } from './discovery.js';
 
 export type EnvAssignment = { readonly variable: string; readonly value: string };
 
-/** Where a user's SSH keys are fetched from when the config is applied. */
 export type KeySource =
   | { readonly kind: 'github'; readonly user: string }
   /** The URL returns JSON in GitHub's format: a list of objects with a `key` field. */

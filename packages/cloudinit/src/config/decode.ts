@@ -14,7 +14,6 @@ import {
   locksmithOptions,
 } from './options.js';
 
-/** Returns a config with no settings. */
 export function emptyConfig(): CloudConfig {
   return decodeConfig({ kind: 'null', position: { line: 1, column: 1 } });
 }

@@ -25,7 +25,6 @@ const unitPlaceholderPattern = anyOf([
  */
 const unknownVariablePattern = /\$(?!(?:public|private)_ipv[46])(?:\{\w+\}|[A-Za-z_]\w*)/;
 
-/** Returns the first placeholder in `value`, if any. */
 export function findPlaceholder(value: string): string | undefined {
   return placeholderPattern.exec(value)?.[0];
 }

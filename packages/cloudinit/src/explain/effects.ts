@@ -24,7 +24,6 @@ export type Effect = {
   readonly subject: string;
   /** Attribute values by name, such as "mode": "0644". */
   readonly attributes: Map<string, string>;
-  /** The content, if the effect is a file. */
   bytes?: Buffer;
 };
 

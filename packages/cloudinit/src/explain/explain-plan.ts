@@ -32,7 +32,6 @@ export type ExplainedStep = {
     | 'user'
     | 'ssh-keys'
     | 'file'
-    /** A unit file. */
     | 'unit'
     | 'drop-in'
     /** The drop-in that passes the settings of a config section, such as `etcd2`, to its service. */
@@ -52,7 +51,6 @@ export type ExplainedStep = {
   readonly settings?: readonly Setting[];
 };
 
-/** An explained step, with the file content that it writes, if any. */
 export type StepWithContent = { readonly step: ExplainedStep; readonly bytes: Buffer | undefined };
 
 /** Describes what the config does to a node, step by step in execution order. */
@@ -109,7 +107,7 @@ function explainImplicitEtcdStart(steps: readonly Step[]): readonly StepWithCont
 
 type Explanation = Omit<ExplainedStep, 'line'> & { readonly line?: number | null };
 
-/** Describes one step. Returns undefined if the step has no effect on a booting node. */
+/** Returns undefined if the step has no effect on a booting node. */
 function explainStep(step: Step, unitInfos: UnitInfos): Explanation | undefined {
   switch (step.kind) {
     case 'hostname':

@@ -40,7 +40,6 @@ export function redactLines(lines: readonly string[]): readonly string[] {
   });
 }
 
-/** Redacts the secrets in a single line. */
 export function redactSecrets(line: string): string {
   return line
     .replace(passwordHashPattern, redactedText)
@@ -50,7 +49,6 @@ export function redactSecrets(line: string): string {
     .replace(secretAssignmentPattern, `$1${redactedText}`);
 }
 
-/** Whether a setting with this name holds a secret. */
 export function isSecretName(name: string): boolean {
   return /pass(word|wd|phrase)|secret/i.test(name);
 }

@@ -4,7 +4,6 @@ import type { UserConfig } from '../config/cloud-config.js';
 
 const listedKeysMax = 3;
 
-/** Whether the user already exists on CoreOS before any cloud-config is applied. */
 export function isBuiltinUser(name: string): boolean {
   return ['root', 'core'].includes(name);
 }
@@ -25,7 +24,7 @@ export function describeCommand(command: string, unit: string): string {
   return commandDescriptions[command]?.(unit) ?? `${command} ${unit}`;
 }
 
-/** Describes what happens to a user. If the user already exists on CoreOS, only the password is set. */
+/** If the user already exists on CoreOS, only the password is set. */
 export function describeUser(user: UserConfig): string {
   const { name, passwd, groups, primaryGroup, shell, homedir, system, noCreateHome } = user;
   if (isBuiltinUser(name)) {

@@ -2,7 +2,6 @@
 // field of the wrong type is an error that names its path.
 import { netconfError } from './interfaces.js';
 
-/** A JSON object and its path in the document. */
 export type JsonObject = {
   readonly path: string;
   readonly value: Readonly<Record<string, unknown>>;

@@ -33,11 +33,9 @@ import { applyUserData } from './apply-user-data.js';
 import { readCommandLine } from './flags.js';
 import type { CloudinitOptions } from './flags.js';
 
-/** The parts of `process` that the program uses. */
 export type ProcessIo = {
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
-  /** Whether stderr is a terminal. */
   readonly isTerminal: boolean;
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Tunes V8 to finish a short run sooner, at the cost of slowing down a long one. */
@@ -75,7 +73,6 @@ export async function runCloudinit(
 }
 
 type LoadedUserData = {
-  /** The name of the user-data in messages. */
   readonly displayName: string;
   /** Undefined if the user-data could not be read. The error has already been logged. */
   readonly content: DecodedUserData | undefined;
@@ -136,7 +133,6 @@ async function run(options: CloudinitOptions, io: ProcessIo, machine: HostSystem
   return succeeded && (isParsed || options.ignoreFailure) ? 0 : 1;
 }
 
-/** Parses the user-data, prints its findings, and returns the parsed result. */
 function reportFindings(
   { content, displayName }: LoadedUserData,
   options: CloudinitOptions,

@@ -46,7 +46,6 @@ class SimpleYamlParser {
   readonly #lines: readonly string[];
   /** The number of lines. Text after the last newline counts as a line unless it is empty. */
   readonly #lineCount: number;
-  /** The 0-based index of the current line. */
   #lineIndex = -1;
   #lineText = '';
   /** The column at which the content of the current line starts. */
@@ -196,7 +195,6 @@ class SimpleYamlParser {
     return lines.join('\n') + (chomp === '-' || isAtEndOfFile ? '' : '\n');
   }
 
-  /** Whether a list item's hyphen is at `column`. */
   #isListItem(column: number): boolean {
     return this.#lineText[column] === '-' && isSpaceOrEnd(this.#lineText, column + 1);
   }
@@ -231,7 +229,6 @@ class SimpleYamlParser {
   }
 }
 
-/** Returns the index of the first non-space character at or after `column`. */
 function skipSpaces(line: string, column: number): number {
   let index = column;
   while (line[index] === ' ') index += 1;

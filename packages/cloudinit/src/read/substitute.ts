@@ -45,7 +45,6 @@ export function findUnresolvedVariables(text: string, addresses: Addresses): rea
   });
 }
 
-/** Returns the variables to set in /etc/environment for these addresses. */
 export function environmentVariables(addresses: Addresses): readonly (readonly [string, string])[] {
   const variables: readonly (readonly [string, string | undefined])[] = [
     ['COREOS_PUBLIC_IPV4', addresses.publicIpv4],

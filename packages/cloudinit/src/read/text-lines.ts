@@ -11,10 +11,7 @@ export function splitLinesCached(text: string): readonly string[] {
   return cache.lines;
 }
 
-/**
- * Splits text into lines. Text without a CR is split on a plain LF, which is many times faster than
- * using the regular expression.
- */
+/** Text without a CR is split on a plain LF, which is many times faster than using the regular expression. */
 export function splitLines(text: string): string[] {
   return text.split(text.includes('\r') ? lineEndingPattern : '\n');
 }

@@ -29,7 +29,6 @@ export function readUserData(bytes: Buffer): DecodedUserData {
   return { text: decodeText(uncompressed), notes };
 }
 
-/** Like `readUserData`, but returns only the text. */
 export function userDataText(bytes: Buffer): string {
   return readUserData(bytes).text;
 }

@@ -2,7 +2,6 @@
 // would detect it.
 import type { Position } from './tree-node.js';
 
-/** Matches the colon that ends a key. */
 const keyColonPattern = /:(?=\s|$)/;
 
 export class YamlLineScanner {

@@ -43,7 +43,6 @@ export type DataSource = {
 
 /** The machine that the program runs on. Tests pass a fake. */
 export type HostSystem = {
-  /** The root of the machine's file system. */
   readonly root: string;
   readonly clock: Clock;
   readonly run: ProgramRunner;

@@ -1,7 +1,7 @@
 // Lenient accessors for JSON from metadata services. A value of the wrong type counts as missing.
 import { errorMessage } from '@corral/kit';
 
-/** Parses JSON. `location` is the file or URL to name in error messages. */
+/** `location` is the file or URL to name in error messages. */
 export function parseJson(bytes: Buffer, location: string): unknown {
   try {
     // Some editors begin a file with a byte order mark.

@@ -4,10 +4,7 @@ import type { CloudConfig } from '../config/cloud-config.js';
 import type { Addresses } from '../read/substitute.js';
 import type { Metadata } from './data-source.js';
 
-/**
- * Merges the platform's metadata into the config. The config's hostname takes precedence, and the
- * SSH keys of both are combined.
- */
+/** The config's hostname takes precedence, and the SSH keys of both are combined. */
 export function mergeMetadata(
   config: CloudConfig,
   { hostname, sshKeys }: Metadata,

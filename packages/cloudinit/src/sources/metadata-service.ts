@@ -16,7 +16,7 @@ type MetadataService = {
   readonly probePath: string;
   readonly userDataPath: string;
   readonly headers?: Headers;
-  /** Fetches the metadata. `read` requests a path relative to the root URL. */
+  /** `read` requests a path relative to the root URL. */
   readonly metadata: (read: (path: string) => Promise<Buffer>) => Promise<Metadata>;
 };
 

@@ -15,7 +15,6 @@ import { findElements, parseXml } from './xml.js';
 /** Returns the value of a guestinfo key, or '' if it is not set. `key` omits the `guestinfo.` prefix. */
 type KeyReader = (key: string) => Promise<string>;
 
-/** Reads the keys from an OVF environment file. */
 export function ovfSource(file: string, fetcher: Fetcher): DataSource {
   const createReader = (): KeyReader => {
     const bytes = readFileIfExists(file) ?? Buffer.alloc(0);

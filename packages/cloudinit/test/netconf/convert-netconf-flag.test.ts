@@ -6,7 +6,6 @@ import { expect, it } from 'vitest';
 import { runProgram } from '../support/program.js';
 import { writeFileIn, temporaryDir, readFileIn } from '../support/temporary-dir.js';
 
-/** Creates a config drive with the given network configuration, and returns its path. */
 function writeDrive(dir: string, network: string): string {
   const drive = join(dir, 'drive');
   const files = {

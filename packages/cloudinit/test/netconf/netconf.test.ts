@@ -480,12 +480,10 @@ describe('convertNetconf', () => {
   });
 });
 
-/** DigitalOcean metadata with one public network card. */
 function digitaloceanMetadata(card: object): unknown {
   return { interfaces: { public: [card] } };
 }
 
-/** Packet metadata with one address. */
 function packetMetadata(address: object): unknown {
   return { network: { interfaces: [{ name: 'eth0' }], addresses: [address] } };
 }

@@ -45,7 +45,6 @@ export async function startService(
 
 export type FakeStore = { readonly url: string; readonly sockets: ReadonlySet<Socket> };
 
-/** Starts a fake store whose behavior the test defines. */
 export async function startFakeStore(handle: RequestListener): Promise<FakeStore> {
   const server = createServer(handle);
   const sockets = new Set<Socket>();

@@ -1,7 +1,6 @@
 // An interface for managing users, roles and authentication that both the v2 and v3 APIs implement.
 import type { Permissions } from '../auth.js';
 
-/** A change to users, roles or the authentication status. */
 export type AccountChange =
   | { readonly kind: 'add user' | 'set password'; readonly user: string; readonly password: string }
   | { readonly kind: 'remove user'; readonly user: string }
@@ -33,7 +32,6 @@ export type ChangeOutcome = {
   readonly skipped?: string;
 };
 
-/** One permission of a role. */
 export type Grant = {
   readonly access: keyof Permissions;
   /** The keys, formatted the way etcdctl prints them for this API. */
@@ -50,7 +48,7 @@ export interface AccountsApi {
   checkAccess(): Promise<void>;
   /** Whether a request failed only because its user or role is missing, or because the change was already made. */
   isStateConflict(error: unknown): boolean;
-  /** Applies a change. Idempotent. */
+  /** Idempotent. */
   apply(change: AccountChange): Promise<ChangeOutcome>;
   isEnabled(): Promise<boolean>;
   users(): Promise<readonly string[]>;

@@ -35,7 +35,6 @@ export function isApiMissingError(error: unknown): boolean {
   return attempts.some(({ lacksApi }) => lacksApi === true);
 }
 
-/** Returns the HTTP status with which the v2 API rejected a request. */
 export function httpStatusOf(error: unknown): unknown {
   return error instanceof ClientError ? error.details['status'] : undefined;
 }

@@ -27,7 +27,7 @@ const stateConflicts = [
   failures.rootUserMissing,
 ];
 
-/** Enables authentication. If the root user does not have the root role, grants it first. */
+/** If the root user does not have the root role, grants it first. */
 export async function enableAuth(caller: Etcd3Caller, callOptions: CallOptions): Promise<void> {
   try {
     await caller.call('authEnable', {}, callOptions);

@@ -10,7 +10,7 @@ export const inputBytesMax = 32 * 1024 * 1024;
 export type Io = {
   readonly stdout: (text: string | Uint8Array) => void;
   readonly stderr: (text: string) => void;
-  /** Reads all of standard input. On a terminal, Ctrl-D ends the input. */
+  /** On a terminal, Ctrl-D ends the input. */
   readonly readInput: () => Promise<string>;
   /** Reads the next line of standard input without its newline, or the remaining input if no newline follows. */
   readonly readLine: () => Promise<string>;
@@ -34,7 +34,6 @@ export type Io = {
 };
 
 export type ProgramOptions = {
-  /** Environment variables to set in addition to the inherited ones. */
   readonly variables?: Readonly<Record<string, string>>;
   /** If true, this process may exit without waiting for the program. */
   readonly background?: boolean;

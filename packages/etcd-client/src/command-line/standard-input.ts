@@ -11,7 +11,7 @@ export class StandardInput {
   #buffered = '';
   #isEchoOff = false;
 
-  /** Reads all remaining input. On a terminal, Ctrl-D ends the input. */
+  /** On a terminal, Ctrl-D ends the input. */
   async readAll(): Promise<string> {
     const chunks: Buffer[] = [Buffer.from(this.#buffered, 'latin1')];
     let size = this.#buffered.length;

@@ -48,7 +48,6 @@ export async function runExecWatch(context: CommandContext): Promise<number> {
   return 0;
 }
 
-/** Returns the environment variables that describe the event to the program. */
 function eventVariables({ action, node }: KeyResponse): Readonly<Record<string, string>> {
   return {
     ETCD_WATCH_ACTION: action,

@@ -40,7 +40,6 @@ export function noSuchTopicError(command: string): EtcdctlExitError {
   return new EtcdctlExitError(3, `No help topic for '${command.split(' ').at(-1) ?? ''}'\n`);
 }
 
-/** The output of `etcdctl --help`. */
 export function globalHelp(): string {
   const listedNames = new Set<string>();
   const rows = Object.entries(commands).flatMap(([name, { usage }]): [string, string][] => {

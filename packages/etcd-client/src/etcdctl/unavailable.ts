@@ -7,7 +7,6 @@ export function isUnavailable(error: unknown): error is ClientError {
   return error instanceof ClientError && error.code === 'E_NO_ENDPOINT';
 }
 
-/** Whether one of the endpoints is an etcd without the v2 API. */
 export function lacksV2({ details }: ClientError): boolean {
   const attempts = (details['attempts'] ?? []) as readonly FailedAttempt[];
   return attempts.some(({ lacksApi }) => lacksApi === true);

@@ -97,7 +97,6 @@ const handlers: Readonly<Record<CommandName, (context: CommandContext) => Promis
   watch: runWatch,
 };
 
-/** The exit code of a command that a signal interrupted. */
 export const interruptedCode = 130;
 /** Commands that normally end with a signal. For these, a signal is not reported as an interruption. */
 const signalTerminatedCommands = new Set<string>(['lock', 'elect']);
@@ -187,7 +186,6 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
   }
 }
 
-/** v2 commands and their v3 equivalents. */
 const v3Equivalents: ReadonlyMap<string, string> = new Map([
   ['set', 'put'],
   ['mk', 'put'],

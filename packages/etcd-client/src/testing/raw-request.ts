@@ -20,7 +20,6 @@ export type RawResponse = {
   readonly body: string;
 };
 
-/** Sends a request and reads the complete response. */
 export async function sendRawRequest(baseUrl: string, options: RawRequest): Promise<RawResponse> {
   const response = await openRawRequest(baseUrl, options);
   return readResponse(response);

@@ -12,7 +12,6 @@ type MessagesOf<Name extends RpcName> =
 type RequestOf<Name extends RpcName> = MessagesOf<Name>['request'];
 type ResponseOf<Name extends RpcName> = MessagesOf<Name>['response'];
 
-/** The error of a call that ended with a nonzero gRPC status. */
 export class CallFailure extends Error {
   readonly code: number;
 

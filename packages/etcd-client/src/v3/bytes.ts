@@ -18,9 +18,7 @@ export type KeyValue = {
   /** The raw bytes of the key and the value, for data that is not text. */
   readonly keyBytes: Buffer;
   readonly valueBytes: Buffer;
-  /** The store revision at which the key was created. */
   readonly createRevision: number;
-  /** The store revision at which the key was last modified. */
   readonly modRevision: number;
   /** The number of writes to the key since it was created. */
   readonly version: number;

@@ -25,7 +25,6 @@ export type Etcd3Options = Omit<EtcdClientOptions, 'exchange' | 'rounds'> & {
 
 export type RequestOf<Name extends RpcName> = Sparse<MessageOf<(typeof rpcs)[Name]['request']>>;
 export type ResponseOf<Name extends RpcName> = MessageOf<(typeof rpcs)[Name]['response']>;
-/** The response to a call, with the endpoint that sent it. */
 export type CallResult<Name extends RpcName> = ResponseOf<Name> & { readonly endpoint: string };
 
 /** A handle for a background task. `signal` aborts when the handle is disposed or the client closes. */
@@ -179,7 +178,7 @@ export class Etcd3Caller {
     return (await this.#transport.exchange(endpoint, request)).ok;
   }
 
-  /** Closes the client. Requests in flight and later requests fail. */
+  /** Requests in flight and later requests fail. */
   close(): void {
     this.#isClosed = true;
     for (const controller of this.#tasks) controller.abort(closedError());

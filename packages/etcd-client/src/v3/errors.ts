@@ -15,7 +15,6 @@ export class Etcd3ApiError extends CodedError<'E_ETCD3_API'> {
   }
 }
 
-/** Whether `error` is an `Etcd3ApiError` with the message of `failure`. */
 export function isEtcd3Failure(
   error: unknown,
   failure: { readonly message: string },

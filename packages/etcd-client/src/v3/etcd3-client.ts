@@ -80,7 +80,7 @@ export class Etcd3Client implements AsyncDisposable {
     return withMetadata(response, { kvs: response.kvs.map(toKeyValue), count: response.count });
   }
 
-  /** Writes a key. Without the `lease` option, the key never expires, even if it had a lease before. */
+  /** Without the `lease` option, the key never expires, even if it had a lease before. */
   async put(
     key: Bytes,
     value: Bytes,

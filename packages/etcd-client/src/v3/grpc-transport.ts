@@ -42,7 +42,6 @@ export class GrpcTransport implements Transport {
   /** The fallback for requests that are not RPCs, and for servers without HTTP/2. */
   readonly #http: HttpTransport;
   readonly #sessions = new Map<string, Promise<ConnectResult>>();
-  /** The number of calls in flight on each session. */
   readonly #activeCalls = new WeakMap<ClientHttp2Session, number>();
 
   constructor(options: ConnectionOptions) {

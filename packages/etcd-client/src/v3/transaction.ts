@@ -44,10 +44,7 @@ const operators = ['=', '>', '<', '!='] as const;
 const compareTargets = ['value', 'version', 'createRevision', 'modRevision', 'lease'] as const;
 const operationKinds = ['get', 'put', 'delete'] as const;
 
-/**
- * Converts a transaction to a request. Throws a `TypeError` for a malformed condition or operation,
- * because JavaScript callers are not type-checked.
- */
+/** Throws a `TypeError` for a malformed condition or operation, because JavaScript callers are not type-checked. */
 export function toTxnRequest(transaction: Transaction): RequestOf<'txn'> {
   validateFields('a transaction', transaction, ['if', 'then', 'else']);
   return {

@@ -19,7 +19,6 @@ export type RunOptions = {
   readonly signal?: AbortSignal;
   readonly runProgram?: Io['runProgram'];
   readonly resolveSrv?: Io['resolveSrv'];
-  /** Receives the bytes of standard output. */
   readonly stdout?: Io['stdout'];
 };
 
@@ -28,7 +27,6 @@ export const longTimeouts = { ETCDCTL_COMMAND_TIMEOUT: '60s', ETCDCTL_DIAL_TIMEO
 
 export type Runner = (args: readonly string[], options?: RunOptions) => Promise<RunResult>;
 
-/** Runs Corral's v2 etcdctl in this process. */
 export const runCorralV2 = inProcessRunner(runEtcdctl);
 /** Runs Corral's v2 etcdctl as if ETCDCTL_API were unset, and strips the warnings about the other API. */
 export const runCorralDualApi: Runner = async (args, options) => {
@@ -38,7 +36,6 @@ export const runCorralDualApi: Runner = async (args, options) => {
   return { ...result, stderr: result.stderr.replace(/^Warning: .*\n( {2}.*\n)*/gm, '') };
 };
 export const runRealV2 = realRunner('2');
-/** Runs Corral's v3 etcdctl in this process. */
 export const runCorralV3 = inProcessRunner(runEtcdctl3);
 export const runRealV3 = realRunner('3');
 

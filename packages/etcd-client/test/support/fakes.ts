@@ -26,9 +26,7 @@ export type FakeMember = {
   readonly url: string;
   /** The complete requests, in order of arrival. */
   readonly requests: RecordedRequest[];
-  /** Returns the number of connections accepted so far. */
   connections(): number;
-  /** Destroys all open connections. */
   dropConnections(): void;
 };
 
@@ -82,7 +80,6 @@ export async function fakeMember(
   };
 }
 
-/** Starts an HTTPS server and returns its URL. */
 export async function fakeTls(options: ServerOptions, respond: RequestListener): Promise<string> {
   const { url } = await listenOnLoopback(createTlsServer(options, respond));
   return url.replace('http:', 'https:');
@@ -125,7 +122,6 @@ export function sendJson(
   response.end(JSON.stringify(value));
 }
 
-/** The response body for setting the key /a. */
 export const setResponse = {
   action: 'set',
   node: { key: '/a', value: '1', createdIndex: 7, modifiedIndex: 7 },

@@ -26,7 +26,6 @@ async function listen(fakeServer: Server): Promise<string> {
   return `https://127.0.0.1:${(fakeServer.address() as AddressInfo).port}`;
 }
 
-/** Starts a gRPC server that passes every call to `handle`. */
 const startMember = (handle: StreamHandler): Promise<string> => {
   const fakeServer = createSecureServer({ ...serverTlsOptions, allowHTTP1: true });
   fakeServer.on('stream', (stream, headers) => {

@@ -100,7 +100,6 @@ export class DatabaseReader implements Disposable {
     });
   }
 
-  /** The alarms that were active. */
   alarms(): readonly AlarmMember[] {
     return Array.from(this.pairs('alarm'), ({ key }) => alarmMember.decode(key));
   }

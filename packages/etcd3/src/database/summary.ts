@@ -3,7 +3,6 @@ import { CodedError, extendCrc32c } from '@corral/kit';
 import type { DatabaseReader } from './read.js';
 import { decodeRevision } from './records.js';
 
-/** The values that `snapshot status` prints. */
 export type DatabaseSummary = {
   /** A hash of all buckets, keys and values. */
   readonly hash: number;

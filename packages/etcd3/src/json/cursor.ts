@@ -11,7 +11,6 @@ export class JsonError extends Error {
   readonly code = 3;
 }
 
-/** Maximum nesting depth of objects and arrays. */
 const depthMax = 1_000;
 
 const digitsPattern = /\d*/y;
@@ -45,7 +44,6 @@ export class JsonCursor {
     return this.text[this.offset] ?? failAtEof();
   }
 
-  /** Skips one value. */
   skip(context = 'looking for beginning of value'): void {
     const first = this.peek();
     if (first === '{') this.readObject(() => this.skip());
@@ -55,10 +53,7 @@ export class JsonCursor {
     else this.readLiteral(context);
   }
 
-  /**
-   * Reads the object at the cursor, calling `onProperty` for each property. The callback must
-   * consume the property's value.
-   */
+  /** The callback must consume the property's value. */
   readObject(onProperty: (name: string, nameOffset: number) => void): void {
     this.#enter();
     if (this.peek() !== '}') {
@@ -78,7 +73,7 @@ export class JsonCursor {
     this.#leave();
   }
 
-  /** Reads the array at the cursor. `onElement` must consume each element. */
+  /** `onElement` must consume each element. */
   readArray(onElement: () => void): void {
     this.#enter();
     if (this.peek() !== ']') {

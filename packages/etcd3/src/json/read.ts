@@ -62,7 +62,6 @@ export function readJsonMessages<T extends object>(type: MessageType<T>): JsonMe
         }
       } catch (error) {
         failure = error as Error;
-        // Return the valid messages first. The next call throws.
         if (messages.length === 0) throw error;
       }
       partial += text;
@@ -236,7 +235,6 @@ class MessageReader {
     }
   }
 
-  /** Returns undefined if the value at the cursor is not a string. */
   #readString(): string | undefined {
     if (this.#cursor.peek() !== '"') return undefined;
     const { offset } = this.#cursor;

@@ -63,7 +63,6 @@ const httpStatuses: Readonly<Record<number, readonly [status: number, text: stri
   16: [401, 'Unauthorized'],
 };
 
-/** Maps a gRPC status code to an HTTP status. */
 export function httpStatusOf(code: number): { readonly status: number; readonly text: string } {
   const [status, text] = httpStatuses[code] ?? [500, 'Internal Server Error'];
   return { status, text };
@@ -137,10 +136,7 @@ export function formatValue(field: Field, value: unknown, style: JsonStyle): str
   }
 }
 
-/**
- * Formats an int64. As a JavaScript number, the largest int64 rounds up to 2^63. Go would reject
- * that value, so it is clamped.
- */
+/** As a JavaScript number, the largest int64 rounds up to 2^63. Go would reject that value, so it is clamped. */
 function formatInteger(value: number): string {
   return value < 2 ** 63 ? String(value) : '9223372036854775807';
 }

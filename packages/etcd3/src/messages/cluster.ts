@@ -11,7 +11,6 @@ export const member = new MessageType('Member', {
   clientUrls: list(text(4, 'clientURLs')),
   isLearner: bool(5, 'isLearner'),
 });
-/** A member as the v3 API lists it. */
 export type Member = MessageOf<typeof member>;
 
 const members = list(inner(2, () => member));

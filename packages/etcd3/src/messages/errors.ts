@@ -1,7 +1,6 @@
 // etcd's errors, each with its gRPC code and exact message, because clients compare messages. Every
 // error name that the MVCC store returns is a key of this table.
 
-/** A gRPC status code with its exact message. */
 export type Failure = { readonly code: number; readonly message: string };
 
 export type FailureName = keyof typeof failures;

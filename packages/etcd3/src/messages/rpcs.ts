@@ -15,7 +15,6 @@ export type Rpc<Request extends object, Response extends object> = {
   readonly gatewayPaths: readonly string[];
   readonly request: MessageType<Request>;
   readonly response: MessageType<Response>;
-  /** Which sides stream messages. */
   readonly streams: Streams;
 };
 
@@ -259,17 +258,13 @@ export const rpcs = {
 
 export type RpcName = keyof typeof rpcs;
 
-/** Maps each JSON gateway path to its call. */
 export const rpcsByGatewayPath: ReadonlyMap<string, RpcName> = new Map(
   (Object.keys(rpcs) as RpcName[]).flatMap((name) =>
     rpcs[name].gatewayPaths.map((path) => [path, name] as const),
   ),
 );
 
-/**
- * Defines a call. `method` may omit the package if it is etcdserverpb, and `gatewayPaths` is a
- * space-separated list.
- */
+/** `method` may omit the package if it is etcdserverpb, and `gatewayPaths` is a space-separated list. */
 function rpc<Request extends object, Response extends object>(
   method: string,
   gatewayPaths: string,

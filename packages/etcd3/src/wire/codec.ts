@@ -34,7 +34,6 @@ export type FieldLayout = {
   readonly wireType: number;
   readonly read: (reader: WireReader, existing: unknown) => unknown;
   readonly write: (value: unknown) => void;
-  /** The layout of a nested message. */
   readonly inner?: MessageLayout;
   /** True for a nested message that is merged with its earlier value if the field occurs more than once. */
   readonly isMerged: boolean;

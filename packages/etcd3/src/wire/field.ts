@@ -28,9 +28,7 @@ export type Field<T = unknown> = {
   readonly protoName?: string | undefined;
   /** The names of an enum's values, by number. */
   readonly names?: readonly string[];
-  /** Returns the type of a nested message. */
   readonly message?: () => MessageTable;
-  /** Whether the field belongs to the message's oneof. */
   readonly oneof?: boolean;
   /** For `Compare`, the value of `target` that selects this field. */
   readonly target?: number;
@@ -91,7 +89,6 @@ export function inner<T>(number: number, message: () => TableOf<T>): Field<T | u
   return { number, kind: 'message', repeated: false, zero: undefined, message };
 }
 
-/** A nested message that belongs to a oneof. */
 export function oneofMessage<T>(number: number, message: () => TableOf<T>): Field<T | undefined> {
   return { ...inner(number, message), oneof: true };
 }

@@ -12,7 +12,6 @@ export type Sparse<T> = T extends readonly (infer E)[]
     ? { readonly [K in keyof T]?: Sparse<T[K]> | undefined }
     : T;
 
-/** A message without fields. */
 export type Empty = Record<string, never>;
 
 /** The objects that a message type decodes to. */

@@ -7,7 +7,6 @@ import type { MessageTable } from './field.js';
 import { hasLists, getListFields, sizeOfFields, sizeOfValue, sizeWithPrefix } from './size.js';
 import { lengthOfInt } from './writer.js';
 
-/** A message that is encoded on demand. */
 export type LongMessage = {
   /** The total size in bytes. */
   readonly length: number;
@@ -33,7 +32,6 @@ const headroomBytes = 4 * 1024;
 /** The number of elements that are measured between yields, which takes about a millisecond. */
 const elementsPerStep = 10_000;
 
-/** Whether the message is small enough to encode in one go. */
 export function isSmallMessage(table: MessageTable, message: object): boolean {
   const layout = getLayout(table);
   return (

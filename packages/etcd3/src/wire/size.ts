@@ -26,7 +26,6 @@ export function hasLists(layout: MessageLayout): boolean {
   return getListFields(layout).length > 0;
 }
 
-/** The encoded size of the fields from index `start` up to `end`. */
 export function sizeOfFields(
   { fieldLayouts }: MessageLayout,
   message: FieldValues,

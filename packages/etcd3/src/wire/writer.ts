@@ -21,7 +21,6 @@ export class WireWriter {
   /** The start of the written data, which extends to the end of the buffer. */
   #offset = initialLength;
 
-  /** Bytes written so far. */
   get length(): number {
     return this.#bytes.length - this.#offset;
   }
@@ -31,7 +30,6 @@ export class WireWriter {
     this.#offset = this.#bytes.length;
   }
 
-  /** Returns a copy of the written bytes. */
   copy(): Buffer {
     const length = this.length;
     const copy = Buffer.allocUnsafe(length);

@@ -79,7 +79,6 @@ export class RealEtcd implements AsyncDisposable {
     return new RealEtcd(url, child, dir);
   }
 
-  /** Posts to a gateway path and returns the response. */
   async json(path: string, body: string): Promise<{ status: number; text: string }> {
     const response = await fetch(this.url + path, { method: 'POST', body });
     return { status: response.status, text: await response.text() };

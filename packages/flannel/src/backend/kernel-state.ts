@@ -51,10 +51,7 @@ type VxlanJson = {
 };
 type ForwardingJson = { readonly ifname: string; readonly mac: string; readonly dst?: string };
 
-/**
- * Parses the kernel state. `ipOutput` is the output of `stateQueries`. `fdbOutput` is the output of
- * `bridge -json fdb show`, or empty.
- */
+/** `ipOutput` is the output of `stateQueries`. `fdbOutput` is the output of `bridge -json fdb show`, or empty. */
 export function parseKernelState(ipOutput: string, fdbOutput: string): KernelState {
   const [routes = [], neighbors = [], addresses = []] = ipOutput
     .split('\n')

@@ -13,8 +13,8 @@ import type { Device } from './desired-state.js';
 const overheadBytes = 50;
 
 /**
- * Creates the vxlan backend. `existingDevices` are the kernel's current vxlan devices. Throws
- * `FlannelError` E_NETWORK_CONFIG for invalid backend options.
+ * `existingDevices` are the kernel's current vxlan devices. Throws `FlannelError` E_NETWORK_CONFIG
+ * for invalid backend options.
  */
 export function createVxlanBackend(
   config: Pick<NetworkConfig, 'backendOptions'>,

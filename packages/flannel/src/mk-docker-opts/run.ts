@@ -24,7 +24,6 @@ OPTIONS:
 	-m	Do not output --ip-masq (useful for older Docker version)
 `;
 
-/** Runs the command and returns its exit code. */
 export function runMkDockerOpts(
   args: readonly string[],
   io: {

@@ -34,7 +34,6 @@ const makeLeases = (name: string, value: string): readonly Lease[] => {
 
 const emptyKernel: KernelState = { devices: [], entries: [] };
 
-/** Returns the state of a kernel that already matches what the backend needs. */
 const kernelStateFor = (backend: Backend, otherLeases: readonly Lease[]): KernelState => {
   const { device, entries } = backend.desiredState(localSubnet, otherLeases);
   const flags = { isManaged: true, isUp: true, isLearning: false };

@@ -58,12 +58,10 @@ export class Namespace implements AsyncDisposable {
     return child;
   }
 
-  /** Runs a command in the namespace and returns its output. */
   async run(...argv: readonly string[]): Promise<string> {
     return (await promisify(execFile)('nsenter', this.#nsenterArgs(argv))).stdout;
   }
 
-  /** Runs several `ip` commands as a batch. */
   async ip(...lines: readonly string[]): Promise<void> {
     await this.run('sh', '-c', 'printf %s "$1" | ip -batch -', 'sh', lines.join('\n'));
   }

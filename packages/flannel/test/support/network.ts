@@ -86,7 +86,6 @@ export class TestNetwork {
     this.registry = new LeaseRegistry({ etcd, prefix: this.prefix });
   }
 
-  /** Returns the claim options for a node. */
   node(
     publicIp: string,
     overrides: { nodeId?: string; config?: object } = {},
@@ -143,7 +142,6 @@ export class TestNetwork {
     return (await this.#etcd.keys.get(`${this.prefix}/subnets/${name}`)).node.ttl;
   }
 
-  /** Advances the clock until the assertion holds. */
   async advanceUntil(assertion: () => void | Promise<void>): Promise<void> {
     await vi.waitFor(
       async () => {

@@ -18,7 +18,6 @@ import { StatePublisher } from './state-publisher.js';
 
 export type AgentOptions = {
   readonly machineId: string;
-  /** Returns the machine's current description. */
   readonly machine: () => Machine;
   readonly view: Pick<ClusterView, 'latest' | 'readAtMs' | 'onRead' | 'refresh'>;
   readonly registry: Pick<Registry, 'snapshot'>;

@@ -17,7 +17,6 @@ export class EtcdMemberProber {
   constructor(options: {
     readonly etcd: Pick<EtcdClient, 'members'>;
     readonly connect: Omit<EtcdClientOptions, 'endpoints'>;
-    /** The timeout for each request. */
     readonly timeoutMs: number;
   }) {
     this.#etcd = options.etcd;
@@ -25,7 +24,7 @@ export class EtcdMemberProber {
     this.#timeoutMs = options.timeoutMs;
   }
 
-  /** Refreshes the member list. Rejects and keeps the old list if the store does not respond. */
+  /** Rejects and keeps the old list if the store does not respond. */
   async refresh(): Promise<void> {
     const members = await this.#etcd.members.list({ timeoutMs: this.#timeoutMs });
     this.#members = await Promise.all(members.map((member) => this.#resolveAddress(member)));

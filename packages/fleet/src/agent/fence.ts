@@ -25,7 +25,6 @@ export type FenceOptions = {
   readonly logger: Logger;
   readonly ttlMs: number;
   readonly storage: FenceStorage;
-  /** Called when the countdown expires and units must stop. */
   readonly onFence: () => void;
 };
 

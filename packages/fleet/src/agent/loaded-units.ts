@@ -10,9 +10,7 @@ import type { UnitRecord, StartAction } from './unit-records.js';
 export type LoadedUnitsOptions = {
   readonly units: UnitManager;
   readonly logger: Logger;
-  /** Called when a unit's record changes. */
   readonly onChange: (unit: string) => void;
-  /** Asks the agent to run another reconciliation round. */
   readonly requestReconcile: () => void;
 };
 
@@ -158,7 +156,6 @@ export class LoadedUnits {
     }
   }
 
-  /** Whether the unit manager reports that it could not load the unit. */
   async #isUnloadable(name: string): Promise<boolean> {
     const [status] = await this.#options.units.states([name]).catch(() => []);
     return status !== undefined && status.loadState !== 'loaded';
@@ -169,10 +166,7 @@ export class LoadedUnits {
     this.#options.onChange(name);
   }
 
-  /**
-   * Records a failure with the unit. The same problem is logged only once, because the operation is
-   * retried in every round.
-   */
+  /** The same problem is logged only once, because the operation is retried in every round. */
   #recordProblem(name: string, change: Partial<UnitRecord>, error: unknown): void {
     const problem = errorMessage(error);
     if (this.#byName.get(name)?.problem !== problem) {

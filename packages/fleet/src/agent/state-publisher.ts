@@ -31,7 +31,6 @@ export class StatePublisher {
   readonly #unsubscribe: () => void;
   /** The units whose state in the registry may be outdated. */
   readonly #dirty = new Set<string>();
-  /** The last state published for each unit. */
   readonly #published = new Map<string, { readonly text: string; readonly isLaunched: boolean }>();
   /** Recently stopped units, each with the time until which it is still reported as launched. */
   readonly #stopped = new Map<string, { readonly untilMs: number; readonly timer: Timer }>();

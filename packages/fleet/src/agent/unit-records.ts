@@ -17,7 +17,6 @@ export type UnitRecord = {
   readonly asked: number;
   /** The generation of the last start request that the unit manager finished, successfully or not. */
   readonly fulfilled: number;
-  /** Whether the unit is being stopped and unloaded. */
   readonly isLeaving: boolean;
   /** The reason why the unit cannot be loaded or started. */
   readonly problem: string | undefined;

@@ -30,7 +30,6 @@ export class FleetApiClient {
 
   constructor(options: {
     readonly address: ApiAddress;
-    /** Whether a stale response is better than none. */
     readonly acceptsStale: boolean;
     /** Receives a line for every request and response. */
     readonly trace: (text: string) => void;
@@ -49,9 +48,8 @@ export class FleetApiClient {
   }
 
   /**
-   * Sends a request and buffers the response. Rejects with FleetError E_FLEET_API if there is no
-   * response. The request cannot be aborted, because it is short and may be needed for cleanup
-   * after an interrupt.
+   * Rejects with FleetError E_FLEET_API if there is no response. The request cannot be aborted,
+   * because it is short and may be needed for cleanup after an interrupt.
    */
   async request(method: string, path: string, body?: unknown): Promise<BufferedResponse> {
     const response = await this.requestStream(method, path, { body });
@@ -59,7 +57,6 @@ export class FleetApiClient {
     return { status, age: headers.age, body: await text(response) };
   }
 
-  /** Sends a request and returns the response as a stream. */
   async requestStream(
     method: string,
     path: string,

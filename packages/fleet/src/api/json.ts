@@ -21,7 +21,6 @@ export function unitToJson({ name, file, ...unit }: UnitView): Json {
   });
 }
 
-/** Returns undefined if `value` is not a valid unit. */
 export function unitFromJson(value: unknown): UnitView | undefined {
   const json = asObject(value);
   const options = optionsFromJson(json?.['options']);
@@ -75,7 +74,7 @@ export function machineFromJson(value: unknown): MachineView | undefined {
   };
 }
 
-/** Encodes an explanation. A machine's reason is the empty string if the unit can run there. */
+/** A machine's reason is the empty string if the unit can run there. */
 export function explanationToJson({ summary, machines }: Explanation): Json {
   const reasons = [...machines].map(([id, reason]) => [id, reason ?? ''] as const);
   return { machines: Object.fromEntries(reasons), summary };
@@ -91,12 +90,11 @@ export function explanationFromJson(value: unknown): Explanation | undefined {
   return { summary: asString(json['summary']), machines: new Map(machines) };
 }
 
-/** Returns undefined if `value` is not a valid target state. */
 export function parseTargetState(value: unknown): TargetState | undefined {
   return targetStates.find((state) => state === value);
 }
 
-/** Parses a list of unit options. A missing list counts as empty. Returns undefined if any option is invalid. */
+/** A missing list counts as empty. Returns undefined if any option is invalid. */
 export function optionsFromJson(value: unknown): readonly UnitOption[] | undefined {
   if (value === undefined || value === null) return [];
   if (!Array.isArray(value)) return undefined;

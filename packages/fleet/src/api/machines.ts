@@ -42,10 +42,7 @@ type MetadataChange = {
   readonly value: string | undefined;
 };
 
-/**
- * Parses the body of a PATCH request. Returns the metadata changes, or an error message for the
- * first invalid one.
- */
+/** Returns the metadata changes, or an error message for the first invalid one. */
 function parseChanges(body: string): readonly MetadataChange[] | string {
   const parsed = parseJsonBody(body);
   if (typeof parsed === 'string') return `unable to decode body: ${parsed}`;

@@ -20,7 +20,6 @@ export class RecentStops {
     this.#clock = clock;
   }
 
-  /** Records that a client has requested a new target state for the unit. */
   record(
     { name, targetState }: Pick<Job, 'name' | 'targetState'>,
     newTargetState: TargetState,

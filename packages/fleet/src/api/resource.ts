@@ -12,7 +12,6 @@ export type ApiRequest = {
   readonly body: string;
   /** One entry per Content-Type header line. */
   readonly contentTypes: readonly string[];
-  /** Whether the client accepts stale data if current data is unavailable. */
   readonly acceptsStale: boolean;
   /** Aborts when the client disconnects. */
   readonly signal: AbortSignal;

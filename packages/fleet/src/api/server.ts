@@ -29,7 +29,6 @@ export type FleetApiOptions = {
   >;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The fleet version that clients see. */
   readonly version: string;
   /** The number of items per page. Defaults to 100. */
   readonly pageLimit?: number;

@@ -24,7 +24,6 @@ export type EngineOptions = {
   readonly movesInMinority: boolean;
 };
 
-/** The maximum number of concurrent tasks. */
 const concurrentTasksMax = 16;
 
 export class Engine {

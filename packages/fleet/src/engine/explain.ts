@@ -7,7 +7,6 @@ import type { Cluster, Placement } from './placement.js';
 import type { CandidateMachine } from './candidate.js';
 
 export type Explanation = {
-  /** A one-sentence summary for the unit. */
   readonly summary: string;
   /**
    * For each machine, the reason why the unit cannot run there, or undefined if it can. Empty for a
@@ -16,7 +15,7 @@ export type Explanation = {
   readonly machines: ReadonlyMap<string, string | undefined>;
 };
 
-/** Explains where a unit is placed and why. Returns undefined if the unit does not exist. */
+/** Returns undefined if the unit does not exist. */
 export function explainUnit(
   snapshot: Pick<Snapshot, 'machines' | 'jobs' | 'lease'>,
   name: string,

@@ -38,7 +38,7 @@ export class LeaderElection {
     return this.#leaseIndex !== undefined && now >= this.#leadsFromMs && now < this.#leadsUntilMs;
   }
 
-  /** Renews the lease, or acquires it if it is free. Rejects if the store does not respond. */
+  /** Rejects if the store does not respond. */
   async acquireOrRenew(): Promise<void> {
     if (this.#leaseIndex !== undefined && (await this.#acquire(this.#leaseIndex))) return;
     const lease = await this.#keys.read();

@@ -6,7 +6,6 @@ import type { SchedulingState } from '../model/snapshot.js';
 export type MachineLiveness = {
   /** The time at which the store became available after the last long outage. */
   readonly storeAvailableSinceMs: number;
-  /** When each machine was last seen. */
   readonly lastSeenMs: ReadonlyMap<string, number>;
 };
 
@@ -17,10 +16,7 @@ export type LivenessOptions = {
   readonly agentTtlMs: number;
 };
 
-/**
- * Updates when each machine was last seen. A machine that has units placed on it but was never seen
- * counts as seen now.
- */
+/** A machine that has units placed on it but was never seen counts as seen now. */
 export function updateLiveness(
   { machines, jobs }: SchedulingState,
   options: LivenessOptions,

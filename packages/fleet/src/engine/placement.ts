@@ -22,9 +22,8 @@ export type Placement = {
 };
 
 /**
- * Computes the placement of all active units. A unit stays on a missing machine if `keepsUnitsOn`
- * returns true for that machine. A unit that is displaced by `Replaces=` moves one round after the
- * replacing unit arrives.
+ * A unit stays on a missing machine if `keepsUnitsOn` returns true for that machine. A unit that is
+ * displaced by `Replaces=` moves one round after the replacing unit arrives.
  */
 export function placeUnits(
   cluster: Cluster,

@@ -6,9 +6,7 @@ import type { Job } from '../model/snapshot.js';
 
 export class UnitRelations {
   readonly #names: readonly string[];
-  /** For each pattern, the units that it matches. */
   readonly #matches = new Map<string, readonly string[]>();
-  /** For each unit, the `Conflicts=` patterns that match it. */
   readonly #conflictPatterns = new Map<string, string[]>();
   readonly #replaced = new Map<string, ReadonlySet<string>>();
   readonly #replacers = new Map<string, string[]>();

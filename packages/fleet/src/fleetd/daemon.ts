@@ -37,7 +37,6 @@ export type FleetdOptions = {
   >;
   readonly etcd: EtcdClientOptions;
   readonly machineId: string;
-  /** Returns this machine's current public IP address. */
   readonly publicIp: () => string;
   readonly units: UnitManager;
   /** Where the fence saves its countdown across daemon restarts. */
@@ -136,7 +135,6 @@ export class Fleetd {
     await this.#shutDown([this.#agent.abandon(), this.#engine?.abandon() ?? Promise.resolve()]);
   }
 
-  /** Dumps the daemon's state for debugging. */
   describe(): Readonly<Record<string, unknown>> {
     return this.#agent.describe();
   }

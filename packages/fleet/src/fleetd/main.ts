@@ -49,7 +49,7 @@ function readConfigOrExit(): FleetdConfig {
   }
 }
 
-/** Builds the daemon's options from its configuration. Throws FleetError E_FLEETD_CONFIG. */
+/** Throws FleetError E_FLEETD_CONFIG. */
 function buildOptions(config: FleetdConfig): FleetdOptions {
   isVerbose = config.isVerbose;
   for (const notice of config.notices) logger.error(notice);

@@ -4,7 +4,6 @@ import { FleetError } from '../model/errors.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Every setting with its default. */
 export const defaults = {
   verbosity: '0',
   etcd_servers: 'http://127.0.0.1:2379,http://127.0.0.1:4001',
@@ -54,10 +53,7 @@ const defaultFile = '/etc/fleet/fleet.conf';
 const fileBytesMax = 1024 * 1024;
 const unsupportedKeys = ['verify_units', 'authorized_keys_file'];
 
-/**
- * Reads the settings. Environment variables override the file. Throws FleetError E_FLEETD_CONFIG if
- * the file cannot be read.
- */
+/** Environment variables override the file. Throws FleetError E_FLEETD_CONFIG if the file cannot be read. */
 export function readSettings(file: string | undefined, environment: Environment): Settings {
   const path = file ?? defaultFile;
   const notices: string[] = [];

@@ -10,7 +10,6 @@ export type FleetErrorCode =
   | 'E_FLEETD_CONFIG'
   /** fleetd is unreachable, or did not carry out the request. */
   | 'E_FLEET_API'
-  /** The fleetctl command line is invalid. */
   | 'E_FLEETCTL_USAGE';
 
 export class FleetError extends CodedError<FleetErrorCode> {}

@@ -58,10 +58,7 @@ function characterSetStep(set: string, isNegated: boolean): PatternToken {
     ranges.some(([from = '', to = '']) => from <= character && character <= to) !== isNegated;
 }
 
-/**
- * Matches a name against a compiled pattern. Only the most recent `*` is ever backtracked, so this
- * takes O(pattern length * name length) time.
- */
+/** Only the most recent `*` is ever backtracked, so this takes O(pattern length * name length) time. */
 function matches(steps: readonly PatternToken[], name: string): boolean {
   let position = 0;
   let step = 0;

@@ -19,7 +19,6 @@ export type Requirements = {
   readonly replaces: readonly Pattern[];
   /** Whether the unit runs on every eligible machine. */
   readonly isGlobal: boolean;
-  /** Messages about the invalid entries. */
   readonly mistakes: readonly string[];
 };
 
@@ -107,7 +106,7 @@ function splitQuoted(value: string): readonly string[] {
   return items.map((item) => item.replaceAll('"', ''));
 }
 
-/** Expands the unit name specifiers. `%i` is kept in a template, which has no instance yet. */
+/** `%i` is kept in a template, which has no instance yet. */
 function expandSpecifiers(text: string, name: string): string {
   const { full, stem, prefix, instance } = splitUnitName(name);
   const values: Readonly<Record<string, string>> = {

@@ -56,7 +56,6 @@ export function withUnitType(name: string): string {
   return unitTypes.includes(type) ? name : `${name}.service`;
 }
 
-/** Splits a valid unit name into its parts. */
 export function splitUnitName(full: string): UnitName {
   const dotIndex = full.lastIndexOf('.');
   const stem = full.slice(0, dotIndex);

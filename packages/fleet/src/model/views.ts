@@ -10,7 +10,6 @@ export type UnitView = {
   readonly file: UnitFile;
   readonly targetState: TargetState;
   readonly currentState: TargetState;
-  /** The ID of the machine on which the unit is placed. */
   readonly machineId: string | undefined;
 };
 

@@ -7,10 +7,8 @@ import { validateUnitName } from '../model/unit-name.js';
 import type { UnitFile } from '../model/unit-text.js';
 import { decodeJobHash, decodeMachine, decodeTargetState, decodeUnitState } from './encoding.js';
 
-/** Called for a key with an invalid value. */
 export type InvalidKeyHandler = (node: EtcdNode, reason: string) => void;
 
-/** Returns the last segment of the node's key. */
 export function keyBasename(node: EtcdNode): string {
   return node.key.slice(node.key.lastIndexOf('/') + 1);
 }

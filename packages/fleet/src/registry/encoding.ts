@@ -36,7 +36,7 @@ export function decodeMachine(text: string): Machine | undefined {
   };
 }
 
-/** Encodes a unit's state. The `generation` field is Corral's extension, which the original fleet ignores. */
+/** The `generation` field is Corral's extension, which the original fleet ignores. */
 export function encodeUnitState(state: UnitState): string {
   const { loadState, activeState, subState, machineId, hash, generation } = state;
   const machineState = {
@@ -73,7 +73,7 @@ export function decodeUnitState(
   };
 }
 
-/** Encodes a job. fleet stores the hash as an array of bytes here, although it is hexadecimal everywhere else. */
+/** fleet stores the hash as an array of bytes here, although it is hexadecimal everywhere else. */
 export function encodeJob(name: string, hash: string): string {
   return stringifyGoJson({ Name: name, UnitHash: [...Buffer.from(hash, 'hex')] });
 }
@@ -100,7 +100,7 @@ export function encodeLease(lease: Pick<Lease, 'machineId' | 'version'>): string
   return stringifyGoJson({ MachineID: lease.machineId, Version: lease.version });
 }
 
-/** Decodes the engine lease. Old engines stored a bare machine ID instead of JSON, which counts as version 0. */
+/** Old engines stored a bare machine ID instead of JSON, which counts as version 0. */
 export function decodeLease(text: string): Pick<Lease, 'machineId' | 'version'> {
   const json = parseObject(text);
   if (json === undefined) return { machineId: text, version: 0 };

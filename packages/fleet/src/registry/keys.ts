@@ -42,7 +42,7 @@ export class RegistryKeys {
     }
   }
 
-  /** Writes a key. Returns undefined if a precondition such as `prevExist` is not met. */
+  /** Returns undefined if a precondition such as `prevExist` is not met. */
   async write(
     parts: KeyParts,
     value: string,

@@ -42,7 +42,6 @@ export class Registry {
   readonly #lease: EngineLeaseStore;
   readonly #unitFiles: UnitFileStore;
   readonly #logger: Logger;
-  /** The jobs from the last read. */
   #jobs: ReadonlyMap<string, Job> = new Map();
   /**
    * Maps each invalid key to the modified index at which it was logged, so that each bad value is
@@ -101,8 +100,8 @@ export class Registry {
   }
 
   /**
-   * Sets a unit's target state. Returns false if the unit does not exist. Rejects with FleetError
-   * E_UNIT_REFUSED on an attempt to activate a template.
+   * Returns false if the unit does not exist. Rejects with FleetError E_UNIT_REFUSED on an attempt
+   * to activate a template.
    */
   async setTargetState(name: string, targetState: TargetState): Promise<boolean> {
     throwIfProblem(validateTemplateState(name, targetState));

@@ -48,10 +48,7 @@ export class UnitFileStore {
   }
 }
 
-/**
- * Decodes a stored unit text. The line length limit is not applied, because other clients may have
- * stored longer lines.
- */
+/** The line length limit is not applied, because other clients may have stored longer lines. */
 function decodeUnitFile(node: EtcdNode): UnitFile | undefined {
   const text = decodeUnitText(node.value ?? '');
   if (text === undefined) return undefined;

@@ -16,7 +16,6 @@ const defaultOptions: SchedulingOptions = {
 };
 const threeMachines = { m1: {}, m2: {}, m3: {} };
 
-/** Returns the placements after one scheduling round. */
 function placeOnce(
   machines: Parameters<typeof buildCluster>[0],
   units: Readonly<Record<string, UnitSpec>>,

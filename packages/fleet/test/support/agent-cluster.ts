@@ -90,7 +90,6 @@ export class AgentCluster extends TestCluster {
     if (on !== undefined) await this.place(name, on);
   }
 
-  /** Advances the clock until the assertion passes. */
   async advanceUntil(assertion: () => void | Promise<void>): Promise<void> {
     await vi.waitFor(
       async () => {

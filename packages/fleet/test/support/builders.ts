@@ -5,7 +5,6 @@ import type { SchedulingState, Job, Machine } from '../../src/model/snapshot.js'
 import { parseUnitText, unitFile } from '../../src/model/unit-text.js';
 
 export type UnitSpec = {
-  /** The lines of the [X-Fleet] section. */
   readonly xFleet?: readonly string[];
   readonly on?: string | undefined;
   readonly state?: Job['targetState'];
@@ -64,7 +63,6 @@ export function applyTasks(
   return { ...cluster, jobs };
 }
 
-/** Maps each placed unit to its machine. */
 export function placementsByUnit({ jobs }: SchedulingState): Readonly<Record<string, string>> {
   return Object.fromEntries(
     [...jobs.values()].flatMap(({ name, target }) =>

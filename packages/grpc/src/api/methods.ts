@@ -1,7 +1,6 @@
 // The methods that a program registers with the server, and the calls that they receive.
 import type { Socket } from 'node:net';
 
-/** The headers of a request. */
 export interface Metadata extends Iterable<readonly [name: string, value: string]> {
   /** Returns the first value of a header. `name` must be lowercase. */
   get(name: string): string | undefined;
@@ -19,7 +18,6 @@ export type LazyMessage = {
   readonly next: () => Uint8Array;
 };
 
-/** A call in progress. */
 export interface Call {
   /** `/package.Service/Method` */
   readonly path: string;
@@ -75,7 +73,6 @@ export type UnaryMethod = {
 
 type UnaryResponse = Uint8Array | LazyMessage;
 
-/** A method that streams, in one direction or both. */
 export type StreamMethod = { readonly stream: (call: StreamCall) => void };
 
 export type Method = UnaryMethod | StreamMethod;

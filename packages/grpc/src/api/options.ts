@@ -43,7 +43,6 @@ export type GrpcOptions = {
 };
 
 export interface CallObserver {
-  /** A message of this size has arrived. */
   received(bytes: number): void;
   sent(bytes: number): void;
   /** Called once, with the status that the client received. */
@@ -76,7 +75,6 @@ export type HttpResponse = {
 
 export type HttpHandler = (request: HttpRequest) => HttpResponse | Promise<HttpResponse>;
 
-/** A connection that is being served. */
 export interface GrpcConnection {
   /** Stops accepting calls, waits for those in progress, then closes. Resolves when the connection is closed. */
   drain(): Promise<void>;

@@ -11,7 +11,6 @@ export type FrameHandler = (
   end: number,
 ) => void;
 
-/** The connection preface that every client sends first. */
 export const clientPreface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 
 export class FrameReader {

@@ -80,10 +80,7 @@ export function stripPadding(
   return { begin: start + 1, end: end - length };
 }
 
-/**
- * Builds a complete frame. A stream's frame may be built with ID 0, because
- * `Sender.sendStreamFrame` fills in the real ID.
- */
+/** A stream's frame may be built with ID 0, because `Sender.sendStreamFrame` fills in the real ID. */
 export function buildFrame(type: number, flags: number, id: number, payload: Uint8Array): Buffer {
   const frame = Buffer.allocUnsafe(frameHeadBytes + payload.length);
   writeFrameHead(frame, 0, payload.length, type, flags, id);
@@ -91,7 +88,6 @@ export function buildFrame(type: number, flags: number, id: number, payload: Uin
   return frame;
 }
 
-/** Writes the 9-byte frame header. */
 export function writeFrameHead(
   bytes: Buffer,
   offset: number,
@@ -108,7 +104,6 @@ export function writeFrameHead(
   writeStreamId(bytes, offset, id);
 }
 
-/** Writes the stream ID into the frame that starts at `offset`. */
 export function writeStreamId(bytes: Buffer, offset: number, id: number): void {
   bytes[offset + 5] = id >>> 24;
   bytes[offset + 6] = id >>> 16;

@@ -9,7 +9,6 @@ export function responseHeadersFrame(contentType: string): Buffer {
   return contentType === defaultContentType ? defaultHeadersFrame : buildHeadersFrame(contentType);
 }
 
-/** The trailers that end a successful call. */
 export const okTrailersFrame = endStreamFrame([['grpc-status', '0']]);
 
 /** Returns the trailers that end a call with an error after its headers have been sent. */

@@ -37,7 +37,6 @@ export class HpackDecoder {
   #first = 0;
   #tableBytes = 0;
   #tableCapacity: number;
-  /** The offset of the next byte to read. */
   #offset = 0;
   #end = 0;
   #block: Buffer = Buffer.alloc(0);
@@ -48,7 +47,6 @@ export class HpackDecoder {
     this.#listBytesMax = options.listBytesMax;
   }
 
-  /** Decodes a complete block, which is `bytes` from `start` to `end`. */
   decode(bytes: Buffer, start: number, end: number): readonly HeaderField[] {
     this.#block = bytes;
     this.#offset = start;

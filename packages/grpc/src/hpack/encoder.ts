@@ -2,7 +2,7 @@
 // and without it an encoded block can be reused on every connection.
 import { staticTable } from './static-table.js';
 
-/** Encodes a header block. Names must be lowercase, and characters beyond latin1 lose their upper bits. */
+/** Names must be lowercase, and characters beyond latin1 lose their upper bits. */
 export function encodeFields(fields: Iterable<readonly [name: string, value: string]>): Buffer {
   const bytes: number[] = [];
   for (const [name, value] of fields) {

@@ -25,7 +25,6 @@ export class GrpcCall extends Stream implements StreamCall {
   isFinished = false;
   readonly #owner: StreamOwner;
   readonly #head: RequestHead;
-  /** The request message of a unary call. */
   #request: Buffer | undefined = undefined;
   #reader: MessageReader | undefined = undefined;
   #hasSentHeaders = false;
@@ -34,7 +33,6 @@ export class GrpcCall extends Stream implements StreamCall {
    * reported only once.
    */
   #observer: CallObserver | undefined;
-  /** Whether the call sends a `LazyMessage`, which is generated while it is being sent. */
   #hasLazyMessage = false;
 
   constructor(
@@ -106,7 +104,6 @@ export class GrpcCall extends Stream implements StreamCall {
     this.#notifyCanceled();
   }
 
-  /** Ends the call because its deadline has passed. */
   expire(): void {
     this.#discardOutput();
     this.fail(grpcStatus.deadlineExceeded, 'context deadline exceeded');
@@ -213,7 +210,6 @@ export class GrpcCall extends Stream implements StreamCall {
     return rejection === undefined;
   }
 
-  /** Reports to the connection how much memory the call currently holds. */
   #reportMemory(): void {
     if (this.isFinished && this.queuedBytes === 0) return;
     this.#owner.setHeldBytes(this, (this.#reader?.heldBytes ?? 0) + this.bufferedBytes);
@@ -245,7 +241,6 @@ export class GrpcCall extends Stream implements StreamCall {
     this.#observer = undefined;
   }
 
-  /** Runs `action`, and aborts the call if it throws. */
   #runOrAbort(action: () => void): void {
     try {
       action();

@@ -12,7 +12,6 @@ export class MessageReader {
   #buffer = noBytes;
   heldBytes = 0;
 
-  /** With `isGzip`, messages may be compressed. */
   constructor(bytesMax: number, isGzip: boolean) {
     this.#bytesMax = bytesMax;
     this.#isGzip = isGzip;

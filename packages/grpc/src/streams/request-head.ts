@@ -20,7 +20,6 @@ export class RequestHead implements Metadata {
   readonly contentType: string;
   readonly isGrpc: boolean;
   readonly timeoutMs: number | undefined;
-  /** Whether messages may be gzip-compressed. */
   readonly isGzip: boolean;
   readonly method: Method | undefined;
   readonly rejection: Rejection | undefined;

@@ -89,7 +89,6 @@ export class FrameSender {
     return this.#isSocketFull ? this.#length : 0;
   }
 
-  /** Sends a complete frame on stream `id`. */
   sendStreamFrame(frame: Uint8Array, id: number): void {
     if (this.#needsTableSizeUpdate && frame[3] === frameType.headers) {
       this.#needsTableSizeUpdate = false;
@@ -121,8 +120,8 @@ export class FrameSender {
   }
 
   /**
-   * Sends a gRPC message. Returns false on backpressure. The message is still queued, and the
-   * stream's `handleDrain` is called when it can send again.
+   * Returns false on backpressure. The message is still queued, and the stream's `handleDrain` is
+   * called when it can send again.
    */
   sendMessage(stream: Stream, message: Uint8Array | LazyMessage): boolean {
     this.#sendOrQueue(stream, message);
@@ -308,7 +307,6 @@ export class FrameSender {
     }
   }
 
-  /** Appends a stream to the short or the long queue. */
   #enqueueStream(stream: Stream): void {
     if (stream.queuedBytes <= frameBytesMax) {
       this.#longQueue.delete(stream);
@@ -384,7 +382,6 @@ export const endStreamDataFrame = Buffer.from([
   0,
 ]);
 
-/** Prepends a table size update of 0 to a HEADERS frame. */
 function prependTableSizeZero(frame: Uint8Array): Buffer {
   const block = Buffer.concat([Buffer.of(0x20), frame.subarray(frameHeadBytes)]);
   return buildFrame(frameType.headers, frame[4] ?? 0, 0, block);

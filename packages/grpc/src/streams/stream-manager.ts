@@ -53,7 +53,6 @@ export class StreamManager implements StreamOwner {
   #unackedBytes = 0;
   #heldBytes = 0;
 
-  /** `onStreamEnd` is called whenever a stream ends. */
   constructor(
     socket: Socket,
     sender: FrameSender,
@@ -135,7 +134,6 @@ export class StreamManager implements StreamOwner {
     else this.replenishWindow(stream);
   }
 
-  /** Extends a stream's send window. */
   handleWindowUpdate(id: number, increment: number): void {
     if (id > this.lastId) throw protocolError('WINDOW_UPDATE without a stream');
     const stream = this.#streams.get(id);
@@ -155,7 +153,7 @@ export class StreamManager implements StreamOwner {
     this.#drop(stream);
   }
 
-  /** Applies a new initial window size. The windows of open streams change by the same difference. */
+  /** The windows of open streams change by the same difference. */
   setInitialWindow(window: number): void {
     const delta = window - this.#initialWindow;
     if (delta === 0) return;

@@ -12,7 +12,6 @@ export interface StreamOwner {
   remove(stream: Stream): void;
   /** Ends a stream with RST_STREAM instead of a response. */
   reset(stream: Stream, code: number): void;
-  /** Records how much memory the stream holds. */
   setHeldBytes(stream: Stream, bytes: number): void;
   /** Returns flow-control credit to the client for the data received on the stream, once a WINDOW_UPDATE is due. */
   replenishWindow(stream: Stream): void;

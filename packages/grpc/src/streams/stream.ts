@@ -62,7 +62,6 @@ export abstract class Stream {
   /** Called when the frame that ends the stream has been added to a write. */
   abstract handleEndSent(): void;
 
-  /** Called when generating a lazy message fails. */
   abstract handleGenerateError(error: unknown): void;
 
   /** The part of `queuedBytes` that is in memory. */

@@ -138,7 +138,6 @@ export function numericFrame(type: keyof typeof frameType, id: number, value: nu
   return buildFrame(frameType[type], 0, id, payload);
 }
 
-/** Returns the error code and debug text of a GOAWAY or RST_STREAM frame. */
 export function parseErrorPayload(frame: Frame): { code: number; text: string } {
   const offset = frame.type === frameType.goAway ? 4 : 0;
   return {

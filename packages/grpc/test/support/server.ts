@@ -80,13 +80,11 @@ export function splitMessages(data: Buffer): readonly string[] {
   return messages;
 }
 
-/** Opens a disposable session with Node's HTTP/2 client. */
 export function connectNodeClient(port: number): ClientHttp2Session & Disposable {
   const session = connect(`http://127.0.0.1:${port}`);
   return Object.assign(session, { [Symbol.dispose]: () => session.destroy() });
 }
 
-/** Makes one call with Node's HTTP/2 client. */
 export async function sendGrpcCall(
   session: ClientHttp2Session,
   path: string,

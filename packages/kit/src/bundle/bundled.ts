@@ -7,7 +7,6 @@ import { Script } from 'node:vm';
 export type LoadedBundle = {
   readonly source: Buffer;
   readonly script: Script;
-  /** Starts the program. */
   readonly run: () => void;
 };
 
@@ -69,7 +68,7 @@ export function readBundle(dir: URL): LoadedBundle | undefined {
   }
 }
 
-/** Wraps bundled code in a function. The function is in strict mode because the code came from ES modules. */
+/** The function is in strict mode because the code came from ES modules. */
 export function wrapBundleCode(code: string): string {
   return `(function (require, importBundled, metaOfBundled) {'use strict';${code}\n})`;
 }

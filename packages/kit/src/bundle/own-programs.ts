@@ -44,7 +44,6 @@ export type BuiltinProgram = {
   /** How `corral dev` deploys the program. Absent if `corral dev` cannot deploy it to a cluster. */
   readonly dev?: {
     readonly name: string;
-    /** How to make a node run the new code. */
     readonly renewal: ReloadStrategy;
     /** Whether other code loads the package as a library instead of starting the program. */
     readonly isLibrary?: boolean;

@@ -59,7 +59,6 @@ export class ClusterError extends CodedError<ClusterErrorCode> {
     return exitCodes[this.code];
   }
 
-  /** Returns a copy of this error with different remedies. */
   withRemedies(remedies: readonly Remedy[]): ClusterError {
     const { code, message, cause, details } = this;
     return new ClusterError(code, message, { cause, details, remedies });

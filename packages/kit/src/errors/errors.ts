@@ -2,7 +2,6 @@
 // copy with the same shape). The code is stable and machine-readable. The message says what was
 // attempted, on what, why it failed and what to do.
 
-/** The data that a coded error carries in addition to its message. */
 export type CodedErrorOptions = {
   readonly cause?: unknown;
   /** Machine-readable context, such as paths, IDs and limits. Must never contain secrets. */

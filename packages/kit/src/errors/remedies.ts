@@ -92,7 +92,6 @@ export function uncheckedRemedy(text: string): Remedy {
   return text as Remedy;
 }
 
-/** Joins several remedies into one shell line. */
 export function joinRemedies(
   remedies: readonly Remedy[],
   separator: ' && ' | '; ' = ' && ',

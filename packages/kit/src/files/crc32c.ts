@@ -12,7 +12,7 @@ function makeTable(): Int32Array {
   });
 }
 
-/** Extends the checksum `crc` with `bytes`. Pass 0 to start a new checksum. */
+/** Pass 0 to start a new checksum. */
 export function extendCrc32c(crc: number, bytes: Uint8Array): number {
   const lookupTable = (table ??= makeTable());
   let state = ~crc;

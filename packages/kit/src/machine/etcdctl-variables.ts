@@ -7,7 +7,6 @@ type Variables = Readonly<Record<string, string>>;
 
 const markerPrefix = 'CORRAL_';
 
-/** Returns the variables together with their marker variables. */
 export function withMarkerVariables(variables: Variables): Record<string, string> {
   const markers = Object.entries(variables).map(
     ([name, value]) => [markerPrefix + name, value] as const,

@@ -156,7 +156,7 @@ export function fileDescriptorsMax(): number {
   return Number(/^Max open files\s+(\d+)/m.exec(readLimits())?.[1] ?? Infinity);
 }
 
-/** Reads this process's resource limits. Returns '' on systems other than Linux. */
+/** Returns '' on systems other than Linux. */
 function readLimits(): string {
   try {
     return readFileSync('/proc/self/limits', 'utf8');

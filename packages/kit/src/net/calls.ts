@@ -44,7 +44,6 @@ export type ResponseLine =
   | { readonly kind: 'result'; readonly result: unknown }
   | ({ readonly kind: 'error' } & ErrorPayload);
 
-/** Converts calls and response lines to and from JSON. */
 export type CallCodec = {
   writeCall(call: Call): unknown;
   /** Returns undefined if `json` is not a call. */
@@ -173,10 +172,7 @@ function serveConnection(socket: Socket, handler: CallHandler, options: ServeOpt
   });
 }
 
-/**
- * Extracts the challenge from a line. Returns undefined if the line is a call: older callers skip
- * the challenge and send their call first.
- */
+/** Returns undefined if the line is a call: older callers skip the challenge and send their call first. */
 function parseChallenge(text: string): string | undefined {
   try {
     const { challenge } = JSON.parse(text) as { challenge?: unknown };
@@ -204,7 +200,6 @@ function toErrorPayload(error: unknown): ErrorPayload {
   return { code, message: errorMessage(error), remedies, details };
 }
 
-/** An error that the server returned for a call. */
 export class CallError extends CodedError {
   readonly remedies: readonly Remedy[];
 

@@ -25,7 +25,6 @@ export class ConnectionTracker {
   /** The response to each socket's latest complete request. */
   readonly #latestResponses = new WeakMap<Socket, ServerResponse>();
   readonly #countsByAddress = new Map<string, number>();
-  /** Maps each TLS socket to its underlying TCP socket. */
   readonly #tcpSockets = new WeakMap<Socket, Socket>();
   readonly #socketsByEndpoints = new Map<string, Socket>();
   #isDraining = false;
@@ -137,8 +136,8 @@ export class ConnectionTracker {
 }
 
 /**
- * Identifies a connection. The key includes the local endpoint, because a client may use one source
- * port for connections to two different server ports.
+ * The key includes the local endpoint, because a client may use one source port for connections to
+ * two different server ports.
  */
 function endpointKey({ localAddress, localPort, remoteAddress, remotePort }: Socket): string {
   return [localAddress, localPort, remoteAddress, remotePort].join(' ');

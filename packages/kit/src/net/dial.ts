@@ -17,7 +17,6 @@ export const externalClientOctet = 250;
 /** Maps a host name or address to the one that is actually dialed. */
 export type DialMap = (host: string) => string;
 
-/** How a process dials others: the address mapping and the TLS settings. */
 export type DialOptions = {
   readonly dialMap: DialMap;
   /** For https. Returns the current trusted CAs and client certificate. Defaults to Node's built-in trust store. */

@@ -22,12 +22,10 @@ export const noSchemaController = {
   compilersFactory: { buildValidator: throwNoCompiler, buildSerializer: throwNoCompiler },
 };
 
-/** Formats a host for a URL by putting an IPv6 address in brackets. */
 export function bracketHost(host: string): string {
   return host.includes(':') ? `[${host}]` : host;
 }
 
-/** Removes the IPv6 brackets from a URL's `hostname`. */
 export function unbracketHost(hostname: string): string {
   return hostname.replace(/^\[|\]$/g, '');
 }

@@ -267,7 +267,7 @@ function basicAuthHeader({ username, password }: URL): string | undefined {
   return credentials === ':' ? undefined : `Basic ${Buffer.from(credentials).toString('base64')}`;
 }
 
-/** Parses a proxy setting. The connection to the proxy itself is unencrypted unless the proxy's URL is https. */
+/** The connection to the proxy itself is unencrypted unless the proxy's URL is https. */
 function parseProxy(text: string, options: HttpContext): Proxy {
   const { httpRequest, httpsRequest } = options;
   const url = new URL(/^https?:\/\//i.test(text) ? text : `http://${text}`);

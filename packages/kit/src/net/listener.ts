@@ -27,7 +27,6 @@ export class Listener {
   #handler: ((socket: Socket) => void) | undefined;
   #servers: readonly Server[] = [];
   #binding: Promise<void> | undefined;
-  /** Whether any client has connected. */
   isUsed = false;
   /** `shut` is a pause that `reopen` ends, and `closed` is permanent. */
   #state: 'open' | 'shut' | 'closed' = 'shut';

@@ -52,7 +52,6 @@ export function acceptRawRequestLines(server: Server): 'connection' | 'secureCon
   return event;
 }
 
-/** Encodes the request lines of one connection. */
 class RequestLineEncoder {
   readonly #socket: Socket;
   readonly #feedParser: FeedParser;
@@ -62,7 +61,6 @@ class RequestLineEncoder {
    * that is split across packets.
    */
   #tail: Buffer = noBytes;
-  /** The request whose body is being received. */
   #currentRequest: IncomingMessage | undefined;
   /** The number of body bytes still to come, or undefined if the body is chunked. */
   #bodyBytesRemaining: number | undefined;
@@ -164,7 +162,6 @@ class RequestLineEncoder {
   }
 }
 
-/** Counts leading CR and LF bytes, which may precede a request. */
 function countLeadingLineBreaks(bytes: Buffer): number {
   let count = 0;
   while (bytes[count] === lineFeed || bytes[count] === carriageReturn) count += 1;

@@ -8,7 +8,6 @@ export interface Timer {
   cancel(): void;
 }
 
-/** The source of time and timers. */
 export interface Clock {
   /** Monotonic milliseconds (fractions allowed); never steps back. */
   now(): number;
@@ -98,7 +97,6 @@ export function uptimeMs(): number {
   return uptime() * 1_000;
 }
 
-/** Implements `Clock.sleep` with `setTimer`. */
 export function sleepUsingTimer(
   clock: Clock,
   delayMs: number,

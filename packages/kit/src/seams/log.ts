@@ -7,7 +7,6 @@ import type { Clock } from './clock.js';
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/** Where state changes and boundary events are reported. */
 export interface Logger {
   debug(message: string, fields?: LogFields): void;
   info(message: string, fields?: LogFields): void;
@@ -44,7 +43,6 @@ export function jsonLogger(options: {
   };
 }
 
-/** A logger that discards everything. */
 export const silentLogger: Logger = {
   debug: () => undefined,
   info: () => undefined,

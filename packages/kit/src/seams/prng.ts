@@ -3,7 +3,6 @@
 // purpose does not affect another.
 import { randomBytes } from 'node:crypto';
 
-/** A source of random numbers. */
 export interface Prng {
   /** A number in [0, 1). */
   next(): number;

@@ -49,7 +49,6 @@ export class ManualClock implements Clock {
     return sleepUsingTimer(this, delayMs, options.signal);
   }
 
-  /** The number of timers that have not fired yet. */
   get pendingTimers(): number {
     return this.#pending.size;
   }

@@ -5,8 +5,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * Reports that something is not tested. Under tools/closing-line-reporter.js, the line is printed
- * at the end of the run. Otherwise it is printed immediately.
+ * Under tools/closing-line-reporter.js, the line is printed at the end of the run. Otherwise it is
+ * printed immediately.
  */
 export function reportNotTested(line: string): void {
   const dir = process.env['CORRAL_NOT_TESTED'];

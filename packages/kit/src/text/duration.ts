@@ -12,7 +12,7 @@ export function parseDuration(text: string): number | undefined {
   return match === null || factor === undefined ? undefined : Number(match[1]) * factor;
 }
 
-/** Converts a duration to milliseconds. Throws RangeError for an invalid string. */
+/** Throws RangeError for an invalid string. */
 export function toMilliseconds(duration: Duration): number {
   const value = typeof duration === 'number' ? duration : parseDuration(duration);
   if (value !== undefined) return value;

@@ -34,7 +34,6 @@ export function pluralize(count: number, noun: string, plural = `${noun}s`): str
   return `${count} ${count === 1 ? noun : plural}`;
 }
 
-/** Formats help text as two aligned columns of names and descriptions. */
 export function formatHelpColumns(
   indent: string,
   rows: readonly (readonly [string, string])[],

@@ -99,7 +99,6 @@ function buildExtensions({ publicKey, issuer, hosts }: CertificateTemplate): Buf
   ];
 }
 
-/** Encodes a subject alternative name as a DNS name or an IP address. */
 function encodeAltName(host: string): Buffer {
   const version = isIP(host);
   if (version === 0) return der(0x82, Buffer.from(host, 'ascii'));

@@ -16,7 +16,6 @@ const writeFixture = (name: string, content: string | Buffer, mtimeSeconds = 1_0
   writeFileSync(join(dir, name), content);
   utimesSync(join(dir, name), mtimeSeconds, mtimeSeconds);
 };
-/** Returns the global value that the bundled program set. */
 const programResult = (): unknown => Reflect.get(globalThis, 'bundledTest');
 
 const program = wrapBundleCode("globalThis.bundledTest = require('node:path').sep;");
@@ -40,7 +39,6 @@ test('does not run the program until run() is called', () => {
   expect(programResult()).toBe('/');
 });
 
-/** Returns the contents of a V8 code cache file for the program. */
 function buildCodeCache(): Buffer {
   const bundle = loadBundle()!;
   bundle.run();

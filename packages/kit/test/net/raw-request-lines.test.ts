@@ -15,7 +15,6 @@ type RecordedRequest = {
   readonly body: string;
 };
 
-/** Creates a server that records each request and responds with `responseBody`. */
 function createRecordingServer(responseBody = ''): {
   readonly server: Server;
   readonly requests: RecordedRequest[];

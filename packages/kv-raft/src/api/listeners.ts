@@ -168,7 +168,6 @@ export class ClientListeners {
     this.#pipelinedCounts.set(socket, pipelinedCount);
     previous.once('close', () => {
       this.#pipelinedCounts.set(socket, (this.#pipelinedCounts.get(socket) ?? 1) - 1);
-      // Skip the queued request if the client has disconnected.
       if (!socket.destroyed) this.#handle(request, response);
     });
   }

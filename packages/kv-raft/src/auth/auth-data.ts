@@ -39,7 +39,6 @@ export const rootRole: Role = { role: rootName, kv: fullAccess };
  */
 export const initialGuestRole: Role = { role: guestName, kv: fullAccess };
 
-/** Encodes a user for the store. */
 export function encodeUser({ user, password, roles }: User): string {
   return JSON.stringify({ user, password, roles });
 }
@@ -49,19 +48,18 @@ export function encodeRole(role: Role): string {
   return JSON.stringify(roleBody(role));
 }
 
-/** Converts a role to its JSON body. */
 export function roleBody({ role, kv }: Role): object {
   return { role, permissions: { kv: { read: kv.read, write: kv.write } } };
 }
 
-/** Decodes a stored user. A malformed value yields a user with no valid password and no granted roles. */
+/** A malformed value yields a user with no valid password and no granted roles. */
 export function decodeUser(name: string, value: string): User {
   const fields = parseObject(value);
   const password = typeof fields['password'] === 'string' ? fields['password'] : '';
   return withRootRole({ user: name, password, roles: toNames(fields['roles']) });
 }
 
-/** Decodes a stored role. A malformed value yields a role without permissions. */
+/** A malformed value yields a role without permissions. */
 export function decodeRole(name: string, value: string): Role {
   const kv = toObject(toObject(parseObject(value)['permissions'])['kv']);
   return { role: name, kv: { read: toNames(kv['read']), write: toNames(kv['write']) } };

@@ -27,7 +27,7 @@ export class AuthState {
     this.#store = store;
   }
 
-  /** Whether auth is enabled. The value is cached, because every key request checks it. */
+  /** The value is cached, because every key request checks it. */
   get enabled(): boolean {
     return this.#enabled;
   }
@@ -54,7 +54,7 @@ export class AuthState {
     return this.#lookup(this.#users, usersPath, name, decodeUser);
   }
 
-  /** Looks up a role. The root role is built in and always exists. */
+  /** The root role is built in and always exists. */
   role(name: string): Versioned<Role> | undefined {
     if (name === rootName) return { value: rootRole, modifiedIndex: 0 };
     return this.#lookup(this.#roles, rolesPath, name, decodeRole);
@@ -70,10 +70,7 @@ export class AuthState {
     return [...this.#listNames(rolesPath), rootName].sort(compareBytes);
   }
 
-  /**
-   * Looks up a user or role. Misses are not cached, so that an attacker cannot fill the cache with
-   * made-up names.
-   */
+  /** Misses are not cached, so that an attacker cannot fill the cache with made-up names. */
   #lookup<T>(
     cache: Map<string, Versioned<T>>,
     dir: string,

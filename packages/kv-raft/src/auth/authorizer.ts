@@ -13,14 +13,12 @@ import type { KeyAccess } from './permissions.js';
 /** 'busy' means that no decision was made, because too many passwords are waiting to be verified. */
 export type AuthDecision = 'allowed' | 'refused' | 'busy';
 
-/** The origin of a request. */
 export type RequestOrigin = {
   readonly address?: string | undefined;
   /** The common name of the verified client certificate, if one was required. */
   readonly commonName?: string | undefined;
 };
 
-/** Authorizes the operations that require the root role. */
 export type RootAuthorizer = Pick<Authorizer, 'enabled' | 'isRoot'>;
 
 /**

@@ -3,7 +3,6 @@
 import { compareBytes } from './auth-data.js';
 import type { Names, Patterns, Role, User } from './auth-data.js';
 
-/** An error result with its HTTP status and message. */
 export type AuthRejection = {
   readonly ok: false;
   readonly status: number;
@@ -15,7 +14,6 @@ export function authError(status: number, message: string): AuthRejection {
   return { ok: false, status, message: `auth: ${message}` };
 }
 
-/** A requested change to an existing user. */
 export type UserChange = {
   /** The new password hash, or undefined to keep the current one. */
   readonly password: string | undefined;
@@ -23,7 +21,6 @@ export type UserChange = {
   readonly revoke: readonly string[];
 };
 
-/** A requested change to an existing role. */
 export type RoleChange = { readonly grant: Patterns; readonly revoke: Patterns };
 
 export function mergeUser(existing: User, change: UserChange): MergeResult<User> {
@@ -81,7 +78,7 @@ function mergePatterns(
   return { ok: true, value: [...patterns].sort(compareBytes) };
 }
 
-/** Compares two lists. As in etcd, a missing list differs from an empty one. */
+/** As in etcd, a missing list differs from an empty one. */
 function sameNames(left: Names, right: Names): boolean {
   if (left === null || right === null) return left === right;
   return left.length === right.length && left.every((name, i) => name === right[i]);

@@ -156,7 +156,6 @@ export class PasswordVerifier {
   }
 }
 
-/** Compares in constant time. */
 function timingSafeTextEqual(left: string, right: string): boolean {
   const a = Buffer.from(left);
   const b = Buffer.from(right);

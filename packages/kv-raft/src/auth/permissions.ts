@@ -17,10 +17,7 @@ export type KeyAccess = {
   readonly recursive: boolean;
 };
 
-/**
- * Returns whether a role permits the access. The root role permits everything, and other roles deny
- * unknown methods.
- */
+/** The root role permits everything, and other roles deny unknown methods. */
 export function permits(role: Role, access: KeyAccess): boolean {
   if (role.role === rootName) return true;
   const patterns = selectPatterns(role, access.method) ?? [];

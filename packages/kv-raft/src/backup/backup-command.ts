@@ -12,7 +12,7 @@ import { backUp } from './backup.js';
 
 const flagNames = ['data-dir', 'wal-dir', 'backup-dir', 'backup-wal-dir'];
 
-/** Runs the backup. Returns the exit code: 0 on success, 1 on failure, 2 for a usage error. */
+/** Returns the exit code: 0 on success, 1 on failure, 2 for a usage error. */
 export async function runBackup(
   args: readonly string[],
   stderr: (text: string) => void,

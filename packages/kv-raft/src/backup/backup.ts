@@ -24,9 +24,7 @@ export type BackupOptions = Omit<DataDirOptions, 'dataDir' | 'walDir'> & {
 
 export type BackupResult = {
   readonly identity: Identity;
-  /** The index of the last entry in the backup. */
   readonly lastIndex: number;
-  /** The highest index that the member knew to be committed. */
   readonly commitIndex: number;
 };
 

@@ -82,7 +82,6 @@ async function resolveInitialCluster(options: StartOptions): Promise<ServerConfi
   return haveSameAddresses ? { ...config, initialAdvertisePeerUrls: listedUrls } : config;
 }
 
-/** Finds the peers for a process that is configured as a proxy. */
 export async function findProxyPeers(options: StartOptions): Promise<readonly string[]> {
   return (await import('@corral/proxy')).findPeers(options);
 }

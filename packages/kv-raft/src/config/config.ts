@@ -29,7 +29,7 @@ import { changedFeatures, features, parseFeatureGates } from './features.js';
 import { etcd2, etcd2WithV3, withEtcd3Defaults } from './flags.js';
 import { readV3Settings } from './v3-settings.js';
 
-/** The server configuration. The `read…` functions below define and document its fields. */
+/** The `read…` functions below define and document its fields. */
 export type ServerConfig = Readonly<ReturnType<typeof buildConfig>>;
 
 export type ConfigResult = FlagsResult<ServerConfig>;
@@ -103,7 +103,6 @@ function checkFeatureGates({ values, given: explicitFlags }: CollectedFlags): re
   });
 }
 
-/** Converts the collected flag values to a typed configuration. */
 function buildConfig(program: ProgramSpec, collected: CollectedFlags) {
   const settings = createFlagReader(collected);
   const warnings = [...collected.warnings];
@@ -190,7 +189,6 @@ function readApiSettings({ text, number, isOn: isEnabled }: FlagReader, program:
       .filter((origin) => origin !== ''),
     quorumRead: text('quorum-read') === 'log' ? 'log' : 'index',
     failover: text('failover') === 'etcd' ? 'etcd' : 'quick',
-    /** The number of events kept in the watch history. */
     watchHistory: number('watch-history'),
     strictRequests: isEnabled('strict-requests'),
   } as const;

@@ -4,7 +4,6 @@ import { nearestName, parseGoBoolean } from '@corral/kit';
 
 export type Feature = {
   readonly name: string;
-  /** Whether the feature is enabled by default. */
   readonly isOnByDefault: boolean;
   readonly stage: 'Alpha' | 'Beta';
   /** The equivalent flag in etcd 3.5. */

@@ -23,7 +23,6 @@ export type V3Settings = {
   readonly gateway: boolean;
   /** Whether to record gRPC latency histograms. */
   readonly timesCalls: boolean;
-  /** The names of the enabled feature gates. */
   readonly features: ReadonlySet<string>;
   /** The automatic compaction policy, or undefined to keep all history. */
   readonly compaction: AutoCompaction | undefined;

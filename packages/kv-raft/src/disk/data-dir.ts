@@ -138,7 +138,6 @@ export async function createMember(options: DataDirOptions, member: NewMember): 
 export type NewMember = {
   readonly identity: Identity;
   readonly hardState: HardState;
-  /** The snapshot that precedes the first log entry. */
   readonly snapshot?: RecoveredState['snapshot'];
   readonly entries: readonly Entry[];
 };

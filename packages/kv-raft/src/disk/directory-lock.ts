@@ -31,7 +31,6 @@ export type DirectoryLockOptions = {
   readonly onLost?: ((error: DiskError) => void) | undefined;
 };
 
-/** An exclusive lock on a directory, held by this process. */
 export type DirectoryLock = {
   /**
    * Throws if another process has taken over the lock. This can only happen if this process proves

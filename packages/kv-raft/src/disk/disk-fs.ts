@@ -30,10 +30,9 @@ export type FileContent = { readonly bytes: Buffer; readonly used: number };
 export interface ReaderFs {
   open(path: string, mode: 'existing'): Promise<Pick<DiskFile, 'readAt' | 'close'>>;
   readFile(path: string): Promise<FileContent>;
-  /** Reads a byte range of a file synchronously. */
   readNow(path: string, length: number, position: number): Buffer;
   list(path: string): Promise<string[]>;
-  /** Renames a file. Readers use this to move a corrupt file aside. */
+  /** Readers use this to move a corrupt file aside. */
   rename(from: string, to: string): Promise<void>;
 }
 

@@ -9,7 +9,6 @@
 import type { Entry, MembershipChange, NodeId } from '@corral/raft';
 import { CodedError } from '@corral/kit';
 
-/** The bytes are not a valid block of entries. */
 export class EntryCodecError extends CodedError<'E_ENTRY_BLOCK'> {}
 
 const blockHeaderBytes = 12;
@@ -67,7 +66,7 @@ export function cacheBlock(entries: readonly Entry[], block: Buffer): void {
   receivedBlocks.set(first, { count: entries.length, last: entries.at(-1), block });
 }
 
-/** Decodes a block. The entries' data are views into `block`, so the caller must not reuse it. */
+/** The entries' data are views into `block`, so the caller must not reuse it. */
 export function decodeEntries(block: Buffer): Entry[] {
   const entries: Entry[] = [];
   forEachEntry(block, (index, term, kind, start, end) => {

@@ -17,7 +17,6 @@ export type WalRecord = {
   readonly previousCrc: number;
   readonly payload: Buffer;
   readonly crc: number;
-  /** The total size of the record in bytes. */
   readonly length: number;
 };
 
@@ -86,10 +85,7 @@ export function encodeBatch(batch: BatchContent): readonly Uint8Array[] {
   return [sizes, header, ...runs];
 }
 
-/**
- * Decodes a batch record. The runs are returned as encoded blocks (see entry-codec.ts), which are
- * views into `payload`.
- */
+/** The runs are returned as encoded blocks (see entry-codec.ts), which are views into `payload`. */
 export function decodeBatch(
   payload: Buffer,
 ): Omit<BatchContent, 'runs'> & { readonly blocks: readonly Buffer[] } {

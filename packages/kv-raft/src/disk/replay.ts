@@ -56,7 +56,6 @@ type ReplayState = {
   crc: number;
 };
 
-/** Where a segment's valid records end. */
 type SegmentEnd = {
   readonly path: string;
   readonly offset: number;

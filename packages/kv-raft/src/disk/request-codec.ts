@@ -57,7 +57,6 @@ const flagRecursive = 8;
 const flagExpiration = 16;
 const flagPrevValue = 32;
 
-/** Encodes `request` as log entry data. */
 export function encodeRequest(id: RequestId, request: Request): Buffer {
   switch (request.kind) {
     case 'barrier':

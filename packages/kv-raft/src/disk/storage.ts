@@ -12,7 +12,6 @@ export const catchUpBytesMax = 32 * 1024 * 1024;
 /** The cluster and member that own a data directory. IDs are hex without leading zeros, as etcd prints them. */
 export type Identity = { readonly clusterId: string; readonly memberId: NodeId };
 
-/** The state recovered from a data directory when it is opened. */
 export type RecoveredState = {
   readonly identity: Identity;
   readonly hardState: HardState;
@@ -77,7 +76,6 @@ export type StorageStats = {
   readonly lastSavedIndex: number;
 };
 
-/** Disk metrics, exported on /metrics. */
 export type StorageMetrics = {
   readonly walFsyncs: DurationHistogram;
   readonly walBytes: Counter;

@@ -20,7 +20,6 @@ export type WalOptions = {
   readonly fs: DiskFs;
   readonly dir: string;
   readonly identity: Identity;
-  /** The format level of the last segment. */
   readonly format: number;
   /** Awaited before writing the first segment in a newer format, which older versions cannot read. */
   readonly beforeFormatUpgrade: () => Promise<void>;
@@ -28,7 +27,6 @@ export type WalOptions = {
   readonly segmentBytes: number;
   /** The last segment, opened for durable writes. */
   readonly file: DiskFile;
-  /** The size of `file`. */
   readonly fileBytes: number;
   readonly segments: readonly SegmentInfo[];
   readonly tail: { readonly offset: number; readonly sequence: number; readonly crc: number };
@@ -113,7 +111,6 @@ export class Wal {
     return this.#enqueue('wait', () => this.#writeBatch(batch, format));
   }
 
-  /** Appends a marker that commits a snapshot. */
   markSnapshot(marker: SnapshotMarker): Promise<void> {
     return this.#enqueue('fail', async () => {
       // On a full disk, fail instead of waiting. Without its marker, the snapshot is just ignored,

@@ -26,7 +26,6 @@ export type EtcdDataErrorCode =
 
 export class EtcdDataError extends CodedError<EtcdDataErrorCode> {}
 
-/** Returns a readable reason for a failure to decode part of a file. */
 export function describeDecodeError(error: unknown): string {
   return error instanceof WireError ? error.reason : errorMessage(error);
 }

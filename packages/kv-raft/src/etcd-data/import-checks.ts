@@ -15,7 +15,6 @@ import { readEtcdRequest } from './requests.js';
 import { resolveMemberDirs, formatEtcdName } from './state.js';
 import type { EtcdData } from './state.js';
 
-/** Returns instructions for importing the data into a different location. */
 export function copyElsewhereAdvice({ dataDir, walDir }: MemberDirs): string {
   const walFlag = walDir === undefined ? '' : ` --wal-dir ${walDir}`;
   return (
@@ -93,14 +92,12 @@ export function requireSingleMember(dataDir: string, data: EtcdData): void {
 /** Records which etcd member was imported, and up to which point in its log. Stored as JSON. */
 export type ImportRecord = {
   readonly memberId: string;
-  /** The index of the last imported entry. */
   readonly index: number;
   /**
    * The mtime of the newest WAL file at the time of the import. If the file still has this mtime,
    * etcd has written nothing since.
    */
   readonly changedAt: number | undefined;
-  /** Whether the import included v3 data. */
   readonly hasV3?: boolean;
 };
 

@@ -41,7 +41,6 @@ export type ImportSummary = {
 };
 
 export type ImportedData = {
-  /** A summary of the imported data. */
   readonly facts: ImportSummary;
   /** Writes a directory that can be passed to `--initial-data`. */
   readonly writeTo: (dir: string) => Promise<void>;

@@ -97,7 +97,6 @@ export async function readEtcdLog(walDir: string, afterIndex: number): Promise<E
 export const corruptionAdvice =
   '. Nothing was changed. Use the data directory of another member, or a backup';
 
-/** Lists the segments that hold the entries after `afterIndex`. */
 async function listSegmentsAfter(walDir: string, afterIndex: number): Promise<readonly Segment[]> {
   const allSegments = (await readdir(walDir)).sort().flatMap((name) => {
     const parsed = parseSegmentName(name);

@@ -36,7 +36,6 @@ export function frameRecord(record: Buffer, isPadded = true): Buffer {
 
 export type LogRecord = { readonly type: number; readonly data: Buffer };
 
-/** Encodes the first file of a WAL. */
 export function encodeWalFile(records: readonly LogRecord[]): Buffer {
   let crc = 0;
   const frames = records.map(({ type, data }) => {

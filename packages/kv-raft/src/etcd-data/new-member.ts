@@ -66,7 +66,6 @@ export function encodeInitialSnapshot({
   return drainSnapshot(startStateSnapshot(state, store.beginSnapshot(), extraSections));
 }
 
-/** Builds the membership change that adds an initial member. */
 export function addMemberChange(nodeId: string, peerUrls: readonly string[]): MembershipChange {
   const context = encodeChangeContext({ peerUrls, session: 0, sequence: 0 });
   return { kind: 'add', node: nodeId, context };

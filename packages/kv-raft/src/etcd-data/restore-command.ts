@@ -25,7 +25,7 @@ const valueFlags = [
 const markCompactedFlag = 'mark-compacted';
 const skipHashFlag = 'skip-hash-check';
 
-/** Runs the restore. Returns the exit code: 0 on success, 1 on failure, 2 for a usage error. */
+/** Returns the exit code: 0 on success, 1 on failure, 2 for a usage error. */
 export async function runRestore(
   args: readonly string[],
   stderr: (text: string) => void,

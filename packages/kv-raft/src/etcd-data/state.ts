@@ -21,7 +21,6 @@ import type { EtcdEntry, EtcdLog } from './log-reader.js';
 import { readEtcdRequest } from './requests.js';
 import { readNewestEtcdSnapshot } from './snapshot-reader.js';
 
-/** Returns the paths of a member's WAL and snapshot directories. */
 export function resolveMemberDirs({ dataDir, walDir }: MemberDirs): {
   readonly wal: string;
   readonly snap: string;
@@ -30,7 +29,6 @@ export function resolveMemberDirs({ dataDir, walDir }: MemberDirs): {
   return { wal: walDir ?? join(memberDir, 'wal'), snap: join(memberDir, 'snap') };
 }
 
-/** The newest etcd version whose data Corral can read. */
 const newestSupportedVersion = { major: 3, minor: 7 } as const;
 const mirrorAdvice =
   '. Nothing was changed. Copy the keys through the API of that etcd (etcdctl make-mirror)';

@@ -19,7 +19,7 @@ export type EtcdServerOptions = {
    */
   readonly seedPeers: readonly PeerAddress[];
   readonly storage: Storage;
-  /** Creates the transport. The server passes itself as `events`. */
+  /** The server passes itself as `events`. */
   readonly makeTransport: (events: TransportEvents) => Transport;
   readonly raft: Omit<RaftConfig, 'id'>;
   /** Creates the Raft core, for callers that need to observe it. Defaults to a plain `RaftNode`. */
@@ -48,7 +48,6 @@ export type EtcdServerOptions = {
   /** Runs a function after pending I/O has been handled, like `setImmediate`. */
   readonly defer: (run: () => void) => void;
   readonly onFatal: (error: unknown) => void;
-  /** Called when this member has been removed from the cluster. */
   readonly onRemoved: () => void;
   readonly metrics?: MemberMetrics | undefined;
 };

@@ -74,7 +74,6 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   /** When the current connection to each peer was established. */
   readonly #connectedSince = new Map<NodeId, number>();
   readonly #connectionUptime: ConnectionUptime;
-  /** Peers whose process has exited. */
   readonly #exitedPeers = new Set<NodeId>();
   #isStarted = false;
   #isStopping = false;

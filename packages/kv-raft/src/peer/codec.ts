@@ -95,7 +95,6 @@ export function encodeLevel(level: number): { readonly level?: number } {
   return level > formatLevel.v2 ? { level } : {};
 }
 
-/** Reads the entry level from a hello or its response. */
 export function decodeLevel({ level }: { readonly level?: unknown }): number {
   return typeof level === 'number' ? level : formatLevel.v2;
 }
@@ -135,7 +134,7 @@ export function decodeHelloResponse(payload: Buffer): HelloResponse {
   return response as HelloResponse;
 }
 
-/** Encodes a Raft message. Snapshots are sent on separate connections. */
+/** Snapshots are sent on separate connections. */
 export function encodeMessage(message: Exclude<Message, { kind: 'snapshot' }>): EncodedFrame {
   const { term } = message;
   switch (message.kind) {

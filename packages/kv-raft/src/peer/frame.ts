@@ -32,7 +32,6 @@ export function encodeFrameHeader(type: number, parts: readonly Uint8Array[]): B
   return header;
 }
 
-/** Splits a byte stream into frames. */
 export class FrameReader {
   readonly #onFrame: (type: number, payload: Buffer) => void;
   #chunks: Buffer[] = [];

@@ -121,7 +121,6 @@ function openSocket(
   return { socket, upEvent: 'secureConnect' };
 }
 
-/** Reads the handshake response, and passes the result of the dial to `settle`. */
 function readHelloResponse(
   socket: Socket,
   levelMin: number,
@@ -193,7 +192,6 @@ export function readFirstFrame(
   tryParse();
 }
 
-/** Destroys a socket that is no longer needed, and ignores any later errors on it. */
 export function discardSocket(socket: Socket): void {
   socket.on('error', () => undefined);
   socket.destroy();

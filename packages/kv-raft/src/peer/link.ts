@@ -91,16 +91,13 @@ export class Link {
     return this.#lastReceivedAt;
   }
 
-  /** Starts reading. `rest` holds the bytes that arrived right after the handshake. */
+  /** `rest` holds the bytes that arrived right after the handshake. */
   start(rest: Buffer): void {
     if (rest.length > 0) this.#onData(rest);
     this.#options.socket.resume();
   }
 
-  /**
-   * Sends frames. All frames of one event-loop iteration share one socket write, because each write
-   * has a high fixed cost.
-   */
+  /** All frames of one event-loop iteration share one socket write, because each write has a high fixed cost. */
   send(frames: readonly EncodedFrame[]): void {
     if (this.#isClosed) return;
     const { socket, clock, metrics } = this.#options;

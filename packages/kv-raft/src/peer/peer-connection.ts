@@ -73,7 +73,6 @@ export class PeerConnection {
   #hasRedialedImmediately = false;
   #connectedAt = 0;
   #linkLevel = 0;
-  /** The traffic totals of closed links. */
   readonly #closedLinkTraffic = {
     sentMessages: 0,
     sentBytes: 0,

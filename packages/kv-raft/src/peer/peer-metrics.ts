@@ -21,7 +21,6 @@ const messageTypes: ReadonlyMap<number, string> = new Map([
   [frameType.snapshotEnd, 'MsgSnap'],
 ]);
 
-/** The traffic metrics that all peers share. */
 export type TrafficMetrics = {
   readonly messagesSent: DurationHistogram;
   readonly messagesFailed: Counter;

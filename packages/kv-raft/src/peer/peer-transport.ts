@@ -84,7 +84,6 @@ export class PeerTransport implements Transport {
   #addresses = new Map<NodeId, readonly string[]>();
   #removed: ReadonlySet<NodeId> = new Set();
   #isClosed = false;
-  /** The lowest entry level that peers must support. */
   #levelMin: number = formatLevel.v2;
   #lastRejectionLoggedAt = -Infinity;
 

@@ -100,7 +100,6 @@ export interface Transport {
   close(): Promise<void>;
 }
 
-/** Lets the transport read and write snapshot data. */
 export interface SnapshotFiles {
   read(meta: SnapshotMeta): AsyncIterable<Uint8Array>;
   create(meta: SnapshotMeta): Promise<SnapshotWriter>;

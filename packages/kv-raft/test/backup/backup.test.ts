@@ -36,7 +36,6 @@ function runBackUp(fs: DiskFs, overrides: Partial<BackupOptions> = {}): Promise<
   });
 }
 
-/** Returns the contents of every file in `dirs`, by path. */
 async function readFilesAsHex(fs: DiskFs, ...dirs: string[]): Promise<Record<string, string>> {
   const contents: Record<string, string> = {};
   for (const dir of dirs) {

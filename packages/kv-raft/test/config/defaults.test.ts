@@ -4,7 +4,6 @@ import { readConfig } from '../../src/config/config.js';
 import type { ServerConfig } from '../../src/config/config.js';
 import { etcd, etcd2 } from '../../src/config/flags.js';
 
-/** The flags that a cluster always passes to its members. */
 const memberArgs = [
   '--name=a',
   '--listen-client-urls=http://127.0.0.1:2379',

@@ -23,7 +23,6 @@ function parseError(args: readonly string[]): readonly [number, string] {
   return [result.code, result.stderr.split('\n')[0] ?? ''];
 }
 
-/** Each row has a flag and the resulting configuration. */
 const supportedFlags: readonly (readonly [string, Partial<ServerConfig>])[] = [
   ['--enable-v2', { enableV2: true }],
   ['--log-level=warn', { logLevel: 'warn' }],

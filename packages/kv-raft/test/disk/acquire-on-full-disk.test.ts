@@ -43,7 +43,6 @@ function limitFileCount(dir: string): { filesMax: number } {
 
 const markerName = '.corral-lock.7.1.dead.beats';
 
-/** Creates a data directory with the files that a killed member leaves behind. */
 function createKilledMemberDir(): string {
   const dataDir = createTestDir();
   mkdirSync(join(dataDir, 'member'));
@@ -54,7 +53,6 @@ function createKilledMemberDir(): string {
 }
 
 type StartResult = {
-  /** How many "disk is full" warnings were logged. */
   readonly warningCount: number;
   /** How many times the member slept for about a second before retrying. */
   readonly retryCount: number;

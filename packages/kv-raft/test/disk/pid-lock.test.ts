@@ -17,7 +17,6 @@ function readHolder(dir: string): Record<string, unknown> {
   return JSON.parse(readFileSync(join(dir, lockName), 'utf8')) as Record<string, unknown>;
 }
 
-/** Writes a lock file called `name`, as if process `pid` had created it. */
 function writeLockFile(dir: string, name: string, pid: number, overrides: object = {}): void {
   const scratchDir = createTestDir();
   createPidLock(scratchDir, pid);

@@ -43,7 +43,6 @@ async function createSmallLog(shutdown: 'clean' | 'unclean' = 'clean'): Promise<
   return disk.crash({ kind: 'process' });
 }
 
-/** Creates a log that spans several segments. */
 async function createLongLog(text = 'x'): Promise<MemoryDisk> {
   const { disk, storage } = await openNewStorage();
   for (let i = 1; i <= 24; i += 1)

@@ -46,7 +46,6 @@ async function writeAndRead(writer: EtcdLogWriter, snapshots = {}): Promise<Etcd
   return readEtcdData({ dataDir }, new RecordingLog());
 }
 
-/** Returns the database file that a new etcd 3 member has. */
 function emptyDatabase(): Buffer {
   const progress = { compactRevision: 0, appliedIndex: 0, appliedTerm: 0 };
   return Buffer.concat([

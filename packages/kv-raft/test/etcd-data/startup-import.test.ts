@@ -38,7 +38,6 @@ import { createTestDir } from '../support/test-dir.js';
 
 const stopOptions = { graceMs: 0 };
 
-/** Writes the data directory of the first member of an etcd cluster with `count` members. */
 function writeEtcdDataDir(dataDir: string, count: number): void {
   const writer = new EtcdLogWriter({ memberId: 1n, version: 3 });
   const ids = Array.from({ length: count }, (_, i) => BigInt(i + 1));

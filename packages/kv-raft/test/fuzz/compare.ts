@@ -14,7 +14,6 @@ export type FuzzResponse = {
 /** Longer than any response takes, except a watch. */
 const responseTimeoutMs = 30_000;
 
-/** A single keep-alive connection to a server. */
 export class Connection implements Disposable {
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
   readonly #url: URL;

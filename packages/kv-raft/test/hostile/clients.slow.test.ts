@@ -47,7 +47,6 @@ function fetchMetric(name: string): Promise<readonly number[]> {
   );
 }
 
-/** Sends `count` writes to each member. */
 async function writeEverywhere(count: number): Promise<void> {
   for (let i = 0; i < count * members.length; i += 1) {
     const response = await sendForm(

@@ -53,7 +53,6 @@ class Fixture {
     this.applier.apply({ index: this.#index, term: 2, kind: 'command', data, change: undefined });
   }
 
-  /** Simulates the peer b2 publishing its version and client URLs. */
   publishPeer(version: string, clientUrls: readonly string[] = []): void {
     const capabilities = { level: formatLevel.learners, version };
     this.apply(publishCommand({ id: 'b2', name: 'two', clientUrls, capabilities }));

@@ -21,7 +21,6 @@ const publishEntry = {
     }),
   ),
 };
-/** Returns the peers that are marked as started in the latest peer list. */
 function startedPeerIds(member: MemberHarness): string[] {
   return (member.peerLists.at(-1) ?? []).filter((peer) => peer.hasStarted).map(({ id }) => id);
 }

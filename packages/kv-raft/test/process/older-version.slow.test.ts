@@ -18,7 +18,6 @@ const releaseArchive = join(
   '../../../../e2e/corpus/released/697853d-etcd2.mjs.gz',
 );
 
-/** Unpacks the old release's etcd2 into a temporary directory, and configures a member there. */
 async function setUpOldRelease(): Promise<{
   dir: string;
   releasedProgram: string;

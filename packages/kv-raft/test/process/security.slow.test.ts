@@ -26,7 +26,6 @@ async function startMember(umask = 0o022): Promise<RunningMember> {
   return { member, url: memberConfig!.url, dir };
 }
 
-/** Lists `path` and everything under it, with permission bits. */
 function listModes(path: string): readonly (readonly [string, number])[] {
   const stats = statSync(path);
   const entry = [path, stats.mode & 0o777] as const;
@@ -34,7 +33,6 @@ function listModes(path: string): readonly (readonly [string, number])[] {
   return [entry, ...readdirSync(path).flatMap((name) => listModes(join(path, name)))];
 }
 
-/** Sends the start of a request and leaves the connection open. */
 async function sendPartialRequest(url: string, text: string): Promise<Socket> {
   const { hostname, port } = new URL(url);
   const socket = connect({ host: hostname, port: Number(port) });

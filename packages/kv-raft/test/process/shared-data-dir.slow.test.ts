@@ -30,7 +30,6 @@ type IsolatedProcess = AsyncDisposable & {
   readonly log: () => string;
 };
 
-/** Spawns an etcd2 as PID 1 of its own namespace. */
 function spawnIsolated(args: readonly string[]): IsolatedProcess {
   const [program = '', ...flags] = [...unshareCommand, process.execPath, etcd2Bin, ...args];
   const child = spawn(program, flags, {

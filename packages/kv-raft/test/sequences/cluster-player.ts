@@ -12,7 +12,6 @@ import type { Sequence } from './sequence.js';
 
 export class ClusterPlayer {
   readonly #url: string;
-  /** Maps each placeholder in the sequence files to its actual value. */
   readonly #placeholders: Map<string, string>;
 
   private constructor(url: string, placeholders: Map<string, string>) {

@@ -2,7 +2,6 @@
 // relative to the start of the sequence, and common headers are reduced to one word each.
 import type { RawResponse } from '../support/api/exchange.js';
 
-/** The run-specific values that are masked. */
 export type Scope = {
   /** The store index before the sequence. */
   readonly baseIndex: number;

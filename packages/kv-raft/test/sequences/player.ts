@@ -74,7 +74,6 @@ export class Player {
   }
 }
 
-/** The state of one sequence while it is played. */
 class SequenceRun {
   readonly #url: string;
   readonly #scope: Scope;

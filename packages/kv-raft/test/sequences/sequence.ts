@@ -55,7 +55,6 @@ export function differsFromEtcd(step: Step): boolean {
   return step.request.some((line) => line.startsWith('~ '));
 }
 
-/** Returns a copy of the sequence with its responses replaced. */
 export function withResponses(
   sequence: Sequence,
   responses: readonly (readonly string[])[],

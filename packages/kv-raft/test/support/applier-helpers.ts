@@ -1,14 +1,12 @@
 // Helpers for tests of the replicated state.
 import type { SnapshotInProgress } from '@corral/store';
 
-/** An `ApplyListener` that ignores all events. */
 export const noopListener = {
   onRequest: () => undefined,
   onMembership: () => undefined,
   onClusterData: () => undefined,
 };
 
-/** Returns a snapshot as chunks of about `chunkBytes` each. */
 export function takeSnapshot(
   state: { beginSnapshot(): SnapshotInProgress },
   chunkBytes = 64,

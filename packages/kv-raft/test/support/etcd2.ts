@@ -17,9 +17,7 @@ export type Etcd2 = AsyncDisposable & {
   readonly child: ChildProcess;
   readonly stdout: () => string;
   readonly stderr: () => string;
-  /** Returns the lines logged so far. */
   readonly log: () => readonly LogLine[];
-  /** Waits for a log line that contains `text`. */
   waitForLog(text: string): Promise<LogLine>;
   /** Waits for the process to exit, and returns the exit code or the signal name. */
   waitForExit(): Promise<number | NodeJS.Signals>;

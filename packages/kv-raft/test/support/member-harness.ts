@@ -46,7 +46,6 @@ export class MemberHarness implements Transport {
   readonly server: EtcdServer;
   readonly fatalErrors: readonly unknown[];
   readonly sent: SentMessage[] = [];
-  /** Every peer list that the member has passed to `setPeers`. */
   readonly peerLists: (readonly PeerAddress[])[] = [];
   readonly requiredLevels: number[] = [];
   removedIds: readonly NodeId[] = [];
@@ -77,7 +76,6 @@ export class MemberHarness implements Transport {
     onTestFinished(() => server.close());
   }
 
-  /** Returns and clears the reports that the core has received. */
   takeCoreReports(): string[] {
     return this.#core?.reports.splice(0) ?? [];
   }

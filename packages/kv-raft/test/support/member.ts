@@ -30,7 +30,6 @@ export async function temporaryDirectory(): Promise<AsyncDisposable & { readonly
   return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
 }
 
-/** Builds the options for `startMember` from command-line arguments. */
 export function startOptions(
   args: readonly string[],
   log: RecordingLog,
@@ -55,7 +54,7 @@ export function startOptions(
   };
 }
 
-/** Starts a member from command-line arguments. Throws if it starts as a proxy instead. */
+/** Throws if it starts as a proxy instead. */
 export async function startFromArgs(
   args: readonly string[],
   log = new RecordingLog(),

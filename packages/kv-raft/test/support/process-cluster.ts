@@ -70,7 +70,7 @@ export class ProcessCluster {
     return `http://${loopbackPrefix}.${this.#names.indexOf(name) + 1}:2379`;
   }
 
-  /** Starts a member. `straceArgs` are the strace arguments that inject disk errors. */
+  /** `straceArgs` are the strace arguments that inject disk errors. */
   start(name: string, straceArgs: readonly string[] = []): MemberProcess {
     const peerUrl = (memberName: string): string =>
       this.clientUrl(memberName).replace(/2379$/, '2380');
@@ -109,7 +109,6 @@ export class ProcessCluster {
     return [...this.#running.values()].includes(name);
   }
 
-  /** Stops the member gracefully, if it is running. */
   async stop(name: string): Promise<void> {
     for (const [member, memberName] of this.#running) if (memberName === name) await member.stop();
   }
@@ -167,7 +166,6 @@ export class MemberProcess {
     });
   }
 
-  /** Stops the process gracefully. */
   async stop(): Promise<void> {
     this.child.kill('SIGTERM');
     await this.exit;

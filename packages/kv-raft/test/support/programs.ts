@@ -56,7 +56,6 @@ export function run(
   });
 }
 
-/** Sends `signal` to a child process, and waits for it to exit. */
 export async function stopChild(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const exited = once(child, 'exit');

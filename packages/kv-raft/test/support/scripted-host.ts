@@ -120,7 +120,6 @@ export class ScriptedHost {
     });
   }
 
-  /** Queues a `Ready` for the fake core to return. */
   queueReady(overrides: Partial<Ready>): void {
     this.#readyNumber += 1;
     this.#readys.push(makeReady(this.#readyNumber, overrides));

@@ -34,7 +34,6 @@ export function setCommand(key: string, value = 'x'): Command {
   return { kind: 'set', path, value, dir: false, expiration: undefined, refresh: false };
 }
 
-/** Lets the event loop run for a number of iterations. */
 export async function runEventLoop(iterations = 40): Promise<void> {
   for (let i = 0; i < iterations; i += 1) await new Promise((resolve) => setImmediate(resolve));
 }
@@ -54,7 +53,7 @@ export class TestCluster {
     for (const id of ids) this.start(id);
   }
 
-  /** Starts a member. Pass the `storage` of a killed member to restart it. */
+  /** Pass the `storage` of a killed member to restart it. */
   start(id: NodeId, storage = this.#createBootstrapStorage(id)): TestMember {
     this.#startCount += 1;
     const fatalErrors: unknown[] = [];
@@ -160,7 +159,6 @@ export class TestCluster {
     return member.server.backend.write(setCommand(key, value));
   }
 
-  /** Reads a key from the member's local store. */
   localValue(member: TestMember, key: string): string | undefined {
     const result = member.server.backend.store.get(`/1/${key}`, {
       recursive: false,
@@ -183,7 +181,6 @@ export function startCluster(ids = ['a1', 'b2', 'c3'], options: ClusterOptions =
   return cluster;
 }
 
-/** Waits until `member` sees a published name for every member. */
 export function waitForPublishedNames(cluster: TestCluster, member: TestMember): Promise<true> {
   return cluster.until('published names', () =>
     member.server.backend.members().every(({ name }) => name !== '') ? true : undefined,

@@ -30,7 +30,6 @@ type TlsMember = AsyncDisposable & {
   readonly log: RecordingLog;
 };
 
-/** Starts a single member that serves https. */
 async function startTlsMember(args: readonly string[] = []): Promise<TlsMember> {
   const directory = await temporaryDirectory();
   const dir = directory.path;
@@ -102,7 +101,6 @@ function trustOptions(ca: TestAuthority): ConnectionOptions {
   return { ca: readFileSync(ca.cert) };
 }
 
-/** Returns the certificate that the server currently presents. */
 function fetchCertificate(url: string): Promise<PeerCertificate> {
   return new Promise((resolve, reject) => {
     const port = Number(new URL(url).port);

@@ -18,7 +18,6 @@ type Fixture = AsyncDisposable & {
   readonly dir: string;
   readonly ca: TestAuthority;
   readonly pair: CertFiles;
-  /** The TLS flags that all processes share. */
   readonly tls: readonly string[];
   /** Cleanup functions, which run in reverse order on disposal. */
   readonly cleanups: (() => Promise<void>)[];
@@ -116,7 +115,6 @@ function waitForClientUrls(etcd: EtcdClient): Promise<string[]> {
   );
 }
 
-/** Runs a program, and returns its exit code and output. */
 async function run(file: string, args: readonly string[]): Promise<[number, string]> {
   const env = cleanEnvironment({ ETCDCTL_API: '2' });
   const child = spawn(file, args, { env, stdio: ['ignore', 'pipe', 'pipe'] });

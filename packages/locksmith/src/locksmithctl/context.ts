@@ -10,7 +10,6 @@ export type Io = {
   readonly prng: Prng;
   readonly signal: AbortSignal;
   readonly isRoot: boolean;
-  /** Path of the machine's update status file. */
   readonly statusFile: string;
   /** Returns this machine's ID, or undefined if it has none. */
   readonly machineId: () => string | undefined;

@@ -7,7 +7,6 @@ import type { RebootSlotOptions } from './reboot-slot.js';
 import { needsReboot } from './update-source.js';
 import type { UpdateSource } from './update-source.js';
 
-/** The machine that locksmithd reboots. */
 export interface Machine {
   /** Warns the logged-in users. Resolves to false if there are none. */
   warnLoggedInUsers(message: string): Promise<boolean>;

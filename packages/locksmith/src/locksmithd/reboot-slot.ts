@@ -168,7 +168,7 @@ function createBackoff(): ReturnType<typeof backoff> {
   return backoff({ firstMs: 10_000, maxMs: 300_000 });
 }
 
-/** Formats an error for the log. A connection error includes the endpoints that were tried. */
+/** A connection error includes the endpoints that were tried. */
 function describeError(error: unknown): string {
   return describeConnectionError(error) ?? errorMessage(error);
 }

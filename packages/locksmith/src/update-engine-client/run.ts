@@ -7,7 +7,6 @@ import { idleUpdateStatus, formatUpdateStatus } from '../update-status.js';
 export type Io = {
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
-  /** Path of the node's update status file. */
   readonly statusFile: string;
 };
 
@@ -22,7 +21,6 @@ const usage = `Usage of update_engine_client:
   -check_for_update  same as -update
 `;
 
-/** Runs update_engine_client and returns its exit code. */
 export function runUpdateEngineClient(args: readonly string[], io: Io): number {
   const parsed = parseGoFlags(args, flags);
   if (!parsed.ok) {

@@ -207,7 +207,6 @@ describe('locksmithd main loop', () => {
 });
 
 describe('reboot windows', () => {
-  /** Returns a clock set to noon in the local time zone. */
   const clockAtNoon = (): ManualClock =>
     new ManualClock({ wallTime: new Date(2026, 5, 10, 12).getTime() });
   const hourMs = 3_600_000;

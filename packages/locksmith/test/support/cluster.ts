@@ -10,14 +10,12 @@ import type { RunningMember } from '@corral/kv-raft';
 import { afterAll, beforeAll, beforeEach } from 'vitest';
 
 export type TestCluster = {
-  /** The client URL of each member. */
   readonly urls: readonly string[];
   readonly client: EtcdClient;
   /** Reads a key's value with a quorum read. */
   readonly readValue: (key: string) => Promise<string | undefined>;
 };
 
-/** The etcd directory that holds the reboot locks. */
 export const lockRoot = '/coreos.com/updateengine/rebootlock';
 /** The key of the lock for machines without a group. */
 export const lockKey = `${lockRoot}/semaphore`;

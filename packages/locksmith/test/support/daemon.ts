@@ -42,7 +42,6 @@ export type TestDaemon = {
   readonly updates: FakeUpdates;
   readonly clock: ManualClock;
   readonly states: readonly string[];
-  /** Returns the logged messages, in order. */
   readonly messages: () => readonly string[];
   readonly reboots: () => number;
   /** Simulates SIGTERM, and resolves when the daemon has stopped. */

@@ -84,14 +84,14 @@ export class AuthStore {
     return this.#commitChange();
   }
 
-  /** Changes a user's password. For a user created with `noPassword`, only the auth revision changes. */
+  /** For a user created with `noPassword`, only the auth revision changes. */
   changePassword(name: string, password: string): AuthError | undefined {
     const user = this.#users.get(name);
     if (user === undefined) return 'userNotFound';
     return this.#putUser({ ...user, password: user.noPassword ? '' : password });
   }
 
-  /** Grants a role to a user. The role must exist, except for the root role. */
+  /** The role must exist, except for the root role. */
   grantRole(userName: string, roleName: string): AuthError | undefined {
     const user = this.#users.get(userName);
     if (user === undefined) return 'userNotFound';

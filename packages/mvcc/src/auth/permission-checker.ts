@@ -58,7 +58,6 @@ export class PermissionChecker {
     requester: Requester,
     { compare, success, failure }: TxnRequest,
   ): AuthError | undefined {
-    // Skip the traversal when auth is disabled.
     if (!this.#auth.enabled) return undefined;
     return (
       findFirstError(compare, (comparison) => this.refusalOfRange(requester, comparison)) ??

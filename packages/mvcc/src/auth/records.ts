@@ -27,7 +27,6 @@ export type User = {
   readonly noPassword: boolean;
 };
 
-/** The complete auth state. */
 export type AuthData = {
   readonly enabled: boolean;
   readonly revision: number;
@@ -38,7 +37,6 @@ export type AuthData = {
 /** The sender of a request: a user name, and the auth revision at which the user was authenticated. */
 export type Requester = { readonly name: string; readonly revision: number };
 
-/** The requester of an unauthenticated request. */
 export const anonymous: Requester = { name: '', revision: 0 };
 
 /** Auth errors, one for each of etcd's error cases. */

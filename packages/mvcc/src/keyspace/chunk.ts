@@ -79,17 +79,14 @@ export class Chunk {
     return this.#bulkDeletedCount > 0;
   }
 
-  /** Number of keys that are not deleted. */
   get liveCount(): number {
     return this.#liveCount;
   }
 
-  /** Number of live keys that are attached to a lease. */
   get leasedCount(): number {
     return this.#leasedCount;
   }
 
-  /** Counts the live keys in the slots from `start` up to `end`. */
   countLive(start: number, end: number): number {
     if (this.#liveCount === 0) return 0;
     if (this.#liveCount === this.keys.length) return end - start;
@@ -128,7 +125,6 @@ export class Chunk {
     this.#releaseRangeTombstone();
   }
 
-  /** Moves the keys from `slot` onward into a new chunk. */
   splitAt(slot: number): Chunk {
     const moved = this.#mutableVersions().splice(slot);
     for (const version of moved) this.#updateTotals(version, -1);

@@ -28,7 +28,6 @@ export class StepBudget {
   }
 }
 
-/** Runs an incremental computation to the end without pausing. */
 export function runToCompletion<Value>(task: Incremental<Value>): Value {
   let step = task.next();
   while (step.done !== true) step = task.next();

@@ -6,7 +6,6 @@ import type { Version } from './version.js';
 
 export class RangeTombstone {
   readonly modRevision: number;
-  /** Number of keys deleted. */
   readonly count: number;
   readonly #tombstones: Version[] = [];
   /**

@@ -41,7 +41,6 @@ export class RevisionLog {
     return copy;
   }
 
-  /** The first position in the log. */
   get start(): number {
     return this.#blocks[0]?.start ?? this.#end;
   }
@@ -69,7 +68,6 @@ export class RevisionLog {
     this.#end += 1;
   }
 
-  /** Appends all tombstones of a bulk deletion. */
   pushRangeTombstone(rangeTombstone: RangeTombstone, superseded: number): void {
     this.#supersededBytes += superseded;
     this.#startBlock(rangeTombstone).superseded.push(this.#supersededBytes);

@@ -138,7 +138,7 @@ export function estimateWork(keyspace: Keyspace, plan: TxnPlan, workMax: number)
   return work;
 }
 
-/** Executes a plan. Any changes are written at `options.revision`. */
+/** Any changes are written at `options.revision`. */
 export function* runPlanInParts(
   keyspace: Keyspace,
   plan: TxnPlan,
@@ -167,7 +167,6 @@ export function* runPlanInParts(
   return { header: { revision: keyspace.revision }, succeeded: plan.succeeded, responses };
 }
 
-/** True if no branch of the transaction writes. */
 export function isReadOnly(request: TxnRequest): boolean {
   return everyOperation(request, ({ requestPut, requestDeleteRange }) => {
     return requestPut === undefined && requestDeleteRange === undefined;

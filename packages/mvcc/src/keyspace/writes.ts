@@ -33,7 +33,6 @@ export function putKey(keyspace: Keyspace, request: PutRequest, revision: number
   return { header: { revision }, prevKv: prevKv ? previous : undefined };
 }
 
-/** Deletes a range of keys, yielding every `stepsMax` steps. */
 export function* deleteKeys(
   keyspace: Keyspace,
   request: DeleteRangeRequest,

@@ -44,7 +44,6 @@ export function* readSnapshot(chunks: Iterable<Uint8Array>): Incremental<Keyspac
   return loader.keyspace;
 }
 
-/** Loads snapshot records into a keyspace. */
 class KeyspaceLoader {
   keyspace = new Keyspace();
   isFinished = false;

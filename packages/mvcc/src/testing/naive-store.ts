@@ -93,7 +93,7 @@ export class NaiveStore {
     return undefined;
   }
 
-  /** Revokes a lease and deletes its keys. Returns false if the lease does not exist. */
+  /** Returns false if the lease does not exist. */
   revoke(id: bigint): boolean {
     if (!this.leases.delete(id)) return false;
     this.#delete(this.keysOf(id), this.revision + 1);
@@ -164,8 +164,8 @@ export class NaiveStore {
   }
 
   /**
-   * Applies a put. `ignoreValue` and `ignoreLease` keep the key's current value and lease, which
-   * are empty if the same transaction has deleted the key.
+   * `ignoreValue` and `ignoreLease` keep the key's current value and lease, which are empty if the
+   * same transaction has deleted the key.
    */
   #put(request: PutRequest, revision: number): PutResponse {
     const before = this.#getLive(request.key);

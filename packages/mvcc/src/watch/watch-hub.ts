@@ -66,7 +66,6 @@ type WatcherState = {
    * `#nextRevisionOf` to get the current value.
    */
   nextRevision: number;
-  /** The last revision delivered to the listener. */
   notifiedRevision: number;
 };
 

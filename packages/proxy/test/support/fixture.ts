@@ -24,7 +24,6 @@ export type RecordedRequest = {
 export type FakeServer = {
   readonly url: string;
   readonly requests: RecordedRequest[];
-  /** The connections that are currently open. */
   readonly sockets: ReadonlySet<Socket>;
   acceptedCount(): number;
   stop(): Promise<void>;
@@ -110,11 +109,9 @@ export function startMember(behavior: MemberBehavior, port = 0): Promise<FakeSer
   return startFakeServer((socket) => server.emit('connection', socket), requests, port);
 }
 
-/** Starts a fake member that responds with its name. */
 export const startNamedMember = (name: string, port = 0): Promise<FakeServer> =>
   startMember((response) => response.end(name), port);
 
-/** Starts a fake member that gets raw sockets instead of HTTP requests. */
 export const startRawMember = (
   onConnection: (socket: Socket) => void,
   { port = 0, respondToProbe = probeNotFound } = {},
@@ -173,7 +170,6 @@ export async function startTestProxy(options: Partial<ProxyOptions>): Promise<Pr
   return { url: proxy.urls[0] ?? '', proxy, log };
 }
 
-/** Starts a proxy that forwards to these client URLs. */
 export async function startProxyFor(
   urls: readonly string[],
   options: Partial<ProxyOptions> = {},

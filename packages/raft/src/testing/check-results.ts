@@ -3,7 +3,6 @@
 // the current event.
 
 export class Violation extends Error {
-  /** The name of the violated invariant. */
   readonly invariant: string;
 
   constructor(invariant: string, message: string) {

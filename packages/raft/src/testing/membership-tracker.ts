@@ -19,7 +19,6 @@ export class MembershipTracker {
     { from: 0, voters: [], learners: [] },
   ];
 
-  /** Records that some member's log has this prefix. */
   recordPrefix(prefix: Prefix, { term, change }: Entry): void {
     this.#lastEntries.set(prefixKey(prefix), { term, change });
   }

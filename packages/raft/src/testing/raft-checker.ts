@@ -53,7 +53,6 @@ export class RaftChecker {
   readonly #results: CheckResults;
   readonly #preVote: boolean;
   readonly #leaders = new Map<number, NodeId>();
-  /** The log of each term's leader, keyed by term. */
   readonly #leaderLogs = new Map<number, LeaderLog>();
   /** Prefix hashes, keyed by index and term. */
   readonly #prefixHashes = new Map<number, number>();

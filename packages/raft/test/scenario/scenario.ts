@@ -95,7 +95,6 @@ export class Scenario {
     this.#cuts.clear();
   }
 
-  /** Processes and prints all of a member's Readys. */
   processReadys(id: NodeId): void {
     const member = this.#member(id);
     while (member.core?.hasReady() === true) {
@@ -112,7 +111,6 @@ export class Scenario {
     this.#member(id).isDiskHeld = true;
   }
 
-  /** Completes all of a member's delayed saves. */
   releaseDisk(id: NodeId): void {
     this.#member(id).isDiskHeld = false;
     this.#save(id);

@@ -17,7 +17,6 @@ const presets: Readonly<Record<string, Preset>> = {
   learners: learnersPreset,
 };
 
-/** Runs one seed and returns its failure, if any. */
 export function failureOf(
   seed: number,
   preset: string,

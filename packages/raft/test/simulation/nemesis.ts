@@ -35,7 +35,6 @@ export class Nemesis {
     }
   }
 
-  /** Heals all faults, so that members run and messages arrive. */
   heal(): void {
     this.#isHealed = true;
     this.#sim.network.heal();

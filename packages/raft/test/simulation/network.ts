@@ -51,7 +51,7 @@ export class Network {
     this.#cloggedUntil.clear();
   }
 
-  /** Sends a packet. Returns false if it is dropped. */
+  /** Returns false if it is dropped. */
   send(packet: Packet): boolean {
     const { from, to } = packet.message;
     const link = `${from}>${to}`;

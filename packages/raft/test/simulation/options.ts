@@ -13,7 +13,6 @@ export type SimOptions = {
   readonly spares: number;
   readonly core: CoreSettings;
   readonly tickMs: number;
-  /** Duration of the fault phase. */
   readonly faultPhaseMs: number;
   /** Maximum time for which the host batches inputs before it processes Readys. */
   readonly batchDelayMs: number;

@@ -58,7 +58,6 @@ export class Harness {
     );
   }
 
-  /** Takes one Ready without marking it as saved. */
   takeReady(): Ready {
     const ready = this.core.ready();
     this.readys.push(ready);
@@ -87,7 +86,6 @@ export class Harness {
     return this.drain();
   }
 
-  /** Delivers a message and returns the resulting Ready without saving it. */
   stepUnsaved(message: Message): Ready {
     this.core.step(message);
     return this.takeReady();
@@ -131,7 +129,6 @@ export class Harness {
     return sent;
   }
 
-  /** Delivers an acknowledgment from `from` for the entries up to `index`. */
   acknowledge(from: NodeId, index: number): Message[] {
     return this.step(appendAck(from, this.core.term, index));
   }
@@ -199,12 +196,10 @@ export function filterByKind<Kind extends Message['kind']>(
   );
 }
 
-/** Returns the token of the last wake-up that the core requested. */
 export function lastWakeToken(harness: Harness): number {
   return harness.readys.findLast(({ wake }) => wake !== undefined)!.wake!.token;
 }
 
-/** Fires the last wake-up that the core requested and drains the result. */
 export function fireWake(harness: Harness): void {
   harness.core.wake(lastWakeToken(harness));
   harness.drain();

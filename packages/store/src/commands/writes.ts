@@ -11,7 +11,6 @@ import type { RemovedNames } from '../tree/removed-names.js';
 import type { Tree } from '../tree/tree.js';
 import { toRemovedNodeView, toNodeView } from '../tree/node-views.js';
 
-/** A command that a client sends, which is any command except `expire`. */
 export type WriteCommand = Exclude<Command, { readonly kind: 'expire' }>;
 type CommandOf<Kind extends WriteCommand['kind']> = Extract<WriteCommand, { readonly kind: Kind }>;
 

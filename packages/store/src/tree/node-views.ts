@@ -6,7 +6,6 @@ import { childKey, compareNames, isHiddenName } from './path.js';
 
 type MutableView = { -readonly [Field in keyof NodeView]: NodeView[Field] };
 
-/** Returns a view of a node without its children. */
 export function toNodeView(node: NodeContent, key: string): NodeView {
   return {
     key,

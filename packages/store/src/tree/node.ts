@@ -65,7 +65,6 @@ export function fullKeyOf(node: TreeNode): string {
   return key;
 }
 
-/** Returns the number of ancestors of a node. */
 export function depthOf(node: TreeNode): number {
   let depth = 0;
   for (let ancestor = node.parent; ancestor !== undefined; ancestor = ancestor.parent) depth += 1;

@@ -18,12 +18,10 @@ export class RemovedNames {
     if (root?.children !== undefined) this.#stack.push(root.children.values());
   }
 
-  /** Collects the names below a directory that has been removed from its tree. */
   static fromDirectory(root: TreeNode, onRemoved: (node: TreeNode) => void): RemovedNames {
     return new RemovedNames(root, onRemoved);
   }
 
-  /** Restores the names from the result of `pack`. */
   static fromPacked(packed: string): RemovedNames {
     const names = new RemovedNames(undefined, () => undefined);
     names.#packed = packed;

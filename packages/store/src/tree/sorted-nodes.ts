@@ -44,7 +44,6 @@ export class SortedNodes {
     return node;
   }
 
-  /** Restores the heap order after the first run has changed. */
   #siftDown(): void {
     const runs = this.#runs;
     for (let index = 0; ;) {

@@ -21,7 +21,6 @@ export class Tree {
   readonly ttlHeap = new TtlHeap();
   readonly readViews = new ReadViewRegistry(readViewBytesMax);
   readonly #readOnlyNodes = new Set<TreeNode>();
-  /** Removed directories whose cleanup has not finished. */
   readonly #pendingCleanups: RemovedNames[] = [];
 
   /** `namespaces` are directories that always exist and cannot be modified themselves. */
@@ -85,7 +84,7 @@ export class Tree {
     return current;
   }
 
-  /** Adds a new node. An undefined `value` creates a directory. */
+  /** An undefined `value` creates a directory. */
   add(parent: TreeNode, name: string, value: string | undefined, index: number): TreeNode {
     return this.#attach(parent, copyString(name), value, index, this.readViews.epoch);
   }
@@ -106,7 +105,6 @@ export class Tree {
     return node;
   }
 
-  /** Sets the indexes and expiration of a node that is being restored or imported. */
   setMetadata(node: TreeNode, content: NodeContent): void {
     node.createdIndex = content.createdIndex;
     node.modifiedIndex = content.modifiedIndex;
@@ -123,7 +121,6 @@ export class Tree {
     if (node.ttl !== undefined) this.ttlHeap.reorder(node.ttl);
   }
 
-  /** Sets a file's value and keeps its `createdIndex`. */
   write(node: TreeNode, value: string, index: number): void {
     this.readViews.saveContent(node);
     node.value = value;

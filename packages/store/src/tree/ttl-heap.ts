@@ -15,7 +15,6 @@ export class TtlHeap {
     return this.#entries.length;
   }
 
-  /** The entry that expires first. */
   peek(): TtlEntry | undefined {
     return this.#entries[0];
   }

@@ -92,7 +92,6 @@ export class WatchHub {
     prune(trieNode);
   }
 
-  /** Returns all active watchers. */
   all(): readonly HubWatcher[] {
     const watchers: HubWatcher[] = [];
     const stack = [this.#root];

@@ -19,7 +19,6 @@ export function remove(path: string): WriteCommand {
   return { kind: 'delete', path, dir: true, recursive: true };
 }
 
-/** Takes a complete snapshot of the store. */
 export function takeSnapshot(store: Store, maxBytes = 100): Uint8Array[] {
   return drainSnapshot(store.beginSnapshot(), maxBytes);
 }

@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { RemovedNames } from '../../src/tree/removed-names.js';
 import { Tree } from '../../src/tree/tree.js';
 
-/** Removes a directory that contains `paths` and returns its removed names. */
 function removeDirectoryWith(paths: readonly string[]): RemovedNames | undefined {
   const tree = new Tree([]);
   for (const path of paths) tree.makeDirectories(`/top/${path}`, 1);

@@ -29,7 +29,6 @@ type ConditionCheck = {
   readonly describe: (subject: string, verb: string) => string;
 };
 
-/** The supported checks, keyed by option name without the Condition or Assert prefix. */
 export const supportedConditions: ReadonlyMap<string, ConditionCheck> = new Map<
   string,
   ConditionCheck

@@ -29,7 +29,6 @@ export function localUnitManager(environment: Environment): UnitManager {
   return path === undefined ? systemctlUnitManager() : createControlClient(path).units;
 }
 
-/** Returns the path of the node's control socket, or undefined if systemd manages the units. */
 export function findControlSocket(environment: Environment): string | undefined {
   const configuredPath = environment[controlSocketEnvVar];
   if (configuredPath !== undefined && configuredPath !== '') return configuredPath;

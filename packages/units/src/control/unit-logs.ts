@@ -5,7 +5,6 @@ import { systemErrorCode } from '@corral/kit';
 import { checkUnitName, isUnitName } from '../files/unit-name.js';
 
 export interface UnitLogs {
-  /** Lists the units that have a log. */
   names(): Promise<readonly string[]>;
   /**
    * Reads up to 256 KiB starting at byte offset `from`. A negative `from` counts from the end. If

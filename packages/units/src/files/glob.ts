@@ -2,7 +2,6 @@
 import { readdirSync } from 'node:fs';
 import { pathExists, resolveInRoot } from './root-paths.js';
 
-/** Whether any path under `root` matches `pattern`. */
 export function globMatchesInRoot(root: string, pattern: string): boolean {
   const segments = pattern.split('/').filter((segment) => segment !== '');
   const search = (dir: string, [segment, ...rest]: readonly string[]): boolean => {

@@ -87,7 +87,6 @@ export function readConfigText(hostPath: string, path: string): string {
   }
 }
 
-/** Whether the unit has a drop-in with this file name. */
 export function hasDropIn(root: string, name: string, dropIn: string): boolean {
   return searchPath.some((path) => pathExists(resolveInRoot(root, `${path}/${name}.d/${dropIn}`)));
 }

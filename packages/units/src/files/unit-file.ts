@@ -3,13 +3,10 @@
 import { CodedError } from '@corral/kit';
 
 export type UnitErrorCode =
-  /** The unit file is invalid. */
   | 'E_UNIT_FILE'
-  /** The string is not a valid unit name. */
   | 'E_UNIT_NAME'
   /** The unit needs a feature that the supervisor does not support. */
   | 'E_UNIT_UNSUPPORTED'
-  /** The unit failed to start. */
   | 'E_UNIT_START'
   /** The unit manager rejected the request for any other reason, or did not respond. */
   | 'E_UNIT_MANAGER';

@@ -13,7 +13,6 @@ import type { RunningUnit } from './running-unit.js';
  */
 export type UnitRunHistory = {
   readonly isUp: boolean;
-  /** How many times the unit has started. */
   readonly startCount: number;
   /** Undefined if the unit has not started since boot. */
   readonly startedAt: number | undefined;
@@ -31,7 +30,6 @@ export interface TriggeredUnit {
   onChange(listener: () => void): () => void;
 }
 
-/** The dependencies of a `TriggerWatcher`. */
 export type TriggerWatcherContext = {
   readonly name: string;
   readonly state: ServiceState;
@@ -41,12 +39,10 @@ export type TriggerWatcherContext = {
   /** The boot time on `clock`. */
   readonly bootedAt: number;
   readonly machineId: string;
-  /** The node's IP address. */
   readonly address: string | undefined;
 };
 
 export type PassiveUnitConfig = {
-  /** The name of the unit that this one triggers, if any. */
   readonly triggeredUnitName?: string;
   readonly createWatcher: (context: TriggerWatcherContext) => TriggerWatcher;
 };

@@ -12,7 +12,6 @@ export const timestampProperties: Readonly<Record<ActiveState, string>> = {
   maintenance: 'InactiveEnterTimestamp',
 };
 
-/** The properties to request with `systemctl show --property=`. */
 export const showProperties = [
   'Id',
   'LoadState',

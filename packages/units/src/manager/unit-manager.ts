@@ -56,7 +56,6 @@ export interface UnitManager extends UnitSetup {
   onChange(listener: (unit: UnitStatus) => void): () => void;
 }
 
-/** The result of a job, as systemd names it. */
 export type JobResult = 'done' | 'failed' | 'skipped' | 'timeout' | 'canceled' | 'dependency';
 
 export type LoadState =
@@ -112,7 +111,6 @@ export type UnitStatus = {
   readonly trigger?: Trigger | undefined;
 };
 
-/** The status that a manager reports for an unknown unit. */
 export function notFoundStatus(name: string): UnitStatus {
   return {
     name,

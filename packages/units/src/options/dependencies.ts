@@ -39,7 +39,7 @@ export const noDependencies = Object.fromEntries(
   readonly [Name in DependencyOption]: readonly never[];
 };
 
-/** Reads a unit's dependency options. As in systemd, entries that are not valid unit names are ignored. */
+/** As in systemd, entries that are not valid unit names are ignored. */
 export function readDependencies(
   unit: Unit,
   specifiers: Omit<SpecifierValues, 'unit'>,

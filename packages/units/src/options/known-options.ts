@@ -16,7 +16,6 @@ import { isDependencyOption } from './dependencies.js';
 
 export type Sections = Readonly<Record<string, ReadonlySet<string>>>;
 
-/** Returns the sections that a unit of this type may have. */
 export function sectionsForType(type: string): Sections {
   const { Unit, Install, ...typeSections } = supportedOptions;
   const typeSection = Object.entries(typeSections).find(
@@ -130,7 +129,6 @@ export function suggestOptionFix(key: string, sections: Sections): string | unde
   return isAllowed ? `it should be ${intended}=` : undefined;
 }
 
-/** Lowercases the name and removes a plural "s". */
 function normalizeName(name: string): string {
   return name.toLowerCase().replace(/s$/, '');
 }
@@ -141,7 +139,6 @@ const optionsByNormalizedName: ReadonlyMap<string, string> = new Map(
   ),
 );
 
-/** Finds the entries of a dependency option that are not valid unit names. */
 export function findInvalidUnitNames({
   section,
   key,

@@ -75,7 +75,6 @@ export function createDirectories(
   }
 }
 
-/** Removes the directories that do not outlive the service. */
 export function removeDirectories(
   directories: readonly ServiceDirectory[],
   root: string,

@@ -5,7 +5,6 @@ import type { OptionValues } from './option-values.js';
 
 type Output = 'log' | 'null' | OutputFile;
 
-/** Where a service's stdin, stdout and stderr go. Paths are as written in the unit file. */
 export type ServiceStdio = {
   readonly input: string | undefined;
   readonly output: Output;

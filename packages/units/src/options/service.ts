@@ -14,7 +14,6 @@ import { readStdio } from './service-stdio.js';
 import type { ServiceStdio } from './service-stdio.js';
 
 type ServiceType = 'simple' | 'oneshot' | 'notify' | 'forking';
-/** All service types that systemd supports. */
 const serviceTypes = [
   'simple',
   'exec',
@@ -240,7 +239,6 @@ function readNotifyOptions(
   };
 }
 
-/** Every command that the service may run. */
 export function allExecLines(service: Service): readonly ExecLine[] {
   const { execCondition, execStartPre, execStart, execStartPost } = service;
   const { execReload, execStop, execStopPost } = service;

@@ -29,7 +29,6 @@ export function findAccount(
   return { ...account, gid: Number(gid) };
 }
 
-/** The environment variables that describe the account to a program. */
 export function accountEnvironment(account: Account): Record<string, string> {
   const { name, home, shell } = account;
   return { HOME: home, USER: name, LOGNAME: name, SHELL: shell };

@@ -14,7 +14,6 @@ export class JournalReader {
   #offset: number;
   /** Set when reading started in the middle of a line, which is then dropped. */
   #isFirstLinePartial = false;
-  /** The timestamp of the last entry. */
   #lastTime: number | undefined;
 
   /** Starts reading at byte offset `from`. A negative offset counts from the end of the log. */
@@ -95,7 +94,6 @@ type Cursor = {
   index: number;
 };
 
-/** Merges several logs in timestamp order, and yields the result in batches. */
 export async function* mergeByTime(
   logs: readonly AsyncGenerator<readonly JournalEntry[], void, undefined>[],
 ): AsyncGenerator<readonly JournalEntry[], void, undefined> {

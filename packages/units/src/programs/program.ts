@@ -43,7 +43,6 @@ type Option = {
 };
 type Options = Readonly<Record<string, Option>>;
 
-/** The parsed option values of a command line, by name. */
 export type ParsedOptions<T extends Options> = {
   readonly [Name in keyof T]?: T[Name] extends { readonly multiple: true }
     ? readonly string[]
@@ -52,7 +51,6 @@ export type ParsedOptions<T extends Options> = {
       : string;
 };
 
-/** An invalid command line. */
 export class UsageError extends Error {}
 
 /** Parses options and positional arguments. Throws UsageError if they are invalid. */

@@ -98,7 +98,7 @@ type CommandBuilderOptions = {
   readonly sockets?: () => readonly InheritedSocket[];
 };
 
-/** Builds the process requests for one unit's commands. Environment files are reread for every command. */
+/** Environment files are reread for every command. */
 export class CommandBuilder {
   readonly #options: CommandBuilderOptions;
 
@@ -117,7 +117,6 @@ export class CommandBuilder {
     return service.user !== undefined && mapping.inside?.runsInside(path, []) !== true;
   }
 
-  /** Creates the directories that the service requests. */
   createDirectories(): void {
     const { service, root, mapping } = this.#options;
     if (service.folders.length === 0) return;
@@ -132,10 +131,7 @@ export class CommandBuilder {
     removeDirectories(this.#directories(), this.#options.root, isRestarting);
   }
 
-  /**
-   * Builds the process request for one command. Throws `ExecError` if setup fails, for example
-   * because the program or the user does not exist.
-   */
+  /** Throws `ExecError` if setup fails, for example because the program or the user does not exist. */
   build(
     line: ExecLine,
     onReady: (() => void) | undefined,
@@ -317,7 +313,6 @@ export class CommandBuilder {
     throw new ExecError('CHDIR', `${message}. Create it, or write -${path} if it is optional`);
   }
 
-  /** Expands %-specifiers. */
   expand(text: string): string {
     const { name, mapping } = this.#options;
     return expandSpecifiers(text, { ...mapping.specifiers, unit: name }, name);

@@ -14,7 +14,6 @@ export class CommandFailedError extends UnitError {
   }
 }
 
-/** The service did not follow the startup protocol of its Type=. */
 export class StartupProtocolError extends UnitError {
   constructor(message: string) {
     super('E_UNIT_START', message);

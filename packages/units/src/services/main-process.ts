@@ -31,7 +31,6 @@ type MainProcessOptions = {
   readonly onExit: (exit: ProcessExit) => void;
   /** Receives the service's STATUS= text. */
   readonly onStatus: (text: string) => void;
-  /** Called when the service misses its watchdog deadline. */
   readonly onWatchdogTimeout: () => void;
 };
 

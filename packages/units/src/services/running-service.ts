@@ -42,7 +42,6 @@ export class RunningService {
   #lastExitReason: string | undefined;
   #isStartRequested = false;
   #restartTimer: Timer | undefined;
-  /** Kills the service when it has run for too long. */
   #runtimeTimer: Timer | undefined;
   /** Aborts whatever the current start is waiting for. */
   #startController = new AbortController();
@@ -246,8 +245,8 @@ export class RunningService {
   }
 
   /**
-   * Stops the service. Runs ExecStop=, sends KillSignal= according to KillMode=, escalates to
-   * SIGKILL after TimeoutStopSec=, and finally runs ExecStopPost=.
+   * Runs ExecStop=, sends KillSignal= according to KillMode=, escalates to SIGKILL after
+   * TimeoutStopSec=, and finally runs ExecStopPost=.
    */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop().finally(() => {
@@ -286,7 +285,6 @@ export class RunningService {
     } else this.state.set('inactive', 'dead', { reason: undefined });
   }
 
-  /** Cancels the start in progress and any scheduled restart. */
   #cancelStart(): void {
     this.#isStartRequested = false;
     this.#isStopTimedOut = false;

@@ -100,7 +100,6 @@ export class ServiceProcesses {
     return { pid: process.pid, ids: process, exited };
   }
 
-  /** Resolves when all processes of the service have exited. */
   allExited(): Promise<ProcessExit> {
     const isDone = (): boolean => {
       this.#discoverGroups();

@@ -38,7 +38,6 @@ export type OnServiceChange = (isSummaryChanged: boolean) => void;
 export class ServiceState {
   active: ActiveState = 'inactive';
   sub = 'dead';
-  /** The result of the last run. */
   result: ServiceResult = 'success';
   reason: string | undefined;
   /** When `active` last changed, in milliseconds since the Unix epoch. */

@@ -2,7 +2,6 @@
 import { recordBoot } from '../conditions/first-boot.js';
 import { hasDropIn, listLinkedUnits } from '../files/load.js';
 
-/** A systemctl(1) command for a unit. */
 export type UnitCommand = { readonly command: string; readonly unit: string };
 
 export type BootOptions = {

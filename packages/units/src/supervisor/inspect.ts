@@ -18,7 +18,6 @@ type Definition =
   | { readonly kind: 'service'; readonly service: Service }
   | { readonly kind: 'passive'; readonly config: PassiveUnitConfig };
 
-/** A unit that can be started. */
 export type StartableUnit = Definition & { readonly unit: Unit };
 
 export type UnitInspection = (

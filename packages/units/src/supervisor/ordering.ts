@@ -2,11 +2,9 @@
 // no side effects. (systemd.unit(5))
 import type { UnitDependencies } from '../options/dependencies.js';
 
-/** The ordering options of one unit. */
 export type OrderingOptions = Pick<UnitDependencies, 'After' | 'Before'>;
 
 type Ordering = {
-  /** For each unit, the units that come before it. */
   readonly predecessors: ReadonlyMap<string, ReadonlySet<string>>;
   /** The edges that were dropped because they close a cycle, as "a after b". */
   readonly dropped: readonly string[];

@@ -28,7 +28,6 @@ export type Jobs = ReadonlyMap<string, Job>;
 
 export type NodeOptions = {
   readonly root: string;
-  /** The directory that holds the units' log files. */
   readonly logFolder: string;
   readonly mapping: HostMapping;
   readonly clock: Clock;

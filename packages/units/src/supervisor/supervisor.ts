@@ -140,7 +140,6 @@ export class Supervisor {
     return this.#shutDown(() => this.#stopAll());
   }
 
-  /** The units that are currently stopping. */
   get stopping(): readonly string[] {
     const started = [...this.#units.started];
     return started.filter(([, { running }]) => running.isStopping).map(([name]) => name);
@@ -157,7 +156,6 @@ export class Supervisor {
     });
   }
 
-  /** Sends SIGSTOP or SIGCONT to all processes. */
   signalAll(signal: 'SIGSTOP' | 'SIGCONT'): void {
     for (const { running } of this.#units.started.values()) running.signal(signal);
   }

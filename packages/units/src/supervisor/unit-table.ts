@@ -42,13 +42,11 @@ export class UnitTable {
     );
   }
 
-  /** Returns the running units that must stop when `name` is stopped. */
   unitsToStopWith(name: string): readonly string[] {
     const options = ['Requires', 'Requisite', 'BindsTo', 'PartOf', 'StopPropagatedFrom'] as const;
     return this.#propagatedTo(name, options, 'PropagatesStopTo');
   }
 
-  /** Returns the running units that must reload when `name` is reloaded. */
   unitsToReloadWith(name: string): readonly string[] {
     return this.#propagatedTo(name, ['ReloadPropagatedFrom'], 'PropagatesReloadTo');
   }
@@ -129,13 +127,12 @@ export class UnitTable {
     return limit;
   }
 
-  /** Resets the start limit of one unit, or of all. */
   resetStartLimits(name?: string): void {
     if (name === undefined) this.#startLimits.clear();
     else this.#startLimits.delete(name);
   }
 
-  /** Returns the state of every unit. `waiting` maps each queued unit to the units that it waits for. */
+  /** `waiting` maps each queued unit to the units that it waits for. */
   states(waiting: ReadonlyMap<string, readonly string[]>): readonly UnitState[] {
     const states = new Map<string, UnitState>();
     for (const [name, { running }] of this.started) {
@@ -166,7 +163,6 @@ const emptyRunHistory: UnitRunHistory = {
   stoppedAt: undefined,
 };
 
-/** Tracks when units last started and stopped. */
 class RunHistoryTracker {
   readonly #clock: Clock;
   readonly #units = new Map<string, UnitRunHistory>();

@@ -8,7 +8,6 @@ import type { UnitManager, UnitStatus } from '../manager/unit-manager.js';
 export class FakeUnits implements UnitManager {
   /** The calls in order, such as "load UNIT", "start UNIT" and "daemon-reload". */
   readonly calls: string[] = [];
-  /** The contents of the unit files, by unit name. */
   readonly files = new Map<string, string>();
   /** The contents of the unit files as of the last `daemonReload`. */
   readonly #loadedTexts = new Map<string, string>();

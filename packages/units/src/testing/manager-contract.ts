@@ -97,7 +97,6 @@ export const managerContractTests: readonly ManagerContractTest[] = [
   },
 ];
 
-/** Waits until the unit is in `state`, and returns its status. */
 function waitForState(units: UnitManager, state: string): Promise<UnitStatus> {
   const attempt = async (): Promise<UnitStatus | undefined> =>
     (await units.states([unit])).find((status) => formatStates(status) === state);

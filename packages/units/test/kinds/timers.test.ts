@@ -16,7 +16,6 @@ function nodeWithTimer(lines: string, service = 'Type=oneshot') {
   node.writeUnit('a.timer', `[Timer]\n${lines}\n[Install]\nWantedBy=timers.target\n`);
   if (service === 'Type=oneshot') processes.exitOnStart('/a', {});
   return Object.assign(node, {
-    /** The number of times that the timer's service was started. */
     startCount: () => processes.events.filter((event) => event === 'start /a').length,
     timerState: () => node.subStateOf('a.timer'),
   });

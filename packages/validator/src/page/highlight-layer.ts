@@ -62,7 +62,6 @@ export class HighlightLayer {
     this.#underlines = underlines;
   }
 
-  /** Scrolls the line into view. */
   reveal(index: number): void {
     this.#element.children[index]?.scrollIntoView({ block: 'center', inline: 'start' });
   }

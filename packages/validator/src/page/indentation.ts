@@ -2,7 +2,6 @@
 
 const indentUnit = '  ';
 
-/** Returns the indentation for a new line inserted after `line`. */
 export function indentAfter(line: string): string {
   // After a list item such as "- name: a", align the new line with the key rather than the hyphen.
   const [prefix = ''] = /^ *(?:- +(?=[\w.-]+:(?:\s|$)))*/.exec(line) ?? [];

@@ -3,7 +3,6 @@
 import type { ResponseFinding, PlannedStep } from '../check-response.js';
 import { formatLocation } from './report.js';
 
-/** Renders a finding as a list item. `onSelect` is called when the user clicks it. */
 export function renderFindingItem(finding: ResponseFinding, onSelect: () => void): HTMLElement {
   const { severity, message, hint } = finding;
   const item = document.createElement('li');

@@ -104,7 +104,7 @@ function clearResults(): void {
   for (const id of ['start', 'found', 'planned']) byId(id, HTMLElement).hidden = true;
 }
 
-/** Shows the findings and the plan. `response` is undefined if the editor is empty. */
+/** `response` is undefined if the editor is empty. */
 function showResults(response: CheckResponse | undefined): void {
   findings = response?.files.flatMap((file) => file.findings) ?? [];
   const plan = response?.plan ?? [];

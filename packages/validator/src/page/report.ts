@@ -10,10 +10,9 @@ const singulars = { error: 'error', warning: 'warning', info: 'note' } as const;
  * longer list would not help.
  */
 const listedFindingsMax = 200;
-/** At most this many identical findings are listed. */
 const identicalFindingsListedMax = 20;
 
-/** Selects the findings to list. Identical findings are capped, so that they cannot crowd out different ones. */
+/** Identical findings are capped, so that they cannot crowd out different ones. */
 export function selectFindingsToList(
   findings: readonly ResponseFinding[],
 ): readonly ResponseFinding[] {

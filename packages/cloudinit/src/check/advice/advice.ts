@@ -113,7 +113,7 @@ function adviseOnUnstartedService(
   return [{ rule: 'not-started', position: section.keyPosition, message, hint }];
 }
 
-/** Reports malformed fleet metadata. fleet expects comma-separated KEY=VALUE pairs and ignores anything else. */
+/** fleet expects comma-separated KEY=VALUE pairs and ignores anything else. */
 function adviseOnFleetMetadata(fleet: TreeNode | undefined, source: SourceText): Advice[] {
   if (fleet === undefined) return [];
   return splitCommaList(fleet, 'metadata').flatMap(({ node, text }): Advice[] => {

@@ -52,7 +52,6 @@ function adviseOnDocumentKind(root: TreeNode, source: SourceText): Advice[] {
   ];
 }
 
-/** Reports keys that appear more than once in the same map. */
 function adviseOnDuplicateKeys(root: TreeNode): Advice[] {
   const advice: Advice[] = [];
   // The last occurrence of each key. One table is reused for all YAML maps, because a file may

@@ -34,7 +34,6 @@ export function parseInitialCluster(section: TreeNode, source: SourceText): read
 
 type ListEntry = { readonly node: TreeNode; readonly text: string };
 
-/** Splits the comma-separated value under `key` into its entries. */
 export function splitCommaList(section: TreeNode, key: string): readonly ListEntry[] {
   const node = getValue(section, key);
   if (node?.kind !== 'scalar') return [];
@@ -64,7 +63,6 @@ function parseUrl(
   ];
 }
 
-/** Whether the URL's host means "listen on all addresses". */
 export function isWildcardHost({ host }: EtcdUrl): boolean {
   return host === '0.0.0.0' || host === '[::]';
 }
@@ -73,7 +71,6 @@ export function isLoopback({ host }: EtcdUrl): boolean {
   return host === 'localhost' || host === '[::1]' || host.startsWith('127.');
 }
 
-/** Whether the two URLs conflict, so that a process cannot listen on both. */
 export function hasListenConflict(a: EtcdUrl, b: EtcdUrl): boolean {
   return a.port === b.port && (a.host === b.host || isWildcardHost(a) || isWildcardHost(b));
 }

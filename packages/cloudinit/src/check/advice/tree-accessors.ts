@@ -2,13 +2,11 @@
 import { getValue } from '../../read/tree.js';
 import type { TreeNode } from '../../read/tree-node.js';
 
-/** Returns the items of the list under `key` that are maps. */
 export function getMapItems(node: TreeNode | undefined, key: string): readonly TreeNode[] {
   const list = getValue(node, key);
   return list?.kind === 'list' ? list.items.filter(({ kind }) => kind === 'map') : [];
 }
 
-/** Returns the text of the scalar under `key`, or '' if there is none. */
 export function getText(node: TreeNode | undefined, key: string): string {
   const value = getValue(node, key);
   return value?.kind === 'scalar' ? value.text : '';

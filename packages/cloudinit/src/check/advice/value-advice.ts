@@ -13,7 +13,6 @@ const freeFormKeys = new Set(['content', 'passwd', 'gecos', 'ssh_authorized_keys
 /** Sections whose values become `Environment="NAME=VALUE"`. */
 const environmentSections = new Set(['etcd', 'etcd2', 'fleet', 'locksmith']);
 const supportedVariables = '$private_ipv4, $public_ipv4, $private_ipv6 and $public_ipv6';
-/** File modes in common use. */
 const commonModes = new Set(
   '400 440 444 500 550 555 600 640 644 660 664 666 700 711 750 755 770 775 777'.split(' '),
 );

@@ -2,7 +2,6 @@
 import { splitLinesCached } from '../../read/text-lines.js';
 import type { Position } from '../../read/tree-node.js';
 
-/** A tree node, or anything else that has a source position. */
 type Positioned = { readonly position: Position };
 
 /**

@@ -28,7 +28,6 @@ const suggestedKeyLengthMax = 64;
 
 type FindingText = { readonly message: string; readonly hint: string | undefined };
 
-/** The path and source position of a key or list item. */
 type NodeLocation = Path & { readonly position: Position };
 
 export type ValidateOptions = {
@@ -242,7 +241,7 @@ class Validator {
   }
 }
 
-/** Returns a hint for an unknown key. A similar key is only suggested if `knownKeys` is passed. */
+/** A similar key is only suggested if `knownKeys` is passed. */
 function keyHint(
   key: string,
   location: NodeLocation,

@@ -63,7 +63,7 @@ export async function readConnectionOptions(flags: Flags, io: Io): Promise<Clien
   return { ...options, onRequest };
 }
 
-/** Reads the certificate and key files. `flagValue` returns the value of the `cacert`, `cert` or `key` flag. */
+/** `flagValue` returns the value of the `cacert`, `cert` or `key` flag. */
 export function readTlsOptions(
   io: Io,
   flagValue: (name: string) => string,

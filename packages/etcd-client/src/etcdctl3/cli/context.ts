@@ -23,7 +23,6 @@ export type CommandContext = Printer & {
   /** Applies user, role and auth commands to both APIs. Undefined for other commands, and if ETCDCTL_API is set. */
   readonly bothApis: DualApiAccounts | undefined;
   readonly caller: Etcd3Caller;
-  /** Returns a caller that uses only the given endpoint. */
   readonly callerForEndpoint: (endpoint: Endpoint) => Etcd3Caller;
   /**
    * The options for each call, which hold the abort signal. They have no timeout, because

@@ -86,7 +86,7 @@ export type ParsedArgs = {
   readonly argsLenAtDash: number | undefined;
 };
 
-/** Parses flags and positional arguments. Throws `UsageError` for an unknown flag or an invalid value. */
+/** Throws `UsageError` for an unknown flag or an invalid value. */
 export function parseArgs(argv: readonly string[], definitions: readonly Flag[]): ParsedArgs {
   const flags = new Flags(definitions);
   const args: string[] = [];
@@ -168,7 +168,7 @@ function invalidSyntaxMessage(parser: string, value: string): string {
   return `strconv.${parser}: parsing "${value}": invalid syntax`;
 }
 
-/** Parses a decimal integer. On failure, throws the `ExitError` that `toError` builds from the reason. */
+/** On failure, throws the `ExitError` that `toError` builds from the reason. */
 export function parseDecimal(arg: string, toError: (reason: string) => ExitError): number {
   if (/^[+-]?\d+$/.test(arg)) return Number(arg);
   throw toError(invalidSyntaxMessage('ParseInt', arg));

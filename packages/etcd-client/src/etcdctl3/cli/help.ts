@@ -20,7 +20,6 @@ export function globalHelp({ program, description, ...commandSet }: CommandSet =
   ].join('\n');
 }
 
-/** Returns the help for a command or a command group. */
 export function helpText(name: string, commandSet: CommandSet = etcdctl): string {
   const { program, groups, globalFlags } = commandSet;
   const commands = new Map<string, Command>(Object.entries(commandSet.commands));

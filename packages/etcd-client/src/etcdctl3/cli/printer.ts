@@ -72,7 +72,6 @@ export function tableRenderers(
   };
 }
 
-/** Renders a table with borders. */
 function renderTable(headers: readonly string[], rows: readonly (readonly string[])[]): string {
   const titles = headers.map((header) => header.toUpperCase());
   const widths = titles.map((title, column) =>

@@ -11,7 +11,6 @@ import type { CommandContext } from '../cli/context.js';
 import { rangeRenderers } from './key-commands.js';
 import { formatExitStatus, formatExecError } from '../go-format/program-exit.js';
 
-/** The exit code if the program was killed by a signal. */
 const killedExitCode = 255;
 
 export async function runLock(context: CommandContext): Promise<void> {

@@ -29,7 +29,6 @@ export function formatExitStatus(code: number): string {
     : `signal: ${signalDescriptions[-code] ?? `signal ${-code}`}`;
 }
 
-/** Formats the reason why a program could not be started. */
 export function formatExecError(program: string, error: unknown): string {
   const code = systemErrorCode(error);
   if (code === 'ENOENT' && !program.includes('/')) {

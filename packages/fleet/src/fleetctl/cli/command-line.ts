@@ -6,7 +6,6 @@ import { FleetError } from '../../model/errors.js';
 import { commands, globalFlags } from './command-table.js';
 import type { Flag } from './command-table.js';
 
-/** Flag values, with defaults for the flags that were not given. */
 export class Flags {
   readonly #values: ReadonlyMap<string, string>;
   readonly #definitions: readonly Flag[];
@@ -62,7 +61,6 @@ export function readCommandLine(args: readonly string[], environment: Environmen
     } else if (command === '') {
       command = resolveCommand(token.value);
     } else if (command === 'ssh' && positionals.length === (hasTarget(values) ? 0 : 1)) {
-      // The remaining arguments are the remote command line.
       positionals.push(...args.slice(token.index));
       break;
     } else {

@@ -47,5 +47,4 @@ export type CommandContext = Io & {
   readonly fleet: FleetDriver;
 };
 
-/** Runs a command and resolves to its exit code. */
 export type CommandHandler = (context: CommandContext) => Promise<number>;

@@ -5,8 +5,8 @@ import { readLimited } from '@corral/kit';
 const unitBytesMax = 1024 * 1024;
 
 /**
- * Reads a unit file. Rejects with `TooLargeError` or a system error, or with the signal's reason if
- * it aborts. The read must be interruptible, because the file may be a pipe that never ends.
+ * Rejects with `TooLargeError` or a system error, or with the signal's reason if it aborts. The
+ * read must be interruptible, because the file may be a pipe that never ends.
  */
 export async function readUnitBytes(path: string, signal: AbortSignal): Promise<Buffer> {
   signal.throwIfAborted();

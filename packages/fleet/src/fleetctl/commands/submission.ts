@@ -111,8 +111,8 @@ async function planExisting(
 }
 
 /**
- * Finds the contents of a new unit. Prefers the unit's local file, then its template in the
- * cluster, and then a local template file in the same directory.
+ * Prefers the unit's local file, then its template in the cluster, and then a local template file
+ * in the same directory.
  */
 async function findNewUnitFile(
   { fleet, flags, signal, stderr }: CommandContext,

@@ -13,7 +13,6 @@ import type { UnitChecker, UnitObservation, CheckResult } from './wait-for-units
  * Machines report once per second, so the effect of a start shows up with a delay.
  */
 const settleTimeMs = 3_000;
-/** The systemd active states of a running unit. */
 export const runningStates = ['active', 'reloading'];
 const transitionalStates = ['activating', 'deactivating', 'maintenance'];
 

@@ -24,7 +24,7 @@ export function runSsh(
   return Promise.resolve(1);
 }
 
-/** Builds an ssh command line. `options` precede the host, and `remoteArgs` go to the remote shell. */
+/** `options` precede the host, and `remoteArgs` go to the remote shell. */
 function sshCommand(
   flags: Flags,
   host: string,
@@ -75,7 +75,6 @@ function commonOptions(flags: Flags): readonly string[] {
   ];
 }
 
-/** Quotes an argument so that a shell passes it through unchanged. */
 export function shellQuote(arg: string): string {
   return /^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", String.raw`'\''`)}'`;
 }

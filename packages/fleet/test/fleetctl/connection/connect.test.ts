@@ -23,7 +23,6 @@ beforeEach(async () => {
 });
 afterEach(() => fixture.close());
 
-/** Starts `server` on a loopback port and returns its host:port. */
 async function listen(server: Server): Promise<string> {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());

@@ -57,7 +57,6 @@ export type AppOptions = {
   readonly defer?: (run: () => void) => void;
   /** The password hasher. Default: bcrypt in a worker thread. */
   readonly hasher?: PasswordHasher;
-  /** Metrics that the member's other components collect. */
   readonly metrics?: MemberMetrics | undefined;
   /** Limits on client requests. By default, only etcd's built-in limits apply. */
   readonly limits?: RequestLimits;
@@ -86,7 +85,6 @@ export class App implements FastPathHandler {
   readonly #allowsFastPath: boolean;
   readonly #openResponses = new Set<ServerResponse>();
   #profiling: Promise<PprofHandler> | undefined;
-  /** The number of fast-path requests that await a response. */
   #pendingFastPathCount = 0;
   #isDraining = false;
   #drainRejectionCount = 0;
@@ -133,7 +131,6 @@ export class App implements FastPathHandler {
     );
   }
 
-  /** The number of requests that were rejected since `drain` was called. */
   get turnedAway(): number {
     return this.#drainRejectionCount;
   }
@@ -320,7 +317,7 @@ function isHttp1(request: IncomingMessage): boolean {
 /** `path` is percent-decoded, `query` is raw. */
 type RequestTarget = { readonly path: string; readonly query: string };
 
-/** Splits a request target into path and query. Returns undefined if the path has an invalid percent escape. */
+/** Returns undefined if the path has an invalid percent escape. */
 function parseTarget(requestTarget: string): RequestTarget | undefined {
   const url = toOriginForm(requestTarget);
   const queryStart = url.indexOf('?');

@@ -20,11 +20,9 @@ interface CompactionSchedule {
   markCompacted(): void;
 }
 
-/** The store whose revision history is compacted. */
 export interface CompactionTarget {
-  /** The current revision. */
   readonly revision: number;
-  /** Whether this member is the leader. Only the leader compacts. */
+  /** Only the leader compacts. */
   readonly isLeader: boolean;
   compact(revision: number): Promise<unknown>;
 }

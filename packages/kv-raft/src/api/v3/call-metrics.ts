@@ -63,12 +63,11 @@ export class CallMetrics {
     this.#clock = clock;
   }
 
-  /** The number of calls in progress. */
   get activeCount(): number {
     return this.#started.sum - this.#handled.sum;
   }
 
-  /** Starts observing a call. JSON calls pass no `metadata`, so their version is unknown. */
+  /** JSON calls pass no `metadata`, so their version is unknown. */
   readonly observe = (path: string, metadata?: Pick<Metadata, 'get'>): CallObserver => {
     const labels = this.#getLabels(path);
     const requests = this.#getRequestCounts(metadata?.get('client-api-version') ?? unknownVersion);

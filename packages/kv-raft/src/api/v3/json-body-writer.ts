@@ -24,7 +24,6 @@ export function writeOkHead(response: ServerResponse): void {
   response.writeHead(200, headers);
 }
 
-/** Sends the error response of a unary call. */
 export function sendFailure(response: ServerResponse, failure: Failure): void {
   const { status } = httpStatusOf(failure.code);
   const isUnauthenticated = failure.code === grpcStatus.unauthenticated;

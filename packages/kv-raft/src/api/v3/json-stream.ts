@@ -53,7 +53,6 @@ export class JsonStream implements StreamClient<object> {
     });
   }
 
-  /** Writes the response headers before the first message. */
   #ensureHead(): void {
     if (!this.#response.headersSent) writeOkHead(this.#response);
   }

@@ -45,7 +45,7 @@ const grpcOverheadBytes = 512 * 1024;
 export type V3ApiOptions = {
   readonly backend: Backend;
   readonly machine: V3Machine;
-  /** Issues and verifies JWTs. Undefined if simple tokens are used instead. */
+  /** Undefined if simple tokens are used instead. */
   readonly jwtProvider: JwtProvider | undefined;
   readonly settings: V3Settings;
   readonly electionMs: number;

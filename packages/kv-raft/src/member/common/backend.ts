@@ -54,7 +54,6 @@ export type ProposalOutcome =
 
 export type WriteOutcome = CommandResult | { readonly ok: false; readonly failure: RequestFailure };
 
-/** Why a membership change was rejected. */
 export type MemberRejection =
   | { readonly kind: 'id-exists' }
   | { readonly kind: 'peer-url-exists' }
@@ -68,7 +67,6 @@ export type MemberRejection =
   | {
       readonly kind: 'failed';
       readonly failure: RequestFailure;
-      /** Details of the failure. */
       readonly message?: string;
     };
 
@@ -129,7 +127,6 @@ export interface Backend {
   readonly failover: FailoverMode;
   readonly versions: { readonly server: string; readonly cluster: string | undefined };
   readonly raft: RaftSummary;
-  /** Whether this member receives the log without voting. */
   readonly isLearner: boolean;
   /**
    * Whether this member has applied the log that it recovered at startup. Also true if the
@@ -156,9 +153,7 @@ export interface Backend {
   members(): readonly Member[];
   leader(): Member | undefined;
   addMember(peerUrls: readonly string[]): Promise<MemberOutcome>;
-  /** Adds a member that receives the log but does not vote. */
   addLearner(peerUrls: readonly string[]): Promise<MemberOutcome>;
-  /** Promotes a learner to a voter. */
   promoteMember(id: string): Promise<MemberOutcome>;
   removeMember(id: string): Promise<MemberOutcome>;
   updateMember(id: string, peerUrls: readonly string[]): Promise<MemberOutcome>;

@@ -9,7 +9,6 @@ export const snapshotThresholdBytes = 64 * 1024 * 1024;
 export const smallSnapshotBytes = 4 * 1024 * 1024;
 /** The approximate memory that an entry uses in addition to its data. */
 export const entryOverheadBytes = 200;
-/** The maximum total size of pending proposals. */
 export const pendingBytesMax = 128 * 1024 * 1024;
 
 /**

@@ -19,7 +19,7 @@ export class ChangeForwarder {
     this.#options = options;
   }
 
-  /** Forwards a change to the leader. Returns false if the leader is not reachable. */
+  /** Returns false if the leader is not reachable. */
   send(leader: NodeId, request: ChangeRequest): boolean {
     const { transport } = this.#options;
     if (!transport.connected(leader)) return false;

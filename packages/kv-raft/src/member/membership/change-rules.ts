@@ -5,7 +5,6 @@ import type { NodeId, Status } from '@corral/raft';
 import type { LearnerProblem, Member, MemberRejection } from '../common/backend.js';
 import type { Members } from '../state/members.js';
 
-/** The kinds of change that a client can request. */
 export const changeKinds = ['add', 'addLearner', 'promote', 'remove', 'update'] as const;
 export type ChangeKind = (typeof changeKinds)[number];
 
@@ -15,7 +14,6 @@ export type RequestedChange = {
   readonly peerUrls: readonly string[];
 };
 
-/** The subset of `Members` that validation needs. */
 export type MembersView = Pick<Members, 'get' | 'list' | 'removed'>;
 
 /** Provides the last log index and each peer's replication progress. */
@@ -27,7 +25,6 @@ const learnerReadyRatio = 0.9;
 /** How long a member must be connected to count as healthy (`HealthInterval` in etcd 3.6). */
 const healthIntervalMs = 5_000;
 
-/** Returns a rejection if the change conflicts with the current membership. */
 export function validateChange(
   { id, kind, peerUrls }: RequestedChange,
   members: MembersView,

@@ -16,7 +16,6 @@ export type FeatureGateOptions = {
   /** The highest entry level that this member supports. */
   readonly level: number;
   readonly applier: Applier;
-  /** Returns this member's current term. */
   readonly term: () => number;
   readonly logger: Logger;
   /**

@@ -17,7 +17,6 @@ export type KnownPeersOptions = {
   readonly clock: Clock;
   /** How long to keep the connection to a removed member. */
   readonly lingerMs: number;
-  /** Called when `lingerMs` has elapsed for a removed member. */
   readonly onLingerExpired: () => void;
 };
 

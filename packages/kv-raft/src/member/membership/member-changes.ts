@@ -55,13 +55,13 @@ export type MemberChangesOptions = {
   readonly session: number;
   readonly timeoutMs: number;
   readonly strict: boolean;
-  /** The maximum number of learners. Defaults to etcd's limit. */
+  /** Defaults to etcd's limit. */
   readonly learnersMax: number | undefined;
   /** Knows whether all members support learners. */
   readonly gate: Pick<FeatureGate, 'checkClusterSupport' | 'supports' | 'formatRejection'>;
   readonly allocateSequence: () => number;
   readonly schedule: () => void;
-  /** Forwards a change to the leader. Returns false if the leader is not reachable. */
+  /** Returns false if the leader is not reachable. */
   readonly sendToLeader: (leader: NodeId, request: ChangeRequest) => boolean;
   readonly connected: (id: NodeId) => boolean;
   /** How long a peer has been connected, or undefined if it is not. See `ConnectionUptime`. */
@@ -173,7 +173,6 @@ export class MemberChanges {
     pending.resolve({ ok: false, refusal: rejection });
   }
 
-  /** Called when this member has applied a change. */
   onApplied(change: MembershipChange): void {
     if (change.kind === 'add' && change.node === this.#promotingId) {
       this.#promotingId = undefined;

@@ -25,7 +25,6 @@ export class LeaderTracker {
     this.leaderlessSince = options.clock.now();
   }
 
-  /** Whether this process has ever known a leader. */
   get hasSeenLeader(): boolean {
     return this.changeCount > 0;
   }

@@ -44,7 +44,6 @@ export async function transferLeadershipTo(
     readonly clock: Clock;
     readonly schedule: () => void;
     readonly timeoutMs: number;
-    /** How often to check who the leader is. */
     readonly pollIntervalMs?: number;
   },
 ): Promise<boolean> {

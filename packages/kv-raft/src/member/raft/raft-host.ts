@@ -34,7 +34,6 @@ export interface HostListener {
   onSoftState(soft: SoftState): void;
   onRead(id: number, index: number): void;
   onReadFailed(id: number): void;
-  /** The applied index advanced. */
   onApplied(): void;
   /** The state was replaced by a leader's snapshot. */
   onRestored(): void;
@@ -42,13 +41,11 @@ export interface HostListener {
   onFatal(error: unknown): void;
 }
 
-/** The part of the core that the host needs. */
 export type HostRaftNode = Pick<
   RaftNode,
   'leader' | 'term' | 'role' | 'hasReady' | 'ready' | 'saved' | 'step' | 'tick' | 'wake'
 >;
 
-/** The part of the replicated state that the host needs. */
 export type HostApplier = Pick<
   Applier,
   'appliedIndex' | 'isBusy' | 'apply' | 'continue' | 'restoreInParts'
@@ -116,7 +113,6 @@ export class RaftHost {
     );
   }
 
-  /** Whether a snapshot from the leader is being restored. */
   get isRestoring(): boolean {
     return this.#snapshotBeingRestored !== undefined;
   }
@@ -151,7 +147,6 @@ export class RaftHost {
     });
   }
 
-  /** Passes a message from a peer to the core. */
   step(message: Message): void {
     this.#guard(() => this.#options.core.step(message));
     if (this.#options.core.hasReady()) this.schedule();

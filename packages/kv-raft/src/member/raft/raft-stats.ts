@@ -12,7 +12,6 @@ const windowMs = 10_000;
 /** The minimum latency that etcd reports for a follower that has not replied yet: 2^63 - 1 nanoseconds. */
 const unsetMinimumLatency = 9_223_372_036_854_776_000;
 
-/** The leader's heartbeat interval, and the metric that counts late heartbeats. */
 type HeartbeatOptions = {
   readonly heartbeatMs: number;
   readonly metrics: Pick<MemberMetrics, 'heartbeatsLate'> | undefined;
@@ -21,7 +20,6 @@ type HeartbeatOptions = {
 export class RaftStats {
   readonly #clock: Clock;
   readonly #heartbeatOptions: HeartbeatOptions | undefined;
-  /** The time of the last heartbeat sent to each follower. */
   readonly #lastHeartbeats = new Map<string, number>();
   readonly sent: RateWindow;
   readonly received: RateWindow;
@@ -101,7 +99,6 @@ export class RaftStats {
   }
 }
 
-/** Message and byte rates over a sliding window, and the total message count. */
 export class RateWindow {
   readonly #clock: Clock;
   /** A ring buffer of the most recent messages. */

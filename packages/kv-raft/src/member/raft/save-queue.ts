@@ -41,7 +41,6 @@ export class SaveQueue {
     return this.#inFlight !== undefined;
   }
 
-  /** Queues the data that `ready` needs saved. */
   add(ready: Ready): void {
     if (ready.hardState !== undefined) {
       this.#hardState = ready.hardState;

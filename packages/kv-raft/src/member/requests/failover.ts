@@ -13,7 +13,6 @@ import type { FailoverMode } from '../../config/failover.js';
 import { isV3Command } from '../../disk/request-codec.js';
 
 export interface FailoverPolicy {
-  /** Called when the leader is lost. `onLeaderElected` may follow immediately. */
   onLeaderLost(): void;
   /** Called when a leader is elected, even if it is the same member as in the previous term. */
   onLeaderElected(): void;
@@ -24,9 +23,7 @@ export interface FailoverPolicy {
    * resent at the next tick. `isLocal` is true if this member is the leader that rejected it.
    */
   retryProposal(sequence: number, isLocal: boolean): boolean;
-  /** Returns the failure to report for a proposal that timed out. */
   classifyProposalTimeout(proposal: PendingProposal): RequestFailure;
-  /** Returns the failure to report for a read that timed out. */
   classifyReadTimeout(startedAt: number): RequestFailure;
 }
 

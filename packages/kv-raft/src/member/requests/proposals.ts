@@ -64,7 +64,6 @@ export class Proposals {
   /** No proposal with a lower sequence number is pending. */
   #lowestPending = 1;
   #pendingBytes = 0;
-  /** Whether this member has been removed from the cluster. */
   #isRemoved = false;
 
   constructor(options: ProposalsOptions) {
@@ -90,7 +89,7 @@ export class Proposals {
     return this.#pending.size;
   }
 
-  /** Queues a request. The promise never rejects. */
+  /** The promise never rejects. */
   add(request: Request): Promise<ProposalOutcome> {
     if (this.#isRemoved) return Promise.resolve({ ok: false, failure: 'E_RAFT_REMOVED' });
     if (this.#pendingBytes > this.#options.limits.pendingBytesMax) {
@@ -154,7 +153,6 @@ export class Proposals {
     this.takeQueued();
   }
 
-  /** Returns the encoded command of a pending proposal. */
   dataOf(sequence: number): Uint8Array | undefined {
     return this.#pending.get(sequence)?.data;
   }

@@ -43,7 +43,6 @@ const frameBytesMax = 1024 * 1024;
 
 export class Proposer {
   readonly #options: ProposerOptions;
-  /** Commands received from peers. */
   #received: PeerCommands[] = [];
   #receivedBytes = 0;
   /** The index of the last command that this member appended since it became leader. */

@@ -26,9 +26,7 @@ export interface ReadQueue {
    * Unknown rounds are ignored.
    */
   confirm(round: number, index: number): void;
-  /** Handles the failure of the ReadIndex request for `round`. */
   fail(round: number): void;
-  /** Called when the applied index has advanced. */
   onApplied(): void;
   /**
    * Retries overdue ReadIndex requests, and fails the reads that have timed out. `classifyTimeout`

@@ -7,7 +7,6 @@ import type { Transport } from '../../peer/transport.js';
 export type ReadIndexRouterOptions = {
   readonly core: Pick<RaftNode, 'leader' | 'role' | 'requestRead'>;
   readonly transport: Pick<Transport, 'connected' | 'sendHost'>;
-  /** The read queues of this member's clients. */
   readonly reads: Iterable<Pick<ReadQueue, 'confirm' | 'fail'>>;
 };
 

@@ -65,7 +65,6 @@ export class Applier {
     this.#listener = listener;
   }
 
-  /** Whether the state contains v3 data. */
   get hasV3(): boolean {
     return this.#hasV3;
   }
@@ -139,7 +138,6 @@ export class Applier {
     return startStateSnapshot(state, v2, extraSections);
   }
 
-  /** Replaces the entire state with the snapshot that `meta` describes. */
   restore(meta: SnapshotMeta, chunks: Iterable<Uint8Array>): void {
     const steps = this.restoreInParts(meta, chunks);
     while (steps.next().done !== true) continue;
@@ -220,7 +218,6 @@ export class Applier {
   }
 }
 
-/** Creates the error for a snapshot or log entry with data that this version cannot apply. */
 function unsupportedDataError(problem: string): SnapshotContentError {
   return new SnapshotContentError(
     'E_SNAPSHOT_CONTENT',

@@ -31,7 +31,6 @@ export function decodeChangeContext(bytes: Uint8Array): ChangeContext {
   };
 }
 
-/** The store directory that contains one subdirectory per member. */
 export const membersPath = `${clusterPrefix}/members`;
 const removedPath = `${clusterPrefix}/removed_members`;
 export const versionPath = `${clusterPrefix}/version`;
@@ -54,7 +53,6 @@ export const defaultCapabilities: Capabilities = { level: formatLevel.v2, versio
 
 type SetCommand = Command & { readonly kind: 'set' };
 
-/** Builds the command that publishes a member's name and client URLs. */
 export function publishCommand(member: {
   readonly id: string;
   readonly name: string;

@@ -49,7 +49,7 @@ export class V2Machine implements StateMachine {
     return isValidRequest(data);
   }
 
-  /** Applies a v2 request. Read barriers and key expiry produce no result. */
+  /** Read barriers and key expiry produce no result. */
   apply(entry: Entry): CommandResult | LongCommand | undefined {
     const request = decodeRequest(entry.data);
     if (request.kind === 'barrier') return undefined;

@@ -52,7 +52,6 @@ class LeaseCluster {
     return granted.ttl;
   }
 
-  /** The keys that a member holds. */
   keys(id: string): readonly string[] {
     const allKeys = { key: '\0', rangeEnd: '\0' };
     const request = { ...defaultRange, ...allKeys };

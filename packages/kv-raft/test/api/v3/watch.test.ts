@@ -16,7 +16,6 @@ async function put(key: string, value = ''): Promise<number> {
   return (await client.call('put', { key, value })).header!.revision;
 }
 
-/** Reduces a response to the fields that the tests compare. */
 function summarize(response: WatchResponse | undefined): unknown {
   const { watchId, created, canceled, compactRevision, cancelReason, events } = response!;
   const flags = Object.entries({ created, canceled }).flatMap(([name, isSet]) =>

@@ -86,7 +86,6 @@ it.each([
 class Fixture {
   readonly lines: string[] = [];
   readonly log = new RecordingLog();
-  /** The size of the serialized state. */
   stateBytes = 100;
   readonly chunkSizes: number[] = [];
   #now = 0;

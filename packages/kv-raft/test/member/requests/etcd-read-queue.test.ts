@@ -39,7 +39,6 @@ class Fixture {
     return [readsFailed, readsSlow].map((counter) => counter.render().at(-1)?.split(' ')[1]);
   }
 
-  /** Returns the outcomes since the last call. */
   async takeOutcomes(): Promise<readonly string[]> {
     await this.clock.advance(0);
     return this.outcomes.splice(0);

@@ -18,7 +18,6 @@ function createProposals({ pendingBytesMax = 1e6, resendMs = 2_000, emulatesEtcd
   return { clock, proposals: new Proposals({ session: 5, clock, limits }) };
 }
 
-/** Returns the outcome, or 'pending' if there is none yet. */
 async function peek(pending: Promise<ProposalOutcome>): Promise<ProposalOutcome | 'pending'> {
   let outcome: ProposalOutcome | 'pending' = 'pending';
   void pending.then((value) => (outcome = value));

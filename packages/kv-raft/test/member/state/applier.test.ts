@@ -378,7 +378,6 @@ describe('Applier snapshot metadata', () => {
   });
 });
 
-/** Returns a snapshot at `index`, taken from a separate applier. */
 function createSnapshot(index: number): Uint8Array[] {
   const { applier } = createApplier();
   for (let i = 1; i <= index; i += 1) applier.apply(setEntry(i, 'a', 'x'));

@@ -29,7 +29,6 @@ class Fixture {
     return this.machine.apply({ index, term: 1, kind: 'command', data, change: undefined });
   }
 
-  /** Adds `count` keys that expire at `expiration`. */
   fill(count: number, expiration: number, dir = 'd'): void {
     for (let i = 0; i < count; i += 1) {
       this.machine.store.apply({ ...setCommand(`${dir}/k${i}`), expiration } as WriteCommand);

@@ -5,11 +5,9 @@ import { AuthState } from '../../../src/auth/auth-state.js';
 import type { Backend, RequestFailure } from '../../../src/member/common/backend.js';
 
 export type AuthBackend = Pick<Backend, 'auth' | 'store' | 'write' | 'readBarrier'> & {
-  /** Called before each `write`. */
   beforeWrite: ((command: Command) => void) | undefined;
   /** If set, every write and read barrier fails with this error. */
   failure: RequestFailure | undefined;
-  /** The paths passed to `write`. */
   readonly writtenPaths: string[];
   /** Applies a write as if it came from another member. */
   apply(command: Command): void;

@@ -11,7 +11,6 @@ export function get(baseUrl: string, path: string): Promise<RawResponse> {
   return sendRawRequest(baseUrl, { method: 'GET', path });
 }
 
-/** Sends a request with a form-encoded body. */
 export function sendForm(
   baseUrl: string,
   method: string,
@@ -32,7 +31,6 @@ export type ListedMember = {
   readonly clientURLs: readonly string[];
 };
 
-/** Lists the members as the member at `url` sees them. */
 export async function listMembers(url: string): Promise<readonly ListedMember[]> {
   const { body } = await get(url, '/v2/members');
   return (JSON.parse(body) as { readonly members: readonly ListedMember[] }).members;

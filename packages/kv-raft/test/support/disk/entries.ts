@@ -6,12 +6,10 @@ import { addCommand } from '../counter-machine.js';
 
 export const identity = { clusterId: 'c1', memberId: 'a1' };
 
-/** A command entry whose data is `text`. */
 export function entry(index: number, term: number, text = `entry ${index} of term ${term}`): Entry {
   return { index, term, kind: 'command', data: Buffer.from(text), change: undefined };
 }
 
-/** Builds the entries `first` to `last`, all in one term. */
 export function entries(first: number, last: number, term: number): Entry[] {
   return Array.from({ length: last - first + 1 }, (_, i) => entry(first + i, term));
 }
@@ -27,7 +25,6 @@ export function memberEntry(index: number, node: string): Entry {
   return { index, term: 1, kind: 'membership', data: new Uint8Array(0), change };
 }
 
-/** Builds an entry that removes a member. */
 export function removalEntry(index: number, node: string): Entry {
   const { change, ...entry } = memberEntry(index, node);
   return { ...entry, change: change && { ...change, kind: 'remove' } };
@@ -46,7 +43,6 @@ export function makeHardState(term: number, commit = 0, vote?: string): HardStat
   return { term, vote, commit };
 }
 
-/** Builds an entry for a client request that sets `key`. */
 export function setEntry(
   index: number,
   key: string,

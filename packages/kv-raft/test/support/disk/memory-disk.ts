@@ -14,7 +14,6 @@ export const sectorBytes = 512;
 export type Operation = {
   readonly kind: 'create' | 'write' | 'sync' | 'rename' | 'remove' | 'mkdir' | 'syncDirectory';
   readonly path: string;
-  /** The size of a write. */
   readonly bytes?: number;
 };
 

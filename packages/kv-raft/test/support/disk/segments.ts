@@ -19,7 +19,6 @@ export type RecordLocation = {
   readonly end: number;
 };
 
-/** Returns the start and end offsets of each record in a segment. */
 export function findRecords(disk: MemoryDisk, name: string): RecordLocation[] {
   const path = `${walDir}/${name}`;
   const bytes = disk.bytes(path);

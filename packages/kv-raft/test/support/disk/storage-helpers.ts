@@ -47,7 +47,6 @@ export async function openStorage(
   return openMember(dataDirOptions(fs, overrides), () => undefined);
 }
 
-/** Creates and opens a new member's storage on an in-memory disk. */
 export async function openNewStorage(
   member: Parameters<typeof createStorage>[1] = {},
   overrides: Partial<DataDirOptions> = {},
@@ -93,7 +92,6 @@ export async function installSnapshot(
   await storage.save({ runs: [], hardState: undefined, installed });
 }
 
-/** Returns the content of the recovered snapshot as text. */
 export function snapshotText(recovered: RecoveredState): string | undefined {
   const { snapshot } = recovered;
   if (snapshot === undefined) return undefined;

@@ -11,7 +11,6 @@ import { sendRawRequest, sendForm, get } from '../api/exchange.js';
 import type { V2Response, V2Node } from '../api/exchange.js';
 import { singleMemberArgs, startFromArgs } from '../member.js';
 
-/** Starts a Corral member on a data directory that etcd may have written. */
 export function startWithDataDir(
   dataDir: string,
   args: readonly string[] = [],

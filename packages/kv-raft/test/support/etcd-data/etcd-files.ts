@@ -126,7 +126,6 @@ export class EtcdLogWriter {
   }
 }
 
-/** Encodes a snapshot file that contains `store` as JSON. */
 export function snapshotFile(index: number, term: number, store: unknown): Buffer {
   const meta = encodeMessage({ 1: encodeMessage({ 1: 1 }), 2: index, 3: term });
   const data = encodeMessage({ 1: JSON.stringify(store), 2: meta });

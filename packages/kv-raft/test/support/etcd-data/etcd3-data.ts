@@ -16,7 +16,6 @@ import { V3Client } from '../api/v3-client.js';
 
 const allKeys = { key: '\0', rangeEnd: '\0' };
 
-/** The v3 state of an etcd, as its API reports it. */
 export type V3State = {
   readonly revision: number;
   /** Each key with its value, revisions, version and lease. */

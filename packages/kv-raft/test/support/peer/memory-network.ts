@@ -24,7 +24,6 @@ type Member = { readonly transport: MemoryTransport; readonly events: TransportE
 export class MemoryNetwork {
   readonly #members = new Map<NodeId, Member>();
   readonly #isolated = new Set<NodeId>();
-  /** Messages for which this returns true are dropped. */
   shouldDrop: (message: Message | HostMessage, from: NodeId, to: NodeId) => boolean = () => false;
   /**
    * Members that are partitioned while their connections stay open. Messages to and from them are

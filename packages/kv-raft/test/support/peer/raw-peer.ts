@@ -9,7 +9,6 @@ import { FrameReader, encodeFrameHeader, magic } from '../../../src/peer/frame.j
 
 export type Frame = { readonly type: number; readonly payload: Buffer };
 
-/** Encodes one frame. */
 export function frame(type: number, payload: Uint8Array = new Uint8Array(0)): Buffer {
   const parts = payload.length === 0 ? [] : [payload];
   return Buffer.concat([encodeFrameHeader(type, parts), ...parts]);
@@ -72,7 +71,6 @@ export class RawConnection {
   }
 }
 
-/** Connects to a peer's listener. */
 export async function dialRaw(port: number): Promise<RawConnection> {
   const socket = connect({ host: '127.0.0.1', port });
   await once(socket, 'connect');
@@ -106,7 +104,7 @@ export class RawListener {
     }
   }
 
-  /** Stops listening. Existing connections stay open. */
+  /** Existing connections stay open. */
   stop(): void {
     this.server.close();
   }

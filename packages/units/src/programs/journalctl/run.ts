@@ -69,7 +69,6 @@ export function runJournalctl(
   });
 }
 
-/** Reads the logs of several units, and remembers the position in each. */
 class MultiUnitReader {
   readonly #logs: NodeControl['logs'];
   readonly #clock: Clock;
@@ -83,7 +82,6 @@ class MultiUnitReader {
     this.#isFinalRead = isFinalRead;
   }
 
-  /** Yields the entries that have not been read yet. */
   readNew(units: readonly string[]): AsyncGenerator<readonly JournalEntry[], void, undefined> {
     const now = this.#clock.wallTime();
     const readers = units.map((unit) => {
@@ -94,7 +92,6 @@ class MultiUnitReader {
     return mergeByTime(readers);
   }
 
-  /** Returns the last `count` entries across all the units. */
   async readLast(
     units: readonly string[],
     count: number,

@@ -59,7 +59,7 @@ function formatLinkChange({ link, target }: LinkChange): string {
   return target === undefined ? `Removed "${link}".\n` : `Created symlink ${link} → ${target}.\n`;
 }
 
-/** Implements `systemctl is-enabled`. Exits with 0 if at least one unit is enabled, static or indirect. */
+/** Exits with 0 if at least one unit is enabled, static or indirect. */
 async function isEnabled(context: VerbContext): Promise<number> {
   const { control, options, stdout, stderr } = context;
   let isAnyEnabled = false;

@@ -51,7 +51,7 @@ async function listUnits(context: VerbContext): Promise<number> {
   return 0;
 }
 
-/** Implements `systemctl list-timers`. The timer that elapses next is listed first. */
+/** The timer that elapses next is listed first. */
 async function listTimers(context: VerbContext): Promise<number> {
   const { control, options, stdout, clock, args } = context;
   const now = clock.wallTime();

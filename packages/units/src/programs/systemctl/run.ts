@@ -40,7 +40,6 @@ const unsupportedVerbs = new Set(
   ).split(' '),
 );
 
-/** Runs systemctl and returns its exit code. */
 export function runSystemctl(args: readonly string[], context: ProgramContext): Promise<number> {
   return runReportingErrors('systemctl', context, () => {
     const { values, positionals } = parseCommandLine(args, options);

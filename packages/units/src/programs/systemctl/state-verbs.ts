@@ -15,7 +15,6 @@ export const stateVerbs: Readonly<Record<string, Verb>> = {
   'is-failed': (context) => checkActiveState(context, ['failed'], 1),
 };
 
-/** The symbol that systemctl prints before a unit's name. */
 function statusSymbol({ activeState, loadState }: UnitStatus): string {
   if (activeState === 'failed') return '×';
   if (activeState === 'reloading' || activeState === 'activating') return '●';

@@ -24,7 +24,6 @@ type MembersOptions = {
   readonly v3?: V3Routes | undefined;
 };
 
-/** Handles a request whose path starts with /v2/members. */
 export async function handleMembers(
   { backend, gate, v3 }: MembersOptions,
   request: IncomingMessage,

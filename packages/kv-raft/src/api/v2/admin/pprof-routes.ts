@@ -47,7 +47,6 @@ export class PprofHandler {
     this.#options = options;
   }
 
-  /** Handles a request under /debug/pprof. */
   async handle(
     request: IncomingMessage,
     response: ServerResponse,

@@ -83,7 +83,6 @@ export class AuthManager {
     return { created, outcome };
   }
 
-  /** Applies a new password, and grants and revokes roles. */
   async updateUser({ user, password, grant, revoke }: UserRequest): Promise<ChangeResult<User>> {
     let newHash: string | undefined;
     if (password !== '') {

@@ -35,7 +35,7 @@ function validateType(type: string): string | undefined {
   return undefined;
 }
 
-/** Validates the parameters that follow the media type. `text` starts at the first semicolon. */
+/** `text` starts at the first semicolon. */
 function checkParameters(text: string, type: string): MediaTypeResult {
   const names = new Set<string>();
   let rest = text.trimStart();

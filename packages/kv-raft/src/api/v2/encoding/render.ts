@@ -19,11 +19,9 @@ export function renderEvent(
  */
 const charactersPerStep = 16;
 
-/** Renders the response to a read incrementally, in chunks. */
 export class ListingRenderer {
   readonly #listing: Listing;
   readonly #now: number;
-  /** For each open directory, whether a child has been rendered yet. */
   readonly #openDirHasChildren: boolean[] = [];
   #text = '{"action":"get","node":';
   #isDone = false;
@@ -86,7 +84,6 @@ export class ListingRenderer {
   }
 }
 
-/** Converts a store path to the key that clients see. */
 export function toClientKey(path: string): string {
   if (path === keysPrefix) return '/';
   return path.startsWith(`${keysPrefix}/`) ? path.slice(keysPrefix.length) : path;

@@ -36,9 +36,7 @@ export type FastPathOptions = {
    * been flushed.
    */
   readonly onBusy: (socket: Socket) => void;
-  /** Called when a connection's response has been flushed. */
   readonly onIdle: (socket: Socket) => void;
-  /** Idle connections are closed after this time. */
   readonly idleMs: number;
 };
 
@@ -104,7 +102,6 @@ class FastPathConnection {
    * no known client pipelines like this.
    */
   #isBlockedByWatch = false;
-  /** True once the client has half-closed the connection. */
   #hasClientEnded = false;
 
   constructor(fastPath: FastPath, socket: Socket, fallback: Fallback) {
@@ -215,7 +212,6 @@ class FastPathConnection {
     this.#sink = undefined;
   }
 
-  /** Called when the response has been flushed. */
   readonly #onDrain = (): void => {
     if (this.#sink !== undefined) return;
     this.#fastPath.options.onIdle(this.#socket);

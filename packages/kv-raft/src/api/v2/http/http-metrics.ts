@@ -58,7 +58,7 @@ export class HttpMetrics {
     (isHealthy ? this.#healthy : this.#unhealthy).add();
   }
 
-  /** Records a response. `durationMs` is measured from the arrival of the headers to the last byte sent. */
+  /** `durationMs` is measured from the arrival of the headers to the last byte sent. */
   recordResponse(method: string, status: number, durationMs: number): void {
     if (status >= 400) this.#failed.add(`method="${method}",code="${status}"`);
     else this.#durations.add(durationMs, `method="${method}"`);

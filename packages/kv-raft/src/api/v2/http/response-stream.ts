@@ -120,7 +120,6 @@ export class SocketSink implements ResponseSink {
     this.#onDisconnect = callback;
   }
 
-  /** Reports that the client has disconnected or half-closed the connection. */
   notifyDisconnect(): void {
     this.#onDisconnect?.();
   }

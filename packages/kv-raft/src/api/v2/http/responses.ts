@@ -164,7 +164,7 @@ export function internalErrorResponse(): BufferedResponse {
   return { status: 500, headers: plainErrorHeaders(), body: 'Internal Server Error\n' };
 }
 
-/** Sends a 405 response. `extraHeaders` is a flat list of names and values. */
+/** `extraHeaders` is a flat list of names and values. */
 export function sendMethodNotAllowed(
   response: ServerResponse,
   allowed: string | undefined,

@@ -6,7 +6,6 @@ import type { RootAuthorizer } from '../../../auth/authorizer.js';
 
 export interface V3Service {
   readonly routes: V3Routes;
-  /** Takes over an HTTP/2 connection. */
   readonly take: Http2Handler;
   /** Called when the member starts serving clients. */
   start?(): void;
@@ -36,6 +35,5 @@ export type V3Routes = {
   readonly root: RootAuthorizer;
   /** The active alarms. Member IDs are in hex. */
   readonly alarms: () => readonly { readonly memberId: string; readonly alarm: string }[];
-  /** Additional lines for /metrics. */
   readonly metrics: () => readonly string[];
 };

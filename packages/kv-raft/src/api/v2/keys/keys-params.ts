@@ -28,7 +28,6 @@ export type KeyParams = {
   readonly noValueOnSuccess: boolean;
 };
 
-/** The names of all valid query and form parameters. */
 export const keyParamNames: ReadonlySet<string> = new Set([
   'value',
   'ttl',
@@ -66,7 +65,7 @@ class ParamError extends Error {
   }
 }
 
-/** Parses and validates the parameters. Form values take precedence over query values. */
+/** Form values take precedence over query values. */
 export function parseKeyParams(
   method: KeyMethod,
   query: ReadonlyMap<string, string>,

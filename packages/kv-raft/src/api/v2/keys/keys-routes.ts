@@ -49,7 +49,7 @@ const noBody = Buffer.alloc(0);
 /** Listings of up to this many characters are rendered in one go. Longer ones are streamed. */
 const unstreamedLengthMax = 64 * 1024;
 
-/** Handles a request under /v2/keys. `path` must be decoded and canonical. */
+/** `path` must be decoded and canonical. */
 export async function handleKeys(
   options: KeysOptions,
   request: IncomingMessage,
@@ -99,7 +99,6 @@ export function startStreaming(
   return undefined;
 }
 
-/** A request for a watch, whose events are streamed. */
 type WatchRequest = { readonly watch: KeyParams; readonly key: string };
 /** A listing that is too large to render in one go. */
 type LargeListing = { readonly headers: string[]; readonly largeResponse: LargeResponse };
@@ -296,7 +295,6 @@ function readForm(
     : formError(parsed.message);
 }
 
-/** The maximum size of a form body. */
 export function formBytesLimit(limits: RequestLimits): number {
   return limits.formBytes > 0 ? limits.formBytes : formBytesMax;
 }
@@ -305,7 +303,7 @@ function formError(cause: string): { readonly ok: false; readonly error: ApiErro
   return { ok: false, error: { code: 210, cause, index: 0 } };
 }
 
-/** Parses the Content-Type header. A missing header yields an empty type. */
+/** A missing header yields an empty type. */
 function parseContentType(header: string | undefined): MediaTypeResult {
   if (header === undefined || header === '') return { ok: true, type: '' };
   if (header === formType) return { ok: true, type: formType };

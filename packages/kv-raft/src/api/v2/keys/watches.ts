@@ -53,7 +53,6 @@ export type WatchManagerOptions = {
   readonly openMax: number;
   /** Schedules the next flush to run after pending I/O has been processed. Default: `setImmediate`. */
   readonly defer?: ((run: () => void) => void) | undefined;
-  /** Called for each new watch. */
   readonly onOpen: () => void;
 };
 
@@ -71,7 +70,7 @@ export class WatchManager {
     this.#defer = options.defer ?? setImmediate;
   }
 
-  /** Starts a watch that streams to `sink`. Returns an error response if the watch cannot be started. */
+  /** Returns an error response if the watch cannot be started. */
   open(sink: ResponseSink, path: string, params: KeyParams): BufferedResponse | undefined {
     const { recursive, stream, waitIndex: sinceIndex } = params;
     const { backend, openMax, onOpen } = this.#options;
@@ -224,7 +223,6 @@ export class WatchManager {
   }
 }
 
-/** Estimates the memory that a queued event occupies. */
 function estimateBytes({ node, prevNode }: Event): number {
   return 200 + (node.value?.length ?? 0) + (prevNode?.value?.length ?? 0);
 }

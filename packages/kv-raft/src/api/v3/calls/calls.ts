@@ -15,7 +15,6 @@ export type UnaryCall<Request, Response> = (
   caller: Caller,
 ) => Sparse<Response> | Promise<Sparse<Response>>;
 
-/** The receiving end of a stream's responses. */
 export interface StreamClient<Response> {
   /** Always accepts the message. Returns false if the call should send no more until `resume` is called. */
   send(response: Sparse<Response>): boolean;
@@ -56,5 +55,4 @@ export type UnaryCalls = {
 type StreamCalls = {
   readonly [Name in StreamName]: StreamCall<MessagesOf<Name>[0], MessagesOf<Name>[1]>;
 };
-/** The complete table of calls. */
 export type CallTable = { readonly unary: Required<UnaryCalls>; readonly streams: StreamCalls };

@@ -9,7 +9,6 @@ export function etcdError(failureName: FailureName): GrpcError {
   return new GrpcError(code, message);
 }
 
-/** Throws the error that a check returned, if there is one. */
 export function throwIfRejected(failureName: FailureName | undefined): void {
   if (failureName !== undefined) throw etcdError(failureName);
 }
@@ -26,7 +25,6 @@ const goCodeNames: ReadonlyMap<number, string> = new Map([
   [grpcStatus.unauthenticated, 'Unauthenticated'],
 ]);
 
-/** Converts a Raft request failure to the error that the client sees. */
 export function raftError(failure: RequestFailure, detail?: string): GrpcError {
   const error = etcdError(failureNamesByRaftCode[failure]);
   return detail === undefined ? error : new GrpcError(error.code, `${error.message}: ${detail}`);

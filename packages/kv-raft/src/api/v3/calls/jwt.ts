@@ -19,7 +19,7 @@ import type { JwtOptions } from '../../../config/auth-token.js';
 export class WebTokenError extends CodedError<'E_AUTH_TOKEN_KEY'> {}
 
 type Signer = {
-  /** Signs a token. Undefined if there is no private key. */
+  /** Undefined if there is no private key. */
   readonly sign: ((text: string) => Buffer) | undefined;
   readonly verify: (text: string, signature: Buffer) => boolean;
 };
@@ -38,7 +38,7 @@ export class JwtProvider {
     this.#signer = createSigner(options);
   }
 
-  /** Issues a signed token for a user. Throws a `GrpcError` if only a public key is configured. */
+  /** Throws a `GrpcError` if only a public key is configured. */
   issue({ name, revision }: Requester): string {
     if (this.#signer.sign === undefined) {
       const reason = 'auth: token signing attempted with verify-only key';

@@ -30,7 +30,6 @@ export class LeaseManager {
   readonly #timer: { cancel(): void };
   /** Sends requests to the leader with etcd's retry behavior. Undefined in the 'quick' failover mode. */
   readonly #leaderRequester: LeaderRequester | undefined;
-  /** The open keep-alive streams. */
   readonly #keepAliveStreams = new WaitingCalls();
   #queuedRenewals: Renewal[] = [];
   #isRenewing = false;

@@ -54,14 +54,12 @@ export class StoreDurations {
     defragmentationBuckets,
     'etcd_disk_backend_defrag_duration_seconds',
   ).fromZero();
-  /** The number of defragmentations in progress. */
   activeDefragmentations = 0;
   /** The durations of snapshot downloads, from the request to the last byte sent. */
   readonly snapshots = new DurationHistogram(
     snapshotBuckets,
     'etcd_disk_backend_snapshot_duration_seconds',
   ).fromZero();
-  /** Called for each operation that exceeds the slow threshold. */
   onSlow: ((operation: string, tookMs: number) => void) | undefined;
   readonly #applies = new DurationHistogram(operationBuckets, 'etcd_server_apply_duration_seconds');
   readonly #ranges = new DurationHistogram(operationBuckets, 'etcd_server_range_duration_seconds');

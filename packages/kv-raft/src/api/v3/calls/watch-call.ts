@@ -38,7 +38,6 @@ export class WatchStream implements StreamHandler<WatchRequest> {
   /** Responses that are queued because of backpressure. */
   #queue: Iterator<Response>[] = [];
   #isBlocked = false;
-  /** The number of events in `#queue`. */
   #pendingEvents = 0;
 
   constructor(

@@ -15,7 +15,6 @@ export class ObserveStream implements StreamHandler<{ readonly name: string }> {
   readonly #unregister: () => void;
   #name = '';
   #watcher: Watcher | undefined;
-  /** The `modRevision` of the leader key that was last sent. */
   #lastSentRevision = 0;
   #isBlocked = false;
   #isClosed = false;

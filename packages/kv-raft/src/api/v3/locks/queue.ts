@@ -161,7 +161,6 @@ export function queueRange(name: string): { readonly key: string; readonly range
   return { key: `${name}/`, rangeEnd: `${name}0` };
 }
 
-/** A range request for the first entry of a queue. */
 export function oldestKeyRequest(name: string) {
   const sort = { sortOrder: sortOrders.ascend, sortTarget: 2, limit: 1 };
   return { ...defaultRange, ...queueRange(name), ...sort };

@@ -3,7 +3,6 @@
 import { failures } from '@corral/etcd3';
 import { GrpcError } from '@corral/grpc';
 
-/** A client that waits for work and may cancel it. */
 type Cancelable = { onCancel: (() => void) | undefined };
 
 export class Scheduler {

@@ -6,7 +6,6 @@ export type Frame =
   | { readonly kind: 'message'; readonly chunk: Buffer; readonly isLast: boolean }
   | { readonly kind: 'ping' | 'pong' | 'close'; readonly payload: Buffer };
 
-/** The client violated the WebSocket protocol. */
 export class FrameError extends Error {}
 
 const opcodes = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 };
@@ -33,7 +32,6 @@ type FrameHeader = {
 export class FrameReader {
   /** An incomplete header or control frame, kept until the rest arrives. */
   #buffered: Buffer = noBytes;
-  /** The data frame whose payload is being received. */
   #currentFrame: FrameHeader | undefined;
   /** The number of payload bytes of `#currentFrame` that have been received. */
   #payloadOffset = 0;

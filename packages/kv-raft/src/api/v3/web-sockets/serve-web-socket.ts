@@ -149,7 +149,6 @@ class WebSocketSession {
     else this.#close(protocolErrorCode, `bad close code ${code}`);
   }
 
-  /** Sends a close frame and closes the connection. */
   #close(code?: number, reason = ''): void {
     const payload = Buffer.alloc(code === undefined ? 0 : 2);
     if (code !== undefined) payload.writeUInt16BE(code);

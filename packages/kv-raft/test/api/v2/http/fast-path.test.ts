@@ -26,16 +26,13 @@ const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
 
 type TestServer = {
   readonly port: number;
-  /** The requests that the fast path handled. */
   readonly fastRequests: FastPathRequest[];
   readonly nodeRequests: string[];
   /** The timeout that each socket had when it was passed to Node. */
   readonly timeoutsMs: (number | undefined)[];
-  /** The number of responses that have been flushed. */
   readonly flushedCount: () => number;
   /** Makes the server close each connection after its next response. */
   readonly drain: () => void;
-  /** Sets the idle timeout of the open connections. */
   readonly setIdleTimeout: (limitMs: number) => void;
 };
 
@@ -117,7 +114,6 @@ class Client {
     this.socket.write(text);
   }
 
-  /** Waits for `count` responses and returns their bodies. */
   async waitForResponses(count: number): Promise<readonly string[]> {
     for (;;) {
       const bodies = this.text.match(/fast|slow|late/g) ?? [];

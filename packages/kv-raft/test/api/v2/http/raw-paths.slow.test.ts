@@ -16,7 +16,6 @@ type RawResponse = { readonly status: number; readonly body: string };
 type Transport = {
   readonly scheme: 'http' | 'https';
   readonly headers: string;
-  /** The number of requests to send first on the same connection. */
   readonly priorRequests: number;
 };
 
@@ -74,7 +73,6 @@ async function readResponse(socket: Socket): Promise<RawResponse> {
   }
 }
 
-/** Starts a member that listens both with and without TLS. */
 async function startHttpAndHttpsMember(): Promise<
   TestMember & { readonly urlFor: (transport: Transport) => string }
 > {

@@ -58,7 +58,6 @@ class SlowReader implements ResponseSink {
     // Not needed for listings: only watches use this callback.
   }
 
-  /** Consumes everything that has been written so far. */
   async consume(): Promise<void> {
     while (this.#acknowledge !== undefined) {
       const acknowledge = this.#acknowledge;

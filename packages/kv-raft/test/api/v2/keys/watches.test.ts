@@ -25,7 +25,6 @@ async function countWatchers(): Promise<number> {
   return (JSON.parse(body) as { watchers: number }).watchers;
 }
 
-/** Reads and parses `count` lines of a streamed response. */
 async function readEvents(response: IncomingMessage, count: number): Promise<V2Response[]> {
   let text = '';
   for await (const chunk of response) {

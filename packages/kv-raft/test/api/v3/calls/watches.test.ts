@@ -30,7 +30,6 @@ class FakeClient implements StreamClient<WatchResponse> {
   }
 }
 
-/** Opens a watch stream on a member of a cluster of `size`, with or without a leader. */
 function createFixture(
   size: number,
   leaderId: string | undefined,

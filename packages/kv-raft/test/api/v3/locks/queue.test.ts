@@ -12,7 +12,6 @@ import { WatchRegistry } from '../../../../src/api/v3/calls/watches.js';
 import { anonymousCaller } from '../../../support/api/anonymous-caller.js';
 import { startCluster } from '../../../support/test-cluster.js';
 
-/** Starts the lock service of a single member. */
 async function startLockService() {
   const machines: V3Machine[] = [];
   const testCluster = startCluster(['a1'], {
