@@ -54,9 +54,9 @@ export function failoverTiming(failover: FailoverMode, electionTimeoutMs: number
 }
 
 /**
- * How long a peer connection stays open without receiving anything. Since 3.5, etcd keeps a
- * connection until the operating system closes it. The `etcd` mode does the same, so messages to a
- * paused or partitioned member can still arrive later.
+ * How long a peer connection stays open without receiving anything. Since etcd 3.5, rafthttp's
+ * timeouts have no effect, so etcd keeps a connection until the operating system closes it. The
+ * `etcd` mode does the same, so messages to a paused or partitioned member can still arrive later.
  */
 export function peerSilenceTimeoutMs(failover: FailoverMode, electionTimeoutMs: number): number {
   return failover === 'quick' ? electionTimeoutMs : tcpKeepAliveTimeoutMs;
