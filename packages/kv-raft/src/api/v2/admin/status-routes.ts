@@ -200,7 +200,7 @@ async function renderDebugVars({ backend, commandLine }: StatusOptions): Promise
   return `{\n${lines.join(',\n')}\n}\n`;
 }
 
-/** Reads the open file limit from /proc. Returns 0 if it is not available. */
+/** Reads the open file limit from /proc (see proc(5)). Returns 0 if it is not available. */
 async function fileDescriptorLimit(): Promise<number> {
   const limits = await readFile('/proc/self/limits', 'utf8').catch(() => '');
   return Number(/^Max open files\s+(\d+)/m.exec(limits)?.[1] ?? 0);
