@@ -77,7 +77,7 @@ const document: Json = {
   protocol: 'rest',
   icons: { x16: '', x32: '' },
   labels: [],
-  // "$ENDPOINT" is literal text. Whoever generates a client library replaces it with the real address.
+  // "$ENDPOINT" is literal text. A client library generator replaces it with the real address.
   baseUrl: '$ENDPOINT/fleet/v1/',
   basePath: '/fleet/v1/',
   rootUrl: '$ENDPOINT/',

@@ -96,7 +96,7 @@ export async function reboot(context: CommandContext): Promise<number> {
       );
   if (problem === undefined) return 0;
   stderr(`Error rebooting: ${problem}\n`);
-  // Only release a lock that this command acquired. Whoever acquired it earlier may still need it.
+  // Only release a lock that this command acquired. An earlier holder may still need it.
   if (outcome === 'held') return 1;
   const [unlockResult] = await Promise.allSettled([context.lock.unlock(id)]);
   stderr(
