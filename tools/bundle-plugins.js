@@ -47,7 +47,7 @@ export const engineClientInside = {
 
 /**
  * Some modules find files from their own place, or import what only a run can name. Both are handed in by
- * kit/src/bundle/bundled.ts, since code that V8 kept can do neither; `folder` will hold the bundle.
+ * kit/src/bundle/bundled.ts, since code that V8 kept can do neither; `bundleDir` will hold the bundle.
  */
 export const placesKept = (folder) => ({
   name: 'places-kept',

@@ -113,7 +113,7 @@ async function bundleOwn(name, home, main, place = 'bundle') {
   renameSync(staged, folder);
 }
 
-/** Fills the folder as kit/src/bundle/bundled.ts reads it; `inputsOf` says what may not be newer. */
+/** Fills the folder as kit/src/bundle/bundled.ts reads it; `listInputs` says what may not be newer. */
 async function bundleCompiled(name, folder, input, inputsOf) {
   const file = join(folder, 'main.cjs');
   const begin = new Date();

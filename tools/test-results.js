@@ -44,7 +44,7 @@ export function sumOf(results) {
  * one, and last "N passed, N failed[, N skipped]".
  *
  * @param {Result} result
- * @param {boolean} hasRest
+ * @param {boolean} isPartialRun
  */
 export function closingLines({ passed, failed, skipped, proven, notTested }, hasRest) {
   const rest = '`npm run test:all` also runs the slow tests, including those that start processes.';

@@ -73,7 +73,7 @@ if (part === 'total') {
   tell(readResult(fileOf(part)), part === 'quick');
 }
 
-/** @param {import('./test-results.js').Result} result @param {boolean} hasRest */
+/** @param {import('./test-results.js').Result} result @param {boolean} isPartialRun */
 function tell(result, hasRest) {
   process.stdout.write(closingLines(result, hasRest));
   process.exitCode = result.failed === 0 ? 0 : 1;

@@ -92,7 +92,7 @@ async function boot(file, { role, central, workers }, home) {
 
 /**
  * @param {string} path
- * @param {boolean} mayRun
+ * @param {boolean} allowThirdParty
  * @param {string} home
  * @returns {Promise<Result[]>}
  */

@@ -75,7 +75,7 @@ export async function callTimes(
 export type Timed = { readonly sentAt: number; readonly doneAt: number };
 
 /**
- * The load of `loadCalls` with a process for each connection, which says its number in `header`. Gives the calls of
+ * The load of `runGrpcLoad` with a process for each connection, which says its number in `header`. Gives the calls of
  * each connection in the order in which they were sent.
  */
 export function timeCalls(

@@ -7,7 +7,7 @@ import { packageNames } from '@corral/kit';
 
 const ownRepository = join(import.meta.dirname, '../..');
 
-/** Builds `commit` in `folder`; it gets the packages that it names. */
+/** Builds `commit` in `dir`; it gets the packages that it names. */
 export function buildCommit(commit: string, folder: string, repository = ownRepository): void {
   mkdirSync(folder, { recursive: true });
   const archive = execFileSync('git', ['archive', commit], {

@@ -134,7 +134,7 @@ export class Trio implements AsyncDisposable {
     return { name, client: `http://${host}:2379`, peer: `http://${host}:2380`, child: undefined };
   }
 
-  /** `more` replaces flags that all have. */
+  /** `extraFlags` replaces flags that all have. */
   begin(member: Member, more: readonly string[] = []): void {
     const { folder, flags = [], side, api, failover } = this.#options;
     const { name, client, peer } = member;

@@ -51,7 +51,7 @@ export function useImages<Target extends ImageTarget>(
   return (target) => references.get(target) ?? `${target} was not built`;
 }
 
-/** The files and links of an image by absolute path, with the text of those that `isRead` selects. */
+/** The files and links of an image by absolute path, with the text of those that `shouldRead` selects. */
 export async function filesOf(
   { docker }: Engine,
   image: string,

@@ -29,7 +29,7 @@ export async function serve(program: string, words: readonly string[], url: stri
   );
 }
 
-/** A member alone, with its data in `folder`; its URL. */
+/** A member alone, with its data in `dataDir`; its URL. */
 export async function member(folder: string, ...more: string[]): Promise<string> {
   const [client, peer] = await freePorts(2);
   const url = `http://127.0.0.1:${client}`;

@@ -7,7 +7,7 @@ import { packageNames } from '@corral/kit';
 /** By command, such as "corral check run": its flags. */
 export type Programs = Readonly<Record<string, readonly string[]>>;
 
-/** Of the built programs below `root`. `known` are asked for, too, where no help names them. */
+/** Of the built programs below `root`. `releasedCommands` are asked for, too, where no help names them. */
 export async function listPrograms(root: string, known: readonly string[] = []): Promise<Programs> {
   const bins = packageNames(root).flatMap((folder) => {
     const place = join(root, 'packages', folder);

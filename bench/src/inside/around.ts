@@ -7,7 +7,7 @@ export async function load<Module>(file: string): Promise<Module> {
   return (await import(pathToFileURL(join(packagesFolder, file)).href)) as Module;
 }
 
-/** Puts `instead` in the place of a method, which it calls by `run`. */
+/** Puts `wrapper` in the place of a method, which it calls by `run`. */
 export async function around<Result>(
   file: string,
   name: `${string}.${string}`,

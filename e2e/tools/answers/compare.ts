@@ -13,7 +13,7 @@ import type { Server } from './servers.js';
 export type Played = Line & {
   readonly real: string;
   readonly ours: string;
-  /** `real` without the CORS header, where our server is one that sends none. */
+  /** `reference` without the CORS header, where our server is one that sends none. */
   readonly expected: string;
   /** Why the two may differ. */
   readonly known: Known | undefined;
@@ -41,7 +41,7 @@ export type Programs = {
 /** 3.4 has another JSON gateway, asks for fewer rights, and some of the requests end it. */
 export const isComparable = (version: string): boolean => /^3\.([5-9]|\d\d)\./.test(version);
 
-/** `folder` is that of this file's source. */
+/** `toolDir` is that of this file's source. */
 export async function playAll(folder: string, programs: Programs): Promise<readonly Played[]> {
   const known = readKnown(folder, programs);
   const files = readdirSync(join(folder, 'requests')).sort();

@@ -6,7 +6,7 @@ import type { ClientDuplexStream, ServiceError, StatusObject } from '@grpc/grpc-
 import { rpcs } from '@corral/etcd3';
 import { systemClock } from '@corral/kit';
 
-/** `what` in the words of etcd; times are those of the system's clock. */
+/** `result` in the words of etcd; times are those of the system's clock. */
 export type Answer = {
   readonly what: string;
   readonly from: number;
@@ -102,7 +102,7 @@ export async function grantLease(url: string, seconds: number, key: string): Pro
   return id;
 }
 
-/** False also where nobody answers. Without `isFresh` the member looks at its own data, which needs no leader. */
+/** False also where nobody answers. Without `isLinearizable` the member looks at its own data, which needs no leader. */
 export async function holdsKey(url: string, key: string, isFresh = false): Promise<boolean> {
   const { path, request, response } = rpcs.range;
   const client = connect(url);
@@ -135,7 +135,7 @@ type StreamOptions = {
   readonly signal: AbortSignal;
 };
 
-/** `ok` when a message was `enough`, `silent` when `signal` aborts before the stream has ended. */
+/** `ok` when a message was `isDone`, `silent` when `signal` aborts before the stream has ended. */
 export function inStream(
   url: string,
   { path, first, metadata, signal }: StreamOptions,

@@ -58,7 +58,7 @@ export function missingFor(folder: string): string | undefined {
 export type Trial = {
   /** The failures that break it. */
   readonly found: readonly string[];
-  /** The fault kinds of `found`. */
+  /** The fault kinds of `findingIds`. */
   readonly foundKinds: readonly string[];
   /** How many it survives. */
   readonly survived: number;

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { inProcess, newHome } from './run.js';
 import type { Ran } from './run.js';
 
-/** Ctrl-C comes as soon as it says that it checks, and `meanwhile` is done. */
+/** Ctrl-C comes as soon as it says that it checks, and `whileServing` is done. */
 async function serve(
   words: readonly string[],
   { PATH = '/nowhere', meanwhile = () => Promise.resolve() } = {},

@@ -1,4 +1,4 @@
-// The names that programs may use.
+// The public API of this package.
 export { Cluster } from './client/cluster.js';
 export { letGo, programError, runHere, runOnMachine } from './nodes/access/run-here.js';
 export { chooseRuntime } from './nodes/choose.js';

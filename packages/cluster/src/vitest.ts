@@ -1,5 +1,5 @@
-// For tests with vitest: a cluster of its own for each test that asks for one, and what its clients were
-// told as something to expect of. (packages/trials/src/check/vitest.ts)
+// vitest fixtures that give each test its own cluster, and matchers that check the history of its
+// clients. The matchers are defined in packages/trials/src/check/vitest.ts.
 import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,27 +11,29 @@ import { architectures } from './model/plan/presets.js';
 import type { ClusterSpec } from './model/plan/cluster-plan.js';
 
 /**
- * Three central nodes, or as many as the preset has, no workers, as processes, or as CORRAL_RUNTIME says.
+ * The cluster that a test gets. By default it has no workers, and three central nodes or as many as
+ * the preset has. Its nodes are processes, unless the preset or CORRAL_RUNTIME selects Docker.
  */
 export type TestSpec = Partial<Omit<ClusterSpec, 'name'>>;
 
 const usual: TestSpec = {};
-/** Each test boots a cluster, and a warning about its settings is printed once. */
+/** Every test boots a cluster with the same warnings, so each warning is printed only once. */
 const warned = new Set<string>();
-/** Where clusters of tests live, of all test runs of this user. */
+/** The CORRAL_HOME of test clusters. All test runs of the current user share it. */
 export const testHome = join(tmpdir(), `corral-tests-${currentUserId()}`);
 
 /**
- * vitest's own, with `cluster`, made when a test asks for it and gone afterwards. `spec` says what it
- * is: `test.override('spec', { central: 5 })`. `seed` is for workloads, and repeats with CORRAL_SEED.
+ * vitest's `test` with a `cluster` fixture, which is booted when a test uses it and removed
+ * afterwards. Configure it through the `spec` fixture: `test.override('spec', { central: 5 })`. The
+ * `seed` fixture seeds workloads; set CORRAL_SEED to repeat a run.
  */
 export const test = base
   .extend('spec', usual)
   .extend('cluster', async ({ spec }, { onCleanup }) => boot(spec, onCleanup));
 
 /**
- * The same with one cluster for all tests of a file, each of which gets it as it was after its boot. They must
- * run one after another.
+ * Like `test`, but all tests of a file share one cluster, which is reset before each test. The
+ * tests must not run concurrently.
  */
 export const sharedTest = base
   .extend('spec', { scope: 'file' }, usual)

@@ -1,4 +1,5 @@
-// A request of a program at whose arrival the leader dies: the member that it talks to, whoever led before.
+// Tests the `leader-killed` fault. The member that receives the matching request is made the leader
+// and then killed.
 import { expect } from 'vitest';
 import { test } from '../src/vitest.js';
 
@@ -21,7 +22,7 @@ test('the leader dies at a request to any member, and is back after a reset', as
   const { nodes: left } = await cluster.status();
   await cluster.reset();
 
-  // It led before it died.
+  // The term advanced at least twice, because the follower became the leader before it was killed.
   expect(next.raft?.term).toBeGreaterThan((nodes[follower]?.raft?.term ?? 0) + 1);
   expect(isTaken).toBe(true);
   expect(left[follower]?.state).toBe('killed');

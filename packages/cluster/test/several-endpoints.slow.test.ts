@@ -1,5 +1,5 @@
-// Programs that know several members: their requests have the same names and counts whichever member they ask, and
-// the failure hits the request that is meant.
+// Tests the fault proxy with applications that use several endpoints. A request must have the same
+// name and count whichever member receives it, so that a fault hits the intended request.
 import { Etcd3 } from 'etcd3';
 import type { IOptions } from 'etcd3';
 import { systemClock } from '@corral/kit';
@@ -16,7 +16,7 @@ async function withEtcd3(options: IOptions, use: (etcd: Etcd3) => Promise<void>)
   await use(etcd).finally(() => etcd.close());
 }
 
-/** Asks again where a request failed, as all of these programs do. */
+/** Retries `request` until it succeeds. */
 async function patiently<T>(request: () => PromiseLike<T>): Promise<T> {
   for (;;) {
     try {

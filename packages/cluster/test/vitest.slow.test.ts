@@ -1,4 +1,4 @@
-// What tests with vitest get: a cluster, and nothing of it afterwards.
+// Tests the vitest fixtures, which provide a cluster and clean it up afterwards.
 import { spawnSync } from 'node:child_process';
 import { beforeAll, describe } from 'vitest';
 import { Cluster } from '../src/client/cluster.js';

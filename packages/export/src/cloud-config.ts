@@ -15,7 +15,7 @@ const dataFolder = '/var/lib/etcd2';
 /** One file for all nodes that have the same one. */
 type Group = { readonly file: string; readonly nodes: readonly [ExportedNode, ...ExportedNode[]] };
 
-/** A file without its heading. `finding` tells people how its machines find each other. */
+/** A file without its heading. `discoveryUsage` tells people how its machines find each other. */
 type Body = {
   readonly text: string;
   readonly finding: readonly string[];

@@ -12,7 +12,7 @@ export function dataMount(node: ExportedNode, folder: string | undefined): strin
   return `      - { type: bind, source: ${value(folder)}, ${target} }\n`;
 }
 
-/** Before the first start. `command`: that of Docker Compose for this file. */
+/** Before the first start. `composeCommand`: that of Docker Compose for this file. */
 export function dataUsage(cluster: ExportedCluster, command: string): readonly string[] {
   const { data } = cluster;
   if (data === undefined) return [];

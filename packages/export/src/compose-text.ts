@@ -36,7 +36,7 @@ export function volumes(cluster: ExportedCluster): string {
     .join('');
 }
 
-/** `also`: what clients call the machines. */
+/** `clientHostNames`: what clients call the machines. */
 export function tlsUsage(cluster: ExportedCluster, also: string): readonly string[] {
   const files = [...tlsNames(cluster).values()];
   if (files.length === 0) return [];
@@ -61,7 +61,7 @@ export function sharedBlocks(cluster: ExportedCluster): string {
     .join('');
 }
 
-/** `command` and `environment` of a service; `more` are settings that no other node has. */
+/** `command` and `environment` of a service; `extraSettings` are settings that no other node has. */
 export function storeLines(
   cluster: ExportedCluster,
   node: ExportedNode,

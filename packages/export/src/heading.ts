@@ -3,7 +3,7 @@ import type { ExportedCluster, Omission } from './exported-cluster.js';
 import { membersOf, proxiesOf } from './store-settings.js';
 import { comment } from './yaml-text.js';
 
-/** `engine` is a name for people; `lines` say how to use the file. Ends with a line of its own. */
+/** `targetName` is a name for people; `usageLines` say how to use the file. Ends with a line of its own. */
 export function heading(
   cluster: ExportedCluster,
   engine: string,

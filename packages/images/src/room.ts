@@ -25,7 +25,7 @@ export async function checkRoom(
   requireRoom(folder, await freeBytes(folder), imageBytes + (makesRoot ? rootBytes : 0));
 }
 
-/** E_DISK_LOW where what was `said` tells of a full disk, else E_IMAGE_BUILD as it is given. */
+/** E_DISK_LOW where what was `output` tells of a full disk, else E_IMAGE_BUILD as it is given. */
 export function buildError(
   message: string,
   said: string,

@@ -28,7 +28,7 @@ export type RunningTool = { readonly stdout: Readable; readonly ended: Promise<T
 const logLinesMax = 20;
 const killAfterMs = 5_000;
 
-/** Never rejects; with `takeStdout` the caller reads stdout, else it is part of the log. */
+/** Never rejects; with `exposeStdout` the caller reads stdout, else it is part of the log. */
 export function startTool(
   request: ToolRequest,
   options: { readonly takeStdout: boolean } = { takeStdout: false },

@@ -1,7 +1,7 @@
 // What a test expects to be thrown.
 import { ClusterError } from '@corral/kit';
 
-/** The ClusterError of `work`; anything else fails the test. */
+/** The ClusterError of `action`; anything else fails the test. */
 export async function clusterErrorOf(work: () => unknown): Promise<ClusterError> {
   try {
     await work();

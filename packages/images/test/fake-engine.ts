@@ -44,7 +44,7 @@ export class FakeEngine implements AsyncDisposable {
     };
   }
 
-  /** `answers` by METHOD and PATH, or with ?path=; what is not there is answered with 404. */
+  /** `responses` by METHOD and PATH, or with ?path=; what is not there is answered with 404. */
   static async start(answers: Readonly<Record<string, Answer>>): Promise<FakeEngine> {
     const server = createServer();
     // Connections end when the asking side is done with them.

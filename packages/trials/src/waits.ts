@@ -20,7 +20,7 @@ export class Waits<View extends ClusterView> {
   readonly #api: () => ApiName;
   readonly #couldBeQuicker: () => boolean;
 
-  /** `api` is the one that the cluster's store is made for; `couldBeQuicker` is for short limits. (store/short-limits.ts) */
+  /** `api` is the one that the cluster's store is made for; `canShortenLimits` is for short limits. (store/short-limits.ts) */
   constructor(
     look: () => Promise<View>,
     api: () => ApiName = () => 'v2',

@@ -27,7 +27,7 @@ function workOn(url: string, name: (typeof workloadNames)[number]): Workload {
   return new Workload({ ...workloads[name], clients: 3, seed: 1 }, { stores, api: 'v3' });
 }
 
-/** Clients at work on a stand-in, which lies from the beginning where `lie` says so. */
+/** Clients at work on a stand-in, which lies from the beginning where `misbehavior` says so. */
 async function begin(name: (typeof workloadNames)[number], lie: Partial<FakeGateway> = {}) {
   const store = Object.assign(await FakeGateway.start(), lie);
   const load = workOn(store.url, name);

@@ -15,8 +15,8 @@ const kinds = [
 ] as const;
 
 /**
- * Files by their names: `test` for each service, which has a port of its own, with the outage of docs/test-library.md for
- * one of them; and that page's own test, `load`.
+ * Files by their names: `originalTest` for each service, which has a port of its own, with the outage of docs/test-library.md for
+ * one of them; and that page's own test, `workloadTest`.
  */
 export function ownPrograms(page: string, service: string, test: string) {
   const blocks = blocksOf(page);

@@ -24,7 +24,7 @@ const variables = [
 ];
 
 /**
- * For the unit of the store, so that `setClock` has an effect on it. A store that runs on the machine itself gets
+ * For the unit of the store, so that `shiftWallClock` has an effect on it. A store that runs on the machine itself gets
  * no LD_PRELOAD from its unit: another program has to start it, inside the node.
  */
 export const clockService: readonly string[] = [

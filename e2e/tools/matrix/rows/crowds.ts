@@ -171,7 +171,7 @@ function putLarge(target: URL): Promise<number> {
   });
 }
 
-/** `wanted`, or what the limit of open files leaves (`ulimit -n`), which the row then tells. */
+/** `requested`, or what the limit of open files leaves (`ulimit -n`), which the row then tells. */
 function socketsFor(stage: Stage, wanted: number): number {
   const limits = readFileSync('/proc/self/limits', 'utf8');
   const [, soft = '1024'] = /^Max open files\s+(\d+)/m.exec(limits) ?? [];

@@ -124,7 +124,7 @@ export const damage: readonly Row[] = [
 ];
 
 /**
- * Damages a killed follower. It must not take part again, and say why in words that match `says`; the
+ * Damages a killed follower. It must not take part again, and say why in words that match `expectedError`; the
  * others go on, and a new member takes its place.
  */
 async function damaged(

@@ -19,7 +19,7 @@ const figures = [
  * growth.
  */
 export function followTrend(stage: Stage): () => Promise<void> {
-  /** In the order of `figures`. */
+  /** In the order of `resources`. */
   const looks: (readonly number[])[] = [];
   const lookAt = async (node: string): Promise<void> => {
     const pid = await storePid(stage, node);

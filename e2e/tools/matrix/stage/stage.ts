@@ -1,5 +1,5 @@
 // Where a row plays: a cluster of its own, clients at work on it, who has led it, and what the row saw
-// there. What a row breaks by other means than the cluster's faults it undoes with `undo`.
+// there. What a row breaks by other means than the cluster's faults it undoes with `defer`.
 import type {
   ApiName,
   Cluster,

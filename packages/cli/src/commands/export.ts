@@ -101,7 +101,7 @@ async function exportDataAlone(flags: ExportFlags, context: Context): Promise<vo
 }
 
 /**
- * Writes the data, too. The file names their folder by the way there from its own, `beside`. Nobody knows where a
+ * Writes the data, too. The file names their folder by the way there from its own, `outDir`. Nobody knows where a
  * shell puts what goes to stdout: that names the absolute path.
  */
 async function withData(

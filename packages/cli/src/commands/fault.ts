@@ -258,7 +258,7 @@ async function strike(
 }
 
 /**
- * Breaks something and gives what the cluster has made of it, while it is broken; `ended` says so where the
+ * Breaks something and gives what the cluster has made of it, while it is broken; `healedNote` says so where the
  * fault was over before that.
  */
 async function injected(
@@ -327,7 +327,7 @@ export async function runFaultList(
   show(context, `${table([head, ...rows])}\n`);
 }
 
-/** `n1:n3`, by names or roles; `client` alone means its links to all nodes, and so does a node. */
+/** `n1:n3`, by names or roles; `clientEndpoint` alone means its links to all nodes, and so does a node. */
 async function readLinks(cluster: Cluster, text: string): Promise<readonly LinkName[]> {
   const [first = '', second, extra] = text.split(':');
   if (extra !== undefined || first === '' || second === '') {

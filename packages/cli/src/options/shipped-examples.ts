@@ -4,7 +4,7 @@ import { dirname, join, resolve } from 'node:path';
 import { ClusterError, shellQuote } from '@corral/kit';
 import { packageFolder } from '../context/version.js';
 
-/** Throws ClusterError E_CLOUD_CONFIG, with the cure, for an example that is not in `folder` yet. */
+/** Throws ClusterError E_CLOUD_CONFIG, with the cure, for an example that is not in `cwd` yet. */
 export function offerExample(file: string, folder = '.'): void {
   const isMissing = file.startsWith('examples/') && !existsSync(resolve(folder, file));
   // A shell hands on a pattern that matches nothing.

@@ -19,8 +19,8 @@ export function table(rows: readonly (readonly string[])[], width = Infinity): s
 }
 
 /**
- * The rows without as many of the columns in `spare`, by their heads and the first ones first, as it
- * takes to fit into `width`. Of the last column `lastMin` characters are enough: the rest may be cut.
+ * The rows without as many of the columns in `optional`, by their heads and the first ones first, as it
+ * takes to fit into `width`. Of the last column `lastColumnMin` characters are enough: the rest may be cut.
  */
 export function spared(
   rows: readonly (readonly string[])[],

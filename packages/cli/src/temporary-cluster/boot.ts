@@ -77,7 +77,7 @@ export function requireProgram([file = '']: readonly string[], { environment }: 
   throw new ClusterError('E_PROGRAM_MISSING', `command not found: ${file}`);
 }
 
-/** `what` is the command of corral, and begins the cluster's name. Its keeper serves `ports`. */
+/** `commandName` is the command of corral, and begins the cluster's name. Its keeper serves `ports`. */
 export async function bootTemporaryCluster(
   what: 'run' | 'try',
   flags: BootFlags,

@@ -9,7 +9,7 @@ import type { Environment } from '../context/proxies.js';
 
 const flags = ['endpoints', 'cacert', 'cert', 'key'];
 
-/** A PATH with that script first, in `folder`; nothing where the PATH has no etcdctl. */
+/** A PATH with that script first, in `dir`; nothing where the PATH has no etcdctl. */
 export function withEtcdctlInFront(given: Environment, folder: string): { PATH?: string } {
   const real = findTool('etcdctl', given, []);
   if (real === undefined) return {};

@@ -18,7 +18,7 @@ export class RecordedOutput {
   readonly #linesMax: number;
   #lines: Said[] = [];
 
-  /** Without `ends` it is only kept. `keepsOfStdout` sees each line of stdout as it comes. */
+  /** Without `stdio` it is only kept. `stdoutFilter` sees each line of stdout as it comes. */
   constructor(ends?: Ends, linesMax = 40, keepsOfStdout = everything) {
     this.#linesMax = linesMax;
     const [stdout, stderr] = [

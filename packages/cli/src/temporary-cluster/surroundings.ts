@@ -8,7 +8,7 @@ export type Reach = 'reached' | 'unreached' | 'own-etcd';
 export interface Surroundings extends Additions {
   /** Absent where the command needs no address of the cluster. */
   readonly reach?: () => Promise<Reach>;
-  /** In place of `reach` where no fault can block a connection: the error for a command that has sent no request. */
+  /** In place of `checkUsage` where no fault can block a connection: the error for a command that has sent no request. */
   readonly bypassed?: () => ClusterError | undefined;
   /** Before the next run: all is as after the start. */
   reset(): Promise<unknown>;

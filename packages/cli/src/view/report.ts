@@ -14,7 +14,7 @@ import type { CommonOptions } from '../options/forms.js';
 /** Election time-outs are 1 to 2 s; a leader that is cut off steps down after as long. */
 export const settleMs = 5_000;
 
-/** Names the leader after the loss of `lost`, and since when; it may be `lost`, which came back. */
+/** Names the leader after the loss of `lostNode`, and since when; it may be `lostNode`, which came back. */
 export function succession(status: ClusterStatus, begun: number, lost: string | undefined): string {
   const leader = status.nodes.find((node) => node.name === status.leader);
   if (leader === undefined) return ' · no leader observed';

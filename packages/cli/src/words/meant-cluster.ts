@@ -13,7 +13,7 @@ const ofNodes: Readonly<Record<string, 'inspect' | 'rm' | 'start' | 'stop'>> = {
   down: 'rm',
 };
 
-/** The command that was `given`, as it was probably meant, comes first. */
+/** The command that was `args`, as it was probably meant, comes first. */
 export function withMeantCluster(
   error: ClusterError,
   command: string,

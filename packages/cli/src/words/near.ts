@@ -34,7 +34,7 @@ export function didYouMean(word: string, known: readonly string[]): string | und
 
 /**
  * For what commander says of an unknown command or option: the same with what does it here, or is near to
- * it. A command that lacks its noun is given whole, with the `words` behind it: `fault kill leader`.
+ * it. A command that lacks its noun is given whole, with the `args` behind it: `fault kill leader`.
  */
 export async function withSuggestion(
   complaint: string,

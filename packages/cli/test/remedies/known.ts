@@ -1,7 +1,7 @@
 // What a case is: an error or a hint in a state in which it recommends a command, and the command is tried.
 import type { CommandTemplate } from '@corral/kit';
 
-/** `Tried` are the commands of a list of cases, which the compiler compares with the table of remedies. */
+/** `Tested` are the commands of a list of cases, which the compiler compares with the table of remedies. */
 export type Case<Tried extends CommandTemplate = CommandTemplate> = {
   /** The command that is recommended, as the table has it: `corral node start *`. */
   readonly advice: Tried;

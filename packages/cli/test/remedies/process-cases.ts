@@ -38,7 +38,7 @@ export function bootLines(folder: string): readonly string[] {
   return ['corral up one --workers 1', boot];
 }
 
-/** Files go to `folder`. */
+/** Files go to `dir`. */
 export function processCases(folder: string, repository: string) {
   const file = fileOf(folder);
   const given = `--cloud-config central=${file}`;

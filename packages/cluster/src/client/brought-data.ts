@@ -1,5 +1,6 @@
-// Data that somebody brings for a new cluster (`--from`): read before anything is made, so that a mistake costs
-// nothing, then copied into the folder of the cluster, where all of its members find the same.
+// Imports existing etcd data into a new cluster (`--from`). The data is read before anything is
+// created, so invalid input leaves nothing behind. It is then copied into the cluster's directory,
+// so that all members start from the same copy.
 import { chmodSync, cpSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ClusterError, errorMessage, silentLogger, systemClock } from '@corral/kit';
@@ -13,7 +14,7 @@ import { peerUrlOf } from '../model/store-settings/etcd-plan.js';
 import { storeVariables } from '../model/store-settings/store-settings.js';
 import { describeData, initialDataName, withInitialData } from '../model/plan/initial-data.js';
 
-/** By the reason; the message itself says what was found where. */
+/** The remedies for each import error. The error's own message already says what was found, and where. */
 const remedies: Readonly<Record<EtcdDataErrorCode, readonly Remedy[]>> = {
   E_ETCD_MISSING: ["use a snapshot (etcdctl snapshot save FILE), or etcd's --data-dir directory"],
   E_ETCD_ACCESS: ['make a copy that your user can read, and use the copy'],
@@ -36,7 +37,10 @@ export class Brought {
     this.#data = data;
   }
 
-  /** Throws ClusterError E_CONFIG, with what is wrong and what helps. */
+  /**
+   * Reads the data at `from`, or returns undefined if the spec has none. Throws ClusterError
+   * E_CONFIG, with remedies, if the data cannot be imported.
+   */
   static async read(
     { from, store }: Pick<ClusterSpec, 'from' | 'store'>,
     onProgress: (progress: Progress) => void = () => undefined,
@@ -69,21 +73,25 @@ export class Brought {
     return new Brought(resolve(from), { ...data, facts: kept });
   }
 
-  /** The plan of a cluster that begins with them in the folder of `state`. Throws ClusterError E_CONFIG. */
+  /**
+   * Returns a plan whose cluster starts from the copy of this data in the directory of `state`.
+   * Throws ClusterError E_CONFIG.
+   */
   plan(plan: ClusterPlan, state: ClusterState): ClusterPlan {
     const data = { path: this.#path, ...this.#data.facts };
     if (plan.etcd !== undefined) requireOneFolder(plan);
     return withInitialData(plan, data, join(state.folder, initialDataName));
   }
 
-  /** Throws ClusterError E_FAILED. */
+  /** Copies the data into the cluster's directory. Throws ClusterError E_FAILED. */
   async copyTo(state: ClusterState): Promise<void> {
     const folder = join(state.folder, initialDataName);
     const plan = state.readPlan();
     try {
       if (plan.etcd === undefined) await this.#data.writeTo(folder);
       else await this.#writeForEtcds(folder, plan);
-      // The store of a container is another user; nobody else gets past the folder of the clusters.
+      // In a container, the member runs as another user and must be able to read the copy. Other
+      // users of the host still cannot enter the `clusters` directory.
       for (const path of [folder, ...below(folder)]) chmodSync(path, 0o755);
       layFolders(state);
     } catch (error) {
@@ -92,7 +100,7 @@ export class Brought {
     }
   }
 
-  /** A folder for each member. */
+  /** Writes one data directory for each member of a real etcd cluster. */
   async #writeForEtcds(folder: string, { nodes, token }: ClusterPlan): Promise<void> {
     const central = nodes.filter(({ role }) => role === 'central');
     const members = central.map((node) => ({ name: node.name, peerUrls: [peerUrlOf(node)] }));
@@ -102,7 +110,10 @@ export class Brought {
   }
 }
 
-/** Gives real etcds that are processes their folders before they start for the first time. */
+/**
+ * Copies the imported data into each member's data directory before its first start. Does nothing
+ * unless the members are real etcd servers that run as processes.
+ */
 export function layFolders(state: ClusterState): void {
   const { etcd, runtime, data, nodes } = state.readPlan();
   if (data === undefined || etcd === undefined || runtime === 'docker') return;
@@ -112,7 +123,10 @@ export function layFolders(state: ClusterState): void {
   }
 }
 
-/** One that joined later would look for members that have begun anew. Throws ClusterError E_CONFIG. */
+/**
+ * Throws ClusterError E_CONFIG if members were added or removed after the first boot. A member that
+ * joined later would try to join the old cluster, while the others bootstrap a new one.
+ */
 export function requireFirstMembers(plan: ClusterPlan): void {
   const { name, size, nodes } = plan;
   const central = nodes.filter(({ role }) => role === 'central');

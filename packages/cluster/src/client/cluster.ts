@@ -1,5 +1,5 @@
-// The library's face: one object per cluster. It keeps no truth of its own; every question goes to
-// the keeper that holds the cluster, so a crashed tool loses nothing.
+// The library's main class, with one instance for each cluster. It holds no cluster state itself
+// and sends every query to the cluster's daemon, so nothing is lost if the calling process crashes.
 import { mkdirSync } from 'node:fs';
 import { EtcdClient } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
@@ -61,25 +61,28 @@ import { couldBeQuicker } from '../model/store-settings/failover-setting.js';
 import { upCommand } from '../model/make-plan/up-command.js';
 import type { Progress, UpOptions } from '../model/make-plan/up-options.js';
 
-// An old Node cannot run a keeper, and takes one that runs for gone.
+// An outdated Node version cannot run a daemon, and would mistake a running daemon for a stopped one.
 const lack = checkNodeVersion();
 if (lack !== undefined) throw new ClusterError('E_UNSUPPORTED_SYSTEM', lack);
 
 export class Cluster extends FaultShorthands {
   readonly name: string;
-  /** The events since this object is there, as of its last deed or the end of a workload. */
+  /**
+   * The cluster's events since this object was created. It is updated after each action of this
+   * object, and when a workload ends.
+   */
   readonly timeline = new Timeline();
   readonly #past: PastReader;
-  /** Resolve on proof only. */
+  /** Waits for conditions. Each wait resolves only after its condition has actually been observed. */
   readonly waitFor = new Waits<ClusterStatus>(
     () => this.status({ units: false }),
     () => adapterOf(this.plan).api,
     () => couldBeQuicker(this.plan),
   );
-  /** Those that may be at work. */
+  /** The workloads that may still be running. */
   #workloads: readonly Workload[] = [];
   readonly #witnessed = new Witnessed((url) => killAsLeader(this, url));
-  /** Lets requests of programs fail that use `endpoints`, as the HTTP API does. */
+  /** Injects request faults into applications that connect through `endpoints`, as the HTTP API does. */
   readonly requests: NextRequests;
   readonly #state: ClusterState;
   readonly #keeper: KeeperLink;
@@ -93,7 +96,7 @@ export class Cluster extends FaultShorthands {
     this.requests = new NextRequests(this.#keeper);
   }
 
-  /** Boots a new cluster; resolves when a write was proven. Throws ClusterError. */
+  /** Boots a new cluster, and resolves after a test write has succeeded. Throws ClusterError. */
   static async up(options: UpOptions): Promise<Cluster> {
     const { home, spec, signal, pull, onProgress = () => undefined } = options;
     checkHome(home);
@@ -121,7 +124,9 @@ export class Cluster extends FaultShorthands {
     try {
       await cluster.#keeper.boot(onProgress, signal, options.keepOnFailure === true);
     } catch (error) {
-      // It ends with its boot: the next `up` of that name would take it for its own. The first cause counts.
+      // The daemon exits after a failed boot. Wait for that, or the next `up` of the same name
+      // would mistake it for its own daemon. The boot error takes precedence over an error from
+      // waiting.
       await cluster.#keeper.gone().catch(() => undefined);
       throw options.keepOnFailure === true
         ? error
@@ -131,8 +136,9 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Makes it so: boots what is not there, starts what is stopped, with the cloud-configs of `spec`, and
-   * leaves alone what runs. Throws ClusterError E_CLUSTER_EXISTS when what is there differs otherwise.
+   * Boots the cluster if it does not exist, starts it with the cloud-configs of `spec` if it is
+   * stopped, and leaves it alone if it is running. Throws ClusterError E_CLUSTER_EXISTS if the
+   * existing cluster differs from `spec` in any other way.
    */
   static async ensure(
     options: UpOptions,
@@ -144,7 +150,7 @@ export class Cluster extends FaultShorthands {
       try {
         return { cluster: await Cluster.up(options), was: 'absent' };
       } catch (error) {
-        // Another command may have made it meanwhile.
+        // Another command may have created the cluster in the meantime.
         if (!hasErrorCode(error, 'E_CLUSTER_EXISTS') || !isThere()) throw error;
       }
     }
@@ -160,7 +166,10 @@ export class Cluster extends FaultShorthands {
     return { cluster, was: running ? 'running' : 'stopped' };
   }
 
-  /** Refuses what `up` would refuse, gives what `up` would warn of, and makes nothing. Throws ClusterError. */
+  /**
+   * Validates `spec` as `up` would and returns the same warnings, without creating a cluster.
+   * Throws ClusterError.
+   */
   static async check(
     home: string,
     spec: ClusterSpec,
@@ -173,7 +182,10 @@ export class Cluster extends FaultShorthands {
     return checkPlan(provider, home, spec).finally(() => provider.release?.());
   }
 
-  /** Skips the ports that this cluster may hold itself. Throws ClusterError. */
+  /**
+   * Checks that the ports in `spec` are free, except for those that this cluster already holds.
+   * Throws ClusterError.
+   */
   async #checkPorts(spec: ClusterSpec): Promise<void> {
     if (spec.ports === undefined) return;
     checkSpec(spec);
@@ -181,17 +193,20 @@ export class Cluster extends FaultShorthands {
     await requireLocalPorts(spec.ports.filter((port) => !own.includes(port)));
   }
 
-  /** Throws ClusterError E_CLUSTER_EXISTS when this is not what `spec` asks for, nor a start makes it so. */
+  /**
+   * Throws ClusterError E_CLUSTER_EXISTS if the cluster differs from `spec` in a way that starting
+   * it would not resolve.
+   */
   async checkSame(spec: ClusterSpec): Promise<void> {
     checkSpec(spec);
     const running = await this.isRunning();
     if (differences(spec, this.plan, running).length === 0) return;
-    // A mistake in a file comes first: with it nothing else helps.
+    // Report an invalid cloud-config first, because no other remedy helps until it is fixed.
     withCloudConfigs(this.plan, spec);
     throw existsError(spec, this.plan, running);
   }
 
-  /** A cluster that is there. Throws ClusterError E_UNKNOWN_CLUSTER. */
+  /** Returns an existing cluster. Throws ClusterError E_UNKNOWN_CLUSTER. */
   static attach(home: string, name: string): Cluster {
     const cluster = new Cluster(home, name);
     if (cluster.#state.exists) return cluster;
@@ -210,19 +225,28 @@ export class Cluster extends FaultShorthands {
     return this.#state.folder;
   }
 
-  /** Where its page is, while it runs; undefined before its first start with a page. */
+  /**
+   * The URL of the dashboard, which is served while the cluster runs. Undefined if the cluster has
+   * never been started with a dashboard.
+   */
   get pageUrl(): string | undefined {
     const address = readPageAddress(this.folder);
     return address === undefined ? undefined : pageUrl(address);
   }
 
-  /** A file that leads a browser to its page, for commands whose words other users can read. */
+  /**
+   * Writes an HTML file that redirects to the dashboard, and returns its path. Pass it to a browser
+   * instead of the URL, because other users can read command lines and would see the token.
+   */
   pageFile(): string | undefined {
     const address = readPageAddress(this.folder);
     return address === undefined ? undefined : writePageFile(this.folder, address);
   }
 
-  /** Brings a stopped cluster back: same nodes, ids, addresses and data; aborted, it is stopped again. */
+  /**
+   * Starts a stopped cluster with the same nodes, IDs, addresses and data. If `signal` aborts, the
+   * cluster is stopped again.
+   */
   async start(
     onProgress: (progress: Progress) => void = () => undefined,
     signal?: AbortSignal,
@@ -230,7 +254,7 @@ export class Cluster extends FaultShorthands {
     if (await this.#keeper.holds()) {
       signal?.throwIfAborted();
       try {
-        // At once when it is up; a boot that goes on is waited for.
+        // Returns at once if the cluster is up, and waits if a boot is in progress.
         await this.#keeper.boot(onProgress, signal, true);
         return;
       } catch (error) {
@@ -246,8 +270,8 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Ends all processes, each unit in the time that it has; everything on disk stays. Is told what takes long, and
-   * what had to be killed.
+   * Stops all processes gracefully, giving each unit its stop timeout, and keeps all data on disk.
+   * `onProgress` is told which units are slow to stop and which had to be killed.
    */
   async stop(onProgress?: (progress: Progress) => void): Promise<void> {
     const words = { remove: false, orderly: true };
@@ -255,11 +279,14 @@ export class Cluster extends FaultShorthands {
     if (asked !== undefined) await this.#keeper.gone();
   }
 
-  /** Ends all processes and removes everything, clients at work too. Works without a keeper too. */
+  /**
+   * Stops all processes and running workloads, and deletes the cluster with its data. Works even if
+   * the daemon is not running.
+   */
   async down(): Promise<void> {
     checkRemovable(this.folder);
     const halted = Promise.all(this.#workloads.map((load) => load.halt()));
-    // A keeper that ends at this very moment may leave something: it is swept up here.
+    // A daemon that is exiting at this moment may leave something behind, which `sweep` removes.
     await this.#keeper.undo();
     await this.#provider.sweep(this.#state, { remove: true });
     this.#state.remove();
@@ -271,12 +298,15 @@ export class Cluster extends FaultShorthands {
     return this.down();
   }
 
-  /** True while its keeper runs, or its nodes do without one. */
+  /** Whether the daemon is running, or the nodes are running without one. */
   async isRunning(): Promise<boolean> {
     return (await this.#keeper.isThere()) || this.#provider.outlives(this.#state);
   }
 
-  /** The present state; of a stopped cluster what the plan knows. Who asks often leaves `units` out. */
+  /**
+   * Returns the current status. For a stopped cluster, the status is derived from the plan. Pass
+   * `units: false` when polling frequently.
+   */
   async status(options: Partial<InspectOptions> = {}): Promise<ClusterStatus> {
     const status = await this.#keeper.callIfHeld('status', { ...options, caller: process.pid });
     if (status !== undefined) return status;
@@ -284,22 +314,25 @@ export class Cluster extends FaultShorthands {
     return { ...stoppedStatus(plan), ...storeFacts(plan) };
   }
 
-  /** How things stand whenever that changes, and what happens, each event with its number. */
+  /** Streams the cluster's status whenever it changes, and its events, each with an ID. */
   watch(options: WatchOptions = {}): AsyncIterable<ClusterNews> {
     return watchKeeper(this.#keeper, options);
   }
 
-  /** All events since the cluster started, or behind the event of that number. */
+  /** Returns all events since the cluster started, or only those after the event with the ID `after`. */
   events(after = 0): Promise<Past> {
     return this.#past.read(after);
   }
 
-  /** The node of a name, a unique beginning of one, or of a role. Throws E_UNKNOWN_NODE. */
+  /** Finds a node by its name, a unique prefix of its name, or its role. Throws ClusterError E_UNKNOWN_NODE. */
   async resolve(target: string, options?: Partial<InspectOptions>): Promise<NodeStatus> {
     return resolveTarget(await this.status(options), target);
   }
 
-  /** By the words for a node; `client` stays, where no node has that name. Throws E_UNKNOWN_NODE. */
+  /**
+   * Resolves one end of a link to a node name, as `resolve` does. The special name `client` is
+   * returned unchanged. Throws ClusterError E_UNKNOWN_NODE.
+   */
   async linkEnd(target: string): Promise<string> {
     return target === client ? target : this.nameOf(target);
   }
@@ -309,7 +342,7 @@ export class Cluster extends FaultShorthands {
     return isName ? target : (await this.resolve(target, { units: false })).name;
   }
 
-  /** Starts, stops, restarts or reboots a node; resolves when it is so. Tells as `stop` does. */
+  /** Starts, stops, restarts or reboots a node, and resolves when that is done. Reports progress as `stop` does. */
   async act(
     target: string,
     action: NodeAction,
@@ -322,11 +355,13 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Breaks something; resolves when it is broken. Nodes may be called by their roles, too. Undefined for a fault that
-   * is over at once. Throws ClusterError E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED.
+   * Injects a fault, and resolves when it has taken effect. Nodes may be specified by role. Returns
+   * undefined for a one-shot fault, which needs no healing. Throws ClusterError
+   * E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED.
    */
   async inject(spec: FaultSpec, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    // An older keeper would do nothing, and say that it is done. It cannot tell of events either, and says so.
+    // An older daemon would ignore this fault and report success. It does not support the `events`
+    // call either, so use that call to get an error.
     if (spec.kind === 'no-leader') await this.#keeper.call('events', {});
     const named = await this.#withNames(spec);
     const record = await this.#keeper.call('inject', { spec: named, forMs: options.forMs ?? 0 });
@@ -344,12 +379,12 @@ export class Cluster extends FaultShorthands {
     return { ...spec, links: await Promise.all(links) };
   }
 
-  /** Faults in force, oldest first. */
+  /** Returns the active faults, oldest first. */
   async faults(): Promise<readonly FaultRecord[]> {
     return (await this.#keeper.callIfHeld('faults', {})) ?? [];
   }
 
-  /** Undoes one fault, those that touch a node, or all; killed and paused nodes come back. */
+  /** Heals one fault, the faults of one node, or all faults. Killed nodes are restarted and paused nodes resume. */
   async heal(what: HealTarget = {}): Promise<ClusterStatus> {
     const { node } = what;
     const named = node === undefined ? what : { ...what, node: await this.linkEnd(node) };
@@ -359,10 +394,10 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Brings back the state after the boot: every node runs, no fault is in force, and the store holds nothing of
-   * its clients, or what it began with. Workloads of this object end, and so does what `failNext` waits for.
-   * Addresses stay, and so do nodes that were added. A store that wants a password needs `user`, `root:PASSWORD`,
-   * and has authentication off afterwards. Throws ClusterError.
+   * Restores the state that the cluster had after its boot: all nodes run, no fault is active, and
+   * the store is empty or contains its imported data. Stops this object's workloads and cancels
+   * pending `failNext` faults. Addresses and added nodes are kept. If authentication is enabled,
+   * pass `user` as `root:PASSWORD`; the reset disables authentication. Throws ClusterError.
    */
   async reset({ user }: { readonly user?: string | undefined } = {}): Promise<ClusterStatus> {
     await Promise.all(this.#workloads.map((load) => load.halt()));
@@ -378,7 +413,7 @@ export class Cluster extends FaultShorthands {
     return this.#keeper.call('reset', { user });
   }
 
-  /** Its members read again what they began with. */
+  /** Deletes the nodes' state and restarts them, so that the members load the imported data again. */
   async #beginAnew(): Promise<ClusterStatus> {
     requireFirstMembers(this.plan);
     await this.#keeper.callIfHeld('shutdown', { remove: false, orderly: false });
@@ -390,7 +425,10 @@ export class Cluster extends FaultShorthands {
     return this.status();
   }
 
-  /** What clients have left in the store; nothing where nobody answers. */
+  /**
+   * Summarizes the keys that clients have written to the store. The result is empty if there is no
+   * leader to query.
+   */
   async contents(): Promise<Contents> {
     const { nodes, leader } = await this.status({ units: false });
     const [url] = nodes.find(({ name }) => name === leader)?.clientUrls ?? [];
@@ -398,17 +436,19 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Waits until the nodes have agreed on what a fault, or its end, has left of them: a leader that
-   * is not `lost`, and every running central node following it with all that was committed by then; or
-   * that there can be none. Gives the status at that moment, or after `withinMs`.
+   * Waits until the cluster has converged after a fault was injected or healed. That is the case
+   * when a node other than `lost` is the leader, and every running central node follows it and has
+   * applied all entries that were committed by then. It is also the case when no leader can be
+   * elected. Returns the status at that moment, or after `withinMs`.
    */
   settle(options: { readonly lost?: string; readonly withinMs: number }): Promise<ClusterStatus> {
     return settled(() => this.status({ units: false }), options);
   }
 
   /**
-   * Adds a node and waits until it takes writes; aborted, it is taken back before this rejects. With authentication on,
-   * a central node needs `user`, here and in `removeNode`: `root:PASSWORD`.
+   * Adds a node and waits until it accepts writes. If `signal` aborts, the node is removed again
+   * before the promise rejects. If authentication is enabled, adding or removing a central node
+   * requires `user` as `root:PASSWORD`.
    */
   async addNode(
     role: Role,
@@ -427,17 +467,17 @@ export class Cluster extends FaultShorthands {
     }
   }
 
-  /** Puts code from a working tree into running nodes, one at a time: rollouts.ts. */
+  /** Rolls out code from a working tree to the running nodes, one node at a time. See `deployCode`. */
   dev(options: DevOptions): Promise<RollReport> {
     return putCode(this.#keeper, options);
   }
 
-  /** Boots all running nodes from another system, one at a time: rollouts.ts. */
+  /** Reboots the running nodes into a new system, one node at a time. See `runUpgrade`. */
   upgrade(options: UpgradeOptions = {}): Promise<UpgradeReport> {
     return runUpgrade(this.#state, this.#keeper, this.#provider, options);
   }
 
-  /** The plan of an `upgrade`, or how far one is. Changes nothing. */
+  /** Returns what `upgrade` would do, or the progress of a running upgrade. Changes nothing. */
   upgradePlan(options: UpgradeOptions = {}): Promise<UpgradePlan> {
     return askUpgradePlan(this.#state, this.#keeper, this.#provider, options);
   }
@@ -452,14 +492,18 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * URLs for your program: those of the central nodes, the leader's first, or those of the workers. Faults of
-   * `client` break its connections; those of `client()` and `etcd3()` go on.
+   * Returns the URLs for your application: those of the central nodes, with the leader first, or
+   * those of the workers. Link faults on `client` break connections to these URLs, but do not
+   * affect the clients from `client()` and `etcd3()`.
    */
   async endpoints(role: Role = 'central'): Promise<readonly string[]> {
     return endpointsOf(await this.status({ units: false }), role);
   }
 
-  /** As `endpoints`, for a program whose requests are to fail by `failNext`; until `down`. */
+  /**
+   * Like `endpoints`, but the URLs lead through a fault proxy, so that `failNext` can fail the
+   * application's requests. They are valid until `down`.
+   */
   witnessed(): Promise<readonly string[]> {
     return this.#witnessed.urls(async () => {
       const { nodes } = await this.status({ units: false });
@@ -468,25 +512,26 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * The next request of that name fails, or the `count`th from now on. Names are those of `corral try`; a star stands
-   * for any text. `hit` of the answer waits for it. Only programs with the addresses of `witnessed` are hit. Throws
-   * ClusterError E_CONFIG while there is none.
+   * Fails the next request whose name matches `request`, or the `count`th from now. The names are
+   * those that `corral try` prints, and `*` matches any text. Call `hit` on the result to wait for
+   * the request. Only applications that use the URLs from `witnessed` are affected. Throws
+   * ClusterError E_CONFIG if `witnessed` has not been called.
    */
   failNext(request: string, kind: FailureKind, count = 1): Promise<ComingRequest> {
     return this.#witnessed.failNext(request, kind, count);
   }
 
-  /** A client that knows every running node's store, or those of one role. */
+  /** Returns a v2 client that is configured with the endpoints of all running nodes, or of those with one role. */
   async client(options: ClientOptions = {}): Promise<EtcdClient> {
     return new EtcdClient(connectionTo(await this.status(), options));
   }
 
-  /** The same for the v3 API. Throws ClusterError E_CONFIG when the cluster has none. */
+  /** Like `client`, but for the v3 API. Throws ClusterError E_CONFIG if the cluster does not serve that API. */
   async etcd3(options: Etcd3ClientOptions = {}): Promise<Etcd3Client> {
     return connectV3(this.plan, await this.status(), options);
   }
 
-  /** Clients that work on the stores, and the record of what they were told. */
+  /** Creates a workload: clients that send requests to the cluster and record the responses as a history. */
   workload(options: WorkloadOptions = {}): Workload {
     const load = new Workload(options, {
       stores: async () => storesOf(await this.status(), options.through),
@@ -499,27 +544,33 @@ export class Cluster extends FaultShorthands {
     return load;
   }
 
-  /** Units that fleet runs on the nodes, where their cloud-configs start fleet.service. */
+  /**
+   * Returns a client for the units that fleet schedules. Only nodes whose cloud-config starts
+   * fleet.service take part.
+   */
   fleet(): Fleet {
     return new Fleet(this);
   }
 
-  /** All that a person does on a node: programs, shells, files, logs. */
+  /** Gives access to a node, for running commands and shells, copying files and reading logs. */
   access(node: NodeStatus, environment: Environment): NodeAccess {
     return openAccess({ state: this.#state, plan: this.plan, node, environment });
   }
 
-  /** Runs a program of this machine, our own first; as `NodeAccess.run`. */
+  /** Like `NodeAccess.run`, but runs the command on the host. Corral's own programs come first in its PATH. */
   runHere(words: readonly string[], ends: Ends, environment: Environment): Promise<number> {
     return runOnMachine(words, ends, environment);
   }
 
-  /** Describes it for the writers of files for other machines. */
+  /** Describes the cluster for the exporters, which write deployment files for other machines. */
   async exported(options: ExportOptions = {}): Promise<ExportedCluster> {
     return withFaults(describeForExport(this.plan, options), await this.faults());
   }
 
-  /** Writes its data into a folder with which a cluster on other machines begins: export/data.ts. */
+  /**
+   * Writes the cluster's data to a directory, from which a cluster on other machines can start. See
+   * export/data.ts.
+   */
   async exportData(
     options: ExportDataOptions,
     environment: Environment = {},
@@ -529,7 +580,7 @@ export class Cluster extends FaultShorthands {
     return exportData({ state: this.#state, plan: this.plan, nodes, environment }, options);
   }
 
-  /** The last lines of the keeper's own log. */
+  /** Returns the last lines of the daemon's log. */
   keeperLog(lines = 20): string {
     return this.#state.lastKeeperLines(lines).join('\n');
   }
@@ -539,10 +590,16 @@ export class Cluster extends FaultShorthands {
   }
 }
 
-/** An election takes 1 to 2 s: who looks at every member all the while takes the processor away from them. */
+/**
+ * An election takes 1 to 2 s. Polling every member without a backoff for that long would take CPU
+ * time away from them.
+ */
 const pauseMs = { firstMs: 10, maxMs: 50 };
 
-/** The status once it is settled, with all applied that was committed by then; or after `withinMs`. */
+/**
+ * Polls until the cluster is settled and has applied everything that was committed by then, or
+ * until `withinMs` has passed. Returns the last status.
+ */
 async function settled(
   look: () => Promise<ClusterStatus>,
   options: { readonly lost?: string; readonly withinMs: number },
@@ -554,7 +611,8 @@ async function settled(
     const status = await look();
     if (systemClock.now() >= deadline) return status;
     if (isSettled(status, options.lost)) {
-      // Clients may go on writing: what comes later does not count.
+      // Clients may still be writing, so only wait for the entries that were committed when the
+      // cluster first settled.
       committed ??= committedOf(status.nodes);
       if (haveApplied(status.nodes, committed)) return status;
     }

@@ -1,16 +1,16 @@
-// Faults by a word each, for those who write tests: all are `inject` with what they mean.
+// Convenience methods for tests, one for each kind of fault. They all call `inject`.
 import { linksBetween } from '@corral/trials';
 import type { FaultRecord, FaultSpec, LinkName } from '@corral/trials';
 import type { ClusterStatus } from '../model/status/status.js';
 
 export type FaultOptions = {
-  /** Heals by itself after this many milliseconds. */
+  /** The fault heals automatically after this many milliseconds. */
   readonly forMs?: number;
 };
 
 type Slowness = {
   readonly delayMs: number;
-  /** A random part on top of the delay. */
+  /** The upper bound of a random delay that is added to `delayMs`. */
   readonly jitterMs: number;
   readonly bytesPerSecond: number;
 };
@@ -18,24 +18,25 @@ type Slowness = {
 export abstract class FaultShorthands {
   abstract inject(spec: FaultSpec, options?: FaultOptions): Promise<FaultRecord | undefined>;
   abstract status(): Promise<ClusterStatus>;
-  /** Methods take a node by its name, a unique beginning of it, or its role. */
+  /** Resolves a node's name, a unique prefix of its name, or its role to the node's name. */
   protected abstract nameOf(target: string): Promise<string>;
-  /** The same, and `client`. */
+  /** Like `nameOf`, but also accepts `client`. */
   abstract linkEnd(target: string): Promise<string>;
 
-  /** SIGKILL to everything on a node. */
+  /** Sends SIGKILL to all processes of a node. */
   async kill(node: string, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
     return this.inject({ kind: 'kill', node: await this.nameOf(node) }, options);
   }
 
-  /** SIGSTOP to everything on a node. */
+  /** Sends SIGSTOP to all processes of a node. */
   async pause(node: string, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
     return this.inject({ kind: 'pause', node: await this.nameOf(node) }, options);
   }
 
   /**
-   * Cuts every link between two nodes or groups, or only from the first to the second. `client` stands for the
-   * programs of this machine, here and in what else breaks links.
+   * Cuts all links between two nodes or groups of nodes. With `oneWay`, cuts only the direction
+   * from `a` to `b`. In this and the other link faults, the name `client` stands for the
+   * applications on the host.
    */
   async partition(
     a: string | readonly string[],
@@ -46,7 +47,7 @@ export abstract class FaultShorthands {
     return this.inject({ kind: 'cut', links: linksBetween(left, right, options) }, options);
   }
 
-  /** Delays or throttles what travels from one to the other. */
+  /** Delays or throttles the traffic from `from` to `to`. */
   async slow(
     from: string | readonly string[],
     to: string | readonly string[],
@@ -74,7 +75,10 @@ export abstract class FaultShorthands {
     await this.inject({ kind: 'reset', links: await this.#links(from, to) });
   }
 
-  /** Loses a part of the packets that travel from one to the other, 0 to 1. Containers have that alone. */
+  /**
+   * Drops the fraction `lossRatio` (0 to 1) of the packets from `from` to `to`. Only container
+   * nodes support this fault.
+   */
   async drop(
     from: string | readonly string[],
     to: string | readonly string[],
@@ -84,12 +88,12 @@ export abstract class FaultShorthands {
     return this.inject({ kind: 'drop', links: await this.#links(from, to), lossRatio }, options);
   }
 
-  /** Leaves the cluster without a leader, so that no write succeeds, while all members run. */
+  /** Keeps the cluster leaderless while all members keep running, so that no write succeeds. */
   loseLeader(options: FaultOptions = {}): Promise<FaultRecord | undefined> {
     return this.inject({ kind: 'no-leader' }, options);
   }
 
-  /** Cuts a node off from all others. */
+  /** Partitions a node from all other nodes. */
   async isolate(target: string, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
     const node = await this.linkEnd(target);
     const { nodes } = await this.status();

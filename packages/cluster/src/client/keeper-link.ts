@@ -1,5 +1,5 @@
-// How the face of a cluster reaches the process that holds it: questions, a boot with its progress, and
-// waiting for the end of that process.
+// The client for a cluster's daemon. It sends calls, follows the progress of a boot, and waits for
+// the daemon to exit.
 import { hasErrorCode, poll, systemClock } from '@corral/kit';
 import type { Progress } from '../model/make-plan/up-options.js';
 import { endLimitMs } from '../model/runtime/end-node.js';
@@ -30,7 +30,10 @@ export class KeeperLink {
     return askKeeper(this.#state, call, words, options);
   }
 
-  /** As `call`; undefined where no keeper holds the cluster, also when it ends at this very moment. */
+  /**
+   * Like `call`, but returns undefined if no daemon manages the cluster, including when the daemon
+   * exits during the call.
+   */
   async callIfHeld<C extends CallName>(
     call: C,
     words: Calls[C]['words'],
@@ -46,11 +49,15 @@ export class KeeperLink {
     }
   }
 
+  /** Whether a daemon is listening on the control socket. */
   isThere(): Promise<boolean> {
     return hasKeeper(this.#state);
   }
 
-  /** A keeper holds the cluster; nodes that run without one get one now. */
+  /**
+   * Whether a daemon manages the cluster. If the nodes are running without a daemon, this starts
+   * one that adopts them.
+   */
   async holds(): Promise<boolean> {
     if (await this.isThere()) return true;
     if (!(await this.#provider().outlives(this.#state))) return false;
@@ -58,7 +65,7 @@ export class KeeperLink {
     return true;
   }
 
-  /** Lets it end and remove all that it runs; resolves when it, if there is one, is gone. */
+  /** Tells the daemon, if there is one, to remove everything that it runs, and waits for it to exit. */
   async undo(): Promise<void> {
     if (!(await this.isThere())) return;
     try {
@@ -69,12 +76,15 @@ export class KeeperLink {
     await this.gone();
   }
 
-  /** Resolves when it has ended. */
+  /** Waits for the daemon to exit. */
   gone(): Promise<void> {
     return undone('the cluster daemon to exit', async () => !(await this.isThere()));
   }
 
-  /** Resolves when the cluster is up. Aborted, it rejects when all is undone; `keep` keeps what is on disk. */
+  /**
+   * Resolves when the cluster is up. If `signal` aborts, it rejects after the boot has been rolled
+   * back. With `keep`, the rollback keeps the files on disk.
+   */
   async boot(
     onProgress: (progress: Progress) => void,
     signal: AbortSignal | undefined,
@@ -92,14 +102,17 @@ export class KeeperLink {
       }
       await this.call('boot', { keep }, { onEvent, signal });
     } catch (error) {
-      // The keeper undoes what it made when its caller goes away.
+      // The daemon rolls back the boot when the caller that started it disconnects.
       if (signal?.aborted === true && boot.isOurs) await this.gone();
       throw error;
     }
   }
 }
 
-/** The keeper ends the cluster by itself just now. One that is gone before it answers has done so. */
+/**
+ * Whether the daemon is currently shutting the cluster down on its own. Also true if the daemon
+ * exits before it responds.
+ */
 export async function isEnding(state: ClusterState): Promise<boolean> {
   try {
     return await askKeeper(state, 'undoing', {});
@@ -109,7 +122,10 @@ export async function isEnding(state: ClusterState): Promise<boolean> {
   }
 }
 
-/** Resolves when no keeper is ending the cluster just now, as it does for a command that was left. */
+/**
+ * If the daemon is shutting the cluster down, as it does after an interrupted command, waits for
+ * the daemon to exit.
+ */
 export async function notEnding(home: string, name: string): Promise<void> {
   const state = new ClusterState(home, name);
   if (!(await hasKeeper(state))) return;
@@ -118,8 +134,9 @@ export async function notEnding(home: string, name: string): Promise<void> {
 }
 
 /**
- * For a cluster that is to be made: the keeper of one whose folder was removed sees that, and leaves. Throws
- * ClusterError E_FAILED when another program stays at the address.
+ * Waits for the daemon of a deleted cluster with the same name, which exits once it notices that
+ * its directory is gone. Call this before creating a cluster. Throws ClusterError E_FAILED if a
+ * process keeps listening on the control socket.
  */
 export async function formerKeeperGone(state: ClusterState): Promise<void> {
   const isGone = async (): Promise<true | undefined> =>
@@ -134,7 +151,10 @@ export async function formerKeeperGone(state: ClusterState): Promise<void> {
   });
 }
 
-/** An end in order takes the time that the units of its nodes have. */
+/**
+ * Polls until `isDone` returns true. The timeout is long, because a graceful shutdown waits for the
+ * stop timeouts of all units.
+ */
 export async function undone(what: string, isSo: () => Promise<boolean>): Promise<void> {
   await poll(async () => ((await isSo()) ? true : undefined), {
     clock: systemClock,

@@ -1,5 +1,6 @@
-// The remains of clusters that nobody holds. Killed keepers leave processes, and folders and containers of
-// clusters that were never proven; a lost folder leaves containers, and killed tests leave whole clusters.
+// Cleans up after clusters that no daemon manages. A killed daemon leaves processes behind and, if
+// the first boot never completed, a directory and containers. A deleted cluster directory leaves
+// containers behind, and a killed test leaves entire clusters.
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { findEngine } from '@corral/images/engine';
@@ -18,20 +19,21 @@ import { formerKeeperGone, isEnding } from './keeper-link.js';
 
 export type Garbage = {
   readonly processes: number;
-  /** Containers, networks and volumes. */
+  /** The number of Docker containers, networks and volumes. */
   readonly onEngine: number;
   readonly clusters: readonly string[];
-  /** Left alone: their keepers lost the command that they booted for, and undo by themselves. */
+  /** Clusters that were skipped because their daemon is already rolling back a boot whose command has exited. */
   readonly undoing: readonly string[];
-  /** Temporary folders of killed commands and tests. */
+  /** The temporary directories of killed commands and tests. */
   readonly folders: readonly string[];
 };
 
 /**
- * Removes what killed keepers left below `home`: processes whose cluster has no keeper, also when
- * its folder is gone, folders of clusters that were never booted, and what such a one has on the
- * Docker engine; and the temporary folders of killed commands and tests, with the programs that these
- * started. Data of a cluster that ran is kept: `start` brings it back.
+ * Removes what killed daemons left under `home`: the processes of clusters without a daemon, even
+ * if their directory is gone, and the directories and Docker resources of clusters that never
+ * finished booting. Also removes the temporary directories of killed commands and tests, and kills
+ * the programs that those started. Keeps the data of a cluster that has run, so that `start` can
+ * restart it.
  */
 export async function collectGarbage(
   home: string,
@@ -45,7 +47,8 @@ export async function collectGarbage(
     const state = new ClusterState(home, name);
     if (await hasKeeper(state)) {
       kept.add(state.folder);
-      // Another program at its address keeps the cluster from starting, and no command from the others.
+      // If another program holds this cluster's socket, the call fails. That blocks this cluster
+      // from starting, but must not block the cleanup of the others.
       if (await isEnding(state).catch(() => false)) undoing.push(name);
     } else if (!wasBooted(state) && !isAlive(state.maker)) unproven.push(state);
   }
@@ -55,7 +58,8 @@ export async function collectGarbage(
   const removed: ClusterState[] = [];
   for (const state of unproven) {
     const found = isDocker(state) ? await sweepUnproven(state, dryRun) : 0;
-    // Where its engine does not answer, its folder is what it is found by.
+    // The Docker daemon is not responding. Keep the cluster's directory, which is needed to find
+    // its resources later.
     if (found === undefined) continue;
     onEngine += found;
     removed.push(state);
@@ -80,18 +84,21 @@ export async function collectGarbage(
   };
 }
 
-/** A program may be there by its cluster and by what it uses. */
+/**
+ * Finds the processes that belong to a cluster in `dir` or that use `dir`. A process may match
+ * both, so the list is deduplicated.
+ */
 function runningIn(folder: string): readonly { readonly pid: number }[] {
   const found = [...findLeftovers(canonicalPath(folder)), ...findUsers(folder)];
   return [...new Map(found.map((one) => [one.pid, one])).values()];
 }
 
-/** Killed tests leave clusters and programs that use their temporary folder. */
+/** Removes a killed test's temporary directory, after stopping the clusters in it and the programs that use it. */
 async function endWork(folder: string): Promise<void> {
   const homes = [folder, ...readdirSync(folder).map((name) => join(folder, name))];
   for (const home of homes) {
     for (const name of Cluster.list(home)) {
-      // A cluster that does not end in order is killed below.
+      // If `down` fails, the cluster's processes are killed below.
       await new Cluster(home, name).down().catch(() => undefined);
     }
   }
@@ -99,7 +106,11 @@ async function endWork(folder: string): Promise<void> {
   await removeTempDir(folder);
 }
 
-/** Containers have a plan before they have a boot behind them; of processes a boot leaves folders. */
+/**
+ * Whether the cluster got past its first boot, or was kept after a failed one. A Docker cluster has
+ * a plan before it has booted, so it needs the `proven` marker. For process nodes, the boot creates
+ * the `nodes` directory.
+ */
 function wasBooted(state: ClusterState): boolean {
   if (state.isKept) return true;
   return isDocker(state) ? state.isProven : existsSync(join(state.folder, 'nodes'));
@@ -113,13 +124,19 @@ function isDocker(state: ClusterState): boolean {
   }
 }
 
-/** How many things it had on its engine; undefined where that does not answer. */
+/**
+ * Returns the number of Docker resources that the cluster had, or undefined if its Docker daemon
+ * does not respond.
+ */
 async function sweepUnproven(state: ClusterState, dryRun: boolean): Promise<number | undefined> {
   const { engine } = await findEngine(engineVariables(state.readPlan()) ?? {});
   return engine === undefined ? undefined : sweepKey(engine, keyOf(state), dryRun);
 }
 
-/** Things of a cluster without a folder, and not enough of one to find it again. */
+/**
+ * Sweeps the Docker resources of clusters that have no directory and are too incomplete to be
+ * recovered. Returns their number.
+ */
 async function sweepNobodys(
   home: string,
   environment: Environment,
@@ -147,8 +164,9 @@ async function sweepKey(engine: Engine, key: ClusterKey, dryRun: boolean): Promi
 }
 
 /**
- * Makes clusters whose state folder is gone commands' business again, from what the engine knows. The names of those
- * that came back; none where no engine answers.
+ * Recreates the lost state directories of Docker clusters from the plans that the Docker daemon
+ * has, so that commands can manage these clusters again. Returns their names, or an empty list if
+ * no Docker daemon responds.
  */
 export async function recoverClusters(
   home: string,
@@ -174,8 +192,8 @@ export async function recoverClusters(
 }
 
 /**
- * Ends and removes the clusters below `home` whose makers were killed. They were to live no longer than those: they
- * are those of tests.
+ * Stops and removes the clusters under `home` whose creating process has exited. Use this only for
+ * test clusters, which must not outlive that process.
  */
 export async function endAbandoned(home: string): Promise<void> {
   for (const name of Cluster.list(home)) {

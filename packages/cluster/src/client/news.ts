@@ -1,5 +1,5 @@
-// The keeper's words about a cluster: its news for a program that takes them one by one, and all that has
-// happened, on a timeline.
+// Reads a cluster's events from its daemon, either as a live stream of updates or as a history that
+// fills a timeline.
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { describeFault } from '@corral/trials';
@@ -9,12 +9,15 @@ import { doneAt, lastIdOf } from '../model/news/event-times.js';
 import type { ClusterNews, ClusterEvent, Past } from '../model/news/news.js';
 
 export type WatchOptions = {
-  /** Begins behind the event of that number; 0 gives all that are kept. Default: from now on. */
+  /**
+   * Starts after the event with this ID. 0 replays all retained events. By default, only new events
+   * are delivered.
+   */
   readonly after?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 };
 
-/** Ends with the signal. Throws ClusterError E_KEEPER_GONE when the cluster stops. */
+/** Streams updates until `signal` aborts. Throws ClusterError E_KEEPER_GONE when the cluster stops. */
 export async function* watchKeeper(
   keeper: KeeperLink,
   { after, signal }: WatchOptions,
@@ -24,7 +27,7 @@ export async function* watchKeeper(
   let wake: () => void = () => undefined;
   let end: { readonly error: unknown } | undefined;
   const onEvent = (news: ClusterNews): void => {
-    // A reader that is behind needs the last status only.
+    // A slow reader needs only the latest update of each kind. Events are never dropped.
     const old = news.kind === 'event' ? -1 : waiting.findIndex(({ kind }) => kind === news.kind);
     if (old >= 0) waiting.splice(old, 1);
     waiting.push(news);
@@ -64,18 +67,21 @@ export class PastReader {
     this.#timeline = timeline;
   }
 
-  /** Nothing of a cluster that is stopped. */
+  /** Returns the events after the ID `after`. A stopped cluster has none. */
   async read(after: number): Promise<Past> {
     const past = await this.#keeper.callIfHeld('events', { after, elections: true });
     return past ?? { events: [], isWhole: after === 0 };
   }
 
-  /** All since this object is there, on the timeline; elections, too, where they are asked for. */
+  /**
+   * Adds all events since this object was created to the timeline. With `elections`, the daemon
+   * first looks for elections that it has not recorded yet.
+   */
   async learn(elections: boolean): Promise<void> {
-    // A keeper that an older version has started knows nothing of events.
+    // A daemon that an older version started does not support the `events` call.
     const words = { after: lastIdOf(this.#events), elections };
     const past = await this.#keeper.callIfHeld('events', words).catch(() => undefined);
-    // Another call may have been quicker.
+    // A concurrent call may already have added some of these events.
     const last = lastIdOf(this.#events);
     this.#events.push(...(past?.events ?? []).filter(({ id }) => id > last));
     const marks = marksOf(this.#events, systemClock);
@@ -83,13 +89,19 @@ export class PastReader {
   }
 }
 
-/** The keeper's events as marks of a history, on the clock that its operations have. */
+/**
+ * Converts the daemon's events to timeline events. Their wall times are converted to the monotonic
+ * clock that a history's operations use.
+ */
 function marksOf(
   events: readonly ClusterEvent[],
   clock: Pick<Clock, 'now' | 'wallTime'>,
 ): readonly TimelineEvent[] {
   const ahead = clock.now() - clock.wallTime();
-  /** By fault, from the last event to the first: a cluster that starts again counts its faults anew. */
+  /**
+   * When each fault was healed, by fault ID. The events are processed newest first, because a
+   * restarted cluster reuses fault IDs.
+   */
   const ends = new Map<number | null, number>();
   const marks = events.toReversed().flatMap((event): TimelineEvent[] => {
     const at = event.at + ahead;

@@ -1,4 +1,5 @@
-// The next requests of programs that reach the stores at their doors: the keeper lets them fail.
+// Injects faults into upcoming requests of applications that connect through the client proxies.
+// The daemon does the injection.
 import { hasErrorCode, systemClock } from '@corral/kit';
 import { NextFailures } from '../keeper/controller/next-failures.js';
 import type { FailureOrder, NextFailure } from '../model/runtime/request-failures.js';
@@ -13,7 +14,10 @@ export class NextRequests {
     this.#keeper = keeper;
   }
 
-  /** Programs that connect from now on can be hit, where the machine allows it. The first `fail` does the same. */
+  /**
+   * Makes connections that are opened from now on eligible for request faults, if the host supports
+   * that. The first `fail` does this implicitly.
+   */
   async watch(): Promise<void> {
     try {
       await this.#keeper.call('watchRequests', {});
@@ -22,12 +26,18 @@ export class NextRequests {
     }
   }
 
-  /** Resolves when any request that comes is counted. Throws ClusterError E_FAULT_UNAVAILABLE. */
+  /**
+   * Registers a request fault, and resolves once arriving requests count toward it. Throws
+   * ClusterError E_FAULT_UNAVAILABLE.
+   */
   fail(order: FailureOrder): Promise<NextFailure> {
     return this.#keeper.call('failNext', order);
   }
 
-  /** How that one stands: at once when it is over, else as soon as it is, or after `waitMs`. */
+  /**
+   * Returns the status of the request fault `id`. If the fault is still pending, waits up to
+   * `waitMs` for its outcome.
+   */
   look(
     id: number,
     { waitMs = 0, signal }: { readonly waitMs?: number; readonly signal?: AbortSignal } = {},
@@ -36,20 +46,23 @@ export class NextRequests {
   }
 
   /**
-   * Since the cluster started, a client has sent something to its `endpoints`, or another process has asked for its
-   * addresses. Also true where that cannot be known.
+   * Whether, since the cluster started, a client has sent data to its `endpoints` or another
+   * process has queried its addresses. Also true if that cannot be determined.
    */
   hasClients(): Promise<boolean> {
     return this.#keeper.call('hasClients', { caller: process.pid });
   }
 
-  /** None that waits for its request fails any more. */
+  /** Cancels all request faults that are still waiting for their request. */
   async forget(): Promise<void> {
     await this.#keeper.call('forgetFailures', {});
   }
 }
 
-/** The same for a witness in this process, which has seen all its connections from their start. */
+/**
+ * Provides `fail`, `look` and `forget` for a fault proxy in this process. No `watch` is needed,
+ * because that proxy sees all its connections from the start.
+ */
 export function nextRequestsAt(witness: FailsNext): Pick<NextRequests, 'fail' | 'look' | 'forget'> {
   const waiting = new WaitingFailures();
   const failures = new NextFailures({

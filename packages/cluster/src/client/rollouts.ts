@@ -1,5 +1,6 @@
-// The face's half of what goes from node to node: code from a working tree, or another system, which is found or
-// built here. The keeper does it, and is waited for also when its caller gives up.
+// The client side of rollouts, which deploy code from a working tree or a new system to one node
+// after another. A new system is found or built here. The daemon performs the rollout, and the
+// client waits for it even if the caller aborts.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, systemClock } from '@corral/kit';
@@ -20,20 +21,20 @@ import type { RollReport } from '../keeper/dev/roll-code.js';
 
 export type DevOptions = {
   readonly component: ComponentName;
-  /** As buildComponent gives it; undefined takes such code away. */
+  /** The code, as returned by `buildComponent`. Undefined removes the code that was deployed earlier. */
   readonly text: string | undefined;
-  /** Names of nodes; default: all that run the component. */
+  /** The names of the nodes to update. Defaults to all nodes that run the component. */
   readonly nodes?: readonly string[] | undefined;
-  /** Those of them that boot anyway soon: they run it from then on. */
+  /** Nodes that are about to boot anyway. They are not restarted, and run the code from their next boot. */
   readonly bootLater?: readonly string[];
   readonly onProgress?: ((event: RollEvent) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 };
 
 /**
- * Resolves when every node that was chosen runs the code and is as well as before; aborted, when the
- * node under way is. Throws ClusterError E_FAILED or E_NO_QUORUM when no node was touched, and
- * E_DEV_WORSE when a step made the cluster worse and was taken back.
+ * Deploys the code, and resolves when every selected node runs it and is as healthy as before. If
+ * aborted, it waits for the current node to get there. Throws ClusterError E_FAILED or E_NO_QUORUM
+ * if no node was changed, and E_DEV_WORSE if a step degraded the cluster and was rolled back.
  */
 export function putCode(keeper: KeeperLink, options: DevOptions): Promise<RollReport> {
   const { component, text, nodes, bootLater = [], onProgress: onEvent, signal } = options;
@@ -41,7 +42,10 @@ export function putCode(keeper: KeeperLink, options: DevOptions): Promise<RollRe
   return finished(keeper, keeper.call('dev', words, { onEvent, signal }), signal);
 }
 
-/** Aborted, the node under way is finished: only then is it as it will stay. */
+/**
+ * Awaits a rollout. After an abort, also waits for the daemon to finish the current node, which is
+ * only then in its final state.
+ */
 async function finished<T>(
   keeper: KeeperLink,
   rollout: Promise<T>,
@@ -56,20 +60,20 @@ async function finished<T>(
 }
 
 export type UpgradeOptions = {
-  /** The image that container nodes boot from; default: that of this installation, built where it is missing. */
+  /** The image for container nodes. Defaults to this installation's image, which is built if it is missing. */
   readonly to?: string | undefined;
-  /** A working tree whose programs nodes run instead of installed ones. */
+  /** A working tree whose programs replace the installed ones on the nodes. */
   readonly from?: string | undefined;
   readonly onProgress?: ((progress: Progress) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** False: no registry is asked for what an image is made of. */
+  /** If false, building an image never pulls from a registry. */
   readonly pull?: boolean | undefined;
 };
 
 /**
- * Resolves when every running node has booted with the system and is as well as before; aborted, it rejects when
- * the node under way is. Throws ClusterError E_FAILED or E_NO_QUORUM, and E_UPGRADE_WORSE when a node was
- * worse off and got back what it had.
+ * Resolves when every running node has booted the new system and is as healthy as before. If
+ * aborted, it rejects once the current node is done. Throws ClusterError E_FAILED or E_NO_QUORUM,
+ * and E_UPGRADE_WORSE if a node became less healthy and was rolled back.
  */
 export async function runUpgrade(
   state: ClusterState,
@@ -81,12 +85,12 @@ export async function runUpgrade(
   await keeper.holds();
   const system = await findSystem(state, provider, options, true);
   const isNamed = options.to !== undefined || options.from !== undefined;
-  // The keeper removes the folder: it may go on when its caller does not.
+  // The daemon deletes the system's directory, because the upgrade may outlive this process.
   const upgrade = keeper.call('upgrade', { system, isNamed }, { onEvent: onProgress, signal });
   return finished(keeper, upgrade, signal);
 }
 
-/** Tells the plan of an upgrade; while one is under way, how far that is. Changes nothing. */
+/** Returns what an upgrade would do, or the progress of the upgrade that is running. Changes nothing. */
 export async function askUpgradePlan(
   state: ClusterState,
   keeper: KeeperLink,
@@ -131,7 +135,7 @@ async function findSystem(
   throw new ClusterError('E_USAGE', `${message}: omit --to, or use --from DIR`);
 }
 
-/** All programs of ours that run on nodes, in a folder that is the cluster's. */
+/** Builds all of Corral's programs that run on nodes, into a new directory inside the cluster's directory. */
 async function buildSystem(
   state: ClusterState,
   from: string,

@@ -1,4 +1,4 @@
-// The clients that a cluster gives to programs: they know the stores of its running nodes.
+// Creates etcd clients for a cluster, configured with the endpoints of its running nodes.
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import { storeApis } from '@corral/trials';
 import type { ClusterPlan, Role } from '../model/plan/cluster-plan.js';
@@ -8,16 +8,19 @@ import { checkServesV3 } from '../model/ask-stores/require-api.js';
 import { servesV3 } from '../model/store-settings/v3-setting.js';
 
 export type ClientOptions = {
-  /** Default: both. A worker's proxy passes requests of either API on. */
+  /**
+   * Connects only to nodes with this role. Defaults to both roles. A worker's proxy forwards
+   * requests of both APIs.
+   */
   readonly role?: Role;
-  /** This one alone, by its name. */
+  /** Connects only to the node with this name. */
   readonly node?: string;
-  /** For one request over all its attempts; default 10,000. */
+  /** The timeout for one request, including all its retries. Defaults to 10,000. */
   readonly timeoutMs?: number;
 };
 
 export type Etcd3ClientOptions = ClientOptions & {
-  /** A user of the v3 API; its password. */
+  /** The credentials of a v3 user. */
   readonly username?: string;
   readonly password?: string;
 };
@@ -38,7 +41,7 @@ export function connectionTo(
   return { endpoints, ...(timeoutMs === undefined ? {} : { timeoutMs }) };
 }
 
-/** The URLs for programs of this machine, one of each node of a role; that of the leader first. */
+/** Returns one URL of each node with the given role, for applications on the host. The leader's URL comes first. */
 export function endpointsOf({ nodes, leader }: Look, role: Role): readonly string[] {
   return nodes
     .filter((node) => node.role === role)
@@ -46,7 +49,7 @@ export function endpointsOf({ nodes, leader }: Look, role: Role): readonly strin
     .flatMap((node) => urlsForClients(node).slice(0, 1));
 }
 
-/** Throws ClusterError E_CONFIG for a cluster whose stores were not told to serve the v3 API. */
+/** Throws ClusterError E_CONFIG if the cluster's members are not configured to serve the v3 API. */
 export function connectV3(
   plan: ClusterPlan,
   status: ClusterStatus,
@@ -60,8 +63,8 @@ export function connectV3(
 const answerLimitMs = 2_000;
 
 /**
- * `path` begins with a slash, which keys of the v3 API may lack. Each API has keys of its own, and either of
- * them counts. False also while nobody answers.
+ * Whether the key exists in the v2 or the v3 keyspace, which are separate. `path` starts with a
+ * slash, and the v3 key is also looked up without it. Returns false while no member responds.
  */
 export async function hasKey(
   plan: Pick<ClusterPlan, 'etcd' | 'nodes'>,

@@ -1,4 +1,4 @@
-// The logs of one unit on several nodes as one stream, in the order of time.
+// Merges the logs of one unit on several nodes into a single stream, ordered by time.
 import type { Cluster } from './cluster.js';
 import type { ClusterPlan } from '../model/plan/cluster-plan.js';
 import type { Environment } from '../model/runtime/provider.js';
@@ -8,15 +8,21 @@ import { allOf, mergeByTime, mergeToFirstEnd } from '../nodes/access/log-lines.j
 import type { LogLine } from '../nodes/access/log-lines.js';
 
 export type UnitLogsOptions = {
-  /** `etcd2`, `etcd2.service`; `etcd` means etcd2 where no unit of that name ever ran. */
+  /**
+   * A name such as `etcd2` or `etcd2.service`. `etcd` means etcd2, unless a unit named etcd has run
+   * on the node.
+   */
   readonly unit: string;
-  /** Default: all, also those that come later. */
+  /** Defaults to all nodes, including those that are added later. */
   readonly nodes?: readonly string[] | undefined;
-  /** ISO 8601; older lines may be left out. */
+  /** An ISO 8601 time. Older lines may be omitted. */
   readonly since?: string | undefined;
-  /** Lines that are there at the first call may be left out, but for these last ones of each node. */
+  /**
+   * Of the lines that exist at the first call, only the last ones of each node are needed. Earlier
+   * ones may be omitted.
+   */
   readonly last?: LastLines | undefined;
-  /** There will be further calls of `more`. */
+  /** Whether the caller will call `more` again to follow the logs. */
   readonly follow: boolean;
   readonly environment: Environment;
 };
@@ -27,9 +33,9 @@ type LoggedCluster = Pick<Cluster, 'status' | 'access'> & {
 
 type OpenLog = {
   readonly source: LogSource;
-  /** Lines that wait for older ones of other nodes. */
+  /** Lines that were read, but are held back because other nodes may still have older ones. */
   waiting: readonly LogLine[];
-  /** It has told what there was. It is asked again when all have. */
+  /** The source has returned all its current lines. It is read again once all other sources are drained too. */
   isOver: boolean;
 };
 
@@ -49,12 +55,15 @@ export class UnitLogs {
     return [...this.#accesses.values()];
   }
 
-  /** One of them has, or had, such a log. */
+  /** Whether the unit has, or had, a log on at least one node. */
   get seen(): boolean {
     return [...this.#logs.values()].some(({ source }) => source.seen);
   }
 
-  /** The next lines, no more than memory has room for. None ends what there was by now. */
+  /**
+   * Returns the next batch of lines, which is limited in size to bound memory. An empty batch means
+   * that all current lines have been read.
+   */
   async next(): Promise<readonly LogLine[]> {
     await this.#open();
     const logs = [...this.#logs.values()];
@@ -72,12 +81,12 @@ export class UnitLogs {
     return merged;
   }
 
-  /** All lines that came since the last call, however many. */
+  /** Returns all lines since the last call, without a size limit. */
   more(): Promise<readonly LogLine[]> {
     return allOf(this);
   }
 
-  /** Last lines without an end. */
+  /** Returns the trailing lines that have no newline yet. */
   remainder(): readonly LogLine[] {
     return mergeByTime([...this.#logs.values()].map(({ source }) => source.remainder()));
   }
@@ -96,11 +105,12 @@ export class UnitLogs {
         this.#accesses.set(node.name, this.#cluster.access(node, environment));
       }
     }
-    // All of a log that comes later is news.
+    // `last` applies only to the first call. A log that is opened later is new, and is read in full.
     const last = this.#isBegun ? undefined : this.#options.last;
     this.#isBegun = true;
     for (const [name, access] of this.#accesses) {
-      // Which unit is meant may become clear when one of them runs.
+      // Reopen `etcd` until it has a log, because it is only clear whether it means etcd or etcd2
+      // once one of them has run.
       const source = this.#logs.get(name)?.source;
       if (source !== undefined && (source.seen || !/^etcd(\.service)?$/.test(unit))) continue;
       source?.close();

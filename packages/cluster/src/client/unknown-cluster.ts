@@ -1,17 +1,17 @@
-// The error for a cluster that is not there, with those that were probably meant.
+// Builds the error for a cluster that does not exist, with suggestions for what the user meant.
 import { ClusterError, editDistance } from '@corral/kit';
 import { namePattern } from '../model/make-plan/check-spec.js';
 import { roles } from '../model/status/targets.js';
 import { listClusters, readPlans } from '../model/home/state.js';
 
-/** Details of the error. */
+/** The `details` of an E_UNKNOWN_CLUSTER error. */
 export type MeantCluster = {
   readonly name: string;
-  /** Clusters that are there. */
+  /** The clusters that exist. */
   readonly known: readonly string[];
-  /** Clusters that have a node of that name or role. */
+  /** The clusters in which `name` is the name or role of a node. */
   readonly nodeOf: readonly string[];
-  /** Clusters that are nearly called so; empty where there is none, or where a node is meant. */
+  /** The clusters with a similar name. Empty if `name` refers to a node. */
   readonly near: readonly string[];
 };
 
@@ -35,7 +35,10 @@ export function unknownCluster(home: string, name: string): ClusterError {
   });
 }
 
-/** In a short name every letter counts, and names with other numbers are those of other clusters. */
+/**
+ * Whether `name` looks like a typo of `existing`. Names of up to two characters, and names that
+ * differ only in their digits, are taken to mean a different cluster.
+ */
 function isMistyped(name: string, known: string): boolean {
   const [wrong, right] = [name, known].map((one) => one.replaceAll(/\d/g, ''));
   return name.length > 2 && wrong !== right && editDistance(name, known) === 1;

@@ -1,15 +1,17 @@
-// Addresses at which single requests of a program can fail. The witness behind them is loaded when a test asks for it.
+// Puts a fault proxy in front of the members, so that a test can fail single requests of an
+// application. The proxy's package is loaded on first use.
 import { ClusterError, toMilliseconds, systemClock } from '@corral/kit';
 import type { Duration } from '@corral/kit';
 import type { FailureKind as KindOf, Seen, Witness } from '@corral/witness';
 
 export type FailureKind = KindOf<'etcd'>;
 
-/** A request that is to fail. */
+/** A request fault that is waiting for a matching request. */
 export type ComingRequest = {
   /**
-   * Resolves when it has failed: with its name, and what the store said to it. Throws ClusterError E_TIMEOUT when no
-   * such request comes within 15 s, or the time given, and E_FAILED when it could not fail so.
+   * Resolves when the fault has been injected, with the request's name and the member's response.
+   * Throws ClusterError E_TIMEOUT if no matching request arrives in time (15 s by default), and
+   * E_FAILED if the fault could not be injected.
    */
   hit(options?: { readonly within?: Duration }): Promise<{
     readonly request: string;
@@ -20,15 +22,15 @@ export type ComingRequest = {
 export class Witnessed {
   readonly #killLeader: (url: string) => Promise<unknown>;
   #witness: Promise<Witness> | undefined;
-  /** Settled, or of a leader that is about to die. */
+  /** The latest attempt to kill the leader. It is pending while the kill is in progress. */
   #death: Promise<unknown> = Promise.resolve();
 
-  /** `killLeader` gets the URL of the member that a program talks to. */
+  /** `killLeader` receives the URL of the member that the application is connected to. */
   constructor(killLeader: (url: string) => Promise<unknown>) {
     this.#killLeader = (url) => (this.#death = killLeader(url));
   }
 
-  /** `members` are asked for once. */
+  /** Starts the proxy on first use, and returns its URLs. `getMemberUrls` is only called to start it. */
   async urls(members: () => Promise<readonly string[]>): Promise<readonly string[]> {
     this.#witness ??= members().then(async (urls) => {
       const { Witness } = await import('@corral/witness');
@@ -38,25 +40,31 @@ export class Witnessed {
     try {
       return (await this.#witness).urls;
     } catch (error) {
-      // The members may be there next time.
+      // Allow a retry, since the members may be reachable next time.
       this.#witness = undefined;
       throw error;
     }
   }
 
-  /** Programs of another test come, and no failure waits for them. Resolves when none is under way either. */
+  /**
+   * Prepares the proxy for the next test. Cancels all pending faults, and waits for a leader kill
+   * that is in progress.
+   */
   async begin(): Promise<void> {
     (await this.#witness)?.begin();
-    // Why nobody died is said where the request was seen.
+    // A failed kill is already reported on the request that triggered it.
     await this.#death.catch(() => undefined);
   }
 
-  /** Resolves when programs reach all members again. */
+  /** Resolves when applications can reach all members through the proxy again. */
   async ready(): Promise<void> {
     await (await this.#witness)?.ready();
   }
 
-  /** Throws ClusterError E_CONFIG where no program can have the addresses yet. */
+  /**
+   * Throws ClusterError E_CONFIG if `urls` has not started the proxy, since no application can be
+   * using it then.
+   */
   async failNext(request: string, kind: FailureKind, count = 1): Promise<ComingRequest> {
     if (this.#witness === undefined) {
       throw new ClusterError(
@@ -86,7 +94,7 @@ export class Witnessed {
   }
 }
 
-/** Throws ClusterError. */
+/** Throws ClusterError if no matching request arrived, or if the fault could not be injected. */
 function asHit(
   seen: Seen | undefined,
   what: string,

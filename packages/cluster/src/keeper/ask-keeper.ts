@@ -1,15 +1,15 @@
-// The commands' half of the calls: what goes out and what comes back has its type.
+// The client side of the daemon's RPC calls, with typed parameters and results.
 import type { ClusterState } from '../model/home/state.js';
 import type { CallName, Calls } from './calls.js';
 import { callKeeper } from './control.js';
 
 export type AskOptions<C extends CallName> = {
   readonly onEvent?: ((event: Calls[C]['event']) => void) | undefined;
-  /** Aborted, the keeper is told that its caller is gone. */
+  /** Aborting tells the daemon that the caller has gone away. */
   readonly signal?: AbortSignal | undefined;
 };
 
-/** Throws what the keeper throws, and ClusterError E_KEEPER_GONE where there is none. */
+/** Rethrows the daemon's errors. Throws ClusterError E_KEEPER_GONE if no daemon is running. */
 export async function askKeeper<C extends CallName>(
   state: ClusterState,
   call: C,
@@ -20,6 +20,6 @@ export async function askKeeper<C extends CallName>(
     onEvent: (event) => onEvent?.(event as Calls[C]['event']),
     signal,
   });
-  // JSON has no undefined.
+  // JSON has no `undefined`, so convert `null` back.
   return (answer ?? undefined) as Calls[C]['answer'];
 }

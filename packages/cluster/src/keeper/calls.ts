@@ -1,5 +1,5 @@
-// The calls that the keeper answers: each with its words, its answer, and what it tells meanwhile. Words
-// come as JSON, also from commands of another version, and are checked where they arrive.
+// Defines the daemon's RPC calls, each with its parameters, its result and its progress events.
+// Parameters arrive as JSON, possibly from another version of Corral, so the daemon validates them.
 import { CallParams, ClusterError, componentNames } from '@corral/kit';
 import type { CallContext } from '@corral/kit';
 import { readFault } from '@corral/trials';
@@ -19,6 +19,7 @@ import type { UpgradePlan } from './upgrade/upgrade-plan.js';
 import { unknownCall } from './control.js';
 import type { JoinedEvent } from './shared-boot.js';
 
+/** The types of one call: its parameters (`words`), its result (`answer`) and its progress events. */
 type Call<Given, Answer, Event = never> = {
   readonly words: Given;
   readonly answer: Answer;
@@ -28,23 +29,23 @@ type Call<Given, Answer, Event = never> = {
 type None = Readonly<Record<string, never>>;
 
 export type Calls = {
-  /** True while the cluster is being ended by itself. */
+  /** Whether the daemon is shutting the cluster down on its own. */
   readonly undoing: Call<None, boolean>;
-  /** With `keep`, a boot that fails leaves what is on disk. */
+  /** With `keep`, a failed boot leaves the cluster's files on disk. */
   readonly boot: Call<{ readonly keep: boolean }, boolean, Progress | JoinedEvent>;
   readonly status: Call<
     {
       readonly units?: boolean | undefined;
       readonly asTold?: boolean | undefined;
       readonly fresh?: boolean | undefined;
-      /** Its pid. */
+      /** The PID of the calling process. */
       readonly caller?: number | undefined;
     },
     ClusterStatus
   >;
-  /** Goes on until the caller is gone. */
+  /** Streams updates until the caller disconnects. */
   readonly watch: Call<{ readonly after?: number | undefined }, undefined, ClusterNews>;
-  /** With `elections` the members' logs are read for those that nobody has seen. */
+  /** With `elections`, the daemon first reads the members' logs to find elections that it has not recorded yet. */
   readonly events: Call<
     { readonly after?: number | undefined; readonly elections?: boolean | undefined },
     Past
@@ -61,12 +62,12 @@ export type Calls = {
   readonly faults: Call<None, readonly FaultRecord[]>;
   readonly heal: Call<HealTarget, ClusterStatus>;
   readonly reset: Call<{ readonly user?: string | undefined }, ClusterStatus>;
-  /** Programs that connect from now on have requests that can fail. */
+  /** Makes connections that are opened from now on eligible for request faults. */
   readonly watchRequests: Call<None, undefined>;
-  /** Somebody other than the process `caller` may have used the stores. */
+  /** Whether a process other than `caller` may have used the store. */
   readonly hasClients: Call<{ readonly caller: number }, boolean>;
   readonly failNext: Call<FailureOrder, NextFailure>;
-  /** Undefined for an id that is not known. */
+  /** Returns the status of a request fault, or undefined if the ID is unknown. */
   readonly nextFailure: Call<
     { readonly id: number; readonly waitMs: number },
     NextFailure | undefined
@@ -94,11 +95,11 @@ export type Calls = {
     Progress
   >;
   readonly upgradePlan: Call<{ readonly system: NewSystem }, UpgradePlan>;
-  /** Undefined while there is none. */
+  /** Returns undefined if no upgrade is running. */
   readonly upgradeProgress: Call<None, UpgradePlan | undefined>;
-  /** Answers when no change of nodes or of their code is under way. */
+  /** Returns once no change to the nodes or their code is in progress. */
   readonly idle: Call<None, undefined>;
-  /** One that is not `orderly` also ends an orderly one that is under way. */
+  /** A shutdown that is not `orderly` also cuts short a graceful shutdown that is in progress. */
   readonly shutdown: Call<
     { readonly remove: boolean; readonly orderly: boolean },
     boolean,
@@ -108,7 +109,7 @@ export type Calls = {
 
 export type CallName = keyof Calls;
 
-/** The keeper's half. */
+/** The daemon's implementation of each call. */
 export type Answers = {
   readonly [C in CallName]: (
     words: Calls[C]['words'],
@@ -179,13 +180,16 @@ function readSystem(params: CallParams): NewSystem {
   };
 }
 
-/** Throws ClusterError E_FAILED for a call that there is not. */
+/** Throws ClusterError E_FAILED if there is no call with this name. */
 export function callOf(name: string): CallName {
   if (Object.hasOwn(readers, name)) return name as CallName;
   throw unknownCall(name);
 }
 
-/** Throws ClusterError E_CONFIG for words that do not fit the call. */
+/**
+ * Validates the parameters and runs the call's handler. Throws ClusterError E_CONFIG if the
+ * parameters are invalid.
+ */
 export async function answerCall<C extends CallName>(
   answers: Answers,
   call: C,

@@ -1,6 +1,7 @@
-// How commands reach the keeper: calls over its control socket. The socket is the cluster's lock. Any user of the
-// machine can reach it, and can listen there while no keeper does: a secret in the state folder, made anew by each
-// keeper, shows each side that the other belongs to the cluster.
+// The daemon's control socket, over which commands send their calls. The socket is also the
+// cluster's lock. Any local user can connect to it, or listen on it while no daemon does. Both
+// sides therefore authenticate each other with a secret, which each new daemon writes to the state
+// directory.
 import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
 import {
@@ -18,12 +19,12 @@ import type { Call, CallHandler, CallServer, ClusterErrorCode } from '@corral/ki
 import type { ClusterState } from '../model/home/state.js';
 import { knownKeeper } from './known-keeper.js';
 
-/** A keeper that is well answers at once, also on a busy machine. */
+/** The time that the daemon has to authenticate itself. A healthy daemon responds at once, even on a busy host. */
 const proofWithinMs = 10_000;
-/** With its field name. */
+/** The space that the secret takes in a serialized call, including its field name. */
 const secretLengthMax = 64;
 
-/** Rejects with EADDRINUSE when another keeper holds the cluster. */
+/** Rejects with EADDRINUSE if another daemon already manages the cluster. */
 export async function serveControl(state: ClusterState, handler: CallHandler): Promise<CallServer> {
   const answer: CallHandler = async (call, context) => {
     try {
@@ -36,7 +37,8 @@ export async function serveControl(state: ClusterState, handler: CallHandler): P
   const secret = randomBytes(16).toString('hex');
   const server = await serveCalls(state.socketPath(), answer, { secret });
   try {
-    // Only now, since another keeper may have held the cluster; and before the first caller is answered.
+    // Write the secret only after binding, or it could overwrite that of a running daemon. This
+    // still happens before the first call is handled.
     state.writeSecret(secret);
   } catch (error) {
     await server.close();
@@ -48,8 +50,8 @@ export async function serveControl(state: ClusterState, handler: CallHandler): P
 type CallOptions = Pick<NonNullable<Parameters<typeof sendCall>[2]>, 'onEvent' | 'signal'>;
 
 /**
- * Asks the keeper. Throws ClusterError E_KEEPER_GONE when there is none, and E_FAILED when a program listens in its
- * place, which is told nothing.
+ * Sends a call to the daemon. Throws ClusterError E_KEEPER_GONE if no daemon is running. Throws
+ * E_FAILED if another program listens on the socket, which is sent neither the call nor the secret.
  */
 export async function callKeeper(
   state: ClusterState,
@@ -57,7 +59,8 @@ export async function callKeeper(
   params: Call['params'] = {},
   options: CallOptions = {},
 ): Promise<unknown> {
-  // The keeper would close the connection, which looks as if it were not running.
+  // The daemon would close the connection on an oversized call, which would look as if it were not
+  // running.
   if (JSON.stringify({ method, params }).length + secretLengthMax > callLengthMax) {
     const limit = describeLimit(callLengthMax);
     const message = `the "${method}" request to the cluster daemon is larger than the limit of ${limit}`;
@@ -67,7 +70,7 @@ export async function callKeeper(
     try {
       return state.secret();
     } catch {
-      // The folder is removed just now, and the keeper ends.
+      // The cluster's directory is being removed, so the daemon is about to exit.
       throw keeperGone(state);
     }
   };
@@ -81,11 +84,12 @@ export async function callKeeper(
       if (!(error instanceof UnprovenError)) throw error;
     }
     const keeper = knownKeeper(state);
-    // A keeper that ended before its proof has left the address.
+    // If nothing listens any more, the daemon exited before it could authenticate itself.
     if (keeper === undefined)
       throw (await hasKeeper(state)) ? otherProgram(state) : keeperGone(state);
     const prepareForKnown = (): Call => {
-      // The same socket as before the connection, so it leads there.
+      // The listening socket must be the same as before connecting. Only then does the connection
+      // lead to the verified daemon.
       if (knownKeeper(state) !== keeper) throw keeperGone(state);
       return prepare();
     };
@@ -93,7 +97,7 @@ export async function callKeeper(
   } catch (error) {
     if (error instanceof CallError) {
       const { code, message, remedies, details } = error;
-      // So says the keeper of an older version.
+      // Older daemons report an unknown call with this message.
       if (message === `the keeper knows no method ${method}`) throw unknownCall(method);
       throw new ClusterError(code as ClusterErrorCode, message, { remedies, details });
     }
@@ -102,7 +106,7 @@ export async function callKeeper(
   }
 }
 
-/** True when a keeper holds the cluster. */
+/** Whether a process is listening on the cluster's control socket. */
 export async function hasKeeper(state: ClusterState): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ path: state.socketPath() });
@@ -114,7 +118,7 @@ export async function hasKeeper(state: ClusterState): Promise<boolean> {
   });
 }
 
-/** A keeper lacks what came after it. */
+/** The error for a call that was added after the running daemon's version. */
 export function unknownCall(name: string): ClusterError {
   return new ClusterError(
     'E_FAILED',
@@ -123,7 +127,7 @@ export function unknownCall(name: string): ClusterError {
   );
 }
 
-/** Something listens at the keeper's address, and no keeper of this cluster. */
+/** The error for a process on the control socket that is not this cluster's daemon. */
 export function otherProgram(state: ClusterState): ClusterError {
   const address = state.socketPath().replace('\0', '@');
   return new ClusterError(

@@ -1,6 +1,6 @@
-// The keeper's process: started detached with the state folder as its first word; takes the control
-// socket (the lock), boots when asked, and undoes everything when the asker goes away before the
-// cluster is proven.
+// The entry point of the daemon, which is started detached with the state directory as its first
+// argument. It binds the control socket, which is the cluster's lock, and boots the cluster on
+// request. If the caller disconnects before the boot has been verified, it rolls the boot back.
 import { basename, dirname } from 'node:path';
 import {
   ClusterError,
@@ -34,7 +34,7 @@ const logger = jsonLogger({ clock: systemClock, write: (line) => process.stderr.
 const prng = randomPrng();
 const plan = state.readPlan();
 const shared = { plan, clock: systemClock, prng, logger };
-/** Set before anybody is let in. */
+/** Assigned in `main`, before any call is accepted. */
 let controller: Controller;
 const observer = new Observer({
   clock: systemClock,
@@ -50,12 +50,15 @@ const observer = new Observer({
   },
 });
 const isNew = mode !== 'start';
-/** A boot that fails leaves the cluster as it is, stopped. */
+/** Whether a failed boot leaves the cluster on disk, stopped, instead of removing it. */
 let keep = !isNew;
 let ending: Promise<void> | undefined;
-/** That of the command whose boot is under way. */
+/** The abort signal of the command whose boot is in progress. */
 let asker: AbortSignal | undefined;
-/** Commands wait until what a former keeper left is in order. */
+/**
+ * Calls wait for `ready`, which resolves after the daemon has adopted any nodes that a previous
+ * daemon left running.
+ */
 let letIn: () => void = () => undefined;
 const adopted = new Promise<void>((resolve) => {
   letIn = resolve;
@@ -68,7 +71,7 @@ const boot = new SharedBoot(async (context) => {
     state.markProven();
     asker = undefined;
   } catch (error) {
-    // Nodes that ran before this keeper are not its to end.
+    // Adopted nodes were running before this daemon started, so it must not stop them.
     if (mode === 'adopt') throw error;
     if (keep && isNew) state.markKept();
     await end(!keep, false);
@@ -79,7 +82,8 @@ const boot = new SharedBoot(async (context) => {
 async function processRuntime(): Promise<NodeRuntime> {
   const { ProcessRuntime } = await import('../nodes/process/runtime.js');
   const { claimNumber } = await import('../nodes/process/number-claim.js');
-  // Where another cluster has taken it since the last start, nodes tell whose ports are in the way.
+  // If another cluster has taken the number since the last start, the nodes fail to start and
+  // report whose ports conflict.
   await claimNumber(plan.number, 'keeper');
   const installation = findInstallation();
   const { commands, programs } = installation;
@@ -104,29 +108,33 @@ async function dockerRuntime(): Promise<NodeRuntime> {
   return new DockerRuntime({ ...shared, engine, key: keyOf(state), folder, isNew });
 }
 
-/** Ends everything once; with `remove` nothing of the cluster stays. */
+/**
+ * Shuts down the cluster and then this process. Concurrent calls share one shutdown. With `remove`,
+ * the cluster is also deleted.
+ */
 function end(remove: boolean, orderly: boolean, tell?: Tell): Promise<void> {
-  // A cluster whose data all go has nothing to save, and is not waited for.
+  // A forced shutdown does not wait for a graceful one in progress, since a cluster that is being
+  // deleted has nothing to save.
   if (ending !== undefined && !orderly) void controller.killAll().catch(() => undefined);
   ending ??= (async () => {
     await controller.shutdown({ orderly, remove }, tell);
     if (remove) state.remove();
     systemClock.setTimer(20, () => process.exit(0));
   })();
-  // An end that failed can be tried again.
+  // Allow a failed shutdown to be retried.
   ending.catch(() => {
     ending = undefined;
   });
   return ending;
 }
 
-/** Ends by itself, with what it made: its command was killed, or somebody wants it to. */
+/** Whether the daemon is shutting down, or is about to because the command that started it was killed. */
 function isUndoing(): boolean {
   if (ending !== undefined || asker?.aborted === true) return true;
   return mode === 'up' && !boot.isAskedFor && !isAlive(state.maker);
 }
 
-/** Undefined when the folder is gone. */
+/** Returns undefined if the state directory is gone. */
 function secretNow(): string | undefined {
   try {
     return state.secret();
@@ -135,7 +143,10 @@ function secretNow(): string | undefined {
   }
 }
 
-/** The first two processes that asked for the status. With it, they can reach the stores past the doors. */
+/**
+ * The first two PIDs that requested the status. The status contains the members' direct URLs, so
+ * these processes can bypass the client proxies.
+ */
 const callers = new Set<number | undefined>();
 
 const answers: Answers = {
@@ -209,7 +220,10 @@ function warningOf({ emit }: CallContext): Tell {
   return (text) => void emit({ kind: 'warning', text });
 }
 
-/** One that is refused makes no step, and is none. */
+/**
+ * Records a rollout event when the rollout first reports progress. A rejected rollout reports none,
+ * so it is not recorded.
+ */
 function tellingRollout(text: string, context: CallContext): CallContext {
   let isTold = false;
   return {
@@ -235,7 +249,7 @@ async function handle({ method, params }: Call, context: CallContext): Promise<u
   return answerCall(answers, call, params, context);
 }
 
-/** A cluster without its page is as good: why there is none is in the log. */
+/** The cluster works without its dashboard, so an error is only logged. */
 async function openPage(): Promise<void> {
   const home = dirname(dirname(folder));
   const command = [process.execPath, findInstallation().page, home, state.name] as const;
@@ -245,7 +259,7 @@ async function openPage(): Promise<void> {
   });
 }
 
-/** Its nodes go on where they outlive their keeper; else they end with it. */
+/** Exits the daemon. Container nodes keep running without it, while process nodes are stopped. */
 function leave(orderly: boolean): void {
   if (plan.runtime === 'docker') process.exit(0);
   void end(false, orderly);
@@ -270,13 +284,14 @@ async function main(): Promise<void> {
     process.stderr.write(`${errorMessage(error)}\n`);
     process.exit(1);
   }
-  // Somebody removed the folder, or made it anew, or another cluster lives in it now: this one has
-  // nothing to hold.
+  // Exit if the state directory was removed, was recreated, or now belongs to another cluster. This
+  // daemon then has nothing left to manage.
   const secret = secretNow();
   systemClock.every(500, () => {
     if (ending === undefined && !(state.holds(plan) && secretNow() === secret)) leave(false);
   });
-  // Nobody ever asked for a boot: the command that started this keeper was killed at once.
+  // Shut down if no boot is ever requested, which means that the command that started this daemon
+  // was killed early.
   systemClock.setTimer(Number(patienceMs), () => {
     if (!boot.isAskedFor && mode !== 'adopt') void end(isNew, false);
   });

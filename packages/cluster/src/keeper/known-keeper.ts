@@ -1,12 +1,13 @@
-// Keepers of versions that give no proof, and those that are too busy for one: the system knows whose process
-// listens at the address.
+// Identifies a daemon through /proc, which shows whose process listens on the control socket. This
+// is the fallback for daemons that are too old or too busy to authenticate themselves.
 import { readFileSync, statSync } from 'node:fs';
 import { holderOf, safely } from '../nodes/machine/socket-holder.js';
 import type { ClusterState } from '../model/home/state.js';
 
 /**
- * The number of the socket on which a keeper listens that the owner of the cluster, or root, has started for it.
- * Undefined when another program listens there, or none, or when the system does not tell.
+ * Returns the inode of the listening control socket if it belongs to a daemon of this cluster that
+ * was started by the cluster's owner or by root. Returns undefined if another program or nothing
+ * listens there, or if /proc does not show the process.
  */
 export function knownKeeper(state: ClusterState): string | undefined {
   const inode = listeningSocket(state.socketPath());
@@ -19,7 +20,10 @@ export function knownKeeper(state: ClusterState): string | undefined {
   return isOwners && command[2] === state.folder ? inode : undefined;
 }
 
-/** Connections have the name of their server, too: the flag tells which socket listens. (proc_net_unix(5)) */
+/**
+ * Accepted connections are listed under the server's name too, so the flags identify the listening
+ * socket. See proc_net_unix(5).
+ */
 function listeningSocket(name: string): string | undefined {
   const table = safely(() => readFileSync('/proc/net/unix', 'latin1').split('\n')) ?? [];
   for (const line of table) {

@@ -1,5 +1,5 @@
-// How a clone starts its keeper: from the bundle where there is a new one, else from the compiled files
-// themselves. Both are the same program; the bundle starts sooner.
+// The daemon's entry point in a Git clone. It runs the bundle if that is up to date, and otherwise
+// the compiled files. Both are the same program, but the bundle starts faster.
 import { runBundle } from '@corral/kit/bundled';
 
 if (!runBundle(new URL('../bundle/', import.meta.url))) void import('./keeper-main.js');

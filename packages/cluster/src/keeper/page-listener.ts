@@ -1,6 +1,7 @@
-// Where the page of the cluster is reached. The keeper only listens there: the page's server is a process of its own,
-// since nothing may hold up the links between nodes. It starts when somebody comes, gets each connection
-// handed over, and may leave when it has been idle; src/main.ts of the dashboard is the other side.
+// Listens on the dashboard's port. The dashboard server is a separate process, so that it cannot
+// stall the daemon, which relays the links between nodes. The server is started on the first
+// connection, is handed each socket, and may exit when idle. The dashboard's src/main.ts is the
+// other side.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { createServer } from 'node:net';
@@ -16,22 +17,26 @@ import {
 import type { Environment } from '../model/runtime/provider.js';
 
 export type PageListenerOptions = {
-  /** The cluster's. */
+  /** The cluster's state directory. */
   readonly folder: string;
-  /** Starts the page's server. */
+  /** The command that starts the dashboard server. */
   readonly command: readonly [string, ...string[]];
   readonly environment: Environment;
   readonly logger: Logger;
 };
 
-/** The server's word that it has had no connection for a while, and how many have come to it. */
+/**
+ * Sent by the dashboard server after it has had no connection for a while. `idleAfter` is the
+ * number of connections that it has received in total.
+ */
 export type PageIdle = { readonly idleAfter: number };
 
 type Guest = { readonly process: ChildProcess; readonly onTheWay: Set<Socket>; sent: number };
 
 /**
- * Gives what closes it. The port stays, unless somebody has taken it. The token is new each time: while nobody was here,
- * pages and scripts may have told the last one to whoever listened on the port.
+ * Starts listening, and returns a function that stops it. The previous port is reused unless it is
+ * taken. The token is always new, because browsers and scripts may have sent the old one to another
+ * process that used the port in the meantime.
  */
 export async function listenForPage(options: PageListenerOptions): Promise<() => void> {
   const { folder, command, environment, logger } = options;
@@ -55,7 +60,8 @@ export async function listenForPage(options: PageListenerOptions): Promise<() =>
       over();
     });
     child.on('exit', over);
-    // It tells how many connections it has got: one that is on its way keeps it here.
+    // If the counts differ, a connection is still in transit to the server, so the server must keep
+    // running.
     child.on('message', (message: PageIdle) => {
       if (message.idleAfter !== started.sent) return;
       over();
@@ -68,9 +74,10 @@ export async function listenForPage(options: PageListenerOptions): Promise<() =>
     const { process, onTheWay } = guest;
     guest.sent += 1;
     onTheWay.add(socket);
-    // Where the machine has no file left, nothing was started, and an error follows.
+    // The spawn failed because the host is out of file descriptors. An `error` event follows.
     if (!process.connected) return;
-    // Kept open until it is sent: of a server that ends first, Node forgets what it was to get.
+    // Keep the socket open until it has been sent. If the server exits first, Node loses track of
+    // the sockets that were queued for it.
     process.send('connection', socket, { keepOpen: true }, () => {
       onTheWay.delete(socket);
       socket.destroy();

@@ -1,9 +1,9 @@
-// One boot, however many commands ask for it at once: the first one begins it, and calls it off when
-// it goes away; the others wait for it and fare as it does.
+// Shares one boot among concurrent commands. The first command starts the boot, which is canceled
+// if that command disconnects. The others wait for the same result.
 import { ClusterError } from '@corral/kit';
 import type { CallContext } from '@corral/kit';
 
-/** The event for a command whose boot is another's. */
+/** Tells a command that it has joined a boot that another command started. */
 export const joinedEvent = { kind: 'joined' } as const;
 export type JoinedEvent = typeof joinedEvent;
 
@@ -11,12 +11,11 @@ export class SharedBoot {
   readonly #boot: (context: CallContext) => Promise<void>;
   #running: Promise<void> | undefined;
 
-  /** `boot` settles when the cluster is proven, or when all that it made is undone. */
+  /** `boot` must settle only after the cluster has been verified, or after the boot has been rolled back. */
   constructor(boot: (context: CallContext) => Promise<void>) {
     this.#boot = boot;
   }
 
-  /** Somebody asked for it. */
   get isAskedFor(): boolean {
     return this.#running !== undefined;
   }

@@ -1,5 +1,5 @@
-// Starts a cluster's keeper: one background process in a session of its own, so that Ctrl-C and
-// hang-ups pass it by.
+// Starts a cluster's daemon as a background process in its own session, so that Ctrl-C and terminal
+// hangups do not reach it.
 import { spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { ClusterError, poll, systemClock } from '@corral/kit';
@@ -8,12 +8,15 @@ import type { ClusterState } from '../model/home/state.js';
 import { bootLimitMs } from '../model/runtime/time-limit.js';
 import { hasKeeper } from './control.js';
 
-/** For a new cluster, for one that was stopped, for one whose nodes run on without a keeper. */
+/**
+ * `up` creates a new cluster, `start` starts a stopped one, and `adopt` takes over nodes that are
+ * running without a daemon.
+ */
 type KeeperMode = 'up' | 'start' | 'adopt';
 
 /**
- * Resolves when a keeper holds the cluster. Throws ClusterError E_FAILED with the end of its log, or
- * E_INSTALLATION.
+ * Resolves when a daemon is listening for the cluster. Throws ClusterError E_INSTALLATION, or
+ * E_FAILED with the end of the daemon's log.
  */
 export async function startKeeper(state: ClusterState, mode: KeeperMode): Promise<void> {
   if (state.readPlan().runtime === 'process') requirePrograms();
@@ -30,7 +33,7 @@ export async function startKeeper(state: ClusterState, mode: KeeperMode): Promis
   });
   await poll(
     async () => {
-      // Another command's keeper may have been quicker: it holds the cluster as well as ours would.
+      // Another command's daemon may have won the race, which is just as good.
       if (await hasKeeper(state)) return true;
       if (early !== undefined) throw new ClusterError('E_FAILED', early);
       return undefined;

@@ -1,4 +1,4 @@
-// The errors of the harness as programs of users know them: they read and give remedies as plain strings.
+// `ClusterError` as the public API types it. Users read and pass remedies as plain strings.
 import { ClusterError as OwnError } from '@corral/kit';
 import type { ClusterErrorCode, CodedErrorOptions } from '@corral/kit';
 

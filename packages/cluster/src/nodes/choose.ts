@@ -1,5 +1,5 @@
-// Plain processes or containers: which of them a new cluster gets, and which provider and which access belong to
-// a cluster that has them.
+// Chooses the runtime (processes or containers) of a new cluster, and creates the provider and the
+// node access that match a cluster's runtime.
 import type { Hint } from '@corral/kit';
 import { findEngine } from '@corral/images/engine';
 import { readInfo } from './docker/engine/control-groups.js';
@@ -13,12 +13,12 @@ import type { AccessOptions, NodeAccess } from './access/access.js';
 import { DockerAccess } from './docker/access.js';
 import { ProcessAccess } from './process/access.js';
 
-/** `why` in a few words. */
+/** A runtime and, in `why`, a short reason for choosing it. */
 export type ChosenRuntime = { readonly runtime: RuntimeKind; readonly why: string };
 
 /**
- * When nobody said: containers where everything for them is there, else plain processes. Nothing is built or pulled for
- * it.
+ * Chooses the default runtime: containers if all their requirements are met, otherwise processes.
+ * Does not build or pull an image.
  */
 export async function chooseRuntime(environment: Environment): Promise<ChosenRuntime> {
   const { engine, error } = await findEngine(environment);
@@ -50,7 +50,10 @@ export async function chooseRuntime(environment: Environment): Promise<ChosenRun
     : { runtime: 'docker', why: `found ${image}; use --runtime process for process nodes` };
 }
 
-/** `environment` says which engine a new cluster is made on; one that is there knows its own. */
+/**
+ * Creates the provider for the cluster's runtime. `environment` selects the Docker daemon of a new
+ * cluster. An existing cluster uses the daemon that is recorded in its plan.
+ */
 export function providerOf(
   what: Pick<ClusterSpec | ClusterPlan, 'runtime'> & Pick<ClusterPlan, 'engine' | 'engineSettings'>,
   environment: Environment = {},
@@ -59,7 +62,7 @@ export function providerOf(
   return new DockerProvider(engineVariables(what) ?? environment);
 }
 
-/** For a cluster whose plan cannot be read: what is left of it is removed wherever it may be. */
+/** The provider for a cluster whose plan cannot be read. The runtime is unknown, so it cleans up after both. */
 class UnknownProvider extends ProcessProvider {
   override async sweep(state: ClusterState, how?: { readonly remove: boolean }): Promise<void> {
     await super.sweep(state);
@@ -69,7 +72,7 @@ class UnknownProvider extends ProcessProvider {
   }
 }
 
-/** A cluster whose plan cannot be read has nothing but its folder. */
+/** Creates the provider for the stored plan, or a `FallbackProvider` if the plan cannot be read. */
 export function providerOfState(state: ClusterState): ClusterProvider {
   try {
     return providerOf(state.readPlan());

@@ -1,4 +1,4 @@
-// Images, for those who know them from here.
+// Re-exports the image API of `@corral/images` for code that imports it from this package.
 export {
   buildImages,
   connectEngine,

@@ -1,4 +1,4 @@
-// A cluster that cannot begin anew with its data is refused.
+// Tests the check that a cluster can be reset to the data that it imported.
 import { expect, it } from 'vitest';
 import { requireFirstMembers } from '../../src/client/brought-data.js';
 import { withInitialData } from '../../src/model/plan/initial-data.js';

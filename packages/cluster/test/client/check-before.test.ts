@@ -1,4 +1,4 @@
-// What is refused before a cluster that is there is removed for a new one.
+// Tests the validation of a spec that runs before an existing cluster is removed and recreated.
 import { expect, it } from 'vitest';
 import { Cluster } from '../../src/client/cluster.js';
 import { makePlan } from '../../src/model/make-plan/plan.js';

@@ -1,11 +1,11 @@
-// Keys that people wait for, whichever API wrote them.
+// Tests the lookup behind waiting for a key, which must also find keys written with the v3 API.
 import { expect, it } from 'vitest';
 import { stoppedStatus } from '../../src/model/status/status.js';
 import { hasKey } from '../../src/client/store-clients.js';
 import { planOf } from '../support/plan.js';
 import { serve } from '../support/serve.js';
 
-/** A store whose only key was put by the v3 API, under this name. */
+/** Starts a fake etcd server that holds the single v3 key `name`, and returns its URL. */
 async function storeWith(name: string): Promise<string> {
   const key = Buffer.from(name).toString('base64');
   const { url } = await serve((request, response) => {

@@ -1,4 +1,5 @@
-// A check judges no older code than the sources of a working tree, and names what it judges.
+// Tests that a cluster check refuses to run against code older than the working tree's sources, and
+// reports which code it checked.
 import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -30,7 +31,7 @@ function status(nodes: readonly Partial<NodeStatus>[]): Parameters<typeof judged
 
 const installedCode = (): string => codeOfStore(installation) ?? 'none';
 
-/** A clone with the store and one package that it is made of. */
+/** Creates a fake working tree with the store (kv-raft), its dependency (raft) and an unrelated package (cli). */
 beforeEach(() => {
   folder = temporaryFolder();
   const needed = { 'kv-raft': { '@corral/raft': '1' }, raft: {}, cli: {} };

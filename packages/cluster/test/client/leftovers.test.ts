@@ -1,4 +1,4 @@
-// What marks a node's processes, and that only those of the asked cluster are found.
+// Tests how leftover node processes are found and killed, and the garbage collection of clusters.
 import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,7 +13,8 @@ import { temporaryFolder } from '../support/folder.js';
 import { planOf } from '../support/plan.js';
 
 async function orphan(folder: string): Promise<ChildProcess> {
-  // It starts no other program once it has spoken: a process has no environment for a moment then.
+  // The shell must not exec another program after it prints "up", because a process has no readable
+  // environment for a moment during exec.
   const child = spawn('/bin/sh', ['-c', 'echo up; read end'], {
     env: { CORRAL_NODE: `${folder}#n1` },
     stdio: ['pipe', 'pipe', 'ignore'],

@@ -1,4 +1,4 @@
-// The keeper's events on the timeline of a program.
+// Tests how the daemon's events are added to the timeline of a workload.
 import { systemClock } from '@corral/kit';
 import { Timeline } from '@corral/trials';
 import { expect, it } from 'vitest';
@@ -7,7 +7,7 @@ import { PastReader } from '../../src/client/news.js';
 
 const spec = { kind: 'kill', node: 'n1' } as const;
 
-/** A keeper that has told these. */
+/** Returns a fake daemon connection that serves `events`. */
 function keeperOf(events: readonly ClusterEvent[]): ConstructorParameters<typeof PastReader>[0] {
   const callIfHeld = (_call: string, { after = 0 }: { readonly after?: number }) =>
     Promise.resolve({ events: events.filter(({ id }) => id > after), isWhole: true });
@@ -43,6 +43,7 @@ it('ends each fault with its own end, though a cluster that starts again counts 
   expect(lasted).toEqual([1_000, undefined, 1_000]);
 });
 
+// The checkers must not treat any part of a membership change as a fault-free period.
 it('marks all the time that a change of members took, which judges do not take for calm', async () => {
   const timeline = new Timeline();
   const added = { kind: 'member', node: 'n2', role: 'central', change: 'added' } as const;

@@ -1,9 +1,9 @@
-// Settings of etcd reach the members from wherever they are given, also when they start again.
+// Tests that etcd settings reach the members from each configuration source, and survive a restart.
 import { describe } from 'vitest';
 import type { Cluster } from '../../src/client/cluster.js';
 import { expect, test } from '../../src/vitest.js';
 
-/** How many operations fit into a transaction, as each member says. */
+/** Measures each member's `max-txn-ops` by sending ever larger transactions until one is rejected. */
 async function limitsOf(cluster: Cluster): Promise<readonly number[]> {
   const { nodes } = await cluster.status();
   const members = nodes.filter(({ role }) => role === 'central');

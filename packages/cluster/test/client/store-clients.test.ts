@@ -1,4 +1,4 @@
-// The URLs that a cluster gives to the programs of its users.
+// Tests the client endpoints that a cluster gives to applications.
 import { expect, it } from 'vitest';
 import { endpointsOf } from '../../src/client/store-clients.js';
 import type { ClusterStatus } from '../../src/model/status/status.js';

@@ -1,4 +1,4 @@
-// The logs of several nodes in pieces, and still in the order of time.
+// Tests that logs from several nodes, which arrive in chunks, are merged in time order.
 import { expect, it } from 'vitest';
 import { UnitLogs } from '../../src/client/unit-logs.js';
 import type { LogQuery, LogSource, NodeAccess } from '../../src/nodes/access/access.js';
@@ -7,7 +7,10 @@ import type { NodeStatus } from '../../src/model/status/status.js';
 
 type Pieces = Readonly<Record<string, readonly (readonly number[])[]>>;
 
-/** Lines are their times. */
+/**
+ * Creates `UnitLogs` over fake log sources. Each number in a chunk is both the text and the
+ * timestamp of a line.
+ */
 function logsOf(pieces: Pieces, queries: LogQuery[] = []): UnitLogs {
   const names = Object.keys(pieces);
   const access = ({ name }: Pick<NodeStatus, 'name'>): NodeAccess => {

@@ -1,4 +1,4 @@
-// Programs behind a witness, and the death of a leader that a request of theirs has caused.
+// Tests the cluster's fault proxy while a `leader-killed` fault is still in progress.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -27,7 +27,7 @@ it('a leader that is about to die is dead before the next test begins', async ()
   await asked;
 
   const begun = witnessed.begin().then(() => steps.push('begun'));
-  // A connection of the last test ends when the next one begins.
+  // Starting the next test closes the previous test's connections, which settles the request.
   await answered;
   die();
   await begun;

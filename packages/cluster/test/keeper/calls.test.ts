@@ -1,9 +1,9 @@
-// The words of commands, as they arrive at the keeper.
+// Tests how the daemon validates and dispatches the parameters of RPC calls.
 import { describe, expect, it } from 'vitest';
 import { answerCall, callOf } from '../../src/keeper/calls.js';
 import type { Answers } from '../../src/keeper/calls.js';
 
-/** Each call answers with its words. */
+/** RPC handlers that each return their parameters. */
 const echo = new Proxy({} as Answers, { get: () => (words: unknown) => words });
 const context = { signal: new AbortController().signal, emit: () => true, onRead: () => undefined };
 

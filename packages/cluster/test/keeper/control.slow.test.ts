@@ -1,4 +1,5 @@
-// The keeper's socket: who may speak, how answers and failures come back, and who is told nothing.
+// Tests the daemon's control socket: authentication, and how results, events and errors reach the
+// caller.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, statSync, writeFileSync } from 'node:fs';
@@ -263,7 +264,10 @@ describe('another program that listens where the keeper does', () => {
   });
 });
 
-/** Listens, and speaks, as those of the first releases do. */
+/**
+ * A script that imitates the daemon of the first releases, which expects the secret in the request
+ * and has no handshake.
+ */
 const releasedKeeper = `
 const { createServer } = require('node:net');
 const { readFileSync } = require('node:fs');

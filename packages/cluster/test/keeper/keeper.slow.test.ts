@@ -1,4 +1,5 @@
-// The keeper's process itself, as a command leaves it that dies at once.
+// Tests the daemon process when a command dies early, or races with the daemon's exit or with
+// another command.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
@@ -40,7 +41,7 @@ describe('a keeper that ends at the moment it is asked', () => {
   async function dying(): Promise<{ readonly cluster: Cluster; readonly state: ClusterState }> {
     const state = newState();
     state.createPlan(plan, process.pid);
-    // The first to come wants to know whether there is a keeper; the second has a question.
+    // The first connection only probes for a daemon. The second one carries the request.
     let callers = 0;
     const keeper = createServer((socket) => {
       callers += 1;

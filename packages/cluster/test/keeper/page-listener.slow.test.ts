@@ -1,4 +1,5 @@
-// The page's address, and the process that serves it once somebody comes.
+// Tests the dashboard listener, which owns the address and starts the server process on the first
+// connection.
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -12,7 +13,10 @@ import type { PageAddress } from '../../src/model/home/page-address.js';
 import { listenForPage } from '../../src/keeper/page-listener.js';
 import { temporaryFolder } from '../support/folder.js';
 
-/** Answers each connection with its process and the token, then says that it is idle. */
+/**
+ * A fake dashboard server. It responds to each connection with its PID and the token, then reports
+ * that it is idle.
+ */
 const server = `
 let got = 0;
 process.on('disconnect', () => process.exit());

@@ -1,4 +1,4 @@
-// What every runtime promises, whatever its nodes are made of (src/model/runtime/runtime.ts).
+// The contract tests that every runtime must pass (src/model/runtime/runtime.ts).
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -9,9 +9,12 @@ import type { LinkRule, NodeHandle, NodeRuntime } from '../../src/model/runtime/
 
 export type RuntimeUnderTest = AsyncDisposable & {
   readonly runtime: NodeRuntime;
-  /** Two central nodes, not started. */
+  /** Two central nodes that have not been started. */
   readonly nodes: readonly [NodeHandle, NodeHandle];
-  /** What a dial to a node that is down meets: a machine that is off answers nothing. */
+  /**
+   * The result of probing a node that is down. It is 'silent' where a node behaves like a machine
+   * that is powered off.
+   */
   readonly down: 'refused' | 'silent';
 };
 
@@ -24,7 +27,8 @@ const activeStore = expect.objectContaining({
 
 export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTest>): void {
   describe(`the ${name} runtime`, () => {
-    // Nodes boot slowly on some: all cases have the same two, and bring them to where they begin.
+    // Nodes boot slowly on some runtimes, so all tests share two nodes, and each test first puts
+    // them in the state that it needs.
     let world: RuntimeUnderTest;
     beforeAll(async () => {
       world = await make();
@@ -36,7 +40,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       return world.nodes;
     }
 
-    /** The first runs, the second does not. */
+    /** Ensures that the first node is running and the second is not. */
     async function halfRunning(): Promise<readonly [NodeHandle, NodeHandle]> {
       const [one, two] = world.nodes;
       if ((await two.inspect()).state === 'running') await two.kill();
@@ -55,7 +59,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
 
       const states = seen.map(({ state }) => state);
       expect(states).toEqual(['stopped', 'running', 'killed', 'running', 'stopped', 'running']);
-      // A node that runs has an active store with a pid; one that is down has none.
+      // A running node has an active store with a PID, and a node that is down has no PID.
       for (const { state, pid, units } of seen) {
         if (state !== 'running') expect(pid).toBeNull();
         else {
@@ -86,7 +90,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       await starting;
 
       const { state, pid } = await node.inspect();
-      // What had not begun to run was not killed, on some.
+      // On some runtimes, a node that had not started running yet is reported as stopped.
       expect(['killed', 'stopped']).toContain(state);
       expect(pid).toBeNull();
     });
@@ -112,7 +116,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       const [node] = await halfRunning();
       const pids = new Set([(await node.inspect()).pid]);
 
-      // One more than the start limit of a unit allows by itself.
+      // Six restarts are one more than a unit's default start limit.
       for (let i = 0; i < 6; i += 1) {
         await node.restartUnit('etcd2.service');
         pids.add((await node.inspect()).pid);
@@ -138,7 +142,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       const mended = await node.inspect();
 
       expect(failure).toMatchObject({ code: 'E_FAILED' });
-      // The store has the last word, not who watches it.
+      // The last log line must come from the store, not from its supervisor.
       const { log } = (failure as ClusterError).details as { readonly log: readonly string[] };
       expect(log.at(-1)).toContain('broken on purpose');
       expect(broken).toMatchObject({ state: 'running', pid: null });
@@ -205,10 +209,10 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
   });
 }
 
-/** By `probesOf`: as it is, cut, healed, its way back cut, healed, refused, healed. */
+/** The results of `probeAfterEachRule`: initially, cut, healed, reverse direction cut, healed, refused, healed. */
 const cutAndHealed = ['passes', 'silent', 'passes', 'silent', 'passes', 'refused', 'passes'];
 
-/** The first link as it is, and after each rule for it and the way back. */
+/** Probes `forward` initially, and again after each change to the rule of `forward` or `backward`. */
 async function probesOf(
   runtime: NodeRuntime,
   there: LinkName,

@@ -1,4 +1,4 @@
-// The contract of the runtime seam, on every implementation.
+// Runs the runtime contract tests against each implementation.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

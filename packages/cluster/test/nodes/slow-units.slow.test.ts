@@ -1,5 +1,5 @@
-// Units that need longer for their end than an engine, or an impatient keeper, would give them: a database that
-// saves what it has.
+// Tests units that take longer to stop than Docker's default timeout, such as a database that saves
+// its data.
 import { describe, expect, it } from 'vitest';
 import { containersHere } from './docker/engine-here.js';
 import { startDockerRuntime } from '../support/docker-runtime.js';

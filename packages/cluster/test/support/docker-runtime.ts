@@ -1,4 +1,4 @@
-// The runtime of containers without a keeper, with a home and a network of its own.
+// Starts a Docker runtime without a daemon, with its own CORRAL_HOME and network.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ export type StartedDockerRuntime = AsyncDisposable & {
   readonly state: ClusterState;
 };
 
-/** With its discovery service; no node is started. */
+/** Also starts the discovery service, but no nodes. */
 export async function startDockerRuntime(
   engine: Engine,
   spec: ClusterSpec,

@@ -1,13 +1,13 @@
-// What a test gives to a program on a node, and keeps of what it says.
+// Fake stdio for a command on a node, which supplies its input and captures its output.
 import { Readable, Writable } from 'node:stream';
 import type { Ends } from '../../src/nodes/access/access.js';
 
 export type KeptEnds = Ends & {
   readonly out: () => string;
   readonly err: () => string;
-  /** As if the caller had been sent it. */
+  /** Simulates a signal that is sent to the calling process. */
   readonly signal: (signal: NodeJS.Signals) => void;
-  /** Resolves when this was said on stdout. */
+  /** Resolves when stdout matches the pattern. */
   readonly said: (what: RegExp) => Promise<void>;
 };
 

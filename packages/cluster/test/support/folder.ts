@@ -1,4 +1,4 @@
-// A folder for one test, or for all tests of a file: it goes away with them.
+// Creates a temporary directory that is removed when the test finishes.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

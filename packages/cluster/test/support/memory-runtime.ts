@@ -1,4 +1,4 @@
-// Nodes and links in memory: what happens to them is only noted down.
+// A fake runtime whose nodes and links exist only in memory, and merely record what is done to them.
 import type { LinkName } from '@corral/trials';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,12 +31,12 @@ export class MemoryNode implements NodeHandle {
   state: NodeState = 'stopped';
   /** Set to make the next start fail. */
   startError: Error | undefined;
-  /** Units that it has to stop. `release` lets the next stop end. */
+  /** Units that are slow to stop. If there are any, `stop` blocks until the test calls `finishStop`. */
   slowUnits: readonly string[] = [];
   release: (end: NodeEnd) => void = () => undefined;
   isStopping = false;
   readonly devFolder: string;
-  /** What the store runs since its last start; undefined is the code of the installation. */
+  /** The code that the fake etcd last started with. Undefined means the installed code. */
   code: string | undefined;
   pid = 0;
   readonly written: { readonly path: string; readonly text: string }[] = [];
@@ -122,7 +122,10 @@ export class MemoryNode implements NodeHandle {
     return Promise.resolve();
   }
 
-  /** "Runs" what lies in the dev folder: of that only a last word and an exit mean anything here. */
+  /**
+   * Pretends to run the code in the dev directory. Only `console.error('…')` and `process.exit(1)`
+   * are interpreted.
+   */
   #startStore(): string | undefined {
     const dev = join(this.devFolder, 'etcd2.mjs');
     this.code = existsSync(dev) ? readFileSync(dev, 'utf8') : undefined;
@@ -135,10 +138,10 @@ export class MemoryNode implements NodeHandle {
   }
 }
 
-/** Failures of requests, whose outcome a test gives. */
+/** A fake injector of request faults, whose outcomes the test provides. */
 export class MemoryRequests implements RequestFailures {
   readonly orders: FailureOrder[] = [];
-  /** Of the failure that was asked for last. */
+  /** Resolves the most recently registered fault with an outcome. */
   end: (outcome: FailureOutcome) => void = () => undefined;
   killLeader: KillLeader | undefined;
 
@@ -168,7 +171,7 @@ export class MemoryRuntime implements NodeRuntime {
   readonly nodes = new Map<string, MemoryNode>();
   readonly rules = new Map<string, LinkRule>();
   readonly resets: string[] = [];
-  /** Links on which no rule has an effect. */
+  /** Links that ignore their rules, to simulate a fault that has no effect. */
   readonly broken = new Set<string>();
   plan: ClusterPlan | undefined;
   closed = false;
@@ -177,7 +180,7 @@ export class MemoryRuntime implements NodeRuntime {
   readonly discovery: DiscoveryHandle;
   readonly #devRoot: string;
 
-  /** The nodes' dev folders lie below `devRoot`. */
+  /** The nodes' dev directories are under `devRoot`. */
   constructor(devRoot = '') {
     this.#devRoot = devRoot;
     const isUp = (): boolean => this.#discoveryUp;

@@ -1,4 +1,4 @@
-// A central node that runs and follows nobody, but for what is given.
+// Builds a `NodeStatus`. By default it is a running central node without a leader.
 import type { NodeStatus } from '../../src/model/status/status.js';
 
 export function node(name: string, given: Partial<NodeStatus> = {}): NodeStatus {

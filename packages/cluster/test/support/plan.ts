@@ -1,4 +1,4 @@
-// Plans of clusters that nobody boots.
+// Builds cluster plans for tests that do not boot them.
 import { makePlan } from '../../src/model/make-plan/plan.js';
 import type {
   CloudConfigFile,
@@ -8,7 +8,7 @@ import type {
 
 type Given = Parameters<typeof makePlan>[1];
 
-/** One central node that is a plain process, unless `spec` says otherwise. */
+/** By default, the plan has a single central process node. */
 export function planOf(spec: Partial<ClusterSpec> = {}, given: Partial<Given> = {}): ClusterPlan {
   return makePlan(
     { name: 'x', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false, ...spec },
@@ -16,7 +16,10 @@ export function planOf(spec: Partial<ClusterSpec> = {}, given: Partial<Given> = 
   ).plan;
 }
 
-/** The cloud-config of a member that finds itself alone, so that one node can become ready; `more` follows. */
+/**
+ * Returns the cloud-config of a single-member cluster, in which one node can become ready on its
+ * own. `extraYaml` is appended.
+ */
 export function alone(more = ''): CloudConfigFile {
   const text = `#cloud-config
 coreos:

@@ -1,4 +1,5 @@
-// One node as plain processes whose units are the test's; no store, and no keeper but the test.
+// Starts one process node that runs the test's units. It has no etcd, and the test takes the place
+// of the daemon.
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -20,24 +21,27 @@ export type TestNode = {
   readonly root: string;
   readonly home: string;
   readonly unit: (name: string) => Promise<UnitFacts | undefined>;
-  /** What the programs of a unit said, without the supervisor's own lines. */
+  /** Returns the output of a unit's programs, without the supervisor's own lines. */
   readonly log: (unit: string) => string;
-  /** Resolves when the unit's log has this. */
+  /** Resolves with the unit's log once it contains `text`. */
   readonly said: (unit: string, text: string | RegExp) => Promise<string>;
 };
 
 export type Before = {
   readonly refused?: string;
   readonly files?: (root: string) => void;
-  /** False: as on a kernel that refuses overlay file systems. */
+  /** Set to false to simulate a kernel that does not allow overlay file systems. */
   readonly overlays?: boolean;
 };
 export type StartNode = typeof startNode;
 
-/** Stores of several test files run at a time, each at an address of its own. */
+/** Test files run concurrently, so each process gets its own address range. */
 const network = `127.9.${1 + (await uniqueProcessNumber())}.`;
 
-/** `units`: the lines of [Service] by name, or the text of a unit by a name with a type; all are started. */
+/**
+ * Starts a node and all its `units`. A key without a unit type maps to the lines of a [Service]
+ * section. A key with a type maps to a complete unit file.
+ */
 export async function startNode(
   units: Readonly<Record<string, string>>,
   more = '',
@@ -124,12 +128,12 @@ export function until(what: string, check: () => boolean | Promise<boolean>): Pr
   });
 }
 
-/** The lines of a service that runs these commands one after another. */
+/** Returns the [Service] lines of a oneshot unit that runs these commands in order. */
 export function oneshot(...commands: readonly string[]): string {
   return ['Type=oneshot', ...commands.map((command) => `ExecStart=${command}`)].join('\n');
 }
 
-/** Processes of this machine with these words. */
+/** Returns the PIDs of the host's processes that have exactly this command line. */
 export function running(words: string): readonly number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
@@ -143,13 +147,13 @@ export function running(words: string): readonly number[] {
     .map(Number);
 }
 
-/** Processes of this machine that have something mounted from below a folder. */
+/** Returns the PIDs of the host's processes that have something from under `dir` mounted. */
 export function mountsOf(folder: string): readonly string[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
     .filter((pid) => {
       try {
-        // Elsewhere the folder's path begins at another place; its name is nobody else's.
+        // Match the directory's unique name, because its full path differs in other mount namespaces.
         return readFileSync(`/proc/${pid}/mountinfo`, 'utf8').includes(basename(folder));
       } catch {
         return false;
@@ -158,5 +162,5 @@ export function mountsOf(folder: string): readonly string[] {
 }
 
 let count = 0;
-/** No other process sleeps as long. */
+/** Returns a sleep command with a unique duration, by which its process can be identified. */
 export const longSleep = (): string => `sleep ${10_000 + (count += 1)}.${process.pid}`;

@@ -1,4 +1,5 @@
-// The runtime of process nodes in the test's own process, with its discovery service up and a home of its own.
+// Starts a process runtime inside the test's own process, with a running discovery service and its
+// own CORRAL_HOME.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +16,7 @@ let count = 0;
 export type StartedRuntime = {
   readonly runtime: ProcessRuntime;
   readonly plan: ClusterPlan;
-  /** Its nodes have to be down. */
+  /** Stop all nodes before calling this. */
   readonly close: () => Promise<void>;
 };
 

@@ -1,7 +1,7 @@
-// The ClusterError of what has to be refused.
+// Captures the ClusterError that an action is expected to throw.
 import { ClusterError } from '../../src/model/errors.js';
 
-/** Fails the test when nothing is refused, or with another error. */
+/** Fails the test if `action` does not throw, or throws another kind of error. */
 export function refusalOf(act: () => unknown): ClusterError {
   try {
     act();

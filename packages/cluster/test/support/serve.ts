@@ -1,4 +1,4 @@
-// A web server of the test's own; it ends with the test.
+// Starts an HTTP server that is closed when the test finishes.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { RequestListener, Server } from 'node:http';

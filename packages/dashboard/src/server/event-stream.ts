@@ -26,7 +26,7 @@ const unreadMax = 20_000;
 const unreadLengthMax = 4 * 1024 * 1024;
 
 /**
- * Sends what `follow` gives until the reader goes. An error is told as the last message, of the type `refusal`:
+ * Sends what `subscribe` gives until the reader goes. An error is told as the last message, of the type `body`:
  * browsers do not ask again after any other status than 200.
  */
 export function sendEvents(

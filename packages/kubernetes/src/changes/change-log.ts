@@ -45,7 +45,7 @@ export class ChangeLog {
     this.#run?.recording.giveUp();
   }
 
-  /** All changes since `begin`; undefined where they are not known. */
+  /** All changes since `start`; undefined where they are not known. */
   async end(): Promise<readonly ObjectChange[] | undefined> {
     const recording = await this.#caughtUp();
     this.close();

@@ -87,7 +87,7 @@ export class ControlPlane implements AsyncDisposable {
     }
   }
 
-  /** Resolves when `isSo` does with true. Throws ClusterError, also when a program ends meanwhile. */
+  /** Resolves when `condition` does with true. Throws ClusterError, also when a program ends meanwhile. */
   async until(what: string, isSo: () => Promise<boolean>): Promise<void> {
     const { signal } = this.#options;
     const attempt = async (): Promise<true | undefined> => {

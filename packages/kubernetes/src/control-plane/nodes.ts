@@ -6,7 +6,7 @@ import type { Change, KubernetesApi, KubernetesObject } from './api.js';
 const renewMs = 10_000;
 const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
-/** They work until `signal` aborts. `onProblem` hears of what no repetition mends. */
+/** They work until `signal` aborts. `onError` hears of what no repetition mends. */
 export function runNodes(
   api: KubernetesApi,
   names: readonly string[],

@@ -22,7 +22,7 @@ export class Secrets {
   /** With them an API server has our certificate, and believes the witness. */
   readonly servingFlags: Readonly<Record<string, string>>;
 
-  /** `folder` is made. */
+  /** `dir` is made. */
   constructor(folder: string) {
     this.#folder = folder;
     mkdirSync(folder, { recursive: true, mode: 0o700 });

@@ -64,7 +64,7 @@ export class Starts {
     this.#run = { keepsServers, hasReusedServer: false };
   }
 
-  /** Since `begin`. */
+  /** Since `startRun`. */
   get hasReusedServer(): boolean {
     return this.#run?.hasReusedServer ?? false;
   }

@@ -55,7 +55,7 @@ export class AuditLog {
     truncateSync(this.#log);
   }
 
-  /** Since `forget`, in order. */
+  /** Since `clear`, in order. */
   async read(): Promise<readonly Audited[]> {
     // The server may be writing the last line.
     const lines = (await readFile(this.#log, 'utf8')).split('\n').slice(0, -1);

@@ -49,7 +49,7 @@ export async function awaitCaches(
   );
 }
 
-/** After `awaitCaches`. Rejects where admission may still act on what those requests have created. */
+/** After `waitForCaches`. Rejects where admission may still act on what those requests have created. */
 export async function awaitAdmission(
   requests: readonly Audited[],
   signal: AbortSignal,

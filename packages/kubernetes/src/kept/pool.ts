@@ -26,7 +26,7 @@ export class Pool {
   }
 
   /**
-   * A server in its state after boot, but for the CRDs of tests in `cwd`. Undefined where none comes up, or `gone` has
+   * A server in its state after boot, but for the CRDs of tests in `cwd`. Undefined where none comes up, or `signal` has
    * aborted. Never rejects.
    */
   async lease(recipe: Recipe, cwd: string, gone: AbortSignal): Promise<KeptServer | undefined> {

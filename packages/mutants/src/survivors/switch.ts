@@ -10,9 +10,9 @@ export class Switch {
   #awake = -1;
   /** The test was stopped: it had taken too many steps. */
   isOver = false;
-  /** Changes that would have made a difference since `begin`; `true` for those that negate. */
+  /** Changes that would have made a difference since `start`; `true` for those that negate. */
   readonly reached = new Map<number, boolean>();
-  /** Loops and questions since `begin`. */
+  /** Loops and questions since `start`. */
   steps = 0;
   #limit = Infinity;
   #isReading = false;
@@ -43,8 +43,8 @@ export class Switch {
   readonly visited = new Map<number, number>();
 
   /**
-   * `more` and `less` are two changes of a number; of truth, `more` is its opposite. From the number `first` on, each of
-   * the `count` others is a change: another number, which stands in the place of `value`.
+   * `incrementId` and `decrementId` are two changes of a number; of truth, `incrementId` is its opposite. From the number `firstSiblingId` on, each of
+   * the `siblingCount` others is a change: another number, which stands in the place of `value`.
    */
   readonly value = (
     more: number,

@@ -9,7 +9,7 @@ export type Reached = { readonly app: App | undefined; readonly process: SimProc
 /** `nobody`: no member was there to take the question. `lost`: it may have been taken. */
 export type Unanswered = 'nobody' | 'lost';
 
-/** Calls `hear` once. */
+/** Calls `onResult` once. */
 export function reach<Answer>(
   world: Cluster,
   machine: Machine | undefined,

@@ -63,7 +63,7 @@ Options for all commands:
 Exit codes: 0 no violation, 2 invalid arguments, 9 an invariant was violated, 10 a bug in the simulator.
 `;
 
-/** `firstSeed` is the one to begin with, where none is given. */
+/** `defaultSeed` is the one to begin with, where none is given. */
 export function parseCommand(words: readonly string[], firstSeed: number): Parsed {
   try {
     return parse(words, firstSeed);

@@ -213,7 +213,7 @@ export class SimDisk {
     throw systemError(errno, kind, path);
   }
 
-  /** A write that makes a file `grown` bytes longer, or none, in `written` bytes. */
+  /** A write that makes a file `addedBytes` bytes longer, or none, in `writtenBytes` bytes. */
   #take(path: string, grown: number, written: number): void {
     if (this.space === undefined) return;
     const bytes = this.#times.copiesOnWrite === true ? written : Math.max(0, grown);

@@ -32,7 +32,7 @@ export class V3Judge {
   floor = 1;
 
   /**
-   * `onChange` hears of each change once, when the first member has it. `later` runs a function behind the turn of a
+   * `onChange` hears of each change once, when the first member has it. `defer` runs a function behind the turn of a
    * member, and before anybody hears what came of it.
    */
   constructor(
@@ -93,7 +93,7 @@ export class V3Judge {
     this.#hashes.set(store.revision, hash);
   }
 
-  /** `floor` is what had been told to anybody when this was asked. */
+  /** `observedRevision` is what had been told to anybody when this was asked. */
   answered(who: string, floor: number, request: AnyRequest, response: AnyResponse): void {
     const revision = response.header?.revision ?? 0;
     const [name] = request;

@@ -9,7 +9,7 @@ const none = Buffer.alloc(0);
 /** A program, and where it keeps snapshots. */
 type Place = Pick<End, 'host' | 'process'> & { readonly snapshots: SnapshotFiles };
 
-/** Tells `done` whether the follower has it on its disk, and `onStored` at the follower. */
+/** Tells `onDone` whether the follower has it on its disk, and `onStored` at the follower. */
 export function sendSnapshot(
   options: {
     readonly network: Network;

@@ -28,7 +28,7 @@ export type End = {
   readonly host: string;
   readonly process: SimProcess;
   readonly onFrame: (type: number, payload: Buffer) => void;
-  /** The connection is over. `ended`: the other side ended it; else this side gave it up. */
+  /** The connection is over. `closedByPeer`: the other side ended it; else this side gave it up. */
   readonly onClose: (ended: boolean) => void;
 };
 

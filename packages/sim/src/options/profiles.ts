@@ -39,7 +39,7 @@ const profiles = {
 export type ProfileName = keyof typeof profiles;
 export const profileNames = Object.keys(profiles) as readonly ProfileName[];
 
-/** What a profile makes of the settings that a seed has drawn; those of `world` replace them. */
+/** What a profile makes of the settings that a seed has drawn; those of `settings` replace them. */
 export function profile(name: ProfileName, world: Partial<SimOptions> = {}): Change {
   return (drawn, prng) => {
     const options = { ...profiles[name](drawn, prng), ...world };

@@ -72,7 +72,7 @@ export async function runOrder({ from, to, profile: name, world }: Order): Promi
   return { ...sum, cpuMs: (user + system) / 1000 };
 }
 
-/** Runs seeds until all are done, `more` says no, or a process ends by itself (then it rejects). */
+/** Runs seeds until all are done, `shouldContinue` says no, or a process ends by itself (then it rejects). */
 export async function runSeeds(options: {
   readonly order: Order;
   readonly jobs: number;

@@ -75,7 +75,7 @@ export class SimProcess implements Owner, Clock {
     for (const tell of this.#onDeath) tell();
   }
 
-  /** Gives what takes `tell` back. */
+  /** Gives what takes `listener` back. */
   onDeath(tell: () => void): () => void {
     this.#onDeath.add(tell);
     return () => void this.#onDeath.delete(tell);

@@ -54,7 +54,7 @@ export function checkEmpty(folder: string): void {
   );
 }
 
-/** The first folder on the way to `folder` that is not there; undefined when all are. */
+/** The first folder on the way to `dir` that is not there; undefined when all are. */
 function topmostMissing(folder: string): string | undefined {
   if (existsSync(folder)) return undefined;
   return topmostMissing(dirname(folder)) ?? folder;

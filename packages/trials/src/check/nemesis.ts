@@ -76,7 +76,7 @@ export class Nemesis {
   }
 }
 
-/** Our own faults, on `victimsMax` central nodes at once. */
+/** Our own faults, on `targetsMax` central nodes at once. */
 export function faultsOn(
   cluster: BreakableCluster,
   { faults: kinds, seed, timeMs }: Pick<CheckOptions, 'faults' | 'seed' | 'timeMs'>,

@@ -49,7 +49,7 @@ export function firstStrikes(kinds: readonly StrikeKind[], timeMs: number): read
   });
 }
 
-/** How long a check has to be for `firstStrikes` to have all of `kinds`. */
+/** How long a check has to be for `planInitialFaults` to have all of `kinds`. */
 export function timeForAllMs(kinds: readonly StrikeKind[]): number {
   return kinds.length * firstStrikeMs;
 }
@@ -78,7 +78,7 @@ export function* drawStrikes(
   }
 }
 
-/** `names` are the central nodes, leader first; `all` are all nodes. */
+/** `centralNames` are the central nodes, leader first; `allNames` are all nodes. */
 export function specsOf(
   { kind, victims, degree }: Strike,
   names: readonly string[],

@@ -29,7 +29,7 @@ function readSeed(text = ''): number {
 type Place = { readonly testPath?: string; readonly currentTestName?: string };
 type Answer = { readonly pass: boolean; readonly message: () => string };
 
-/** What `find` finds wrong fails the test, and is written down. */
+/** What `findProblem` finds wrong fails the test, and is written down. */
 function expectation(
   wanted: string,
   find: (judgement: Judgement, history: History) => string | undefined,

@@ -40,7 +40,7 @@ export type GuestRun = CheckRun & {
 
 /**
  * Throws ClusterError for what cannot be checked, before anything is written; whatever goes wrong later is in the
- * result. `onBegin` is called when nothing speaks against the check.
+ * result. `onStart` is called when nothing speaks against the check.
  */
 export async function checkEndpoints(
   access: GuestAccess,

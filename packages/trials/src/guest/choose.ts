@@ -20,7 +20,7 @@ export type Choice = {
   readonly unasked: readonly string[];
 };
 
-/** v3 where all serve it, unless `wanted` says otherwise. Throws ClusterError E_CONFIG. */
+/** v3 where all serve it, unless `requestedApi` says otherwise. Throws ClusterError E_CONFIG. */
 export function choose(found: readonly Found[], wanted: ApiName | undefined): Choice {
   const proxy = found.find(({ isProxy }) => isProxy);
   if (proxy !== undefined) {

@@ -79,7 +79,7 @@ export class OwnNemesis {
     }
   }
 
-  /** Gives what the command said. One that hangs is ended with the time of the check: then it `isLate`. */
+  /** Gives what the command said. One that hangs is ended with the time of the check: then it `timedOut`. */
   async #start(
     place: number,
     end: number,

@@ -3,7 +3,7 @@ import { ClientError } from '@corral/etcd-client';
 import { CodedError, errorMessage } from '@corral/kit';
 import type { Performed } from './store-api.js';
 
-/** `isUntaken`: the request changes nothing, or the cluster refused it. Anything else may have happened. */
+/** `isNotTaken`: the request changes nothing, or the cluster refused it. Anything else may have happened. */
 export function failureOf(error: unknown, isUntaken: boolean): Performed {
   const asked = error instanceof CodedError ? error.details['endpoint'] : undefined;
   const endpoint = typeof asked === 'string' ? asked : undefined;

@@ -83,7 +83,7 @@ export class V2Client implements StoreClient {
   }
 }
 
-/** The outcome that `ask`, which does `action`, proves; never rejects. The client may have asked several endpoints meanwhile. */
+/** The outcome that `sendRequest`, which does `action`, proves; never rejects. The client may have asked several endpoints meanwhile. */
 async function resultOf(action: Action, ask: () => Promise<KeyResponse>): Promise<Performed> {
   try {
     const response = await ask();

@@ -36,7 +36,7 @@ export async function holderOf(
   return { createRevision: kvs[0]?.createRevision, revision };
 }
 
-/** `revision` is one at which the key is gone; `wasThere` tells whether this has removed it. */
+/** `revision` is one at which the key is gone; `wasDeleted` tells whether this has removed it. */
 export async function leave(
   etcd3: Etcd3Client,
   { key, createRevision }: Place,

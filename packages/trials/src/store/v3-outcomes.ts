@@ -7,7 +7,7 @@ import type { Performed } from './store-api.js';
 type Refusal = Extract<Outcome, { kind: 'refused' }>['reason'];
 type Found = Pick<KeyValue, 'value' | 'modRevision'>;
 
-/** `left`: the key afterwards, or why the action did not take place. */
+/** `after`: the key afterwards, or why the action did not take place. */
 export function done(
   { revision: index, endpoint }: { readonly revision: number; readonly endpoint: string },
   left: Found | Refusal | undefined,

@@ -8,7 +8,7 @@ import type { Place } from './draw.js';
 
 const listingMs = 10_000;
 
-/** Reads all keys of `places`, which come folder by folder; rejects when no member answers. */
+/** Reads all keys of `locations`, which come folder by folder; rejects when no member answers. */
 export async function readAll(
   client: StoreClient,
   reader: number,

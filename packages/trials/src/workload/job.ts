@@ -14,7 +14,7 @@ export type Turn = Performed & {
 
 /** The work of one client. */
 export interface Worker {
-  /** Again and again; `number` is the client's at that time. Never rejects. */
+  /** Again and again; `clientNumber` is the client's at that time. Never rejects. */
   turn(client: StoreClient, number: number): Promise<Turn>;
   /** After its last turn. Never rejects. */
   end?(client: StoreClient): Promise<void>;

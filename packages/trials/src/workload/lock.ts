@@ -84,7 +84,7 @@ class LockClient implements Worker {
   #lateWrites = 0;
   #stopsAt: number;
 
-  /** `stays` grows by those of this client. */
+  /** `attempts` grows by those of this client. */
   constructor(directory: string, value: () => string, stays: Stay[], prng: Prng) {
     this.#directory = directory;
     this.#value = value;

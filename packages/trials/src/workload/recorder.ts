@@ -27,7 +27,7 @@ export class Recorder {
   #notTaken = 0;
   #unknown = 0;
 
-  /** Without `remembers` there is no `latest`: for keys that are written once. */
+  /** Without `tracksLatest` there is no `latest`: for keys that are written once. */
   constructor(options: { readonly remembers: boolean }) {
     this.#remembers = options.remembers;
   }
@@ -78,7 +78,7 @@ export class Recorder {
     }
   }
 
-  /** Replaces the record by what `change` makes of it. */
+  /** Replaces the record by what `transform` makes of it. */
   revise(change: (operations: readonly Operation[]) => readonly Operation[]): void {
     const revised = change(this.#operations);
     if (revised !== this.#operations) this.#operations = [...revised];

@@ -32,7 +32,7 @@ export class Stay {
     return this.#goneFrom !== undefined;
   }
 
-  /** An answer says that the key was there after `askedAt`. */
+  /** An answer says that the key was there after `sentAt`. */
   seen(askedAt: number): void {
     this.#seenAt = Math.max(this.#seenAt, askedAt);
   }
@@ -45,7 +45,7 @@ export class Stay {
     this.#lastWrite = revision;
   }
 
-  /** The client was told at the time `at` that the key is gone at `revision`. */
+  /** The client was told at the time `reportedAt` that the key is gone at `revision`. */
   gone(revision: number, at: number): void {
     if (this.isGone) return;
     const { lostAt = at, renewedAt, leftAt } = this.session;

@@ -261,7 +261,7 @@ export class Workload {
     this.#recorder.add(operation, failure);
   }
 
-  /** Waits until it is `due`; false when the workload is over. */
+  /** Waits until it is `dueAt`; false when the workload is over. */
   async #isTime(due: number): Promise<boolean> {
     const { signal } = this.#end;
     const earlyMs = due - systemClock.now();

@@ -19,7 +19,7 @@ const view: ClusterView = {
   }),
 };
 
-/** One strike of `command`. Unless `lost` names a member that stays away after it, the cluster is always well. */
+/** One strike of `command`. Unless `lostMember` names a member that stays away after it, the cluster is always well. */
 async function strikeBy(command: string, lost?: string) {
   const folder = mkdtempSync(join(tmpdir(), 'corral-nemesis-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -11,7 +11,7 @@ export class LateStart {
   from: number | undefined;
   isOn = false;
 
-  /** `shut` closes and opens all ports. */
+  /** `setPortsClosed` closes and opens all ports. */
   constructor(clock: Clock, shut: (isShut: boolean) => void) {
     this.#clock = clock;
     this.#begun = clock.now();

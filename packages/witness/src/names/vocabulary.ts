@@ -63,7 +63,7 @@ type KeysOfRuns = readonly (readonly (readonly string[])[])[];
 const word = /\{lease\}|[\p{L}\p{N}]+/gu;
 const digit = /\p{N}/u;
 
-/** Adds all common beginnings of these keys, whose first parts are cut off and are `before`. */
+/** Adds all common beginnings of these keys, whose first parts are cut off and are `prefix`. */
 function findPaths(
   runs: KeysOfRuns,
   before: string,

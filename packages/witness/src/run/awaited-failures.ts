@@ -4,7 +4,7 @@ import type { Failure, FailureKind, Seen } from '../names/seen.js';
 /** Its request has not come, or not as often as was asked for. */
 export interface NextFailure {
   /**
-   * The request that came for it, with its answer where it gets one. Its `failure` is set when it has hit; else
+   * The request that came for it, with its answer where it gets one. Its `fault` is set when it has hit; else
    * `problem` says why not.
    */
   readonly came: Promise<Seen>;

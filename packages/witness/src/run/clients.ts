@@ -43,7 +43,7 @@ export class Clients {
   readonly #places = new Map<string, (Connection | undefined)[]>();
   readonly #letters = new Map<string, string>();
 
-  /** A shell script speaks through a program of the name `tool` for each request. */
+  /** A shell script speaks through a program of the name `cliToolPattern` for each request. */
   constructor(tool: RegExp, { kill, isNamed = false }: ClientOptions) {
     this.#tool = tool;
     this.#word = kill;

@@ -15,7 +15,7 @@ export type Request = {
   readonly sort: Sort;
   readonly asker: Asker;
   readonly keys?: readonly KeyRange[];
-  /** For its name, where that is to hide more than a vocabulary does; default: those of `phrase`. */
+  /** For its name, where that is to hide more than a vocabulary does; default: those of `label`. */
   readonly parts?: Parts;
   /** Noted beside it: what only its protocol has. */
   readonly facts?: object;

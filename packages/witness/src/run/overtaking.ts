@@ -22,7 +22,7 @@ export class Overtaking {
     return this.#waiting.size === 0;
   }
 
-  /** Whether another request overtakes it in time. False, too, when `asker` gives up before. */
+  /** Whether another request overtakes it in time. False, too, when `request` gives up before. */
   async wait(asker: object, rivals: Omit<Waiting, 'goOn'>, withinMs: number): Promise<boolean> {
     let isOvertaken = false;
     const over = new AbortController();

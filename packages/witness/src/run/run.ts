@@ -52,7 +52,7 @@ export abstract class Run {
   /** Requests that a failure has hit and whose answer is still to come, with what tells that it is there. */
   readonly #unanswered = new Map<Entry, () => void>();
 
-  /** `tool` is the name of the program through which shell scripts speak this protocol. */
+  /** `cliToolPattern` is the name of the program through which shell scripts speak this protocol. */
   constructor(clock: Clock, tool: RegExp, run: RunOptions) {
     this.clock = clock;
     this.#begun = clock.now();
@@ -239,7 +239,7 @@ export abstract class Run {
     asker: Asker,
   ): Promise<unknown> | undefined;
 
-  /** The outcome of that failure is known only when `settled` is called. */
+  /** The outcome of that failure is known only when `onSettled` is called. */
   protected abstract isSettledLater(entry: Entry, kind: FailureKind | undefined): boolean;
 }
 

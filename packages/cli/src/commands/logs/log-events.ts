@@ -27,7 +27,7 @@ export class LogEvents {
     return linesOf(events);
   }
 
-  /** From now on `more` gives what comes, also when the cluster is stopped and starts again. */
+  /** From now on `takePending` gives what comes, also when the cluster is stopped and starts again. */
   follow(): void {
     void this.#follow();
   }

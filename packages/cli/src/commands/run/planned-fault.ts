@@ -36,7 +36,7 @@ export function readPlannedFault(text: string): PlannedFault {
   );
 }
 
-/** With times by chance where none were given: a run may be quicker than the one that took `lengthMs`. */
+/** With times by chance where none were given: a run may be quicker than the one that took `runDurationMs`. */
 export function timed(
   faults: readonly PlannedFault[],
   lengthMs: number,

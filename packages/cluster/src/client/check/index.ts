@@ -1,4 +1,4 @@
-// The names that programs may use to check a live cluster.
+// The public API for checking a live cluster.
 export { judgedCode, requireNewBuild } from './judged-code.js';
 export { checkBeforeBoot, runCheck, writeLogs } from './run.js';
 export {

@@ -1,5 +1,5 @@
-// The code that a check of a cluster judges. In a working tree that has to be the code of its sources: a verdict on
-// an older build would be taken for one on them.
+// Identifies the code that a check is about to test. In a working tree that code must match the
+// sources, or a verdict on a stale build would be mistaken for a verdict on the sources.
 import { join } from 'node:path';
 import { ClusterError, shellQuote } from '@corral/kit';
 import { findInstallation } from '../../model/programs/installation.js';
@@ -12,7 +12,10 @@ import { findComponent } from '../../keeper/dev/components.js';
 
 const store = findComponent('kv-raft');
 
-/** Before a cluster is booted for a check. Throws ClusterError E_INSTALLATION. */
+/**
+ * Throws ClusterError E_INSTALLATION if a source file has changed since the last build. Call it
+ * before booting a cluster for a check.
+ */
 export function requireNewBuild(installation: Installation = findInstallation()): void {
   const changed = sourceSinceBuild(installation);
   if (changed === undefined) return;
@@ -25,8 +28,9 @@ export function requireNewBuild(installation: Installation = findInstallation())
 }
 
 /**
- * Names the code that the stores run: "etcd2 0123456789ab"; undefined where nodes do not tell. Throws ClusterError
- * E_INSTALLATION where some run older code than the sources of this working tree.
+ * Describes the code that the members run, such as "etcd2 0123456789ab". Returns undefined if no
+ * node reports its code. Throws ClusterError E_INSTALLATION if a member runs code that is older
+ * than the sources of this working tree.
  */
 export async function judgedCode(
   { name, nodes, etcd }: Pick<ClusterStatus, 'name' | 'nodes' | 'etcd'>,
@@ -67,13 +71,16 @@ export async function judgedCode(
   return codes.length === 0 ? undefined : `${store.program} ${codes.join(', ')}`;
 }
 
-/** That of the image which nodes in containers would get now. */
+/** Returns the tag of the image that new container nodes would use. */
 async function codeOfNodeImage(): Promise<string> {
   const { nodeImageReference } = await import('@corral/images');
   return nodeImageReference().split(':').at(-1) ?? '';
 }
 
-/** A working tree has the package and the compiled files: a command of the one may meet a cluster of the other. */
+/**
+ * A working tree contains two builds: the npm package and the compiled files. A command from one
+ * build may check a cluster that the other one started.
+ */
 function buildsOf(tree: string, own: Installation): readonly Installation[] {
   const places = ['dist', 'packages/cluster/dist/model/programs'];
   return [own, ...places.map((place) => findInstallation(join(tree, place)))];

@@ -1,4 +1,5 @@
-// A check of a cluster of ours: refused where it cannot work, with what `corral status` would say.
+// Runs a check on a Corral cluster. A cluster that cannot be checked is rejected, with the
+// explanation that `corral status` would give.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { faultsOn, runCheck as runOn, checkNumbers, linkKinds } from '@corral/trials/check';
@@ -15,8 +16,8 @@ import type { Environment } from '../../model/runtime/provider.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 
 /**
- * Throws ClusterError for what cannot be checked; whatever goes wrong later is in the result. `onBegin` is
- * called when nothing speaks against the check.
+ * Throws ClusterError if the cluster cannot be checked. Problems that occur later are reported in
+ * the result. `onStart` is called once the preflight has passed.
  */
 export async function runCheck(
   cluster: Cluster,
@@ -28,12 +29,12 @@ export async function runCheck(
   return runOn(cluster, options, faultsOn(cluster, options, strikesMax));
 }
 
-/** A fault ends by itself when this process does not live to end it. */
+/** The probe fault heals automatically after this time, in case this process dies before healing it. */
 const triedMs = 10_000;
 
 /**
- * Refuses what cannot work before anything is broken, each with its own reason. Throws ClusterError; gives how
- * many central nodes may be struck at once.
+ * Rejects a check that cannot work, with a specific reason, before the check's faults are injected.
+ * Returns how many central nodes may be faulty at the same time. Throws ClusterError.
  */
 async function preflight(cluster: Cluster, options: CheckOptions): Promise<number> {
   checkNumbers(options);
@@ -50,20 +51,23 @@ async function preflight(cluster: Cluster, options: CheckOptions): Promise<numbe
   return options.loseQuorum === true ? central : Math.max(1, status.tolerates);
 }
 
-/** The status, once no member is slow to answer; after a while as it is. */
+/** Returns the status once no member is slow to respond. After a timeout, returns the status regardless. */
 async function answered(cluster: Cluster): Promise<ClusterStatus> {
   const whole = (status: ClusterStatus): ClusterStatus | undefined =>
     status.nodes.some((node) => node.slowToAnswer === true) ? undefined : status;
   return cluster.waitFor.until('all members to respond', whole).catch(() => cluster.status());
 }
 
-/** Refuses what a cluster that is yet to be made could not stand. Throws ClusterError. */
+/** Rejects options that would not work on a new cluster with `central` central nodes. Throws ClusterError. */
 export function checkBeforeBoot(options: Omit<CheckOptions, 'workload'>, central: number): void {
   checkNumbers(options);
   checkSize(options, { central, tolerates: Math.floor((central - 1) / 2), name: undefined });
 }
 
-/** `name` is undefined while there is no cluster. */
+/**
+ * Checks that the cluster is large enough for the faults. `name` is undefined if the cluster does
+ * not exist yet.
+ */
 function checkSize(
   { faults, loseQuorum }: Pick<CheckOptions, 'faults' | 'loseQuorum'>,
   size: { readonly central: number; readonly tolerates: number; readonly name: string | undefined },
@@ -129,7 +133,10 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
   );
 }
 
-/** A runtime says what it cannot do when it is asked, so it is asked: a millisecond on one link. */
+/**
+ * Checks that the runtime supports a `slow` or `drop` fault. A runtime only reports that on
+ * injection, so this injects a harmless fault on one link and heals it.
+ */
 async function checkAvailable(
   cluster: Cluster,
   kind: StrikeKind,
@@ -147,7 +154,7 @@ async function checkAvailable(
 
 const linesMax = 10_000;
 
-/** For who wants to know why: `logs/NODE.log`. */
+/** Writes the end of each node's etcd log to `logs/NODE.log` under `dir`, for debugging. */
 export async function writeLogs(
   folder: string,
   cluster: Cluster,

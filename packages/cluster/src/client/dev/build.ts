@@ -1,5 +1,5 @@
-// Builds a component from a working tree: one file, straight from the TypeScript sources, in a
-// fraction of a second. Types are looked at elsewhere (type-check.ts), if at all.
+// Bundles a component from a working tree's TypeScript sources into one file, in a fraction of a
+// second. Type checking is optional and separate (type-check.ts).
 import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -12,7 +12,7 @@ import type { Component } from '../../keeper/dev/components.js';
 
 export type BuiltCode = {
   readonly component: Component;
-  /** As it is laid on a node. */
+  /** The stamped code, as it is written to a node. */
   readonly text: string;
   readonly hash: string;
   readonly modules: number;
@@ -20,9 +20,9 @@ export type BuiltCode = {
 };
 
 export type Problem = {
-  /** As seen from the tree. */
+  /** Relative to the working tree. */
   readonly file: string;
-  /** Both from 1. */
+  /** Line and column numbers start at 1. */
   readonly line: number;
   readonly column: number;
   readonly message: string;
@@ -30,13 +30,13 @@ export type Problem = {
 
 const marker = 'packages/kv-raft/src/main.ts';
 const entryName = 'corral:entry';
-/** That of tsconfig.base.json: the oldest Node that runs Corral knows no more. */
+/** The same target as in tsconfig.base.json. The oldest supported Node version has no newer syntax. */
 const target = 'es2023';
 const manifestBytesMax = 1024 * 1024;
 
 /**
- * The working tree that holds `from`, which is a folder; of a file of this installation the tree
- * that it is part of. Throws ClusterError E_DEV_TREE where there are no sources.
+ * Returns the root of the Corral working tree that contains `from`, which is a directory or a file
+ * of this installation. Throws ClusterError E_DEV_TREE if no sources are found.
  */
 export function findTree(from: string): string {
   const start = resolve(from);
@@ -56,7 +56,10 @@ export function findTree(from: string): string {
   );
 }
 
-/** Throws ClusterError E_DEV_TREE when it cannot build here, E_DEV_BUILD with file:line otherwise. */
+/**
+ * Throws ClusterError E_DEV_TREE if the bundler cannot be loaded, and E_DEV_BUILD with the file and
+ * line if the build fails.
+ */
 export async function buildComponent(component: Component, tree: string): Promise<BuiltCode> {
   const begun = performance.now();
   const { rolldown } = await loadRolldown(tree);
@@ -82,7 +85,7 @@ export async function buildComponent(component: Component, tree: string): Promis
   } catch (error) {
     throw buildError(component, tree, logsOf(error));
   }
-  // A module that cannot be found would be looked for on the node, where it is not either.
+  // An unresolved import stays in the bundle, and would fail on the node at run time.
   if (unresolved.length > 0) throw buildError(component, tree, unresolved);
   const ms = Math.round(performance.now() - begun);
   return { component, ...stampCode(code), modules: modules.length, ms };
@@ -94,7 +97,10 @@ type Plugin = {
   load(id: string): string | null;
 };
 
-/** The entry, and `@corral/...` as the sources of this very tree, not of what is installed. */
+/**
+ * A rolldown plugin that provides the entry module, and resolves `@corral/...` to the sources in
+ * `tree` instead of the installed packages.
+ */
 function sourcesOf({ entry, library }: Component, tree: string): Plugin {
   const inner = `\0${entryName}`;
   return {
@@ -108,7 +114,10 @@ function sourcesOf({ entry, library }: Component, tree: string): Plugin {
   };
 }
 
-/** Started, it is the program; loaded as a module, it is a library only. */
+/**
+ * Generates the entry module. With a `library`, the bundle runs `main` only when it is executed,
+ * and just provides the library's exports when it is imported.
+ */
 function entryText(main: string, library: string | undefined, tree: string): string {
   const quoted = JSON.stringify(main);
   if (library === undefined) return `import ${quoted};\n`;
@@ -180,20 +189,20 @@ function buildError(
   );
 }
 
-/** `packages/raft/src/core.ts:275:11: Unexpected token` */
+/** For example: `packages/raft/src/core.ts:275:11: Unexpected token` */
 export function showProblem({ file, line, column, message }: Problem): string {
   return file === '' ? message : `${file}:${line}:${column}: ${message}`;
 }
 
-/** The first line, without colours and without the code in front. */
+/** Returns the first line of a log message, without colors and without its `[CODE]` prefix. */
 function wordsOf({ message }: Rolldown.RolldownLog): string {
   const [first = ''] = stripVTControlCharacters(message).split('\n');
   return first.replace(/^\[\w+\] /, '');
 }
 
 /**
- * The file that a name leads to in the working tree, else beside this code. Throws where it is in neither: what builds
- * and checks a tree is no part of an installation without development dependencies.
+ * Resolves a module from the working tree, or else from this installation. Throws if neither has
+ * it: an installation without development dependencies lacks the bundler and the compiler.
  */
 export function fileOfTool(name: string, tree: string): string {
   try {

@@ -1,4 +1,5 @@
-// The needs of the command beside the cluster's face: building, checking and watching sources.
+// The API that `corral dev` needs in addition to `Cluster`: building, type-checking and watching
+// sources.
 export { buildComponent, findTree, showProblem } from './build.js';
 export type { BuiltCode, Problem } from './build.js';
 export { componentOf, components, findComponent } from '../../keeper/dev/components.js';

@@ -1,5 +1,5 @@
-// Types of a component, looked at beside its build: tsc in a process of its own, over the same
-// sources. It writes nothing into the tree.
+// Type-checks a component alongside its build, by running tsc on the same sources in a child
+// process. Writes nothing to the working tree.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
@@ -13,13 +13,13 @@ import type { Component } from '../../keeper/dev/components.js';
 
 export type TypeReport =
   | { readonly state: 'checked'; readonly problems: readonly Problem[] }
-  /** A later check took its place. */
+  /** A later check replaced this one. */
   | { readonly state: 'canceled' }
   | { readonly state: 'failed'; readonly why: string };
 
 const linePattern = /^(.+?)\((\d+),(\d+)\): error (TS\d+: .*)$/;
 
-/** Checks one component again and again; each check is quicker than the first. */
+/** Type-checks one component repeatedly. Checks after the first are incremental, and therefore faster. */
 export class TypeChecker {
   readonly #component: Component;
   readonly #tree: string;
@@ -27,7 +27,7 @@ export class TypeChecker {
   readonly #isAwaited: boolean;
   #running: ChildProcess | undefined;
 
-  /** Where somebody awaits its end it has the priority of everything else, else a lower one. */
+  /** Set `isAwaited` if the caller waits for the result. Otherwise tsc runs at a lower priority. */
   constructor(component: Component, tree: string, options: { readonly isAwaited: boolean }) {
     this.#isAwaited = options.isAwaited;
     this.#component = component;
@@ -35,7 +35,7 @@ export class TypeChecker {
     this.#folder = makeTempDir();
   }
 
-  /** Ends a check that is still under way. */
+  /** Starts a check, and cancels any check that is still running. */
   async check(): Promise<TypeReport> {
     this.cancel();
     try {
@@ -45,7 +45,7 @@ export class TypeChecker {
     }
   }
 
-  /** The check that is under way is of no interest any more. */
+  /** Cancels the running check, if there is one. */
   cancel(): void {
     this.#running?.kill();
   }

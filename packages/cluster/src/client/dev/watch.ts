@@ -1,12 +1,12 @@
-// Changes of sources: folders are watched, and whatever happens within a short while is one change.
-// While one is being dealt with, all that follow are the next.
+// Watches source directories for changes. Changes in quick succession are coalesced into one run,
+// and changes during a run trigger the next one.
 import { existsSync, readdirSync, watch } from 'node:fs';
 import type { FSWatcher } from 'node:fs';
 import { join } from 'node:path';
 import { packageNames } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
 
-/** The folders with the sources of a tree. */
+/** Lists the `src` directories of all packages in a working tree. */
 export function sourceFolders(tree: string): readonly string[] {
   return packageNames(tree)
     .map((name) => join(tree, 'packages', name, 'src'))
@@ -14,8 +14,8 @@ export function sourceFolders(tree: string): readonly string[] {
 }
 
 /**
- * Calls `onChange` with its path when a source below one of the folders is written, made or removed, also by a
- * rename, as editors save; new folders are watched, too.
+ * Calls `onChange` with the path of each source file under `dirs` that is written, created or
+ * removed. That includes renames, which editors use to save. New subdirectories are watched too.
  */
 export function watchSources(
   folders: readonly string[],
@@ -57,12 +57,12 @@ export function watchSources(
   };
 }
 
-/** Not what editors put beside a file while they save it. */
+/** Excludes the temporary files that editors create while saving. */
 function isSource(file: string): boolean {
   return /^[^.#].*\.(ts|json)$/.test(file);
 }
 
-/** Runs at most one `run` at a time, a quiet moment after the last poke. */
+/** Calls `run` once `quietMs` have passed since the last `poke`. Runs never overlap. */
 export class Coalescer {
   readonly #clock: Clock;
   readonly #quietMs: number;
@@ -90,7 +90,7 @@ export class Coalescer {
     this.#timer = this.#clock.setTimer(this.#quietMs, () => this.#begin());
   }
 
-  /** Begins nothing more; resolves when what is under way is over. */
+  /** Prevents further runs, and waits for the current one. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#timer?.cancel();
@@ -102,7 +102,7 @@ export class Coalescer {
     this.#pending = false;
     this.#running = this.#run().finally(() => {
       this.#running = undefined;
-      // Its quiet moment may be over already, and its timer gone.
+      // The timer of a `poke` during the run may already have fired, so start a new one.
       if (this.#pending) this.poke();
     });
   }

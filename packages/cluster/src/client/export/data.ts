@@ -1,5 +1,5 @@
-// The data of a cluster as a folder with which a cluster on other machines begins. It is there as a whole, or not
-// at all.
+// Exports a cluster's data to a directory, from which a cluster on other machines can start. The
+// directory is written atomically.
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { InitialData, Omission } from '@corral/export';
@@ -13,21 +13,24 @@ import type { DataSource } from './member-folders.js';
 import { saveEtcd } from './real-etcd-data.js';
 
 export type ExportDataOptions = {
-  /** Made; where it is there, it has to be empty. */
+  /** The output directory. It must be empty or not exist yet. */
   readonly folder: string;
-  /** Which store the new cluster runs. */
+  /** The etcd implementation that the new cluster runs. */
   readonly store: StoreKind;
-  /** No file for an engine goes with it: a real etcd starts with the folder as it is. */
+  /** The data is exported without a deployment file, as a data directory that a real etcd can use directly. */
   readonly isAlone?: boolean | undefined;
-  /** Ends it; nothing is left then. */
+  /** Aborts the export, leaving no files behind. */
   readonly signal?: AbortSignal | undefined;
 };
 
 export type ExportedData = {
-  /** That of the new cluster: members with older data never meet it, and keep their volumes. */
+  /**
+   * The new cluster's token. It keeps members with older data from joining the new cluster, and
+   * they keep their volumes.
+   */
   readonly token: string;
   readonly data: InitialData;
-  /** Data that stay behind. */
+  /** The data that could not be exported. */
   readonly omissions: readonly Omission[];
 };
 
@@ -73,7 +76,7 @@ export async function exportData(
 
 const tools = { clock: systemClock, logger: silentLogger };
 
-/** Gives what a real etcd does not let out. */
+/** Backs up the cluster's data into `to`. Returns the data that could not be read from a real etcd. */
 async function backUp(source: DataSource, work: string, to: string): Promise<readonly Omission[]> {
   const { backUpNewest } = await import('@corral/kv-raft/data');
   const copy = async (from: DataSource): Promise<void> => {
@@ -85,7 +88,10 @@ async function backUp(source: DataSource, work: string, to: string): Promise<rea
   return [];
 }
 
-/** Those of a boot are nobody's. */
+/**
+ * Reports the v2 keys that the export drops. Keys that the boot created are not user data, and are
+ * not reported.
+ */
 function lostV2(keys: readonly string[]): readonly Omission[] {
   const left = keys.filter((key) => !ofBoot.includes(key));
   if (left.length === 0) return [];

@@ -1,5 +1,5 @@
-// A cluster as writers for other machines take it: what its stores are told, without the addresses of this
-// machine and without the ways in which nodes find each other here.
+// Describes a cluster for the exporters. The description has the members' settings, without the
+// addresses and the discovery settings that only apply on this host.
 import type {
   ExportedCluster,
   ExportedNode,
@@ -24,11 +24,11 @@ import {
 } from './left-behind.js';
 
 export type ExportOptions = {
-  /** Which store the new cluster runs; default: the one that this cluster runs. */
+  /** The etcd implementation that the new cluster runs. Defaults to the one that this cluster runs. */
   readonly store?: StoreKind | undefined;
 };
 
-/** The last line that serves the v2 API, too: quay.io has its image. */
+/** 3.5 is the last release line that still serves the v2 API. quay.io has an image of this version. */
 const usualEtcd = '3.5.33';
 
 export function describeForExport(
@@ -53,7 +53,7 @@ export function describeForExport(
   };
 }
 
-/** Faults in force are this machine's. */
+/** Lists the active faults as omissions, because they exist only on this host. */
 export function withFaults(
   cluster: ExportedCluster,
   faults: readonly FaultRecord[],
@@ -108,7 +108,7 @@ function dataFolders(told: Variables): Pick<ExportedNode, 'dataFolders'> {
   return { dataFolders: log === undefined ? [data] : [data, log] };
 }
 
-/** A container has one port for clients, and one for members. */
+/** Reports the extra ports of each node. An exported container has only one client port and one peer port. */
 function lostPorts(nodes: readonly NodePlan[]): readonly Omission[] {
   const lost = onNodes(nodes, (node) => {
     const { client, peer } = nodeUrls(node);
@@ -125,7 +125,7 @@ function lostPorts(nodes: readonly NodePlan[]): readonly Omission[] {
 
 const portOf = (url: string): number => Number(new URL(url).port);
 
-/** Where some URLs are encrypted, others are for programs on the same machine. */
+/** If some URLs use TLS, only their ports count. The plaintext URLs are then assumed to be for local programs. */
 function sideOf(urls: readonly string[]): {
   readonly isSecure: boolean;
   readonly ports: readonly number[];

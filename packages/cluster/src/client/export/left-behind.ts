@@ -1,5 +1,5 @@
-// The parts of cloud-configs that go to other machines with the store, and those that stay behind. Names,
-// addresses, files and ways to find each other are the writers' business. Pure.
+// Decides which parts of the cloud-configs are exported with the store, and which are omitted. The
+// exporters generate names, addresses, file paths and discovery settings themselves. Pure.
 import type { CloudConfig } from '@corral/cloudinit';
 import type { Omission } from '@corral/export';
 import { checkSetting, resolveSettingName } from '@corral/kv-raft/settings';
@@ -59,7 +59,7 @@ const parts: readonly Part[] = [
   },
 ];
 
-/** The parts besides the store, for people who move the store alone. */
+/** Lists the parts of the cloud-configs other than the store. They are omitted when only the store is exported. */
 export function machineParts(nodes: readonly NodePlan[]): readonly Omission[] {
   return parts.flatMap(({ names, ...reason }) => {
     const found = onNodes(nodes, (node) => {
@@ -70,7 +70,10 @@ export function machineParts(nodes: readonly NodePlan[]): readonly Omission[] {
   });
 }
 
-/** `[fleet, "fleet on n1 n2"]` for each thing, in the order in which nodes have them. */
+/**
+ * Returns each item with a description of the nodes that have it, such as
+ * `['fleet', 'fleet on n1 n2']`, in order of first occurrence.
+ */
 export function onNodes<Thing>(
   nodes: readonly NodePlan[],
   thingsOf: (node: NodePlan) => Iterable<Thing>,
@@ -84,12 +87,15 @@ export function onNodes<Thing>(
   return [...found].map(([thing, names]) => [thing, `${String(thing)} on ${names.join(' ')}`]);
 }
 
-/** Said anew for other machines, or by `ExportedStore` and `TlsFiles`. */
+/**
+ * Settings that are not copied, because the exporters generate new values or get them from
+ * `ExportedStore` and `TlsFiles`.
+ */
 const saidOtherwise =
   /^ETCD_(NAME|DATA_DIR|WAL_DIR|DISCOVERY\w*|PROXY|INITIAL_(?!ELECTION)\w+|ADVERTISE_CLIENT_URLS|LISTEN_(PEER|CLIENT)_URLS|(PEER_)?((TRUSTED_)?CA_FILE|CERT_FILE|KEY_FILE|CLIENT_CERT_AUTH)|ENABLE_V[23]|LOGGER|FORCE_NEW_CLUSTER)$/;
 const ofOursAlone =
   /^ETCD_(DEBUG|LOG_PACKAGE_LEVELS|PROXY_\w+|QUORUM_READ|DISK_RESERVE|WATCH_HISTORY|STRICT_REQUESTS|FAILOVER|DEFAULTS|REMOVED_EXIT_CODE|LIMIT_\w+)$/;
-/** Their values name files or addresses of the node. */
+/** Settings whose values refer to files or addresses of the node. */
 const ofTheMachine = /^ETCD_(LISTEN_\w+_URLS|\w+_FILE|AUTH_TOKEN|LOG_OUTPUTS?)$/;
 
 export function carriedSettings(
@@ -101,7 +107,10 @@ export function carriedSettings(
   return { ...(isReadOnly ? { ETCD_PROXY: 'readonly' } : {}), ...Object.fromEntries(carried) };
 }
 
-/** Those that are in no cloud-config. */
+/**
+ * Returns the settings that come from the node's `environment`, such as `--set` options, and are
+ * therefore in no cloud-config.
+ */
 export function askedSettings(
   { environment }: NodePlan,
   kind: StoreKind,
@@ -112,16 +121,16 @@ export function askedSettings(
 }
 
 type LostSettings = {
-  /** A cloud-config on another machine still has them. */
+  /** Node-specific settings. They are only kept if the cloud-config itself is exported. */
   readonly ofMachine: readonly Omission[];
   readonly others: readonly Omission[];
 };
 
-/** Those that the new stores are not told, with the nodes that have them. */
+/** Lists the settings that the exported members do not get, each with the nodes that have it. */
 export function lostSettings(nodes: readonly NodePlan[], kind: StoreKind): LostSettings {
   const lost = onNodes(nodes, (node) =>
     [...(storeVariables(node)?.keys() ?? [])].filter(
-      // A real etcd has the defaults of its version.
+      // ETCD_DEFAULTS is not reported, because a real etcd always uses the defaults of its own version.
       (name) => !saidOtherwise.test(name) && !isCarried(name, kind) && name !== defaultsVariable,
     ),
   );

@@ -1,4 +1,5 @@
-// The data folders of members, where programs of this machine can read them.
+// Makes the members' data directories readable on the host, by locating them or copying them out of
+// containers.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, errorMessage } from '@corral/kit';
@@ -18,14 +19,17 @@ export type DataSource = {
   readonly state: ClusterState;
   readonly plan: ClusterPlan;
   readonly nodes: readonly NodeStatus[];
-  /** Says how the engine of container nodes is reached. */
+  /** Specifies how to reach the Docker daemon of container nodes. */
   readonly environment: Environment;
   readonly signal?: AbortSignal | undefined;
 };
 
 export type Folders = { readonly dataDir: string; readonly walDir: string | undefined };
 
-/** A majority of the members has all that a client was told of. */
+/**
+ * Returns the directories of all members that can be read. At least a majority is required, because
+ * only a majority is certain to contain every acknowledged write.
+ */
 export async function memberFolders(
   { state, plan, nodes, environment, signal }: DataSource,
   work: string,
@@ -72,7 +76,10 @@ function below(root: string, { dataDir, walDir }: Folders): Folders {
   return found;
 }
 
-/** One that runs makes the copy by itself: its files change while they are read. */
+/**
+ * Copies a member's data out of its container. A running member's files change while they are read,
+ * so `etcd2 backup` first makes a consistent copy on the node.
+ */
 async function copyOut(
   access: NodeAccess,
   { state }: NodeStatus,

@@ -1,5 +1,5 @@
-// The data of a cluster of real etcds: a snapshot of the v3 API, for which its leader is asked, and the keys of the
-// v2 API from the leader's files, since that API has no snapshots.
+// Exports the data of a real etcd cluster. The v3 data is a snapshot from the leader. The v2 API
+// has no snapshots, so its keys are read from the leader's files.
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Omission } from '@corral/export';
@@ -8,7 +8,10 @@ import { keptOutput, runHere } from '../../nodes/access/run-here.js';
 import { machineEnvironment } from '../../model/programs/installation.js';
 import type { DataSource } from './member-folders.js';
 
-/** `copyV2` backs up the keys of the v2 API into `to`. Gives what stays behind. Throws ClusterError E_FAILED. */
+/**
+ * Saves the data into `to`, and returns what could not be saved. `copyV2` backs up the v2 keys into
+ * the same directory. Throws ClusterError E_FAILED.
+ */
 export async function saveEtcd(
   source: DataSource,
   to: string,

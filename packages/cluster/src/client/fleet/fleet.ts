@@ -1,5 +1,5 @@
-// fleet of a cluster for tests and tools: units are given to it as text, and waited for. It is asked in the
-// store, where every node that runs fleet reads and writes.
+// A fleet client for tests and tools, which submits unit files and waits for their state. It works
+// directly on fleet's registry in etcd, which every fleetd reads and writes.
 import { ClientError, EtcdApiError, EtcdClient } from '@corral/etcd-client';
 import {
   FleetError,
@@ -28,7 +28,10 @@ import { describeUnit, fleetStatus, isInState } from './units.js';
 import type { FleetStatus, FleetUnit } from './units.js';
 
 export type FleetWaitOptions = {
-  /** Default 15 seconds. fleet moves a unit when `agent_ttl` is over, which is 30 seconds by default. */
+  /**
+   * Defaults to 15 seconds. Note that fleet only reschedules a unit after `agent_ttl` has expired,
+   * which is 30 seconds by default.
+   */
   readonly within?: Duration;
   readonly signal?: AbortSignal | undefined;
 };
@@ -41,7 +44,7 @@ export type FleetCluster = {
 const storeTimeoutMs = 5_000;
 const noAnswer = 'the store is not responding';
 
-/** `web` means web.service. Every method throws ClusterError. */
+/** A unit name without a type is a service, so `web` means `web.service`. All methods throw ClusterError. */
 export class Fleet {
   readonly #cluster: FleetCluster;
 
@@ -53,17 +56,20 @@ export class Fleet {
     return this.#ask((registry) => this.#look(registry));
   }
 
-  /** Undefined where fleet has no such unit. */
+  /** Returns undefined if fleet has no such unit. */
   async unit(name: string): Promise<FleetUnit | undefined> {
     return unitOf(await this.status(), withUnitType(name));
   }
 
-  /** The running node that has a unit, the first of several. */
+  /** Returns the running node that has the unit, or the first one if there are several. */
   async nodeOf(name: string): Promise<string | undefined> {
     return (await this.unit(name))?.places[0]?.node;
   }
 
-  /** Stores a unit, or a template as `web@.service`. One that is there gets the text, and is stopped. */
+  /**
+   * Submits a unit, or a template such as `web@.service`, without starting it. An existing unit is
+   * replaced and stopped.
+   */
   submit(name: string, text: string): Promise<void> {
     return this.#ask((registry) =>
       registry.createUnit({
@@ -75,8 +81,8 @@ export class Fleet {
   }
 
   /**
-   * Asks for a unit to run: one with this text, one that is stored, or an instance of a stored template.
-   * `waitFor` tells when it does.
+   * Requests that a unit run. It is a new unit with the given `text`, a submitted unit, or an
+   * instance of a submitted template. Use `waitFor` to wait until it is running.
    */
   start(given: string, text?: string): Promise<void> {
     const name = withUnitType(given);
@@ -89,12 +95,12 @@ export class Fleet {
     });
   }
 
-  /** Asks for a unit to stop. It stays on its node. */
+  /** Requests that a unit stop. The unit stays loaded on its node. */
   stop(name: string): Promise<void> {
     return this.#wish(withUnitType(name), 'loaded');
   }
 
-  /** Stops a unit and forgets it. */
+  /** Stops a unit and removes it from fleet. */
   destroy(given: string): Promise<void> {
     const name = withUnitType(given);
     return this.#ask(async (registry) => {
@@ -103,8 +109,9 @@ export class Fleet {
   }
 
   /**
-   * Resolves when a running node, or each that has it, says that the unit is in a state of systemd: `running`,
-   * `active`, `failed`. Throws E_TIMEOUT with where it is, or why no node has it.
+   * Waits until the unit has a systemd state, such as `running`, `active` or `failed`, on every
+   * running node that has it. Throws ClusterError E_TIMEOUT with the unit's location, or with the
+   * reason why no node has it.
    */
   waitFor(given: string, state: string, options: FleetWaitOptions = {}): Promise<FleetUnit> {
     const name = withUnitType(given);
@@ -118,7 +125,7 @@ export class Fleet {
           const unit = unitOf(status, name);
           return unit !== undefined && isInState(unit, state) ? unit : undefined;
         } catch (error) {
-          // A store that elects a leader, or has none, comes back.
+          // Keep polling, because etcd may only be unavailable until a leader is elected.
           if (!isOfStore(error)) throw error;
           now = `${noAnswer}: ${error.message}`;
           return undefined;
@@ -158,7 +165,7 @@ export class Fleet {
 
   async #ask<T>(work: (registry: Registry) => Promise<T>): Promise<T> {
     const { name, nodes } = await this.#cluster.status({ units: false });
-    // Nodes that answer for themselves come first.
+    // Prefer running members that reported their Raft status, then other running nodes.
     const rank = ({ state, raft }: NodeStatus): number =>
       state !== 'running' ? 2 : raft === null ? 1 : 0;
     const endpoints = [...nodes]
@@ -189,7 +196,7 @@ export class Fleet {
   }
 }
 
-/** Where the cloud-configs tell fleet to keep its data. */
+/** Returns fleet's etcd key prefix as configured in the cloud-configs, or the default. */
 export function fleetKeyPrefix({ nodes }: Pick<ClusterPlan, 'nodes'>): string {
   const given = nodes.flatMap((node) => {
     const data = userDataOf(node);
@@ -199,7 +206,7 @@ export function fleetKeyPrefix({ nodes }: Pick<ClusterPlan, 'nodes'>): string {
   return found?.value ?? defaultKeyPrefix;
 }
 
-/** Where a unit is, or why it is nowhere. */
+/** Describes where a unit runs, or why it is not on any node. */
 export function whereIs({ nodes, units }: FleetStatus, name: string): string {
   if (nodes.length === 0) return 'no node runs fleet';
   const unit = units.find((one) => one.name === name);
@@ -214,7 +221,7 @@ function unitOf({ units }: FleetStatus, name: string): FleetUnit | undefined {
   return units.find((unit) => unit.name === name);
 }
 
-/** For an instance that is not stored itself. */
+/** Returns the template's options for an instance that has not been submitted itself. */
 async function storedTemplate(
   registry: Registry,
   name: string,

@@ -1,39 +1,43 @@
-// Units of fleet as users of a cluster see them: on its nodes, by name. Pure.
+// Converts fleet's registry to the status that users see, with node names in place of machine IDs.
+// Pure.
 import { explainUnit } from '@corral/fleet/client';
 import type { Job, Snapshot, TargetState } from '@corral/fleet/client';
 
 export type FleetPlace = {
   readonly node: string;
-  /** systemd's ActiveState and SubState: `active` and `running`. */
+  /** systemd's ActiveState and SubState, such as `active` and `running`. */
   readonly active: string;
   readonly sub: string;
 };
 
 export type FleetUnit = {
   readonly name: string;
-  /** The wish of its user: only stored, on a node, or started there. */
+  /**
+   * fleet's target state: `inactive` (only submitted), `loaded` (placed on a node) or `launched`
+   * (started there).
+   */
   readonly wanted: TargetState;
-  /** The running nodes that have it: one, or many for a global unit. */
+  /** The running nodes that have the unit. Only a global unit can have more than one. */
   readonly places: readonly FleetPlace[];
-  /** Why no running node has it, though one should. */
+  /** The reason why no running node has the unit, although its target state requires one. */
   readonly why?: string;
 };
 
 export type FleetStatus = {
-  /** Running nodes with a fleetd. */
+  /** The running nodes that run fleetd. */
   readonly nodes: readonly string[];
-  /** By name. */
+  /** Sorted by name. */
   readonly units: readonly FleetUnit[];
 };
 
-/** A node as fleet and the cluster know it. */
+/** Maps a cluster node to its machine ID in fleet. */
 export type FleetNode = {
   readonly name: string;
   readonly machineId: string;
   readonly state: 'running' | 'killed' | 'paused' | 'stopped';
 };
 
-/** The registry believes a machine for a while after it is lost: what it said of units does not count. */
+/** The registry keeps a lost machine for a while, so unit states from nodes that are not running are ignored. */
 export function fleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): FleetStatus {
   const running = nodes.filter(({ state }) => state === 'running');
   return {
@@ -54,7 +58,7 @@ export function fleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): Fl
   };
 }
 
-/** States that a unit can be waited for, in the words of `systemctl` and `fleetctl list-units`. */
+/** The unit states that can be waited for, as `systemctl` and `fleetctl list-units` name them. */
 export const unitStates: readonly string[] = [
   'active',
   'reloading',
@@ -72,13 +76,13 @@ export const unitStates: readonly string[] = [
   'mounted',
 ];
 
-/** A global unit is in a state when it is so on every node that has it. */
+/** A global unit must be in the state on every node that has it. */
 export function isInState({ wanted, places }: FleetUnit, state: string): boolean {
   if (places.length === 0) return state === 'inactive' && wanted === 'inactive';
   return places.every(({ active, sub }) => active === state || sub === state);
 }
 
-/** "web.service is active (running) on w1", "web.service is on no node: ...". */
+/** For example "web.service is active (running) on w1", or "web.service is not on any node: ...". */
 export function describeUnit({ name, wanted, places, why }: FleetUnit): string {
   if (places.length === 0) {
     return why === undefined ? `${name} is ${wanted}` : `${name} is not on any node: ${why}`;

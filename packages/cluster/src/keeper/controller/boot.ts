@@ -1,4 +1,5 @@
-// A whole cluster comes up: the discovery service, central nodes, workers, and a write that proves it.
+// Boots a cluster in steps: the discovery service, the central nodes, the workers, and a test write
+// that verifies the result.
 import { ClusterError, errorMessage, poll } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import { explainTimeout } from '../../model/status/boot-failure.js';
@@ -18,14 +19,14 @@ export type Boot = {
   readonly prng: Prng;
   readonly handle: (name: string) => NodeHandle;
   readonly status: () => Promise<ClusterStatus>;
-  /** Is filled while it goes on. */
+  /** The boot appends each step's duration as the step completes. */
   readonly steps: StepTiming[];
-  /** Is told of each step. */
+  /** Receives a progress event at the start and the end of each step. */
   readonly emit: (event: unknown) => void;
   readonly signal: AbortSignal;
 };
 
-/** Resolves with how long it took, in milliseconds. Rejects with ClusterError. */
+/** Resolves with the boot's duration in milliseconds. Rejects with ClusterError. */
 export async function bootCluster(boot: Boot): Promise<number> {
   const { plan, runtime, clock, signal } = boot;
   const begun = clock.now();
@@ -38,9 +39,10 @@ export async function bootCluster(boot: Boot): Promise<number> {
     starting.catch(() => undefined);
     return starting;
   };
-  // Workers that are proxies in any case start with the others and wait by themselves. One that
-  // asks the discovery service for a seat must not take that of a central node, and etcd's gateway
-  // leaves members alone for a minute that were not there when it looked.
+  // Workers that are configured as proxies start with the central nodes, and wait for them on their
+  // own. Other workers start later: one that registers with the discovery service could take a
+  // central node's slot, and etcd's gateway ignores a member for a minute if it was down when first
+  // tried.
   const early = plan.etcd === undefined ? workers.filter(isProxy) : [];
   const startAll = (): void => {
     for (const node of [...central, ...early]) void start(node);
@@ -106,13 +108,14 @@ async function waitForLeader(boot: Boot): Promise<string> {
 }
 
 /**
- * The proof that a cluster is up: a write went through the last node (a worker's proxy, when there is one) and
- * every central node gives it back. Where users are switched on, all say so. Resolves with a line for people.
+ * Verifies that the cluster is up. Writes a test key through the last node (a worker's proxy, if
+ * there is one), and reads it back from every central node. If authentication is enabled, each
+ * central node only has to respond. Returns a summary line for the user.
  */
 export async function prove(boot: Omit<Boot, 'steps' | 'emit'>): Promise<string> {
   const { store, clock, prng, signal } = boot;
   const all = handlesOf(boot);
-  // A worker without a store is a node all the same.
+  // Skip workers that do not run etcd, which is a valid configuration.
   const through = all.filter(({ clientUrls }) => clientUrls.length > 0).at(-1);
   if (through === undefined) throw new ClusterError('E_FAILED', 'the cluster has no store');
   const central = all.filter(({ plan }) => plan.role === 'central');
@@ -140,8 +143,9 @@ export async function prove(boot: Omit<Boot, 'steps' | 'emit'>): Promise<string>
 }
 
 /**
- * A member that began alone may have told the cluster its name and URLs only now: clients look for them. A node that is
- * not in the list is a proxy, as those are that find their discovery token full.
+ * Whether the member's name and client URLs, which clients look up, are in the member list. A
+ * member that started alone may publish them late. A node that is missing from the list passes,
+ * because it is a proxy, such as a node that found its discovery token full.
  */
 async function isKnown(store: StoreAdapter, node: NodePlan, url: string): Promise<boolean> {
   const list = await store.members(url);
@@ -159,7 +163,7 @@ export function namesOf(nodes: readonly NodePlan[]): string {
 
 type Wait = Omit<Parameters<typeof poll>[1], 'what'>;
 
-/** Resolves when a node's store took a write, or refused it for want of a user. */
+/** Retries a test write through a node until it succeeds, or is rejected because authentication is required. */
 export async function writeThrough(
   store: StoreAdapter,
   { plan, clientUrls: [url = ''] }: NodeHandle,

@@ -1,6 +1,6 @@
-// Acts on the nodes of a cluster: boots them, tells how they are, adds and removes them, breaks
-// and mends them. It knows nodes only through the runtime seam. It lives in the
-// keeper (keeper/keeper-main.ts), and commands reach it over the keeper's socket.
+// Manages the nodes of a cluster: boots them, reports their status, adds and removes them, and
+// injects and heals faults. It reaches nodes only through the `NodeRuntime` interface. It runs in
+// the daemon (keeper/keeper-main.ts), and commands call it over the control socket.
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import type { FaultRecord, FaultSpec } from '@corral/trials';
@@ -53,16 +53,16 @@ import { listCode } from '../../model/programs/code-files.js';
 export type ControllerOptions = {
   readonly plan: ClusterPlan;
   readonly runtime: NodeRuntime;
-  /** Keeps a changed plan. */
+  /** Persists the plan after a change. */
   readonly writePlan: (plan: ClusterPlan) => void;
-  /** Is told of faults and their ends, and of nodes that are added or removed. */
+  /** Records an event when a fault is injected or healed, and when a node is added or removed. */
   readonly tell?: TellHappening | undefined;
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
 };
 
-/** Some election time-outs. */
+/** Long enough for several election timeouts. */
 const electionLimitMs = 10_000;
 const lookMs = 50;
 
@@ -75,13 +75,13 @@ export class Controller {
   readonly nextFailures: NextFailures;
   readonly upgrades: Upgrades;
   #plan: ClusterPlan;
-  /** By node: what its last start had to say. */
+  /** The warnings from each node's last start, by node name. */
   readonly #warnings = new Map<string, readonly string[]>();
-  /** By node: how often it was started or ended on purpose. */
+  /** How often each node has been started or stopped deliberately, by node name. */
   readonly #orders = new Map<string, number>();
   #lastChange: Promise<unknown> = Promise.resolve();
   #changes = 0;
-  /** As of the last status. */
+  /** The leader according to the last status. */
   #leader: string | null = null;
   #timings: { total: number; steps: StepTiming[] } = { total: 0, steps: [] };
 
@@ -107,7 +107,7 @@ export class Controller {
     this.nextFailures = new NextFailures({ requests, clock, killLeader: (url) => this.#kill(url) });
   }
 
-  /** Boots everything; `emit` is told of each step. Rejects with ClusterError. */
+  /** Boots the cluster, and reports each step to `emit`. Rejects with ClusterError. */
   async boot(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
     const steps: StepTiming[] = [];
     this.#timings = { total: 0, steps };
@@ -119,12 +119,12 @@ export class Controller {
     }
     const total = await bootCluster({ ...this.#bootWorld(signal), steps, emit });
     this.#timings = { total, steps };
-    // Where that fails, the next upgrade does it.
+    // If releasing the locks fails, the next upgrade releases them.
     const world = this.#rollWorld({ emit, signal });
     await this.upgrades.releaseLocks(this.#plan, world).catch(() => undefined);
   }
 
-  /** Also true where that cannot be known. */
+  /** Whether a client has sent data to the cluster. Also true if that cannot be determined. */
   async hasClients(): Promise<boolean> {
     return (await this.#options.runtime.clients?.isUsed()) ?? true;
   }
@@ -143,13 +143,13 @@ export class Controller {
       plan: this.#plan,
       store: this.#store,
       handle: (name) => this.#handle(name),
-      // A boot asks for its leader only, and often.
+      // The boot polls often and only needs the leader, so skip the units and the other members.
       status: () => this.#statusBy((handle) => handle.inspect({ units: false }), false),
       signal,
     };
   }
 
-  /** Brings back the state after the boot: reset.ts. Throws ClusterError. */
+  /** Restores the state that the cluster had after its boot. See `resetCluster`. Throws ClusterError. */
   reset(signal: AbortSignal, user?: string): Promise<void> {
     return this.#oneByOne(() =>
       resetCluster({
@@ -162,8 +162,8 @@ export class Controller {
   }
 
   /**
-   * Starts the nodes of a booted cluster that are off: turned off from inside, stopped or killed. One that a fault
-   * ended stays down, unless nothing else is up.
+   * Starts the nodes of a booted cluster that are down, whether they powered themselves off, were
+   * stopped or were killed. A node that a fault took down stays down, unless all nodes are down.
    */
   async startThoseOff(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
@@ -183,19 +183,19 @@ export class Controller {
     emit({ ...step, state: 'done', ms, text: wanted.map(({ name }) => name).join(' ') });
   }
 
-  /** Takes over a cluster that runs already. */
+  /** Takes over a cluster that is already running. */
   async adopt(): Promise<void> {
     await this.#options.runtime.setPlan(this.#plan);
     await this.#options.runtime.adopt();
-    // The nodes run, and need a keeper even if a port was taken meanwhile.
+    // The running nodes need a daemon even if another process has taken a port, so only log the error.
     await this.#servePorts().catch((error: unknown) => {
       this.#options.logger.error('cannot listen on a port', { error: errorMessage(error) });
     });
   }
 
   /**
-   * Ends every process; what is on disk stays, unless `remove`. With `orderly` nodes end in their own
-   * time first.
+   * Stops all processes. Files on disk are kept unless `remove` is set. With `orderly`, the nodes
+   * first shut down gracefully.
    */
   async shutdown(
     how: { readonly orderly: boolean; readonly remove: boolean },
@@ -203,7 +203,7 @@ export class Controller {
   ): Promise<void> {
     this.faults.close();
     const handles = [...this.#handles.values()];
-    // Without order nothing has to be handed over: everything goes.
+    // A forced shutdown skips this, because no node remains to hand anything over to.
     if (how.orderly) await this.#endAll(tell);
     const { runtime } = this.#options;
     const isRemoved = how.remove && runtime.removesRunning === true;
@@ -212,8 +212,8 @@ export class Controller {
   }
 
   /**
-   * Each node asks the store once more at its end: workers go first, and the leader, which can answer
-   * as long as a majority is there, last.
+   * Nodes send final requests to etcd while they stop. So the workers stop first, then the
+   * followers, and last the leader, which can respond as long as it has a quorum.
    */
   async #endAll(tell: Tell): Promise<void> {
     const { nodes, leader } = await this.status({ units: false });
@@ -222,12 +222,12 @@ export class Controller {
     }
   }
 
-  /** At once, also where an orderly end is under way, which is over then. */
+  /** Kills all nodes immediately, which also cuts short a graceful shutdown in progress. */
   async killAll(): Promise<void> {
     await Promise.all([...this.#handles.values()].map((handle) => handle.kill()));
   }
 
-  /** Without `units`: what can be asked often. */
+  /** Pass `units: false` for a status that is cheap enough to poll. */
   status(options?: InspectOptions): Promise<ClusterStatus> {
     return this.#statusBy((handle) => handle.inspect(options));
   }
@@ -248,7 +248,7 @@ export class Controller {
       looks.map(async ({ handle, facts }) => {
         const view = views.get(handle.plan.name);
         if (view?.slowToAnswer !== true) return this.#nodeStatus(handle, facts, view);
-        // It may have been paused or killed while it was asked.
+        // The node may have been paused or killed during the request.
         const { state } = await handle.inspect({ units: false });
         return this.#nodeStatus(handle, { ...facts, state }, state === 'running' ? view : noView);
       }),
@@ -277,12 +277,15 @@ export class Controller {
     };
   }
 
-  /** The end of the log of a node's store; throws ClusterError E_UNKNOWN_NODE. */
+  /** Returns the last lines of a node's etcd log. Throws ClusterError E_UNKNOWN_NODE. */
   async storeLog(name: string, lines: number): Promise<readonly string[]> {
     return this.#handle(name).lastLogLines(lines);
   }
 
-  /** Starts, stops, restarts or reboots a node; a fault that was in force on the node itself is over then. */
+  /**
+   * Starts, stops, restarts or reboots a node. This ends any fault on the node itself, but not
+   * faults on its links.
+   */
   async act(name: string, action: NodeAction, tell: Tell = () => undefined): Promise<void> {
     const handle = this.#handle(name);
     this.#noteOrder(name);
@@ -296,7 +299,7 @@ export class Controller {
     if (action !== 'stop') await this.#start(name);
   }
 
-  /** Undefined for a fault that is over at once. Throws ClusterError. */
+  /** Returns undefined for a one-shot fault, which needs no healing. Throws ClusterError. */
   inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
     if ('node' in spec) this.#noteOrder(spec.node);
     return this.faults.inject(spec, forMs);
@@ -308,7 +311,10 @@ export class Controller {
     return killAsLeader({ status, kill }, url);
   }
 
-  /** Undoes one fault, all that touch a node, or all, with the failures that wait for a request. */
+  /**
+   * Heals one fault, the faults of one node, or all faults. Healing all faults also cancels pending
+   * request faults.
+   */
   async heal(what: HealTarget): Promise<void> {
     if (what.id !== undefined) await this.faults.heal(what.id);
     else if (what.node !== undefined) await this.faults.healNode(what.node);
@@ -316,8 +322,9 @@ export class Controller {
   }
 
   /**
-   * Adds a node, boots it, and waits until it takes a write; a central one joins as a member. What
-   * does not come up, or is not wanted any more (`signal`), is taken back. Throws ClusterError.
+   * Adds a node, boots it and waits until it accepts a write. A central node joins as an etcd
+   * member. The node is removed again if it fails to come up or if `signal` aborts. Throws
+   * ClusterError.
    */
   addNode(
     role: Role,
@@ -347,7 +354,7 @@ export class Controller {
     });
   }
 
-  /** Ends a node and removes it; a central one leaves the cluster first. Throws ClusterError. */
+  /** Stops and removes a node. A central node is first removed from the etcd membership. Throws ClusterError. */
   removeNode(name: string, tell: Tell = () => undefined, user?: string): Promise<void> {
     return this.#oneByOne(async () => {
       const at = this.#options.clock.wallTime();
@@ -358,7 +365,7 @@ export class Controller {
     });
   }
 
-  /** Puts code from a working tree into the cluster, or takes it away: dev/roll-code.ts. */
+  /** Deploys code from a working tree, or removes such code. See `rollOutCode`. */
   dev(request: RollRequest, context: RollContext): Promise<RollReport> {
     const { runtime } = this.#options;
     const { name, etcd } = this.#plan;
@@ -375,7 +382,7 @@ export class Controller {
     );
   }
 
-  /** Gives all nodes another system: upgrade/upgrade-nodes.ts. */
+  /** Upgrades all nodes to a new system. See `upgradeNodes`. */
   upgrade(request: UpgradeRequest, context: RollContext): Promise<UpgradeReport> {
     return this.#oneByOne(() => this.upgrades.run(request, this.#plan, this.#rollWorld(context)));
   }
@@ -384,25 +391,24 @@ export class Controller {
     return this.upgrades.plan(system, this.#plan, this.#rollWorld(context));
   }
 
-  /** Nodes, their code or their system are being changed. */
+  /** Whether a change to the nodes, their code or their system is running or queued. */
   get isChanging(): boolean {
     return this.#changes > 0;
   }
 
-  /** Resolves when no change of nodes or of their code is under way. */
+  /** Resolves when the changes that are running or queued have finished. */
   async idle(): Promise<void> {
     await this.#lastChange;
   }
 
-  // own affairs
-
-  /** The cluster as a roll through its nodes sees it. */
+  /** Builds the view of the cluster that a rollout works with. */
   #rollWorld({ emit, signal }: RollContext): RollWorld {
     const seen = new Map<NodeHandle, NodeFacts>();
     const serves = async ({ clientUrls: [url] }: NodeHandle): Promise<boolean> =>
       url !== undefined && (await this.#store.serves(url));
     const inspect = async (node: NodeHandle): Promise<NodeFacts> => {
-      // A store that answers runs: to ask for units costs a program in each container.
+      // If etcd responds, it is running, and cached unit states will do. Querying the units would
+      // run a command in each container.
       const facts = await node.inspect({ units: true, asTold: await serves(node) });
       seen.set(node, facts);
       return facts;
@@ -419,7 +425,10 @@ export class Controller {
     };
   }
 
-  /** An election that is under way is waited for, and so is a leader that is slow: both end by themselves. */
+  /**
+   * Returns the status on which to base a membership change. It first waits for a running election
+   * or a slow leader, since both resolve on their own.
+   */
   async #view(user: string | undefined): Promise<MembershipView> {
     const { clock } = this.#options;
     const deadline = clock.now() + electionLimitMs;
@@ -435,13 +444,14 @@ export class Controller {
     return endNode(handle, () => handle.stop(), { clock: this.#options.clock, tell });
   }
 
-  /** The time that a boot may take begins when all has ended. */
+  /** The boot timeout only starts once the node has stopped completely. */
   async #reboot(handle: NodeHandle, tell: Tell): Promise<void> {
     const { clock } = this.#options;
     let coming = Promise.resolve();
     const end = new Promise<NodeEnd>((resolve) => {
       coming = handle.reboot(resolve);
-      // Where it fails before it has ended, its error counts.
+      // If the reboot fails before the node has stopped, stop waiting, so that its error is thrown
+      // below.
       coming.finally(() => resolve(endedWell)).catch(() => undefined);
     });
     await endNode(handle, () => end, { clock, tell });
@@ -470,7 +480,10 @@ export class Controller {
     this.#orders.set(name, (this.#orders.get(name) ?? 0) + 1);
   }
 
-  /** A node that is down comes up with its cloud-config as the file has it then. (renew.ts) */
+  /**
+   * Rereads the cloud-config of a node that is down, so that it boots with the file's current
+   * contents. See `reloadNodeConfig`.
+   */
   async #renew(name: string): Promise<void> {
     const { state } = await this.#handle(name).inspect({ units: false });
     if (state !== 'stopped' && state !== 'killed') return;
@@ -503,7 +516,8 @@ export class Controller {
     if (role === 'central') await dismissMember(handle.plan, await this.#view(user), this.#store);
     this.faults.forgetNode(name);
     this.faults.forgetLinks(name);
-    // Whatever others are to know of its end goes to the cluster, which stays.
+    // Stop gracefully, so that the node's units can still report their shutdown to the remaining
+    // cluster.
     await this.#end(handle, tell);
     await this.#options.runtime.remove(handle);
     this.#handles.delete(name);
@@ -513,7 +527,7 @@ export class Controller {
     });
   }
 
-  /** Nodes come and go one after another: each change builds on the plan that the last one left. */
+  /** Runs changes one at a time, because each builds on the plan that the previous one left. */
   #oneByOne<T>(change: () => Promise<T>): Promise<T> {
     this.#changes += 1;
     const result = this.#lastChange.then(change).finally(() => {
@@ -523,7 +537,7 @@ export class Controller {
     return result;
   }
 
-  /** Its runtime knows one part, and its store tells the other. */
+  /** Combines what the runtime knows about a node with what its etcd member reports. */
   #nodeStatus(handle: NodeHandle, facts: NodeFacts, view: MemberView = noView): NodeStatus {
     const { plan, clientUrls, peerUrls, doorUrls, devFolder } = handle;
     const warnings = [...(this.#warnings.get(plan.name) ?? []), ...(facts.warnings ?? [])];
@@ -536,7 +550,7 @@ export class Controller {
       peerUrls,
       ...(doorUrls.length === 0 ? {} : { doorUrls }),
       memberId: view.memberId,
-      // That of a container means nothing to this machine.
+      // A PID inside a container is meaningless on the host.
       pid: facts.container === null ? facts.pid : null,
       container: facts.container,
       hostname: plan.hostname,

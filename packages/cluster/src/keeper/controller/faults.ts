@@ -1,5 +1,6 @@
-// Which faults are in force. Each has an id, can heal by itself after a while, and undoes
-// exactly what it did: two faults on one link or node do not heal each other.
+// Tracks the active faults. Each fault has an ID and may heal automatically after a duration.
+// Healing undoes only that fault's own effect, so two faults on one link or node do not heal each
+// other.
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import type { Fault, FaultRecord, FaultSpec, LinkName } from '@corral/trials';
@@ -9,27 +10,27 @@ import type { RuntimeKind } from '../../model/plan/cluster-plan.js';
 import { passRule } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 
-/** `at`: the time of its event. */
+/** `at` is the wall time of the fault's event. */
 type InForce = { record: FaultRecord; readonly at: number; timer: Timer | undefined };
 
 export type FaultsOptions = {
   readonly runtime: NodeRuntime;
   /** Throws ClusterError E_UNKNOWN_NODE. */
   readonly handle: (node: string) => NodeHandle;
-  /** Starts a node, within the time that a boot may take. */
+  /** Starts a node, subject to the boot timeout. */
   readonly start: (node: string) => Promise<void>;
-  /** Those between all central nodes. Throws ClusterError E_FAULT_UNAVAILABLE when there are none. */
+  /** Returns the links between all central nodes. Throws ClusterError E_FAULT_UNAVAILABLE if there are none. */
   readonly linksOfMembers: () => readonly LinkName[];
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Is told of each fault, and of its end. */
+  /** Records an event when a fault is injected or healed. */
   readonly tell?: TellHappening | undefined;
 };
 
 export class Faults {
   readonly #options: FaultsOptions;
   readonly #inForce = new Map<number, InForce>();
-  /** Those that are on their way into force. */
+  /** The faults whose injection is in progress. */
   readonly #beginning = new Set<Fault>();
   #lastId = 0;
 
@@ -45,7 +46,10 @@ export class Faults {
     return [...this.#beginning].some((spec) => 'node' in spec && spec.node === node);
   }
 
-  /** The faults in force at a node, as words: kill, pause, stop, no-leader, cut:n1>n2, slow:n1>n2, refuse:n1>n2. */
+  /**
+   * Returns a label for each active fault that affects a node: kill, pause, stop, no-leader,
+   * cut:n1>n2, slow:n1>n2, refuse:n1>n2.
+   */
   wordsOf(node: string): readonly string[] {
     const words = this.list().flatMap(({ spec }): string[] => {
       if ('node' in spec) return spec.node === node ? [spec.kind] : [];
@@ -58,15 +62,16 @@ export class Faults {
   }
 
   /**
-   * Resolves when the fault is in force, and proven; undefined for one that is over at once. With `forMs`
-   * it heals by itself that long after it came into force, but not before it is proven. Throws ClusterError
-   * E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE.
+   * Resolves when the fault is active and verified. Returns undefined for a one-shot fault. A
+   * positive `forMs` heals the fault that long after it took effect, but not before it has been
+   * verified. Throws ClusterError E_FAULT_UNAVAILABLE or E_UNKNOWN_NODE.
    */
   async inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
     const { runtime, clock } = this.#options;
     checkAvailable(spec, runtime.kind);
     for (const node of nodesOf(spec)) this.#options.handle(node);
-    // Programs feel the death of a node before all of it has ended.
+    // Take the time first, because applications notice a node's death before all its processes have
+    // exited.
     const at = clock.wallTime();
     if (spec.kind === 'reset') {
       for (const link of spec.links) await runtime.resetLink(link);
@@ -74,7 +79,8 @@ export class Faults {
       return undefined;
     }
     const isOnLinks = this.#linksOf(spec).length > 0;
-    // Only what really happened to a node replaces what was in force there.
+    // Apply a node fault before registering it, so that it only replaces the node's previous fault
+    // if it succeeds.
     this.#beginning.add(spec);
     try {
       if (!isOnLinks) await this.#begin(spec);
@@ -96,8 +102,8 @@ export class Faults {
   }
 
   /**
-   * Undoes one fault; nothing happens when it is not in force any more. What cannot be undone, a node
-   * that does not start, stays in force and can be healed again.
+   * Heals one fault, or does nothing if it is no longer active. If healing fails, for example
+   * because a node does not start, the fault stays active and can be healed again.
    */
   async heal(id: number): Promise<void> {
     const found = this.#inForce.get(id);
@@ -113,17 +119,16 @@ export class Faults {
     }
   }
 
-  /** Undoes all faults. */
   async healAll(): Promise<void> {
     await Promise.all([...this.#inForce.keys()].map((id) => this.heal(id)));
   }
 
-  /** Undoes what is in force at a node and on its links. */
+  /** Heals the faults on a node and on its links. */
   async healNode(node: string): Promise<void> {
     for (const [id, { record }] of [...this.#inForce]) {
       const { spec } = record;
       if ('node' in spec && spec.node === node) await this.heal(id);
-      // With one more node that reaches the others there may be a leader.
+      // Reconnecting even one node may allow an election, so heal the entire fault.
       if (spec.kind === 'no-leader' && this.#linksOf(spec).some(touches(node))) await this.heal(id);
       if (!('links' in spec)) continue;
       const healed = spec.links.filter(touches(node));
@@ -133,21 +138,21 @@ export class Faults {
     }
   }
 
-  /** A node was started or ended by hand, or removed: what was done to it is over, not undone. */
+  /** Drops the faults on a node without undoing them, after the node was started, stopped or removed explicitly. */
   forgetNode(node: string, replacedAt?: number): void {
     for (const [id, { record }] of [...this.#inForce]) {
       if ('node' in record.spec && record.spec.node === node) this.#drop(id, replacedAt);
     }
   }
 
-  /** A node is gone for good, and its links with it. */
+  /** Drops the links of a removed node from all faults. */
   forgetLinks(node: string): void {
     for (const id of [...this.#inForce.keys()]) {
       this.#keepLinks(id, (link) => !touches(node)(link));
     }
   }
 
-  /** Ends the timers; nothing is healed. */
+  /** Cancels the timers without healing anything. */
   close(): void {
     for (const { timer } of this.#inForce.values()) timer?.cancel();
   }
@@ -161,7 +166,10 @@ export class Faults {
     return record;
   }
 
-  /** `begun`: when it came into force, by the clock's `now`. What somebody has healed since stays so. */
+  /**
+   * Schedules automatic healing `forMs` after `activeSince`, which is a monotonic time. Does
+   * nothing if the fault has already been healed.
+   */
   #healAfter(record: FaultRecord, forMs: number, begun: number): FaultRecord {
     const { clock, logger } = this.#options;
     const { id } = record;
@@ -203,7 +211,7 @@ export class Faults {
     await Promise.all(links.map((link) => this.#options.runtime.setLink(link, this.#ruleOf(link))));
   }
 
-  /** Nothing gets through any more: tried, not believed. */
+  /** Probes the links that the fault should block, and throws if traffic still passes. */
   async #prove(id: number, spec: Fault): Promise<void> {
     const links = spec.kind === 'no-leader' ? this.#linksOf(spec) : blockedLinks(spec);
     if (links.length === 0) return;
@@ -218,7 +226,7 @@ export class Faults {
     throw new ClusterError('E_FAILED', why);
   }
 
-  /** What all faults in force make of a link: delays add up, the lowest rate counts, losses follow each other. */
+  /** Combines all active faults on a link. Delays add up, the lowest rate wins, and packet losses compound. */
   #ruleOf(link: LinkName): LinkRule {
     const isHit = ({ from, to }: LinkName): boolean => from === link.from && to === link.to;
     return this.list()
@@ -244,7 +252,8 @@ export class Faults {
     if (found === undefined) return;
     found.timer?.cancel();
     this.#inForce.delete(id);
-    // The fault that replaces it may have begun before it.
+    // The replacing fault may have started earlier than this one. Do not date the healing before
+    // the injection.
     const at = replacedAt === undefined ? undefined : Math.max(replacedAt, found.at);
     this.#options.tell?.({ kind: 'healed', fault: id, spec: found.record.spec }, at);
   }
@@ -258,7 +267,6 @@ function checkAvailable(spec: FaultSpec, runtime: RuntimeKind): asserts spec is 
   throw new ClusterError('E_FAULT_UNAVAILABLE', message, { details: { fault: spec.kind } });
 }
 
-/** What one more fault makes of a link. */
 function worsened(rule: LinkRule, spec: Fault): LinkRule {
   if ('node' in spec) return rule;
   switch (spec.kind) {
@@ -268,7 +276,7 @@ function worsened(rule: LinkRule, spec: Fault): LinkRule {
     case 'refuse':
       return { ...rule, refuse: true };
     case 'drop':
-      // What one lets through the other may still lose.
+      // A packet that survives one fault may still be dropped by the other.
       return { ...rule, lossRatio: 1 - (1 - rule.lossRatio) * (1 - spec.lossRatio) };
     case 'slow': {
       const rates = [rule.bytesPerSecond, spec.bytesPerSecond].filter((rate) => rate !== undefined);

@@ -1,4 +1,5 @@
-// The death of a leader as a program feels it most: the member that it talks to leads, and is killed.
+// Kills the leader in the way that affects an application most: the member that the application is
+// connected to first becomes the leader, and is then killed.
 import { ClusterError, errorMessage, poll, systemClock } from '@corral/kit';
 import { ask } from '../../model/ask-stores/ask.js';
 import type { ClusterStatus } from '../../model/status/status.js';
@@ -11,8 +12,8 @@ type Killable = {
 const limitMs = 15_000;
 
 /**
- * Makes the member at that client URL the leader, where it is none, and kills its node. Resolves with its name when
- * it is dead. Throws ClusterError E_UNKNOWN_NODE or E_TIMEOUT.
+ * Transfers leadership to the member at the client URL `url` if necessary, then kills its node.
+ * Resolves with the node's name once it is dead. Throws ClusterError E_UNKNOWN_NODE or E_TIMEOUT.
  */
 export async function killAsLeader(cluster: Killable, url: string): Promise<string> {
   const leading = async (): Promise<string | undefined> => {

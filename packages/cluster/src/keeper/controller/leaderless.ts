@@ -1,11 +1,12 @@
-// Keeps a cluster without a leader while all its members run: none of them reaches another.
+// Lists the links that the `no-leader` fault cuts. All members keep running, but none can reach
+// another, so no leader can be elected.
 import { ClusterError } from '@corral/kit';
 import { linksAmong } from '@corral/trials';
 import type { LinkName } from '@corral/trials';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { nameFlag } from '../../model/status/missing.js';
 
-/** The links between all central nodes. Throws ClusterError E_FAULT_UNAVAILABLE when there are none. */
+/** Returns the links between all central nodes. Throws ClusterError E_FAULT_UNAVAILABLE if there are none. */
 export function linksOfMembers({ nodes, name }: ClusterPlan): readonly LinkName[] {
   const central = nodes.filter(({ role }) => role === 'central').map((node) => node.name);
   if (central.length > 1) return linksAmong(central);

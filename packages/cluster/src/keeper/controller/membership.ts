@@ -1,5 +1,6 @@
-// Members that come and go, told to the running cluster over its members API (etcd 2.3, "Runtime
-// Reconfiguration"): first the cluster learns of the change, then the process follows.
+// Adds and removes members through the members API of the running cluster (etcd 2.3, "Runtime
+// Reconfiguration"). The cluster is told first, and the member's process is started or stopped
+// afterwards.
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { wantsRoot } from '../../model/ask-stores/ask.js';
@@ -19,17 +20,17 @@ import type { Member, StoreAdapter, Told } from '../../model/ask-stores/store-ad
 const patienceMs = 10_000;
 const pauseMs = 200;
 
-/** The cluster as it is when its members are to change. */
+/** The state of the cluster just before a membership change. */
 export type MembershipView = QuorumView & {
   readonly status: ClusterStatus;
-  /** NAME:PASSWORD of whoever asks for the change. */
+  /** The requester's credentials, as NAME:PASSWORD. */
   readonly user?: string | undefined;
 };
 
 /**
- * Tells the cluster of a member that will come; gives the environment it has to be started with. One
- * that cannot come after all is taken back, or the error says how. Throws ClusterError E_NO_QUORUM or
- * E_FAILED.
+ * Registers a new member with the cluster, and returns the environment that the member must be
+ * started with. If a later step fails, the member is removed again, or else the error explains how
+ * to remove it. Throws ClusterError E_NO_QUORUM or E_FAILED.
  */
 export async function announceMember(
   coming: NodePlan,
@@ -49,7 +50,7 @@ export async function announceMember(
       const message = `${coming.name} cannot join: the cluster did not respond in time`;
       throw new ClusterError('E_FAILED', message);
     }
-    // A member that is down counts as well: etcd compares this list with that of the cluster.
+    // Include members that are down, because etcd compares this list with the cluster's membership.
     const others = (await listMembers(urls, view, store, `${coming.name} cannot join`))
       .filter(({ peerUrls }) => !peerUrls.includes(peerUrl))
       .flatMap(({ id, name, peerUrls }) =>
@@ -75,13 +76,13 @@ export async function announceMember(
   }
 }
 
-/** Where a member listens that the others know by `peerUrl`, which may have a name for a host. */
+/** Returns the listen URL for `peerUrl`. Its host may be a name, so it is replaced with the node's address. */
 function listenedUrl({ address }: NodePlan, peerUrl: string): string {
   const { protocol, port } = new URL(peerUrl);
   return `${protocol}//${address}:${port}`;
 }
 
-/** Takes a node's member out of the cluster; nothing happens when it is none. */
+/** Removes a node's member from the cluster. Does nothing if the node is not a member. */
 export async function dismissMember(
   node: NodePlan,
   view: MembershipView,
@@ -90,7 +91,7 @@ export async function dismissMember(
   await takeBack(node, view, { urls: memberUrls(view, node.name), store });
 }
 
-/** Without `id` the member is known by its address. */
+/** Without an `id`, the member is looked up by the node's address. */
 async function takeBack(
   node: NodePlan,
   view: MembershipView,
@@ -107,7 +108,10 @@ async function takeBack(
   throw refusalError(`the cluster refused to remove ${node.name}`, why, view, node.name);
 }
 
-/** etcd's own words, and what gets past them: a password, or the members that are missing, but for `leaving`. */
+/**
+ * Builds an error from etcd's own message. The remedy is to pass a password, or to bring back the
+ * missing members other than `leaving`.
+ */
 function refusalError(
   what: string,
   why: string,
@@ -131,7 +135,7 @@ async function findMember(
   return members.find((member) => isMemberOf(node, member, store))?.id;
 }
 
-/** `otherwise` is what cannot be done without the list. */
+/** `failedAction` starts the error message if the list cannot be fetched. */
 async function listMembers(
   urls: Urls,
   view: MembershipView,
@@ -144,7 +148,7 @@ async function listMembers(
   throw refusalError(`${otherwise}: failed to list the cluster's members`, why, view);
 }
 
-/** A member waits for one that will not come, and could not be told. */
+/** The error for a member that will never start, but could not be removed from the cluster again. */
 function leftError(
   error: unknown,
   left: { readonly peerUrl: string; readonly id: string | undefined; readonly cluster: string },
@@ -162,8 +166,9 @@ function leftError(
 }
 
 /**
- * etcd takes changes when its members have been connected for five seconds, and says so until then. Where too few are
- * left for a majority after the change there is nothing to wait for. Without `leaving` a member is added.
+ * Retries a membership change, which etcd rejects until its members have been connected for five
+ * seconds. Does not retry if too few members are up to form a majority after the change. `leaving`
+ * is undefined when a member is added.
  */
 async function whenHealthy<T>(
   view: MembershipView,
@@ -187,7 +192,7 @@ async function whenHealthy<T>(
 
 type Urls = readonly [string, ...string[]];
 
-/** The answer of the first member that has one; what may be asked twice. */
+/** Tries each member until one succeeds or rejects the request for good. The request must be safe to repeat. */
 async function askAny<T>(
   urls: Urls,
   ask: (url: string) => Promise<Told<T> | undefined>,
@@ -201,7 +206,7 @@ async function askAny<T>(
   return last;
 }
 
-/** The client URLs of members that answer, other than `except`; then of those that are slow to. */
+/** Returns the client URLs of the running members other than `except`, with responsive members before slow ones. */
 function memberUrls(view: MembershipView, except: string): Urls {
   const { status } = view;
   const others = status.nodes.filter((one) => one.name !== except && one.state === 'running');
@@ -213,7 +218,10 @@ function memberUrls(view: MembershipView, except: string): Urls {
   throw noQuorumError('cannot change the membership', view);
 }
 
-/** ClusterError E_NO_QUORUM: who is missing, why, and the command for each. */
+/**
+ * Builds an E_NO_QUORUM error that lists the missing members, the reason for each, and the commands
+ * that bring them back.
+ */
 export function noQuorumError(what: string, view: QuorumView): ClusterError {
   const { reachable, missing } = explainMissing(view);
   const { words: there, isEnough: enough } = countReachable(view);

@@ -1,4 +1,5 @@
-// Failures of single requests, each with an id: those that wait for their request, and what became of the others.
+// Tracks request faults by ID: those that are waiting for a matching request, and the outcomes of
+// the others.
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type {
@@ -13,11 +14,11 @@ type Known = {
   readonly id: number;
   readonly order: FailureOrder;
   outcome: FailureOutcome;
-  /** Aborted when the outcome is there. */
+  /** Aborted once the outcome is known. */
   readonly over: AbortController;
 };
 
-/** So many are remembered: a test suite may ask for one again and again. */
+/** The number of faults to remember. A test suite may register faults indefinitely. */
 const knownMax = 1_000;
 
 export type NextFailuresOptions = {
@@ -35,12 +36,18 @@ export class NextFailures {
     this.#options = options;
   }
 
-  /** Throws ClusterError E_FAULT_UNAVAILABLE where no request can fail. */
+  /**
+   * Makes new connections eligible for request faults. Throws ClusterError E_FAULT_UNAVAILABLE if
+   * request faults are not supported.
+   */
   watch(): Promise<void> {
     return this.#options.requests.watch(this.#options.killLeader);
   }
 
-  /** Resolves when each request that comes is counted. Throws ClusterError, as `watch` does. */
+  /**
+   * Registers a fault, and resolves once arriving requests count toward it. Throws ClusterError as
+   * `watch` does.
+   */
   async ask(order: FailureOrder): Promise<NextFailure> {
     await this.watch();
     this.#makeRoom();
@@ -52,7 +59,10 @@ export class NextFailures {
     return this.#tell(known);
   }
 
-  /** At once when it is over, else as soon as it is, or after `waitMs`. Undefined where it is not known. */
+  /**
+   * Returns a fault's status, or undefined for an unknown ID. If the fault is still pending, waits
+   * up to `waitMs` for its outcome.
+   */
   async look(id: number, waitMs: number, signal: AbortSignal): Promise<NextFailure | undefined> {
     const known = this.#known.get(id);
     if (known === undefined) return undefined;
@@ -62,7 +72,7 @@ export class NextFailures {
     return this.#tell(known);
   }
 
-  /** None waits any more. */
+  /** Cancels all pending faults. */
   forget(): Promise<void> {
     return this.#options.requests.forget();
   }

@@ -1,4 +1,5 @@
-// A cluster as it was after its boot: every node runs, nothing is broken, and the store is empty.
+// Resets a cluster to its state after the boot: all nodes run, no fault is active, and the store is
+// empty.
 import { ClusterError, errorMessage, poll } from '@corral/kit';
 import { emptyStore } from '../../model/ask-stores/contents.js';
 import { bootLimitMs } from '../../model/runtime/time-limit.js';
@@ -10,11 +11,11 @@ import type { Boot } from './boot.js';
 export type Reset = Omit<Boot, 'steps' | 'emit'> & {
   readonly healAll: () => Promise<void>;
   readonly start: (node: string) => Promise<void>;
-  /** root:PASSWORD, for a store that has authentication on. */
+  /** root:PASSWORD, needed if authentication is enabled. */
   readonly user?: string | undefined;
 };
 
-/** Throws ClusterError, also where the store asks for a password and `user` does not fit. */
+/** Throws ClusterError, for example if the store requires a password and `user` is missing or wrong. */
 export async function resetCluster(reset: Reset): Promise<void> {
   const { plan, handle, clock, signal } = reset;
   await reset.healAll();
@@ -27,7 +28,7 @@ export async function resetCluster(reset: Reset): Promise<void> {
   const status = await poll(
     async () => {
       const now = await reset.status();
-      // An alarm ends when the store is emptied.
+      // Ignore alarms here, because clearing the store also clears them.
       return judge(now.nodes, now.otherMembers).state === 'healthy' ? now : undefined;
     },
     { clock, what: 'all nodes to be healthy', timeoutMs: bootLimitMs, intervalMaxMs: 50, signal },
@@ -38,7 +39,7 @@ export async function resetCluster(reset: Reset): Promise<void> {
   await prove(reset);
 }
 
-/** Of the members, the leader's first. */
+/** Returns a client URL of each member, with the leader first. */
 function urlsOf({ nodes }: ClusterStatus): readonly string[] {
   const leader = leaderOf(nodes);
   const central = nodes.filter((node) => node.role === 'central' && node !== leader);

@@ -1,11 +1,12 @@
-// Which member a client of `--port` gets. Pure.
+// Chooses the member that a connection to a `--port` is forwarded to. Pure.
 import type { FaultRecord } from '@corral/trials';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { urlsForClients } from '../../model/status/targets.js';
 
 /**
- * Best first. A paused or isolated member still accepts connections, so those with faults come last. Among equals the
- * leader comes first, so that the client feels a fault of the leader.
+ * Returns the members' URLs, best first. Members with faults come last, because a paused or
+ * isolated member still accepts connections. Among equals the leader comes first, so that a fault
+ * on the leader affects the client.
  */
 export function routeOf(
   nodes: readonly Pick<NodeHandle, 'plan' | 'clientUrls' | 'doorUrls'>[],
@@ -20,7 +21,7 @@ export function routeOf(
     .flatMap((node) => urlsForClients(node).slice(0, 1));
 }
 
-/** More than all links of a node together. */
+/** A node fault outweighs faults on all of a node's links together. */
 const nodeHarm = 1_000_000;
 
 function harmOf({ spec }: FaultRecord, name: string): number {

@@ -1,4 +1,4 @@
-// New code of one program, as a change that goes from node to node.
+// The `NodeChange` that deploys new code for one program.
 import type { NodeChange, Version } from '../rolling/change.js';
 import type { NodeHandle, NodeState } from '../../model/runtime/runtime.js';
 import type { NodeStatus } from '../../model/status/status.js';
@@ -7,16 +7,19 @@ import { hashOf, readCode, removeCode, writeCode } from '../../model/programs/co
 import { runsOn } from './components.js';
 import type { Component } from './components.js';
 
-/** Code that dies of its first heartbeats is not healthy. */
+/** How long etcd must stay healthy after a restart. This catches code that crashes on its first heartbeats. */
 const steadyMs = 100;
-/** The same for programs of which nothing else tells that they have started well. */
+/**
+ * How long other programs must keep running. It is longer, because nothing else shows that they
+ * started properly.
+ */
 const steadyAloneMs = 1_000;
 
 export type CodeChangeOptions = {
   readonly component: Component;
-  /** The stamped text; undefined takes code away. */
+  /** The code, as stamped by `stampCode`. Undefined removes the code that was deployed earlier. */
   readonly text: string | undefined;
-  /** Nodes that boot anyway soon, and are not restarted for this. */
+  /** Nodes that are about to boot anyway, and are therefore not restarted. */
   readonly bootLater?: readonly string[] | undefined;
 };
 
@@ -28,7 +31,7 @@ export class CodeChange implements NodeChange {
   readonly unit: string | undefined;
   readonly steadyMs: number;
   readonly #options: CodeChangeOptions;
-  /** The code that nodes had, by their names. */
+  /** Each node's code before this change, by node name. */
   readonly #had = new Map<string, string | undefined>();
 
   constructor(options: CodeChangeOptions) {
@@ -76,7 +79,7 @@ export class CodeChange implements NodeChange {
     else writeCode(devFolder, program, text);
   }
 
-  /** Makes the node run what lies there now. */
+  /** Makes the node run the code that is now in its dev directory. */
   async #restart(node: NodeHandle): Promise<void> {
     const { renewal } = this.#options.component;
     if (renewal.by === 'unit') await node.restartUnit(renewal.unit, renewal.end);
@@ -90,7 +93,7 @@ export function codeName(text: string | undefined): Version {
   return text === undefined ? null : (hashOf(text) ?? 'unknown');
 }
 
-/** The unit that tells whether a restart went well. */
+/** Returns the unit whose health shows whether a restart succeeded. */
 function unitOf({ renewal }: Component): string | undefined {
   if (renewal.by === 'unit') return renewal.unit;
   return renewal.by === 'boot' ? storeUnit : undefined;

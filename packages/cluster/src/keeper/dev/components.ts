@@ -1,5 +1,5 @@
-// The programs of ours that `corral dev` can put into a running cluster: what they are made of, what
-// their file is called on a node, and what has to happen there for them to run anew. Pure.
+// The Corral programs that `corral dev` can deploy to a running cluster: their sources, their file
+// names on a node, and how each is reloaded. Pure.
 import { ClusterError, builtinPrograms } from '@corral/kit';
 import type { BuiltinProgram, ReloadStrategy, componentNames } from '@corral/kit';
 import type { NodeStatus } from '../../model/status/status.js';
@@ -8,13 +8,13 @@ export type ComponentName = (typeof componentNames)[number];
 
 export type Component = {
   readonly name: ComponentName;
-  /** The program; its code lies on a node as PROGRAM.mjs. */
+  /** The program's name. On a node, its code is stored as PROGRAM.mjs. */
   readonly program: string;
-  /** The file that is started, below the working tree. */
+  /** The main file, relative to the working tree. */
   readonly entry: string;
-  /** Other exports of the bundle, for those who load it instead of starting it. */
+  /** The file that provides the bundle's exports, for callers that import the bundle instead of running it. */
   readonly library: string | undefined;
-  /** Other words for it: its program, and parts that run nowhere else. */
+  /** Other names for the component: its program, and packages that only run as part of it. */
   readonly aliases: readonly string[];
   readonly renewal: ReloadStrategy;
 };
@@ -35,12 +35,12 @@ export const components: readonly Component[] = builtinPrograms.flatMap((own: Bu
   ];
 });
 
-/** A component by its name or another word for it. */
+/** Returns the component with this name or alias, or undefined. */
 export function componentOf(word: string): Component | undefined {
   return components.find(({ name, aliases }) => name === word || aliases.includes(word));
 }
 
-/** Throws ClusterError E_USAGE that lists what there is. */
+/** Like `lookUpComponent`, but throws ClusterError E_USAGE with a list of the valid names. */
 export function findComponent(word: string): Component {
   const found = componentOf(word);
   if (found !== undefined) return found;
@@ -50,7 +50,7 @@ export function findComponent(word: string): Component {
   throw new ClusterError('E_USAGE', `unknown component "${word}". Components: ${list}`);
 }
 
-/** True where the component is at work on a node, or would be. */
+/** Whether the node runs the component, or is configured to. */
 export function runsOn({ renewal }: Component, { units }: Pick<NodeStatus, 'units'>): boolean {
   if (renewal.by === 'cluster') return false;
   if (renewal.by !== 'unit') return true;

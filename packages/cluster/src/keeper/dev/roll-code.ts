@@ -1,4 +1,5 @@
-// Puts the code of one program into running nodes, one after the other, or into the cluster's discovery service.
+// Rolls out one program's code to the running nodes, one at a time, or to the cluster's discovery
+// service.
 import { ClusterError, errorMessage } from '@corral/kit';
 import { rollNodes } from '../rolling/roll.js';
 import type { Rolled } from '../rolling/roll.js';
@@ -13,20 +14,20 @@ import { readCode, removeCode, writeCode } from '../../model/programs/code-files
 export type RollReport = Rolled & {
   readonly component: Component['name'];
   readonly program: string;
-  /** A hash, or null for the code that is installed. */
+  /** The code's hash, or null for the installed code. */
   readonly code: Version;
 };
 
 export type RollRequest = CodeChangeOptions & {
-  /** Undefined: all that run the component. */
+  /** The nodes to update. Undefined means all nodes that run the component. */
   readonly names: readonly string[] | undefined;
 };
 
-/** Throws ClusterError E_FAILED or E_NO_QUORUM before, E_DEV_WORSE after a node was touched. */
+/** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and E_DEV_WORSE afterwards. */
 export async function rollCode(request: RollRequest, world: RollWorld): Promise<RollReport> {
   const { component, text, names } = request;
   const change = new CodeChange(request);
-  // Code can be taken away from every node, however it is.
+  // Deployed code can be removed from a node in any state.
   const rolled = await rollNodes(change, { names, inAnyState: text === undefined }, world);
   const { nodes, skipped, ms } = rolled;
   const { name, program } = component;
@@ -36,8 +37,9 @@ export async function rollCode(request: RollRequest, world: RollWorld): Promise<
 const name = 'discovery';
 
 /**
- * New code for the cluster's discovery service, which is on no node: it is stopped, and started with the code; when that
- * fails, with the code it had. Throws ClusterError E_FAILED where the runtime has no place for it, E_DEV_WORSE as rollCode.
+ * Restarts the cluster's discovery service, which does not run on a node, with new code. If that
+ * fails, restarts it with the previous code and throws ClusterError E_DEV_WORSE. Throws E_FAILED if
+ * the runtime cannot change the service's code.
  */
 export async function rollDiscovery(
   { component, text }: RollRequest,

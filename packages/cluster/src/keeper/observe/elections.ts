@@ -1,4 +1,4 @@
-// Reads elections from the members' own logs: ours, and those of etcd 3.4. Pure.
+// Reconstructs elections from the members' logs, in Corral's format and in that of etcd 3.4. Pure.
 import { blockedLinks } from '@corral/trials/faults';
 import { doneAt } from '../../model/news/event-times.js';
 import type { ClusterEvent, ElectionStep, Happening } from '../../model/news/news.js';
@@ -6,11 +6,11 @@ import type { ClusterEvent, ElectionStep, Happening } from '../../model/news/new
 export type Election = Extract<Happening, { readonly kind: 'election' }> & { readonly at: number };
 
 type Step = ElectionStep & { readonly term: number };
-/** A member has a leader, another one or the same again. */
+/** A member logged that it follows a leader, which may be a new one or the same one again. */
 type Following = Omit<Step, 'did'> & { readonly did: 'follows'; readonly about: string };
 type Said = Step | Following;
 
-/** Knows members by their id in hex: those that have been asked. */
+/** Maps a hex member ID to its node name. Only members that have responded to a status request are known. */
 type NameOf = (id: string) => string | undefined;
 
 export function readSteps(node: string, lines: readonly string[], nameOf: NameOf): readonly Said[] {
@@ -24,7 +24,7 @@ type Found = Omit<Step, 'node'> | Omit<Following, 'node'>;
 
 function readOwn(line: string, nameOf: NameOf): Found | undefined {
   const said = ownWords.find((words) => line.includes(`"msg":"${words}"`));
-  // The last line may not be written to its end.
+  // The last line may be incomplete.
   if (said === undefined || !line.endsWith('}')) return undefined;
   const fields = JSON.parse(line) as Readonly<Record<string, string>>;
   const named = (field: string): string => {
@@ -47,7 +47,10 @@ function readOwn(line: string, nameOf: NameOf): Found | undefined {
 
 const ownWords = ['lost leader', 'stands for election', 'votes', 'leader elected'] as const;
 
-/** `2026-12-21 13:19:40.123456 I | raft: 8e9e05c52164694d became leader at term 3`, in UTC. */
+/**
+ * Matches lines such as `2026-12-21 13:19:40.123456 I | raft: 8e9e05c52164694d became leader at
+ * term 3`. The time is UTC.
+ */
 const etcdLine = /^([\d-]{10}) ([\d:]{8}\.\d{3})\d* \w \| raft: (.*) at term (\d+)$/;
 const etcdAbout =
   /\b(lost leader|elected leader|changed leader from \w+ to|cast MsgVote for) (\w+)/;
@@ -65,7 +68,7 @@ function readEtcd(line: string, nameOf: NameOf): Found | undefined {
   return { ...common, did: what === 'cast MsgVote for' ? 'voted' : 'follows', about };
 }
 
-/** The elections that somebody won after the last known one, each with all that led to it. */
+/** Returns the elections that were won after the election `since`, each with the steps that led to it. */
 export function electionsOf(
   said: readonly Said[],
   since: { readonly at: number; readonly leader: string | null; readonly term: number },
@@ -87,8 +90,9 @@ export function electionsOf(
 }
 
 /**
- * By their terms. The log of a winner that is gone is not read: those who followed it tell. The last one speaks for
- * itself, since its own line may come a little later than theirs.
+ * Returns the wins in order of their terms. The log of a winner that is down is not read, so its
+ * win is inferred from its followers. The latest win is never inferred, because the winner's own
+ * line may arrive slightly after theirs.
  */
 function winsOf(said: readonly Said[]): readonly Step[] {
   const own = said.filter((line): line is Step => line.did === 'won');
@@ -106,7 +110,10 @@ function isAct(line: Said): line is Step {
   return line.did === 'stood' || line.did === 'voted';
 }
 
-/** A member that took part. It may have lost its leader before, too, and found it again. */
+/**
+ * Returns the step in which `node` lost its leader before the election `win`. An earlier loss does
+ * not count if the node found its leader again.
+ */
 function lossOf(
   node: string,
   said: readonly Said[],
@@ -126,8 +133,9 @@ function withoutTerm({ at, node, did, about }: Step): ElectionStep {
 }
 
 /**
- * Since when nobody could write before an election: since what was done to the former leader, else since too few
- * followed it. Undefined where nothing tells.
+ * Returns the time at which writes became impossible before an election. That is the time of the
+ * fault that disabled the previous leader, or else the time at which it lost its majority. Returns
+ * undefined if there is no evidence.
  */
 export function outageBegin(
   { before, steps, at }: Pick<Election, 'before' | 'steps' | 'at'>,
@@ -138,7 +146,8 @@ export function outageBegin(
   const decisive = losses[Math.ceil(central.length / 2) - 1] ?? losses.at(-1);
   const noticed = (decisive ?? steps.find(({ did }) => did !== 'won'))?.at;
   const lastWin = events.findLast((event) => event.kind === 'election' && event.at < at)?.at ?? 0;
-  // A leader that is being stopped serves until it hands over.
+  // Use each event's completion time, because a leader that is being stopped keeps serving until it
+  // hands over.
   const earlier = events.filter((event) => {
     const time = doneAt(event);
     return time > lastWin && time <= (noticed ?? at);
@@ -154,7 +163,7 @@ export function outageBegin(
   return fault === undefined ? noticed : doneAt(fault);
 }
 
-/** After such a fault a leader reaches no majority. */
+/** Whether the fault prevents `leader` from reaching a majority. */
 function silences(
   { spec }: Extract<ClusterEvent, { readonly kind: 'fault' }>,
   leader: string,

@@ -1,4 +1,4 @@
-// The last events of a cluster, by which a watcher that was away catches up.
+// Retains a cluster's recent events, so that a watcher can catch up after a disconnect.
 import { inOrderOfTime } from '../../model/news/event-times.js';
 import type { ClusterEvent, ClusterNews, Happening, Past } from '../../model/news/news.js';
 
@@ -10,7 +10,10 @@ export class EventLog {
   #kept: ClusterEvent[] = [];
   #nextId: number;
 
-  /** `firstId` is above all that an earlier log of the same cluster gave: the time now, in milliseconds. */
+  /**
+   * `firstId` must exceed every ID from earlier logs of the same cluster. Pass the current time in
+   * milliseconds.
+   */
   constructor(firstId: number, max = keptMax) {
     this.#nextId = firstId;
     this.#max = max;
@@ -25,16 +28,19 @@ export class EventLog {
     const event = { ...happening, id: this.#nextId, at, ...took };
     this.#nextId += 1;
     this.#kept.push(event);
-    // Rarely, since all that are kept are copied.
+    // Trim only occasionally, because it copies all retained events.
     if (this.#kept.length >= this.#max * 1.1) this.#kept = this.#kept.slice(-this.#max);
     for (const listener of this.#listeners) listener(event);
     return event;
   }
 
-  /** Those that came later, and whether some of them are not kept any more; 0 stands for all there are. */
+  /**
+   * Returns the events after `id`, and whether the log still has all of them. An `id` of 0 requests
+   * all retained events.
+   */
   after(id: number): Past {
     const first = this.#kept[0]?.id ?? this.#nextId;
-    // An earlier log gave that number, and the clock was set back since.
+    // The ID comes from an earlier log, and the clock has been set back since.
     if (id >= this.#nextId) return { events: this.#kept, isWhole: false };
     return {
       events: this.#kept.filter((event) => event.id > id),
@@ -42,19 +48,21 @@ export class EventLog {
     };
   }
 
-  /** The number that the next event gets. */
   get nextId(): number {
     return this.#nextId;
   }
 
-  /** Gives what ends it. */
+  /** Returns a function that removes the listener. */
   listen(listener: (event: ClusterEvent) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 }
 
-/** In the order of time, for a reader that may break off, and asks for what came after a number then. */
+/**
+ * Converts events to updates, sorted by time. IDs may then be out of order, so `resume` gives the
+ * ID from which a reader that disconnects can continue without missing an event.
+ */
 export function newsInOrder(events: readonly ClusterEvent[]): readonly ClusterNews[] {
   let behind = Infinity;
   const news = inOrderOfTime(events)

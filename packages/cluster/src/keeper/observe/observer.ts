@@ -1,5 +1,5 @@
-// Looks at a cluster for all who watch it, and as long as somebody does: how things stand, who was elected,
-// how much clients write. It is told of faults and orders when they happen.
+// Polls a cluster for its status, its elections and its write rate, as long as anyone is watching.
+// The daemon reports faults and node actions to it as they happen.
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { FaultRecord } from '@corral/trials';
@@ -16,26 +16,29 @@ import type { Counters } from './rates.js';
 export type Sights = {
   status(options: InspectOptions): Promise<ClusterStatus>;
   faults(): readonly FaultRecord[];
-  /** Nodes come and go since somebody changes the cluster. */
+  /** Whether nodes are being started and stopped because of a deliberate change to the cluster. */
   isChanging(): boolean;
-  /** A fault of that node comes into force just now, and is told when it is. */
+  /** Whether a fault is being injected into the node. Its event is recorded once the injection has finished. */
   isBreaking(node: string): boolean;
-  /** The end of the log of a running node's store. */
+  /** Returns the last lines of a running node's etcd log. */
   logLines(node: string, count: number): Promise<readonly string[]>;
-  /** The text that a member gives at /metrics; undefined without an answer. */
+  /** Returns the body of a member's /metrics, or undefined if the member does not respond. */
   metrics(clientUrl: string): Promise<string | undefined>;
 };
 
 const pauseMs = { calm: 1_000, moving: 50 };
 const ratesMs = 2_000;
-/** Units are asked for at every tenth look; what they told last stands for them meanwhile. */
+/** Unit states are refreshed on every tenth poll. The other polls may use cached states. */
 const looksPerUnits = 10;
-/** More than a member writes within some elections; it may have been up for weeks before anybody watches. */
+/**
+ * More lines than a member logs over several elections. The limit matters because a member may run
+ * for weeks before anyone watches.
+ */
 const logLines = 2_000;
-/** A log may get its lines later than the status is seen. */
+/** How long log lines may lag behind the status. */
 const logLateMs = 1_000;
 const movingMs = 3_000;
-/** A node may take so long to do what it was told. */
+/** How long a node may take to complete a requested action. */
 const orderMs = 60_000;
 
 export class Observer {
@@ -49,20 +52,23 @@ export class Observer {
   #shown = '';
   #looks = 0;
   #wasChanging = false;
-  /** The time of the last one: it may be long ago. */
+  /** The wall time of the last poll, which may be long ago. */
   #lookedAt = 0;
   #lastLook: Promise<void> = Promise.resolve();
   #isRunning = false;
   #wake: () => void = () => undefined;
-  /** Monotonic: until then things are looked at often. */
+  /** The monotonic time until which the cluster is polled at the fast interval. */
   #movingUntil = 0;
-  /** The last election that was told. */
+  /** The last election that was recorded. */
   #won: { readonly at: number; readonly leader: string | null; readonly term: number };
-  /** Monotonic: since when a leader is seen that no log speaks of. */
+  /** The monotonic time since which the status has shown a leader whose election is in no log. */
   #unexplainedSince: number | undefined;
   #counted: { readonly at: number; readonly members: ReadonlyMap<string, Counters> } | undefined;
 
-  /** `since`: elections before it are not told, as those before a cluster was stopped. Milliseconds since 1970. */
+  /**
+   * Elections before `since` (milliseconds since the epoch) are not recorded. This excludes those
+   * from before the cluster was last stopped.
+   */
   constructor(options: { sights: Sights; clock: Clock; logger: Logger; since: number }) {
     this.#sights = options.sights;
     this.#clock = options.clock;
@@ -71,7 +77,10 @@ export class Observer {
     this.#won = { at: options.since, leader: null, term: 0 };
   }
 
-  /** Something was done to the cluster, which may move for a while. `at`: when it began. */
+  /**
+   * Records an event and polls faster for a while, because the cluster is likely to change. `at` is
+   * the time at which the event started.
+   */
   tell(happening: Happening, at?: number): void {
     const now = this.#clock.wallTime();
     if (at === undefined || at >= now) this.log.add(now, happening);
@@ -80,7 +89,10 @@ export class Observer {
     this.#wake();
   }
 
-  /** With `elections` those are in it that are over by now, too. */
+  /**
+   * Returns the events after the ID `after`. With `elections`, it first polls for elections that
+   * have finished by now.
+   */
   async past(after: number, elections: boolean): Promise<Past> {
     if (elections) await this.#look();
     while (elections && this.#unexplainedSince !== undefined) {
@@ -91,7 +103,10 @@ export class Observer {
     return elections ? { ...past, events: inOrderOfTime(past.events) } : past;
   }
 
-  /** How things stand, then the events after that number, or from now on; ends with the signal. */
+  /**
+   * Emits the current status, then the events after the ID `after` (by default only new ones),
+   * until `signal` aborts.
+   */
   async watch(
     { after }: { readonly after?: number | undefined },
     emit: (news: ClusterNews) => void,
@@ -100,7 +115,7 @@ export class Observer {
     const from = after ?? this.log.nextId - 1;
     const isFirst = this.#watchers.size === 0 || this.#standing === undefined;
     if (isFirst) {
-      // Nobody has looked for a while.
+      // Nothing polls while nobody watches, so the last status and counters are stale.
       this.#counted = undefined;
       await this.#look();
     }
@@ -146,7 +161,7 @@ export class Observer {
     });
   }
 
-  /** One after another: of two looks at a time the older one may end last, and would tell what was. */
+  /** Serializes polls. Of two concurrent polls, the older could finish last and report a stale status. */
   #look(): Promise<void> {
     const look = this.#lastLook.then(() => this.#lookNow());
     this.#lastLook = look.catch(() => undefined);
@@ -173,12 +188,12 @@ export class Observer {
     for (const emit of this.#watchers) emit(news);
   }
 
-  /** Nodes that came or went without a fault or an order. */
+  /** Records the nodes whose state changed without a fault or a requested action. */
   #tellNodes({ nodes }: ClusterStatus): void {
     const before = new Map(this.#standing?.status.nodes.map((node) => [node.name, node]));
     const at = this.#clock.wallTime();
     const isChanging = this.#sights.isChanging();
-    // A change that went on at the last look may have ended since.
+    // A change that was in progress at the last poll may have affected nodes before it finished.
     const isMeantForAll = isChanging || this.#wasChanging;
     this.#wasChanging = isChanging;
     for (const { name, state, faults } of isMeantForAll ? [] : nodes) {
@@ -250,7 +265,7 @@ export class Observer {
   }
 }
 
-/** Somebody has told the node to be like that, perhaps since it was looked at. */
+/** Whether a recent fault, healing or action explains why the node is in this state. */
 function isMeant(
   events: readonly ClusterEvent[],
   { node, state, since }: { node: string; state: string; since: number },

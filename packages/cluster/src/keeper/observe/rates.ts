@@ -1,11 +1,11 @@
-// How much clients write, from two looks at the members' metrics. Pure.
+// Computes the clients' write rate and latency from two samples of the members' metrics. Pure.
 import type { Rates } from '../../model/news/news.js';
 
-/** The counts of one member since its start. */
+/** One member's counters since it started. */
 export type Counters = {
   readonly isLeader: boolean;
   readonly writes: number;
-  /** Proposals by the upper bound of their duration in seconds, each with all below it. */
+  /** A cumulative histogram of proposal durations, keyed by each bucket's upper bound in seconds. */
   readonly proposals: ReadonlyMap<number, number>;
 };
 
@@ -16,7 +16,7 @@ const writeNames = [
 ];
 const proposalName = 'etcd_server_proposal_durations_seconds_bucket';
 
-/** Reads the text that a member gives at /metrics. */
+/** Parses the body of a member's /metrics. */
 export function readCounters(text: string): Counters {
   const counted = new Map<string, number>();
   const proposals = new Map<number, number>();
@@ -31,17 +31,18 @@ export function readCounters(text: string): Counters {
   return { isLeader: counted.get('etcd_server_is_leader') === 1, writes, proposals };
 }
 
-/** `at` is monotonic: a clock that is set meanwhile changes no rate. */
+/** `at` is monotonic, so that adjusting the system clock does not affect the rates. */
 type Look = { readonly at: number; readonly members: ReadonlyMap<string, Counters> };
 
-/** A member that was started between the two looks, or gave no answer to one, counts from the next on. */
+/** Ignores a member that restarted between the two samples, or that is missing from either. */
 export function ratesOf(before: Look, now: Look): Omit<Rates, 'at'> {
   const seconds = Math.max(0.001, (now.at - before.at) / 1_000);
   const pairs = [...now.members].flatMap(([name, next]) => {
     const last = before.members.get(name);
     return last === undefined || next.writes < last.writes ? [] : [{ last, next }];
   });
-  // All members apply all writes, the leader first. Counts of several are of different moments.
+  // Every member applies every write, and the leader does so first. Use one member's counter,
+  // because the counters of different members are sampled at different moments.
   const { last, next } = pairs.find((pair) => pair.next.isLeader) ?? pairs[0] ?? {};
   const writes = (next?.writes ?? 0) - (last?.writes ?? 0);
   const proposals = new Map<number, number>();
@@ -63,7 +64,7 @@ function delayOf(buckets: readonly (readonly [number, number])[]): Rates['writeM
   return { p50: quantile(buckets, total * 0.5), p99: quantile(buckets, total * 0.99) };
 }
 
-/** Between the bounds of its bucket, as Prometheus does it (histogram_quantile). */
+/** Interpolates linearly within the bucket, as Prometheus's histogram_quantile does. */
 function quantile(buckets: readonly (readonly [number, number])[], rank: number): number {
   const at = buckets.findIndex(([, count]) => count >= rank);
   const [bound = 0, count = 0] = buckets[at] ?? [];

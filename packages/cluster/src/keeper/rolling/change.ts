@@ -1,40 +1,41 @@
-// A change that a roll brings to its nodes, as the roll sees it: how to lay it, how to take it back, how to call it.
+// The interface of a change that a rollout makes to each node: how to apply it, how to undo it, and
+// how to name it in messages.
 import type { ClusterErrorCode } from '@corral/kit';
 import type { NodeHandle, NodeState } from '../../model/runtime/runtime.js';
 import type { NodeStatus } from '../../model/status/status.js';
 
-/** A short name for what a node has; null for what is installed. */
+/** A short identifier of the code or system on a node. Null means the installed one. */
 export type Version = string | null;
 
 export interface NodeChange {
-  /** With the version that nodes get, for messages. */
+  /** Names the change in messages, including the new version. */
   readonly title: string;
-  /** The word for what has the version. */
+  /** What is being changed, for messages. */
   readonly noun: 'code' | 'system';
-  /** The code of the error when it makes a node worse. */
+  /** The error code to use if the change makes a node less healthy. */
   readonly worse: ClusterErrorCode;
   readonly version: Version;
-  /** Its process starts anew, and has to live on from then; undefined where nothing is restarted. */
+  /** The unit that is restarted and must then keep running. Undefined if nothing is restarted. */
   readonly unit: string | undefined;
-  /** A node counts as well when it has been so for this long. */
+  /** How long a node must stay healthy before the rollout moves on. */
   readonly steadyMs: number;
-  /** The whole node starts anew: all units that ran have to run again. */
+  /** Set if the entire node reboots. All units that were running must then run again. */
   readonly keepsUnits?: boolean;
-  /** Why a node that runs cannot have it. */
+  /** Returns the reason why the change does not apply to a running node, or undefined if it applies. */
   refusal(node: NodeStatus): string | undefined;
-  /** The version that the node has now. */
+  /** Returns the node's current version. */
   versionOf(node: NodeHandle): Version;
-  /** Nothing has to be done to the node. */
+  /** Whether the node already has the new version. */
   has(node: NodeHandle): boolean;
-  /** Waits until the node may be touched; false when that was called off. */
+  /** Waits until the node may be changed. Returns false if the wait was aborted. */
   begin?(node: NodeHandle): Promise<boolean>;
   /**
-   * Lays it, and makes the node run it. Where there is nothing to wait for then, it gives since when or why
-   * in a few words.
+   * Installs the change and makes the node run it. If there is no restart to wait for, returns a
+   * short note that says why, or when the change takes effect.
    */
   apply(node: NodeHandle, state: NodeState): Promise<string | undefined>;
-  /** Lays what the node had before `apply`, and makes it run that. */
+  /** Restores what the node had before `apply`, and makes the node run it. */
   undo(node: NodeHandle): Promise<void>;
-  /** Told of each node that was touched, once it is as it will stay. */
+  /** Called for each changed node once it has reached its final state. */
   end?(node: NodeHandle, isWell: boolean): Promise<void>;
 }

@@ -1,4 +1,4 @@
-// Which nodes a change goes to, and in which order. Pure.
+// Selects the nodes for a rollout, and their order. Pure.
 import { ClusterError } from '@corral/kit';
 import { nameFlag } from '../../model/status/missing.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
@@ -6,15 +6,16 @@ import { isJudgeable } from './health.js';
 import type { NodeChange } from './change.js';
 
 export type Choice = {
-  /** In the order in which they are changed. */
+  /** The nodes to change, in rollout order. */
   readonly nodes: readonly NodeStatus[];
-  /** Nodes that would be, too, if they ran. */
+  /** The nodes that are skipped because they are not running, or because the change does not apply to them. */
   readonly skipped: readonly { readonly node: string; readonly why: string }[];
 };
 
 /**
- * The nodes named, or all that can have it. Throws ClusterError E_FAILED when one that was named does not
- * run, or cannot have it; E_NO_QUORUM when nothing could be told about the result.
+ * Selects the named nodes, or else all nodes that the change applies to. Throws ClusterError
+ * E_FAILED if a named node is not running or cannot take the change, and E_NO_QUORUM if the result
+ * could not be verified.
  */
 export function chooseNodes(
   status: ClusterStatus,
@@ -50,21 +51,22 @@ export function chooseNodes(
   return { nodes: inOrder(nodes, status.leader), skipped: refusals };
 }
 
-/** The nodes named, or all, however they are. */
+/** Selects the named nodes, or else all nodes, whatever their state. */
 export function chooseAny(status: ClusterStatus, names: readonly string[] | undefined): Choice {
   const nodes = status.nodes.filter((node) => names?.includes(node.name) ?? true);
   return { nodes: inOrder(nodes, status.leader), skipped: [] };
 }
 
 /**
- * Workers first: they have no vote and no data, so that what does not even start is found where it costs
- * least. Then the followers, and the leader last: it hands over once, to a node that was changed.
+ * Workers come first: they have no vote and no data, so a change that fails to start does the least
+ * harm there. The followers are next. The leader is last, so that leadership moves only once, to a
+ * node that has already been changed.
  */
 function inOrder(nodes: readonly NodeStatus[], leader: string | null): readonly NodeStatus[] {
   return leaderLast(nodes, leader).flat();
 }
 
-/** Workers, followers, the leader. */
+/** Returns three groups: the workers, the followers and the leader. */
 export function leaderLast(
   nodes: readonly NodeStatus[],
   leader: string | null,

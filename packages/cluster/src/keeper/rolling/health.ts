@@ -1,15 +1,15 @@
-// Whether a cluster, and a node in it, is as well as it was. Pure.
+// The health checks of a rollout, which compare a cluster and its nodes with their earlier state. Pure.
 import { leaderOf } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 
-/** There is a leader to measure others by. */
+/** Health can only be checked while there is a leader to compare the other members with. */
 export function isJudgeable(status: ClusterStatus): boolean {
   return status.state !== 'no-quorum' && status.state !== 'stopped';
 }
 
 const ranks = { healthy: 3, degraded: 2, 'no-quorum': 1, stopped: 0 };
 
-/** As many can be lost as before, and somebody leads. */
+/** Whether the cluster has a leader, is in no worse a state than before, and tolerates as many failures. */
 export function isAsWell(before: ClusterStatus, now: ClusterStatus): boolean {
   return (
     ranks[now.state] >= ranks[before.state] &&
@@ -18,12 +18,15 @@ export function isAsWell(before: ClusterStatus, now: ClusterStatus): boolean {
   );
 }
 
-/** A member that has applied this much counts as caught up: all that is committed now. */
+/** A member that has applied this index counts as caught up. */
 export function committedIn(status: ClusterStatus): number {
   return Math.max(0, ...status.nodes.map((node) => node.raft?.commit ?? 0));
 }
 
-/** Why a central node is no full member yet; undefined when it follows or leads, and has applied `mark`. */
+/**
+ * Describes why a node is not ready yet. Returns undefined for a running worker, and for a member
+ * that leads or follows and has applied `targetIndex`.
+ */
 export function lagOf(status: ClusterStatus, name: string, mark: number): string | undefined {
   const node = status.nodes.find((one) => one.name === name);
   const leader = leaderOf(status.nodes);
@@ -42,12 +45,11 @@ export function lagOf(status: ClusterStatus, name: string, mark: number): string
     : `has applied the log only up to index ${raft.applied} of ${mark}`;
 }
 
-/** Another member is slow to answer, too: then it is the machine, and not what one of them runs. */
+/** If another member is slow to respond too, the cause is the load on the host and not the change to `name`. */
 export function isBusy({ nodes }: ClusterStatus, name: string): boolean {
   return nodes.some((node) => node.name !== name && node.slowToAnswer === true);
 }
 
-/** Tells in a few words how the cluster has become worse. */
 export function describeLoss(before: ClusterStatus, now: ClusterStatus): string {
   if (now.leader === null) return 'there is no leader';
   const was = `${before.state}, can lose ${before.tolerates}`;

@@ -1,5 +1,6 @@
-// Changes running nodes, one at a time: each gets what is new, and is waited for until it is as good as
-// before and the cluster, too. A step that makes it worse is taken back, and is the last.
+// Rolls out a change to the running nodes, one at a time. After each node, it waits until that node
+// and the cluster are as healthy as before. If a step makes them less healthy, it is rolled back
+// and the rollout stops.
 import { ClusterError, errorMessage } from '@corral/kit';
 import { lookInside } from '../../model/status/boot-failure.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
@@ -17,25 +18,25 @@ export type RolledNode = {
   readonly node: string;
   readonly was: Version;
   readonly now: Version;
-  /** From the first touch to a healthy node; 0 where it had this already. */
+  /** The time from changing the node until it was healthy. 0 if it already had the new version. */
   readonly ms: number;
 };
 
 export type Rolled = {
-  /** In the order in which they were changed. */
+  /** The results for each node, in rollout order. */
   readonly nodes: readonly RolledNode[];
   readonly skipped: readonly { readonly node: string; readonly why: string }[];
   readonly ms: number;
 };
 
 export type RollScope = {
-  /** Undefined: all that can have it. */
+  /** The nodes to change. Undefined means all nodes that the change applies to. */
   readonly names: readonly string[] | undefined;
-  /** Nodes are changed however they are, also where nothing can tell how that went. */
+  /** Changes nodes whatever their state, even if the result cannot be verified. */
   readonly inAnyState?: boolean;
 };
 
-/** Throws ClusterError E_FAILED or E_NO_QUORUM before, `change.worse` after a node was touched. */
+/** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and `change.errorCode` afterwards. */
 export async function rollNodes(
   change: NodeChange,
   { names, inAnyState = false }: RollScope,
@@ -60,7 +61,10 @@ export async function rollNodes(
   return { nodes: roll.done, skipped, ms: Math.round(clock.now() - begun) };
 }
 
-/** Slow members are asked again: without them less would be expected of the cluster afterwards. */
+/**
+ * Reads the status that later health checks are compared with. It waits for slow members, because a
+ * baseline without them would be too easy to meet.
+ */
 async function lookBefore({ status, look, clock }: RollWorld): Promise<ClusterStatus> {
   const begun = clock.now();
   let now = await status();
@@ -71,7 +75,10 @@ async function lookBefore({ status, look, clock }: RollWorld): Promise<ClusterSt
   return now;
 }
 
-/** That writes wait while the stores of these nodes restart; undefined where a member can be missed. */
+/**
+ * Returns a warning that writes block while these nodes restart, or undefined if the cluster can
+ * spare a member or no member restarts.
+ */
 export function gapOf(before: ClusterStatus, nodes: readonly NodeStatus[]): string | undefined {
   const central = before.nodes.filter((node) => node.role === 'central').length;
   if (before.tolerates > 0 || !nodes.some((node) => node.role === 'central')) return undefined;
@@ -85,7 +92,7 @@ class Roll {
   readonly #change: NodeChange;
   readonly #world: RollWorld;
   readonly #before: ClusterStatus;
-  /** The versions before, of nodes that were touched. */
+  /** The previous version of each node that was changed. */
   readonly #had = new Map<string, Version>();
 
   constructor(change: NodeChange, world: RollWorld, before: ClusterStatus) {
@@ -99,7 +106,7 @@ class Roll {
     this.done.push({ node: name, was: version, now: version, ms: 0 });
   }
 
-  /** False when it was called off before the node was touched. */
+  /** Changes one node. Returns false if the rollout was aborted before the node was changed. */
   async step({ name, state, units }: NodeStatus): Promise<boolean> {
     const change = this.#change;
     const { clock, emit, handle } = this.#world;
@@ -125,9 +132,9 @@ class Roll {
     return true;
   }
 
-  /** Waits for a node that was restarted; gives how it is then, in a few words. */
+  /** Waits until a restarted node is healthy, and returns a short description of its state. */
   async #settled(node: NodeHandle, units: NodeStatus['units']): Promise<string> {
-    // Without a quorum nothing can be waited for.
+    // Without a quorum, there is no healthy state to wait for.
     if (!isJudgeable(this.#before)) return 'restarted';
     const settled = await this.#settle(node, this.#change.keepsUnits === true ? units : []);
     if (this.#change.unit !== storeUnit) return 'running';
@@ -145,7 +152,10 @@ class Roll {
     return settle(node, { before: this.#before, unit, units, steadyMs }, this.#world);
   }
 
-  /** Gives back what it had to the node, and to others of this roll that went down meanwhile. */
+  /**
+   * Rolls back the failed node, and any other node of this rollout that has become unhealthy since.
+   * Returns the error to throw.
+   */
   async #takeBack(node: NodeHandle, cause: unknown): Promise<ClusterError> {
     const { title, noun, worse, unit } = this.#change;
     const { name } = node.plan;
@@ -170,7 +180,10 @@ class Roll {
     );
   }
 
-  /** All of them first, since none is well while another is not. */
+  /**
+   * Undoes the change on all nodes before waiting for any of them, because none may become healthy
+   * while another is broken.
+   */
   async #restore(names: readonly string[]): Promise<string> {
     const change = this.#change;
     const problems = new Map<string, string>();
@@ -183,7 +196,7 @@ class Roll {
       }
     };
     await each((node) => change.undo(node));
-    // Some may have been down.
+    // Refresh the cached node states, since some nodes may have been down.
     await this.#world.status();
     await each((node) => this.#settle(node));
     for (const name of names) {

@@ -1,4 +1,4 @@
-// Waits until a node that was restarted, and the cluster with it, is as well as before, and stays so.
+// Waits until a restarted node and its cluster are as healthy as before, and stay that way.
 import { backoff } from '@corral/kit';
 import { bootLimitMs } from '../../model/runtime/time-limit.js';
 import type { NodeFacts, NodeHandle } from '../../model/runtime/runtime.js';
@@ -10,23 +10,29 @@ import { committedIn, describeLoss, isAsWell, isBusy, lagOf } from './health.js'
 import { healthyMs, lookMs } from './world.js';
 import type { RollWorld } from './world.js';
 
-/** The limit for whoever interrupts, and waits for the node to be as it will stay. */
+/**
+ * The shorter timeout that applies after an abort, while the caller waits for the node to reach its
+ * final state.
+ */
 const interruptedMs = 2_000;
 
 export type Expected = {
-  /** How the cluster was before. */
+  /** The cluster's status before the change. */
   readonly before: ClusterStatus;
-  /** Its process lives on. */
+  /** The unit whose process must keep running. */
   readonly unit: string;
-  /** Units of the node as they were: those that were active do not fail. */
+  /** The node's units before the change. Those that were active must not fail. */
   readonly units?: readonly UnitStatus[];
   readonly steadyMs: number;
 };
 
-/** From a start of the program to its end. `pid` is undefined while it comes up by somebody's order. */
+/**
+ * Identifies one run of the unit's process. `pid` is undefined while the process is starting after
+ * a deliberate action on the node.
+ */
 type Life = { readonly pid: number | null | undefined; readonly orders: number };
 
-/** Gives how the cluster is then. Rejects with what is wrong. */
+/** Returns the cluster's status once it is healthy. Rejects with a description of the problem. */
 export async function settle(
   handle: NodeHandle,
   expected: Expected,
@@ -35,7 +41,7 @@ export async function settle(
   const { before, unit, units = [], steadyMs } = expected;
   const { clock, look, signal } = world;
   const begun = clock.now();
-  // A look costs all members work, and the node that starts needs the processor.
+  // Back off, because each poll loads all members, and the starting node needs the CPU.
   const pauses = backoff({ firstMs: lookMs, maxMs: 4 * lookMs });
   const { name } = handle.plan;
   const orders = world.orders(name);
@@ -51,7 +57,7 @@ export async function settle(
     if (why === undefined) since ??= clock.now();
     else since = undefined;
     const isSteady = since !== undefined && clock.now() - since >= steadyMs;
-    // A node that answers all the while need not be looked at meanwhile.
+    // While the node keeps responding, its process only has to be inspected at the end.
     const former = life;
     if (why !== undefined || isSteady) {
       const facts = await handle.inspect({ units: true, fresh: true, pidOf: unit });
@@ -69,7 +75,10 @@ export async function settle(
   }
 }
 
-/** The program is the very process that it was, or somebody wanted another one: then that counts. */
+/**
+ * Throws if the unit's process has exited or was replaced. After a deliberate action on the node,
+ * it accepts the new process and returns its identity.
+ */
 function checkLife(
   handle: NodeHandle,
   unit: string,
@@ -89,7 +98,10 @@ function checkLife(
   throw new Error(`${what} exited again (${reason ?? 'it was restarted'})`);
 }
 
-/** Units that fleet has moved to other nodes are not there any more, and none of these. */
+/**
+ * Describes a unit that was active before and has now failed or is still starting. Units that fleet
+ * has moved to other nodes are no longer listed, so they do not count.
+ */
 function brokenUnit(before: readonly UnitStatus[], { units }: NodeFacts): string | undefined {
   const wasActive = new Set(
     before.filter(({ state }) => state === 'active').map(({ name }) => name),

@@ -1,4 +1,4 @@
-// The surroundings of a roll: the cluster whose nodes it changes, and its caller.
+// The dependencies of a rollout: the cluster whose nodes it changes, and its caller.
 import type { Clock } from '@corral/kit';
 import type { Progress } from '../../model/make-plan/up-options.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
@@ -10,24 +10,31 @@ export type RollWorld = {
   readonly handle: (name: string) => NodeHandle;
   readonly status: () => Promise<ClusterStatus>;
   /**
-   * The same, with the stores asked anew and all else as the last `status` told it: to ask a runtime
-   * takes long where nodes are containers.
+   * Like `status`, but only queries the etcd members, and reuses the node information from the last
+   * `status`. Querying the runtime is slow for container nodes.
    */
   readonly look: () => Promise<ClusterStatus>;
-  /** Its store answers a read; for workers, whose state Raft does not tell. */
+  /**
+   * Whether the node's etcd responds to a read. This is the health check for workers, which have no
+   * Raft status.
+   */
   readonly serves: (node: NodeHandle) => Promise<boolean>;
-  /** How often others have started or ended a node on purpose: that is no fault of what it runs. */
+  /**
+   * How often others have deliberately started or stopped the node. Such a restart must not be
+   * blamed on the change.
+   */
   readonly orders: (node: string) => number;
   readonly emit: (event: RollEvent) => void;
   readonly clock: Clock;
-  /** Aborted, no further node is begun; the one under way is finished, or soon has again what it had. */
+  /**
+   * After an abort, no further node is changed. The current node is completed, or rolled back after
+   * a short timeout.
+   */
   readonly signal: AbortSignal;
 };
 
-/** The caller of the roll. */
 export type RollContext = Pick<RollWorld, 'emit' | 'signal'>;
 
-/** How long a look at the cluster waits for the next one. */
 export const lookMs = 10;
-/** A member that starts catches up within this, or what it runs is to blame. */
+/** A restarted member must catch up within this time, or the change is considered broken. */
 export const healthyMs = 10_000;

@@ -1,5 +1,6 @@
-// Another system for a whole node, as a change that goes from node to node: the node waits for its turn, stops
-// in order, and boots from it. What it had stays beside it, and comes back when it is worse off.
+// The `NodeChange` that replaces a node's entire system. The node waits until it may reboot, stops
+// gracefully, and boots the new system. The previous system is kept, and restored if the node
+// becomes less healthy.
 import type { Clock } from '@corral/kit';
 import { idleUpdateStatus, updateStatusFile, formatUpdateStatus } from '@corral/locksmith';
 import type { UpdateStatus } from '@corral/locksmith';
@@ -15,13 +16,13 @@ import { groupOf } from './turn.js';
 import type { RebootTurn } from './turn.js';
 
 export type NewSystem = System & {
-  /** Holds its programs; undefined where it has none of its own. */
+  /** The directory with the system's programs. Undefined if it uses only installed programs. */
   readonly folder: string | undefined;
 };
 
 export type SystemChangeOptions = {
   readonly system: NewSystem;
-  /** The system that each node boots with now. */
+  /** The current system of each node, by node name. */
   readonly had: ReadonlyMap<string, System>;
   readonly turn: RebootTurn;
   readonly world: RollWorld;
@@ -36,7 +37,7 @@ export class SystemChange implements NodeChange {
   readonly steadyMs = 1_000;
   readonly keepsUnits = true;
   readonly #options: SystemChangeOptions;
-  /** Nodes that were given it. */
+  /** The nodes on which the installation of the new system has started. */
   readonly #begun = new Set<string>();
 
   constructor(options: SystemChangeOptions) {
@@ -61,7 +62,8 @@ export class SystemChange implements NodeChange {
     const { turn, world } = this.#options;
     if (!(await turn.waitForQuorum(node.plan, world))) return false;
     if (!turn.hasLock) return true;
-    // First, since a keeper that takes over releases what is written here.
+    // Record the lock before taking it, because a successor daemon releases only the locks that are
+    // recorded.
     this.#record(node, { lock: groupOf(node.plan) });
     if (await turn.lock(node.plan, `an upgrade to ${this.title}`, world)) return true;
     this.#record(node, { lock: null });
@@ -94,7 +96,7 @@ export class SystemChange implements NodeChange {
 
   async end(node: NodeHandle, isWell: boolean): Promise<void> {
     const record = readRecord(node);
-    // A node that is not well keeps the lock: no other one may leave then.
+    // An unhealthy node keeps the lock, so that no other node can reboot.
     if (record === undefined || !isWell) return;
     const { active, failed, lock } = record;
     this.#record(node, {
@@ -122,7 +124,10 @@ export class SystemChange implements NodeChange {
     writeRecord(node, { ...known, ...changed });
   }
 
-  /** For people on the node, and for programs that ask update_engine. The upgrade goes on without it. */
+  /**
+   * Writes update_engine's status file, for users and programs on the node. Errors are ignored,
+   * because the upgrade does not depend on it.
+   */
   async #tell(node: NodeHandle, operation: UpdateStatus['operation']): Promise<void> {
     const isIdle = operation === idleUpdateStatus.operation;
     const status = {
@@ -138,18 +143,18 @@ export class SystemChange implements NodeChange {
 export function hasSystem(node: NodeHandle, had: System, wanted: System): boolean {
   const { image = had.image, code } = wanted;
   if (had.code !== code || had.image !== image) return false;
-  // Installed programs have no name: others may lie there by now.
+  // Installed programs have no version to compare, and may have been rebuilt since the node booted.
   return code !== null || image !== undefined || node.hasInstalled?.() === true;
 }
 
-/** The node boots again, with the system before. */
+/** Reboots the node into its previous system. */
 export async function takeBack(node: NodeHandle, world: EndWorld): Promise<void> {
   await stopNode(node, world);
   await layBefore(node);
   await startNode(node, world.clock);
 }
 
-/** Gives the system before to a node that is down. */
+/** Reinstalls the previous system on a node that is down. */
 export async function layBefore(node: NodeHandle): Promise<void> {
   const record = readRecord(node);
   if (record?.before == null) return;

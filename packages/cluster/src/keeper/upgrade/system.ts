@@ -1,5 +1,5 @@
-// The system that a node boots with: an image, where it has one, and the programs of ours that go before those in it;
-// and the record of the systems of a node.
+// A node's system is what it boots: its image, if it has one, and Corral programs that override
+// those in the image. This file also reads and writes the record of a node's systems.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,9 +9,9 @@ import type { Version } from '../rolling/change.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 
 export type System = {
-  /** Undefined for process nodes; of a system to come: the image that the node has. */
+  /** Undefined for process nodes. In the target of an upgrade, undefined means that each node keeps its image. */
   readonly image?: string | undefined;
-  /** The programs by a hash of all of them; null where only installed ones are run. */
+  /** A combined hash of the overriding programs, or null if only installed programs run. */
   readonly code: Version;
 };
 
@@ -19,7 +19,7 @@ export function versionOf({ image, code }: System): Version {
   return code ?? image ?? null;
 }
 
-/** Names all programs in a folder together; null where there is none. */
+/** Returns one hash of all programs in `dir`, or null if there are none. */
 export function codeIn(folder: string): Version {
   const programs = Object.entries(listCode(folder));
   if (programs.length === 0) return null;
@@ -27,7 +27,7 @@ export function codeIn(folder: string): Version {
   return createHash('sha256').update(lines.join('')).digest('hex').slice(0, 12);
 }
 
-/** Makes the programs in one folder those of another; undefined for none. */
+/** Replaces the programs in `dir` with those in `from`. If `from` is undefined, removes them all. */
 export function replaceCode(folder: string, from: string | undefined): void {
   const wanted = from === undefined ? [] : Object.keys(listCode(from));
   for (const program of Object.keys(listCode(folder))) {
@@ -40,19 +40,20 @@ export function replaceCode(folder: string, from: string | undefined): void {
 }
 
 /**
- * The systems of a node, in a file beside its code: the one that it boots with, the one before, and what the keeper has
- * begun with them. A keeper that takes over reads it.
+ * The contents of system.json, next to a node's code: its active system, its previous system, and
+ * the state of an upgrade in progress. A successor daemon reads it to recover from an interrupted
+ * upgrade.
  */
 export type NodeRecord = {
   readonly schema: 1;
   readonly active: System & {
     readonly version: Version;
-    /** The node was well with it. Otherwise its next boot is with the one before. */
+    /** Whether the node passed the health check with this system. If not, it next boots the previous system. */
     readonly successful: boolean;
   };
-  /** Its programs lie in `beforeFolder`. */
+  /** The previous system. Its programs are in `previousCodeDir`. */
   readonly before: System | null;
-  /** The version that made the node worse: it is tried again only when somebody names it. */
+  /** The version that failed the health check. It is only retried if the user requests it explicitly. */
   readonly failed: Version;
   /** The group whose reboot lock the node holds for an upgrade. */
   readonly lock: string | null;
@@ -60,7 +61,7 @@ export type NodeRecord = {
 
 type Place = Pick<NodeHandle, 'devFolder'>;
 
-/** Undefined for a node that was never upgraded. */
+/** Returns undefined for a node that was never upgraded. */
 export function readRecord(node: Place): NodeRecord | undefined {
   const path = fileOf(node);
   return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as NodeRecord) : undefined;
@@ -70,12 +71,11 @@ export function writeRecord(node: Place, record: NodeRecord): void {
   replaceFile(fileOf(node), `${JSON.stringify(record, null, 2)}\n`);
 }
 
-/** Nothing has shown yet that the node is well with its system. */
+/** Whether the node has a new system that has not passed the health check yet. */
 export function isHalfway(node: Place): boolean {
   return readRecord(node)?.active.successful === false;
 }
 
-/** The programs of the system before. */
 export function beforeFolder({ devFolder }: Place): string {
   return join(dirname(devFolder), 'before');
 }

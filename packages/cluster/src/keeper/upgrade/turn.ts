@@ -1,5 +1,5 @@
-// When a node may leave for a reboot: the store keeps its quorum without it, and the node holds the reboot
-// lock of its machine, as locksmith has it.
+// Decides when a node may reboot. The cluster must keep its quorum without the node, and the node
+// must hold locksmith's reboot lock.
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { LockStatus, RebootLock } from '@corral/locksmith';
@@ -10,7 +10,7 @@ import { hasQuorum, servingOf, votersOf, withOthers } from '../../model/status/s
 import type { ClusterStatus } from '../../model/status/status.js';
 import { locksmithSettings } from '../../model/store-settings/fleet-and-locksmith.js';
 
-/** For members that come back by themselves. */
+/** How long to wait for missing members to recover on their own. */
 const quorumMs = 60_000;
 const lookMs = 500;
 
@@ -18,7 +18,7 @@ export type GroupLock = Pick<RebootLock, 'lock' | 'unlock' | 'status'>;
 
 export type RebootTurnOptions = {
   readonly plan: ClusterPlan;
-  /** Undefined where the store has no v2 API, which the lock needs. */
+  /** Returns the reboot lock of a group. Undefined if the store has no v2 API, which the lock requires. */
   readonly lockOf: ((group: string) => GroupLock) | undefined;
   readonly clock: Clock;
 };
@@ -37,8 +37,8 @@ export class RebootTurn {
   }
 
   /**
-   * Waits until the cluster can miss the node. False when that was called off. Throws ClusterError
-   * E_NO_QUORUM when it takes too long.
+   * Waits until the cluster can spare the node. Returns false if aborted. Throws ClusterError
+   * E_NO_QUORUM on timeout.
    */
   async waitForQuorum({ name }: NodePlan, { status, emit, signal }: World): Promise<boolean> {
     const { clock } = this.#options;
@@ -58,7 +58,7 @@ export class RebootTurn {
     return false;
   }
 
-  /** Waits for the lock of the node's group. False when that was called off. */
+  /** Acquires the reboot lock of the node's group, waiting if necessary. Returns false if aborted. */
   async lock(node: NodePlan, reason: string, { emit, signal }: World): Promise<boolean> {
     const { clock } = this.#options;
     const lock = this.#lockOf(groupOf(node));
@@ -72,7 +72,7 @@ export class RebootTurn {
         });
       if (kind !== 'full') return true;
       const status = await lock.status();
-      // Somebody has released it just now.
+      // The lock was released just now, so retry at once.
       if (status.available > 0) continue;
       const text = `${node.name} is waiting for the reboot lock: ${this.holders(status)}`;
       if (text !== told) emit({ kind: 'warning', text });
@@ -82,17 +82,17 @@ export class RebootTurn {
     return false;
   }
 
-  /** Somebody may have released it already. */
+  /** Releases the lock. It is not an error if someone else already has. */
   async unlock({ machineId }: NodePlan, group: string): Promise<void> {
     await this.#lockOf(group).unlock(machineId);
   }
 
-  /** Undefined where there is no lock. */
+  /** Returns undefined if the store does not support the lock. */
   async lockStatus(node: NodePlan): Promise<LockStatus | undefined> {
     return this.hasLock ? this.#lockOf(groupOf(node)).status() : undefined;
   }
 
-  /** `n2 holds it since 2015-10-21T07:28:00.000Z (a new kernel)` */
+  /** For example: `n2 has held it since 2015-10-21T07:28:00.000Z (a new kernel)` */
   holders({ holders, max }: LockStatus): string {
     if (holders.length === 0) return `it has ${max} slots`;
     return holders
@@ -113,8 +113,8 @@ export class RebootTurn {
 }
 
 /**
- * Writes go on without it. Where members are too few for that also when all are well, nothing better can be
- * waited for.
+ * Whether writes can continue without the node. Also true if all voters are up and the cluster is
+ * simply too small, because waiting would not help.
  */
 function canMiss(status: ClusterStatus, name: string): boolean {
   const members = withOthers(status);
@@ -134,12 +134,15 @@ function awayFrom({ nodes }: ClusterStatus, name: string): string {
     .join(', ');
 }
 
-/** The group of machines that share a reboot lock. */
+/** Returns the node's locksmith group. The machines of a group share one reboot lock. */
 export function groupOf(node: NodePlan): string {
   return locksmithSetting(node, 'GROUP') ?? '';
 }
 
-/** A setting of the node's cloud-config by the variable of locksmithd: `GROUP` for `coreos.locksmith.group`. */
+/**
+ * Reads a locksmith setting from the node's cloud-config by its variable name, such as `GROUP` for
+ * `coreos.locksmith.group`.
+ */
 export function locksmithSetting(node: NodePlan, name: string): string | undefined {
   return locksmithSettings(node).find(({ variable }) => variable === `LOCKSMITHD_${name}`)?.value;
 }

@@ -1,5 +1,5 @@
-// The keeper's half of `corral upgrade`: puts in order what an upgrade before was interrupted in, and gives all
-// nodes another system, one after the other.
+// The daemon's side of `corral upgrade`. It first recovers from any interrupted upgrade, then moves
+// the nodes to the new system one at a time.
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { Version } from '../rolling/change.js';
@@ -18,13 +18,16 @@ import { RebootTurn } from './turn.js';
 import type { RebootTurnOptions } from './turn.js';
 
 export type UpgradeReport = Rolled & {
-  /** The system that nodes boot with now: an image, or a hash of our programs; null for installed programs. */
+  /**
+   * The system that the nodes now boot: an image, or a hash of Corral's programs. Null means the
+   * installed programs.
+   */
   readonly version: Version;
 };
 
 export type UpgradeRequest = {
   readonly system: NewSystem;
-  /** Somebody has asked for this very system: it may have failed before. */
+  /** The user requested this system explicitly, so it is tried even if it failed before. */
   readonly isNamed: boolean;
 };
 
@@ -34,7 +37,7 @@ export type UpgradeWorld = {
   readonly lockOf: RebootTurnOptions['lockOf'];
 };
 
-/** Throws ClusterError E_FAILED or E_NO_QUORUM before a node is touched, E_UPGRADE_WORSE afterwards. */
+/** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and E_UPGRADE_WORSE afterwards. */
 export async function upgradeNodes(
   { system, isNamed }: UpgradeRequest,
   { plan, roll, lockOf }: UpgradeWorld,
@@ -53,7 +56,6 @@ export async function upgradeNodes(
   return { version: change.version, ...(await rollNodes(change, { names: undefined }, roll)) };
 }
 
-/** The system that each node boots with now. */
 export async function systemsOf(
   nodes: readonly NodeHandle[],
 ): Promise<ReadonlyMap<string, System>> {
@@ -64,7 +66,7 @@ export async function systemsOf(
   return new Map(await Promise.all(systems));
 }
 
-/** A system that made a node worse is not tried again by itself. */
+/** Throws if this version has failed the health check on a node before. It is never retried implicitly. */
 function checkUntried(system: System, nodes: readonly NodeHandle[]): void {
   const version = versionOf(system);
   const failed = nodes.find((node) => version !== null && readRecord(node)?.failed === version);
@@ -79,7 +81,10 @@ function checkUntried(system: System, nodes: readonly NodeHandle[]): void {
   );
 }
 
-/** The keeper of that time is gone: the node gets back what it had, and its machine releases the lock. */
+/**
+ * Cleans up after an upgrade whose daemon died: rolls the node back to its previous system, and
+ * releases its reboot lock.
+ */
 async function endFormer(node: NodeHandle, turn: RebootTurn, world: RollWorld): Promise<void> {
   const { name } = node.plan;
   if (isHalfway(node)) {
@@ -87,7 +92,7 @@ async function endFormer(node: NodeHandle, turn: RebootTurn, world: RollWorld): 
     world.emit({ kind: 'warning', text });
     const before = await world.status();
     await takeBack(node, world);
-    // It may have been down.
+    // Refresh the cached node states, since the node may have been down.
     await world.status();
     await settle(node, { before, unit: storeUnit, steadyMs: 100 }, world).catch(
       (cause: unknown) => {
@@ -99,7 +104,7 @@ async function endFormer(node: NodeHandle, turn: RebootTurn, world: RollWorld): 
   await releaseLock(node, turn);
 }
 
-/** The lock that an upgrade has left to the node. */
+/** Releases the reboot lock if the node still holds it from an upgrade. */
 export async function releaseLock(node: NodeHandle, turn: RebootTurn): Promise<void> {
   const record = readRecord(node);
   if (record === undefined || record.lock === null) return;

@@ -1,4 +1,4 @@
-// The plan of an upgrade, and how far it is.
+// Computes the plan of an upgrade, and tracks its progress.
 import type { Progress } from '../../model/make-plan/up-options.js';
 import type { Role } from '../../model/plan/cluster-plan.js';
 import type { Version } from '../rolling/change.js';
@@ -16,20 +16,20 @@ export type PlannedNode = {
   readonly role: Role;
   readonly was: Version;
   readonly now: Version;
-  /** `done` also for a node that has this system already. */
+  /** A node that already has the new system is also `done`. */
   readonly state: 'waiting' | 'under way' | 'done' | 'left out';
-  /** Why it is left out, or what it waits for. */
+  /** Why the node is skipped, or what it is waiting for. */
   readonly why?: string;
 };
 
 export type UpgradePlan = {
   readonly version: Version;
   readonly underWay: boolean;
-  /** In the order in which they boot. */
+  /** The nodes in the order in which they reboot. */
   readonly nodes: readonly PlannedNode[];
-  /** When writes to the store wait; null where they do not. */
+  /** A warning that writes will block during the upgrade, or null if they will not. */
   readonly writes: string | null;
-  /** The machines that keep nodes from leaving now; null where none does. */
+  /** Describes who holds the reboot lock, if that blocks the upgrade. Otherwise null. */
   readonly lock: string | null;
 };
 
@@ -64,7 +64,7 @@ export async function planUpgrade(system: NewSystem, world: UpgradeWorld): Promi
   };
 }
 
-/** The holders of the lock that the first node has to take. */
+/** Describes the holders of the lock that the first node needs, or returns null if the lock is available. */
 async function lockHolders(
   { plan, roll, lockOf }: UpgradeWorld,
   first: string | undefined,
@@ -75,7 +75,7 @@ async function lockHolders(
   return lock === undefined || lock.available > 0 ? null : turn.holders(lock);
 }
 
-/** The plan of an upgrade, kept up with by what it tells. */
+/** Updates the plan of a running upgrade from its progress events. */
 export class UpgradeProgress {
   #plan: UpgradePlan;
 

@@ -1,4 +1,4 @@
-// The upgrades of a cluster: one at a time, and how far it is.
+// Runs a cluster's upgrades, one at a time, and exposes the progress of the current one.
 import { rmSync } from 'node:fs';
 import { EtcdClient } from '@corral/etcd-client';
 import type { Prng } from '@corral/kit';
@@ -24,7 +24,7 @@ export class Upgrades {
     this.#prng = prng;
   }
 
-  /** Undefined while there is none. */
+  /** The plan of the running upgrade, with its progress. Undefined if none is running. */
   get underWay(): UpgradePlan | undefined {
     return this.#progress?.plan;
   }
@@ -33,7 +33,7 @@ export class Upgrades {
     return this.#withLocks(plan, roll, (world) => planUpgrade(system, world));
   }
 
-  /** Removes the folder of the new system at the end. */
+  /** Runs an upgrade, and deletes the new system's directory afterwards. */
   async run(request: UpgradeRequest, plan: ClusterPlan, roll: RollWorld): Promise<UpgradeReport> {
     const { folder } = request.system;
     try {
@@ -51,7 +51,10 @@ export class Upgrades {
     }
   }
 
-  /** A new system is tried at one boot: nodes that are down get back what they had where it has not proven itself. */
+  /**
+   * Restores the previous system on stopped or killed nodes whose new system never passed the
+   * health check. A new system gets only one boot to pass it.
+   */
   async layProven(nodes: readonly NodeHandle[]): Promise<void> {
     for (const node of nodes) {
       if (!isHalfway(node)) continue;
@@ -60,7 +63,10 @@ export class Upgrades {
     }
   }
 
-  /** All nodes have booted: none is away for an upgrade that was killed. */
+  /**
+   * Releases the reboot locks that an interrupted upgrade left behind. Call it after all nodes have
+   * booted, when none is still rebooting.
+   */
   async releaseLocks(plan: ClusterPlan, roll: RollWorld): Promise<void> {
     const nodes = plan.nodes.map(({ name }) => roll.handle(name));
     const holding = nodes.filter((node) => typeof readRecord(node)?.lock === 'string');
@@ -71,7 +77,7 @@ export class Upgrades {
     });
   }
 
-  /** The locks are in the store, which every member may be asked for. */
+  /** Runs `work` with access to the reboot locks, through a client for all members. */
   async #withLocks<T>(
     plan: ClusterPlan,
     roll: RollWorld,

@@ -1,4 +1,4 @@
-// Which store a cluster has.
+// Chooses the adapter for a cluster's etcd implementation.
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 import type { StoreAdapter } from './store-adapter.js';
 import { v2Adapter } from './v2-adapter.js';

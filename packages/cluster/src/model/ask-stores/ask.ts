@@ -1,5 +1,5 @@
-// One question to a server by HTTP. Each has its own time limit, so that a paused node costs no more than
-// that.
+// Sends single HTTP requests to members. Each request has its own timeout, which bounds the delay
+// that a paused node can cause.
 import { Agent, request as httpRequest } from 'node:http';
 import { Agent as SecureAgent, request as httpsRequest } from 'node:https';
 import { systemClock } from '@corral/kit';
@@ -12,8 +12,8 @@ export type ProbeAnswer = {
 };
 
 /**
- * Why there is no answer. `late`: none came in time, which a busy machine does to a store that is well;
- * `none`: nobody listens there, or the connection broke.
+ * Why there was no response. `late` means a timeout, which can also happen to a healthy member on a
+ * busy host. `none` means that nothing is listening, or that the connection broke.
  */
 export type Silence = 'late' | 'none';
 
@@ -27,28 +27,33 @@ type Question = {
 
 const answerLimitMs = 1_000;
 
-/** Members are asked again and again: a new connection costs both sides more than the answer. */
+/** Members are polled repeatedly, and opening a connection costs both sides more than the request itself. */
 const kept = { keepAlive: true, maxFreeSockets: 2, timeout: 5_000 };
-/** The authority of a member may be in no file of this machine. Passwords go only to its own nodes. */
+/**
+ * A member's CA certificate may not be available on the host. Passwords are only sent to the
+ * cluster's own nodes.
+ */
 const anyCertificate = { rejectUnauthorized: false };
 const connections = {
   http: new Agent(kept),
   https: new SecureAgent({ ...kept, ...anyCertificate }),
 };
 
-/** One request; undefined when there is no answer in time. */
+/** Sends one request. Returns undefined if there is no response in time. */
 export async function ask(url: string, question: Question = {}): Promise<ProbeAnswer | undefined> {
   const answer = await askOnce(url, question);
   return typeof answer === 'string' ? undefined : answer;
 }
 
-/** As `ask`, and says why there is no answer. */
+/** Like `httpProbe`, but returns the reason if there is no response. */
 export async function askOnce(url: string, question: Question): Promise<ProbeAnswer | Silence> {
-  // A request that changes something must not be sent twice.
+  // Only a GET may be retried. Other requests use a new connection from the start, so that they are
+  // never sent twice.
   const isRead = (question.method ?? 'GET') === 'GET';
   const first = isRead ? await send(url, question, 'kept') : 'stale';
   if (first !== 'stale') return first;
-  // The other side closed the connection while it rested, which says nothing of it as it is now.
+  // The server may have closed the idle connection, which says nothing about its current state. Use
+  // a new one.
   const answer = await send(url, question, 'new');
   return answer === 'stale' ? 'none' : answer;
 }
@@ -66,7 +71,7 @@ function send(
     const end = (answer: ProbeAnswer | Silence | 'stale'): void => {
       timer.cancel();
       resolve(answer);
-      // One that is answered goes back to the others.
+      // Destroy only failed requests. After a response, the connection returns to the pool.
       if (typeof answer === 'string') asked.destroy();
     };
     const isSecure = url.startsWith('https:');
@@ -93,7 +98,8 @@ function send(
         });
       },
     );
-    // Node runs its timers before it looks at its sockets: what came while this process was busy is in time.
+    // Node runs timers before it polls sockets. Defer the timeout, so that a response that arrived
+    // while this process was busy still counts.
     const onDue = (): void => void setImmediate(() => end('late'));
     const timer = clock.setTimer(timeoutMs, onDue, { background: true });
     asked.on('error', () => end(asked.reusedSocket ? 'stale' : 'none'));
@@ -101,17 +107,17 @@ function send(
   });
 }
 
-/** Whether an etcd of any version answers there. */
+/** Whether an etcd server of any version responds at the URL. */
 export async function answers(clientUrl: string): Promise<boolean> {
   return (await ask(`${clientUrl}/version`)) !== undefined;
 }
 
-/** The Authorization header for NAME:PASSWORD. */
+/** Returns the Authorization header for NAME:PASSWORD. */
 export function basic(user: string | undefined): string | undefined {
   return user === undefined ? undefined : `Basic ${Buffer.from(user).toString('base64')}`;
 }
 
-/** The message of an error that either API sends as JSON; any other body as it is. */
+/** Extracts the message from a JSON error of either API. Returns any other body as text. */
 export function messageOf(body: string): string {
   try {
     const { message, error } = JSON.parse(body) as Readonly<Record<string, unknown>>;
@@ -122,7 +128,7 @@ export function messageOf(body: string): string {
   }
 }
 
-/** Whether that message is a refusal that root's credentials get past. */
+/** Whether the error message means that the request needs root's credentials. */
 export function wantsRoot(message: string): boolean {
   return /insufficient credentials|requires user authentication|user name is empty|permission denied|authentication failed/i.test(
     message,

@@ -1,24 +1,30 @@
-// The contents of a store beyond those that a boot leaves there, by both APIs as far as it has them: to tell
-// of them, and to remove them.
+// Summarizes and deletes the data that clients have written to a store, in whichever of the v2 and
+// v3 APIs it serves. The summary excludes the keys that a boot creates.
 import { errorMessage } from '@corral/kit';
 import { ClusterError } from '../errors.js';
 import { ask, basic, messageOf, wantsRoot } from './ask.js';
 import { base64, postAs } from './v3-adapter.js';
 
 export type Contents = {
-  /** Keys of the v3 API. */
+  /** The number of v3 keys. */
   readonly v3Keys: number;
-  /** The topmost keys of the v2 API. */
+  /** The top-level v2 keys. */
   readonly v2Keys: readonly string[];
-  /** Why the store does not tell, as without a password, or when it gives no answer. */
+  /**
+   * Why the contents could not be read, for example because a password is required or the store did
+   * not respond.
+   */
   readonly refusal?: string;
 };
 
 const limitMs = 10_000;
-/** The proof of a boot, and the settings that CoreOS programs share. */
+/**
+ * The v2 directories that a boot creates: one for its test write, and one for the settings that
+ * CoreOS programs share.
+ */
 export const ofBoot = ['/corral', '/coreos.com'];
 const proofKey = '/corral/ready';
-/** Stands for all keys, as the first one and as the end. */
+/** The key `\0`, which selects all keys when it is used as both the start and the end of a range. */
 const all = base64('\0');
 const emptiedKey = base64('corral/emptied');
 const atOnce = 32;
@@ -39,9 +45,10 @@ export async function contentsOf(url: string): Promise<Contents> {
 }
 
 /**
- * Removes keys, leases, users, roles and alarms. `urls` are those of all members, the first one's is asked. Hidden
- * keys and users of the v2 API stay. Where the store wants a password, `user` (root:PASSWORD) turns authentication
- * off first. Throws ClusterError E_FAILED.
+ * Removes all keys, leases, users, roles and alarms, except for the hidden keys and the users of
+ * the v2 API. `urls` lists all members, and the requests go to the first. If the store requires a
+ * password, `user` (root:PASSWORD) is used to disable authentication first. Throws ClusterError
+ * E_FAILED.
  */
 export async function emptyStore(urls: readonly string[], user?: string): Promise<void> {
   try {
@@ -53,7 +60,7 @@ export async function emptyStore(urls: readonly string[], user?: string): Promis
   }
 }
 
-/** In both APIs, as `etcdctl auth enable` turns it on in both. */
+/** Disables authentication in both APIs, because `etcdctl auth enable` enables it in both. */
 async function disableAuthentication(url: string, user: string): Promise<void> {
   const ofV2 = { method: 'DELETE', authorization: basic(user), timeoutMs: limitMs };
   const requests = [
@@ -63,7 +70,8 @@ async function disableAuthentication(url: string, user: string): Promise<void> {
   for (const request of requests) {
     const answer = await request();
     if (answer === undefined) throw silent(url);
-    // 404: the store lacks that API. 409: it is off already.
+    // 404 means that the store does not serve that API, and 409 that authentication is already
+    // disabled.
     if (![200, 404, 409].includes(answer.status)) throw refused(answer.body);
   }
 }
@@ -83,7 +91,8 @@ async function emptyAsGuest(urls: readonly string[]): Promise<void> {
 async function emptyV3(urls: readonly string[]): Promise<void> {
   const [url = ''] = urls;
   const deleted = await changeV3(url, 'kv/deleterange', { key: all, range_end: all });
-  // Side by side their writes share rounds of consensus. An alarm refuses the mark.
+  // Run both concurrently, so that their writes share consensus rounds. An active alarm rejects the
+  // marker key, so retry that afterwards.
   const [isMarked] = await allOf([
     markEmptied(url).then(
       () => true,
@@ -94,13 +103,16 @@ async function emptyV3(urls: readonly string[]): Promise<void> {
   if (!isMarked) await markEmptied(url);
 }
 
-/** Clients list keys, and watch from that revision on: that one must not tell of the keys that were here. */
+/**
+ * Writes and deletes a marker key. Clients list keys and then watch from the current revision,
+ * which must not contain the deletions of the old keys.
+ */
 async function markEmptied(url: string): Promise<void> {
   await changeV3(url, 'kv/put', { key: emptiedKey });
   await changeV3(url, 'kv/deleterange', { key: emptiedKey });
 }
 
-/** All but keys, so it makes no revision. */
+/** Removes leases, users, roles and alarms. No keys are left, so this creates no revision. */
 async function removeRest(urls: readonly string[], deleted: Answer): Promise<void> {
   const [url = ''] = urls;
   const [leases, users, roles, alarms] = await Promise.all(
@@ -121,7 +133,7 @@ async function endAlarms(
 ): Promise<void> {
   const [url = ''] = urls;
   if (full.length === 0) return;
-  // Only a smaller file of data ends the alarm for good.
+  // The alarm would be raised again unless the database file shrinks, so compact and defragment first.
   await changeV3(url, 'kv/compaction', { revision: header?.revision, physical: true });
   for (const member of urls) await changeV3(member, 'maintenance/defragment', {});
   await eachOf(full, (alarm) =>
@@ -129,7 +141,7 @@ async function endAlarms(
   );
 }
 
-/** Numbers of 64 bits come as text; what is empty is left out. */
+/** The JSON gateway encodes 64-bit numbers as strings, and omits empty fields. */
 type Answer = {
   readonly header?: { readonly revision?: string };
   readonly leases?: readonly { readonly ID: string }[];
@@ -138,7 +150,7 @@ type Answer = {
   readonly alarms?: readonly { readonly memberID?: string; readonly alarm?: string }[];
 };
 
-/** Undefined where it does not have that API. */
+/** Returns undefined if the store does not serve the v3 API. */
 async function count(url: string, range: object): Promise<number | undefined> {
   const body = JSON.stringify({ ...range, count_only: true, serializable: true });
   const text = await look(`${url}/v3/kv/range`, { method: 'POST', body });
@@ -147,7 +159,7 @@ async function count(url: string, range: object): Promise<number | undefined> {
     : Number((JSON.parse(text) as { count?: string }).count ?? 0);
 }
 
-/** None where it does not have that API. */
+/** Returns the top-level keys, or an empty list if the store does not serve the v2 API. */
 async function listV2(url: string): Promise<readonly string[]> {
   const text = await look(`${url}/v2/keys/`, { method: 'GET' });
   if (text === undefined) return [];
@@ -166,7 +178,7 @@ async function changeV3(url: string, path: string, message: object): Promise<Ans
 
 type Question = { readonly method: string; readonly body?: string };
 
-/** The text of the answer; undefined where there is no such path. */
+/** Returns the response body, or undefined on a 404. */
 async function look(url: string, question: Question): Promise<string | undefined> {
   const answer = await ask(url, { ...question, timeoutMs: limitMs });
   if (answer === undefined) throw silent(url);
@@ -175,16 +187,16 @@ async function look(url: string, question: Question): Promise<string | undefined
   throw refused(answer.body);
 }
 
-/** Gives the text of the answer. */
+/** Returns the response body. */
 async function change(url: string, question: Question): Promise<string> {
   const answer = await ask(url, { ...question, timeoutMs: limitMs });
   if (answer === undefined) throw silent(url);
-  // What is gone already was removed by somebody else, or with its lease.
+  // A 404 is fine: another client has deleted the item, or it went with its lease.
   if ([200, 404].includes(answer.status) || isCompacted.test(answer.body)) return answer.body;
   throw refused(answer.body);
 }
 
-/** Somebody has done that before. */
+/** The error for a revision that has already been compacted. */
 const isCompacted = /required revision has been compacted/;
 
 function silent(url: string): ClusterError {
@@ -207,7 +219,7 @@ function refused(text: string): ClusterError {
   });
 }
 
-/** As `Promise.all`, but nothing is under way when it rejects, and the first one's error counts. */
+/** Like `Promise.all`, but waits for both promises before it rejects. The error of the first takes precedence. */
 async function allOf<A, B>([first, second]: readonly [Promise<A>, Promise<B>]): Promise<[A, B]> {
   await Promise.allSettled([first, second]);
   return [await first, await second];

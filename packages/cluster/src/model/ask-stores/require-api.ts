@@ -1,5 +1,5 @@
-// Whether a store speaks the API that clients are to use: ours has v3 where it was asked for, an etcd from
-// 3.6 on has v3 alone.
+// Checks that a store serves the API that clients want to use. Corral's etcd serves v3 only if that
+// is enabled, and a real etcd serves only v3 from version 3.6 on.
 import { ClusterError } from '@corral/kit';
 import type { ApiName } from '@corral/trials';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
@@ -8,7 +8,7 @@ import { enableV3Command, servesV3 } from '../store-settings/v3-setting.js';
 
 const answerLimitMs = 5_000;
 
-/** Throws ClusterError E_CONFIG where the store at `url` answers without `api`. */
+/** Throws ClusterError E_CONFIG if the store at `url` responds but does not serve `api`. */
 export async function requireApi(
   { name, etcd }: Pick<ClusterPlan, 'name' | 'etcd'>,
   url: string,
@@ -25,7 +25,7 @@ export async function requireApi(
   });
 }
 
-/** Throws ClusterError E_CONFIG for a cluster whose stores were not told to serve the v3 API. */
+/** Throws ClusterError E_CONFIG if the cluster's members are not configured to serve the v3 API. */
 export function checkServesV3(plan: Pick<ClusterPlan, 'name' | 'etcd' | 'nodes'>): void {
   if (servesV3(plan)) return;
   throw new ClusterError(
@@ -36,8 +36,8 @@ export function checkServesV3(plan: Pick<ClusterPlan, 'name' | 'etcd' | 'nodes'>
 }
 
 /**
- * The version of a store that does not speak `api`; undefined where it does, or does not answer. One that refuses, as
- * where it asks for a user, has the API.
+ * Returns the store's version if it lacks `api`, and undefined if it has the API or does not
+ * respond. A rejection, such as an authentication error, means that the API exists.
  */
 async function versionWithout(url: string, api: ApiName): Promise<string | undefined> {
   const asked =

@@ -1,77 +1,83 @@
-// The seam to the store that central nodes run: how it is asked how it is, who its members are, whether it
-// takes writes, and what it holds. Nothing outside of this folder knows a path of its API.
+// The interface to the etcd implementation on the central nodes: its Raft status, its members, test
+// writes and its contents. Code outside this directory should not know the HTTP paths of its API.
 import type { Clock } from '@corral/kit';
 import type { ApiName } from '@corral/trials';
 import type { NodePlan } from '../plan/cluster-plan.js';
 import type { Silence } from './ask.js';
 
-/** A member's own view. */
+/** The Raft status that a member reports about itself. */
 export type RaftAnswer = {
   readonly role: 'leader' | 'follower' | 'candidate';
   readonly term: number;
   readonly commit: number;
   readonly applied: number;
-  /** Hex. */
+  /** The member's ID, in hex. */
   readonly memberId: string;
-  /** Its leader; undefined for none. */
+  /** The ID of the leader that this member knows, or undefined if it has none. */
   readonly leaderId: string | undefined;
-  /** It gets the log and does not vote. */
+  /** Set if the member replicates the log but does not vote. */
   readonly learner?: true;
-  /** It has had no quorum since its start, and its clients wait. */
+  /** Set if the member has had no quorum since it started, so that client requests block. */
   readonly waitsForQuorum?: true;
-  /** Those of the whole cluster that it knows; absent without any. */
+  /** The cluster-wide alarms that this member knows about. Absent if there are none. */
   readonly alarms?: readonly RaisedAlarm[];
 };
 
-/** `alarm` is etcd's name for it: NOSPACE or CORRUPT. The id is hex. */
+/** `alarm` is etcd's name for the alarm, NOSPACE or CORRUPT. `memberId` is in hex. */
 export type RaisedAlarm = { readonly alarm: string; readonly memberId: string };
 
 export type Member = {
-  /** Hex. */
+  /** The member's ID, in hex. */
   readonly id: string;
-  /** '' before its first start. */
+  /** Empty until the member has started for the first time. */
   readonly name: string;
   readonly peerUrls: readonly string[];
-  /** None before its first start. */
+  /** Empty until the member has started for the first time. */
   readonly clientUrls: readonly string[];
 };
 
-/** The answer of a member to a request. `isFinal`: no other member would say anything else. */
+/** A member's response to a request. `isFinal` means that every other member would reject the request too. */
 export type Told<T> =
   | { readonly kind: 'done'; readonly value: T }
   | { readonly kind: 'refused'; readonly why: string; readonly isFinal: boolean };
 
-/** `guarded`: the store works, and takes no write without a user, whom Corral does not know. */
+/** `guarded` means that the store works, but writes require credentials that Corral does not have. */
 export type ProofWrite = 'written' | 'guarded';
 
-/** Every `url` is a client URL of one member; undefined is no answer in time. */
+/** Each `url` is a client URL of one member. A result of undefined means that there was no response in time. */
 export interface StoreAdapter {
-  /** By which clients at work ask it, and members are compared. */
+  /** The API that workloads use, and through which members are compared. */
   readonly api: ApiName;
-  /** By which the others know the member of a node that is added. */
+  /** Returns the peer URL under which an added node is registered as a member. */
   peerUrlOf(node: NodePlan): string;
-  /** `none` also for what is no member. Role and term are of one moment. */
+  /**
+   * Returns the member's role and term as of the same moment. Also returns `none` if the server is
+   * not a member.
+   */
   raft(url: string, clock?: Clock): Promise<RaftAnswer | Silence>;
-  /** It answers for keys, if only that it wants a user. */
+  /** Whether the member responds to key requests, even if only with an authentication error. */
   serves(url: string): Promise<boolean>;
-  /** A write to the key that proves a boot; undefined where it failed. */
+  /** Writes the test key that verifies a boot. Returns undefined if the write failed. */
   writeProof(url: string, value: string): Promise<ProofWrite | undefined>;
-  /** Whether that key has this value. */
+  /** Whether the test key has this value. */
   hasProof(url: string, value: string): Promise<boolean>;
-  /** `user`, here and below, is NAME:PASSWORD of a root, for a store that has authentication on. */
+  /**
+   * In this and the following methods, `user` is NAME:PASSWORD of a root user. It is needed if
+   * authentication is enabled.
+   */
   members(
     url: string,
     timeoutMs?: number,
     user?: string,
   ): Promise<Told<readonly Member[]> | undefined>;
-  /** The ids of members that do not vote; none without an answer. */
+  /** Returns the IDs of the non-voting members, or an empty list if there is no response. */
   learners(url: string, timeoutMs?: number): Promise<readonly string[]>;
-  /** Gives its id, where that is told. */
+  /** The result is the new member's ID, if the response includes it. */
   addMember(
     url: string,
     peerUrl: string,
     user?: string,
   ): Promise<Told<string | undefined> | undefined>;
-  /** Done also when it is gone already. */
+  /** Also succeeds if the member has already been removed. */
   removeMember(url: string, id: string, user?: string): Promise<Told<undefined> | undefined>;
 }

@@ -1,4 +1,5 @@
-// A store as etcd 2.3 is asked, which ours is. (etcd 2.3 documentation, api.md and members_api.md)
+// The adapter for Corral's etcd, which uses the HTTP API of etcd 2.3. See api.md and members_api.md
+// in the etcd 2.3 documentation.
 import { memberProbePath, parseMemberProbe, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ask, askOnce, basic, messageOf } from './ask.js';
@@ -9,7 +10,7 @@ import { v3Adapter } from './v3-adapter.js';
 const proofKey = '/v2/keys/corral/ready';
 const proofLimitMs = 8_000;
 const changeLimitMs = 10_000;
-/** The status of answers where users are switched on, and guests may not do that. */
+/** The HTTP status when authentication is enabled and the guest role lacks permission. */
 const wantsUser = 401;
 
 export const v2Adapter: StoreAdapter = {
@@ -46,7 +47,8 @@ export const v2Adapter: StoreAdapter = {
     });
   },
 
-  // The v2 list does not tell them, and the v3 list may want a password.
+  // Prefer the member probe: the v2 member list does not mark learners, and the v3 list may require
+  // a password.
   async learners(url, timeoutMs = changeLimitMs) {
     const answer = await ask(`${url}${memberProbePath}`, { timeoutMs });
     return parseMemberProbe(answer?.body ?? '')?.learners ?? v3Adapter.learners(url, timeoutMs);
@@ -64,7 +66,7 @@ export const v2Adapter: StoreAdapter = {
 
   async removeMember(url, id, user) {
     const asked = { method: 'DELETE', authorization: basic(user), timeoutMs: changeLimitMs };
-    // 410: an earlier request, whose answer was lost, has removed it.
+    // 410 means that an earlier request, whose response was lost, has already removed the member.
     return told(await ask(`${url}/v2/members/${id}`, asked), [204, 410], () => undefined);
   },
 };
@@ -129,15 +131,15 @@ async function raftWithoutProbe(url: string, clock: Clock): Promise<RaftAnswer |
   };
 }
 
-/** (etcd 2.3, raft.Status as JSON) */
+/** etcd 2.3's raft.Status, as JSON. */
 type RaftVariables = {
   readonly id?: string;
   readonly term?: number;
   readonly commit?: number;
-  /** Hex; '0' for nobody. */
+  /** The leader's ID in hex, or '0' if there is no leader. */
   readonly lead?: string;
   readonly raftState?: string;
-  /** Told by ours alone, which have learners. */
+  /** Reported only by Corral's etcd, because etcd 2.3 has no learners. */
   readonly learner?: boolean;
 };
 

@@ -1,4 +1,5 @@
-// A real etcd, asked by the JSON gateway of its v3 API. (etcd 3.4 documentation, api_grpc_gateway.md)
+// The adapter for a real etcd, which uses the JSON gateway of the v3 API. See api_grpc_gateway.md
+// in the etcd 3.4 documentation.
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ask, askOnce, messageOf } from './ask.js';
@@ -57,7 +58,7 @@ export const v3Adapter: StoreAdapter = {
   async removeMember(url, id, user) {
     const asked = { ID: BigInt(`0x${id}`).toString() };
     const removed = await postAs(user, url, 'cluster/member/remove', asked);
-    // An earlier request, whose answer was lost, has removed it.
+    // An earlier request, whose response was lost, has already removed the member.
     if (removed?.body.includes('etcdserver: member not found') === true) {
       return { kind: 'done', value: undefined };
     }
@@ -65,7 +66,7 @@ export const v3Adapter: StoreAdapter = {
   },
 };
 
-/** 64-bit numbers come as decimal strings; what is empty is left out. */
+/** The gateway encodes 64-bit numbers as decimal strings, and omits empty fields. */
 type MemberAnswer = {
   readonly ID: string;
   readonly name?: string;
@@ -79,7 +80,7 @@ type StatusAnswer = {
   readonly raftTerm?: string;
   readonly raftIndex?: string;
   readonly raftAppliedIndex?: string;
-  /** Alarms are among them: `memberID:123 alarm:NOSPACE`. */
+  /** Includes alarms, in the form `memberID:123 alarm:NOSPACE`. */
   readonly errors?: readonly string[];
   readonly isLearner?: boolean;
 };
@@ -88,7 +89,7 @@ async function raft(url: string, clock: Clock = systemClock): Promise<RaftAnswer
   const asked = { method: 'POST', body: '{}', clock };
   const answer = await askOnce(`${url}/v3/maintenance/status`, asked);
   if (typeof answer === 'string') return answer;
-  // While it starts or ends the gateway answers without its member.
+  // While etcd starts or stops, the gateway responds with an error although the member is not running.
   if (answer.status !== 200) return 'none';
   const status = JSON.parse(answer.body) as StatusAnswer;
   const { header, leader = '0', raftTerm = '0', raftIndex = '0', raftAppliedIndex = '0' } = status;
@@ -121,7 +122,10 @@ function post(
   return ask(`${url}/v3/${path}`, { method: 'POST', body, authorization, ...limit });
 }
 
-/** Logs in first, where there is a user and authentication is on. A login that fails is the response. */
+/**
+ * Sends a request, logging in first if `user` is given and authentication is enabled. If the login
+ * fails, returns the login's response.
+ */
 export async function postAs(
   user: string | undefined,
   url: string,
@@ -138,7 +142,6 @@ export async function postAs(
   return post(url, path, message, timeoutMs, token);
 }
 
-/** Users are switched on. */
 function wantsUser(answer: ProbeAnswer | undefined): boolean {
   return /etcdserver: (user name is empty|permission denied)/.test(answer?.body ?? '');
 }

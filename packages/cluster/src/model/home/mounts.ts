@@ -1,8 +1,9 @@
-// Mounts as lines for `mount --all --fstab`: one process makes them all. (fstab(5), mount(8))
+// Formats mounts as lines for `mount --all --fstab`, so that a single process can create them all.
+// See fstab(5) and mount(8).
 import { existsSync, readFileSync } from 'node:fs';
 
 export type Mount =
-  /** The same files at another place, with all that is mounted below them where `deep`. */
+  /** A bind mount. With `deep`, it includes all mounts below `from`. */
   | {
       readonly kind: 'bind';
       readonly from: string;
@@ -16,7 +17,10 @@ export type Mount =
       readonly options: string;
     };
 
-/** `table` is /proc/self/mountinfo: who may not undo an option has to name it again. */
+/**
+ * `table` is the content of /proc/self/mountinfo. It is needed because an unprivileged mount cannot
+ * clear locked options, and so must repeat them.
+ */
 export function fstab(mounts: readonly Mount[], table: string): string {
   const places = readTable(table);
   return mounts
@@ -31,18 +35,18 @@ export function fstab(mounts: readonly Mount[], table: string): string {
     .join('');
 }
 
-/** Empty where the system has none. */
+/** Returns an empty string on a system without /proc/self/mountinfo. */
 export function readMountTable(): string {
   const file = '/proc/self/mountinfo';
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
 }
 
-/** The folders and files that something is mounted on. */
+/** Returns the paths of all mount points, which may be directories or files. */
 export function mountPoints(table = readMountTable()): ReadonlySet<string> {
   return new Set(readTable(table).map(({ path }) => path));
 }
 
-/** The first mount at a path or below it; undefined where there is none. */
+/** Returns a mount point at or below `path`, or undefined if there is none. */
 export function findMount(path: string, table: string): string | undefined {
   const isIn = (place: Place): boolean => `${place.path}/`.startsWith(`${path}/`);
   return readTable(table).find(isIn)?.path;
@@ -50,7 +54,7 @@ export function findMount(path: string, table: string): string | undefined {
 
 type Place = { readonly path: string; readonly options: readonly string[] };
 
-/** Later mounts cover earlier ones. (proc(5), mountinfo) */
+/** Returns the entries newest first, because later mounts hide earlier ones. See mountinfo in proc(5). */
 function readTable(table: string): readonly Place[] {
   return table
     .split('\n')
@@ -60,7 +64,10 @@ function readTable(table: string): readonly Place[] {
     .reverse();
 }
 
-/** `ro` counts for the first mount alone; each one below it is laid over itself, the upper ones first. */
+/**
+ * With `rbind`, `ro` applies only to the top mount. Each submount is therefore bound again as
+ * read-only, parents first.
+ */
 function mountsBelow(mount: Mount, places: readonly Place[]): readonly Mount[] {
   if (mount.kind !== 'bind' || !mount.readOnly || mount.deep !== true) return [];
   const { from, to } = mount;

@@ -1,20 +1,24 @@
-// Where a cluster's page is: a port of its own, and a token that is new whenever the cluster starts.
+// The address of a cluster's dashboard: its own port, and a token that changes whenever the cluster
+// starts.
 import { randomBytes } from 'node:crypto';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Has the token for the page's server. Any user of the machine could read it among the words of a command. */
+/**
+ * The environment variable that passes the token to the dashboard server. On the command line, any
+ * local user could read it.
+ */
 export const pageTokenVariable = 'CORRAL_PAGE_TOKEN';
 
 export type PageAddress = { readonly port: number; readonly token: string };
 
-/** Undefined where the cluster has had no page yet. */
+/** Returns undefined if the cluster has never had a dashboard. */
 export function readPageAddress(folder: string): PageAddress | undefined {
   try {
     const { port, token } = JSON.parse(
       readFileSync(fileOf(folder), 'utf8'),
     ) as Partial<PageAddress>;
-    // Whatever else stands there, a browser is led nowhere else.
+    // Validate both values, so that a damaged file cannot send a browser to another site.
     const isOurs = Number.isInteger(port) && /^[\w-]+$/.test(token ?? '');
     return isOurs ? ({ port, token } as PageAddress) : undefined;
   } catch {
@@ -30,14 +34,14 @@ export function newPageToken(): string {
   return randomBytes(16).toString('base64url');
 }
 
-/** Only who has the token gets an answer there. */
+/** The URL includes the token, without which the server does not serve the dashboard. */
 export function pageUrl({ port, token }: PageAddress): string {
   return `http://127.0.0.1:${port}/${token}/`;
 }
 
 /**
- * A file for the program that opens the page, and that leads there: all users of the machine can read the words
- * of a command, and this file is for its owner alone.
+ * Writes an HTML file that redirects to the dashboard, to pass to the browser in place of the URL.
+ * Any local user can read a command line, but only the owner can read this file.
  */
 export function writePageFile(folder: string, address: PageAddress): string {
   const path = join(folder, 'page.html');

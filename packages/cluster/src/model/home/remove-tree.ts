@@ -1,10 +1,10 @@
-// Removes a folder whose programs may have taken away the right to do so, as caches of modules do.
+// Removes a directory tree, even if programs have made parts of it read-only, as module caches do.
 import { chmodSync, existsSync, readdirSync, realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, systemErrorCode } from '@corral/kit';
 import { findMount, readMountTable } from './mounts.js';
 
-/** Nothing is there afterwards, whatever was before. Throws as `checkRemovable`. */
+/** Removes `path` if it exists, whatever it contains. Throws as `checkRemovable` does. */
 export function removeTree(path: string, table = readMountTable()): void {
   checkRemovable(path, table);
   const remove = (): void => rmSync(path, { recursive: true, force: true, maxRetries: 5 });
@@ -18,8 +18,9 @@ export function removeTree(path: string, table = readMountTable()): void {
 }
 
 /**
- * Throws ClusterError where something is mounted: a person's program on a node sees the person's own files
- * below the node's folder, and loses them with it, whoever removes that.
+ * Throws ClusterError if anything is mounted at or below `path`. A user's program on a node sees
+ * the user's own files mounted under the node's directory, so removing that directory from there
+ * would delete them.
  */
 export function checkRemovable(path: string, table = readMountTable()): void {
   const mount = existsSync(path) ? findMount(realpathSync(path), table) : undefined;

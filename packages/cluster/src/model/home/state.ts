@@ -1,5 +1,5 @@
-// Where clusters live on disk: one folder per cluster below the home. The plan is the only thing kept
-// besides the nodes' own files; everything else is asked of the running keeper.
+// A cluster's state on disk, in one directory for each cluster under CORRAL_HOME. Apart from the
+// nodes' own files, it mainly holds the plan. Live state is queried from the running daemon.
 import { createHash } from 'node:crypto';
 import {
   closeSync,
@@ -23,7 +23,7 @@ import type { ClusterPlan } from '../plan/cluster-plan.js';
 import { lastLines } from '../logs/last-lines.js';
 import { removeTree } from './remove-tree.js';
 
-/** A path without links: the same place has one name, whatever way leads there. */
+/** Resolves symlinks, so that each location has exactly one path. The path does not have to exist. */
 export function canonicalPath(path: string): string {
   const whole = resolve(path);
   if (existsSync(whole) || whole === dirname(whole)) return realpathSync(whole);
@@ -49,7 +49,7 @@ export class ClusterState {
     return join(this.folder, 'keeper.log');
   }
 
-  /** The end of the keeper's log: why it is gone. */
+  /** Returns the last lines of the daemon's log, which usually explain why it exited. */
   lastKeeperLines(count: number): readonly string[] {
     return lastLines(this.keeperLog, count);
   }
@@ -66,7 +66,10 @@ export class ClusterState {
     return join(this.nodeFolder(node), 'log');
   }
 
-  /** The folder is there, and is that of this very plan (nodes may have come and gone). */
+  /**
+   * Whether the directory exists and still belongs to the cluster with this plan. Nodes may have
+   * been added or removed since.
+   */
   holds({ createdAt, token }: Pick<ClusterPlan, 'createdAt' | 'token'>): boolean {
     try {
       const now = this.readPlan();
@@ -76,7 +79,7 @@ export class ClusterState {
     }
   }
 
-  /** Throws ClusterError E_CONFIG when it is damaged. */
+  /** Throws ClusterError E_CONFIG if the plan file is damaged. */
   readPlan(): ClusterPlan {
     const path = join(this.folder, 'plan.json');
     try {
@@ -102,9 +105,9 @@ export class ClusterState {
   }
 
   /**
-   * The folder of a new cluster with its plan, both at once; false when there is one already, perhaps since a
-   * moment ago. One in part is that of a cluster that can only be removed. `maker` is the process that goes on to
-   * boot it.
+   * Atomically creates a new cluster's directory with its plan. Returns false if the directory
+   * exists, even if another process created it just now. A partial plan is for a cluster that can
+   * only be removed. `creatorPid` is the process that will boot the cluster.
    */
   createPlan(plan: Partial<ClusterPlan>, maker: number): boolean {
     const clusters = dirname(this.folder);
@@ -123,13 +126,16 @@ export class ClusterState {
     }
   }
 
-  /** The process that made it, which may still be about to start the keeper. */
+  /** The process that created the cluster, which may not have started the daemon yet. */
   get maker(): number {
     const path = join(this.folder, 'maker');
     return existsSync(path) ? Number(readFileSync(path, 'utf8')) : 0;
   }
 
-  /** A write went through it once: it is a cluster, not what is left of a boot. */
+  /**
+   * Whether a test write has ever succeeded. This distinguishes a real cluster from the remains of
+   * a failed boot.
+   */
   get isProven(): boolean {
     return existsSync(join(this.folder, 'proven'));
   }
@@ -138,7 +144,7 @@ export class ClusterState {
     writeFileSync(join(this.folder, 'proven'), '', { mode: 0o600 });
   }
 
-  /** A boot failed, and somebody wants to look at what it left. */
+  /** Whether a failed boot was kept on disk, because the user wants to inspect it. */
   get isKept(): boolean {
     return existsSync(join(this.folder, 'kept'));
   }
@@ -147,14 +153,17 @@ export class ClusterState {
     writeFileSync(join(this.folder, 'kept'), '', { mode: 0o600 });
   }
 
-  /** Only the keeper and the users of this folder know it. Throws when the folder is gone, or had no keeper yet. */
+  /**
+   * Reads the secret of the control socket, which only the daemon and users with access to this
+   * directory know. Throws if the directory is gone, or if no daemon has run yet.
+   */
   secret(): string {
     return readFileSync(join(this.folder, 'secret'), 'utf8').trim();
   }
 
   /**
-   * For a keeper that has just taken the lock. The file stays its owner's, also where root starts the keeper, and a
-   * full disk has room for as many bytes as before.
+   * Called by a daemon that has just taken the lock. The file is overwritten in place, so that it
+   * keeps its owner even if root starts the daemon, and so that the write succeeds on a full disk.
    */
   writeSecret(secret: string): void {
     const { O_CREAT, O_WRONLY } = constants;
@@ -167,8 +176,9 @@ export class ClusterState {
   }
 
   /**
-   * The keeper's control socket, which is also the cluster's lock: an abstract socket can never be
-   * stale. Exactly 107 bytes after the NUL, since Node 20 pads shorter names.
+   * The daemon's control socket, which is also the cluster's lock. It is an abstract socket, so it
+   * can never be stale. The name has exactly 107 bytes after the NUL, because Node 20 pads shorter
+   * names.
    */
   socketPath(): string {
     const hash = createHash('sha256').update(this.folder).digest('hex');
@@ -179,7 +189,7 @@ export class ClusterState {
     removeTree(this.folder);
   }
 
-  /** All that a boot made and its nodes have written; the plan and the addresses stay. */
+  /** Deletes everything that a boot created and the nodes wrote. The plan and the addresses are kept. */
   removeNodes(): void {
     for (const name of ['nodes', 'discovery', 'proven']) removeTree(join(this.folder, name));
   }
@@ -189,7 +199,7 @@ function planText(plan: Partial<ClusterPlan>): string {
   return `${JSON.stringify(plan, null, 2)}\n`;
 }
 
-/** A plan that a crash of the machine leaves empty would cost the cluster. */
+/** Writes with fsync, because the cluster would be lost if a host crash left its plan empty. */
 function writeDurably(path: string, text: string): void {
   const file = openSync(path, 'w', 0o600);
   try {
@@ -200,7 +210,7 @@ function writeDurably(path: string, text: string): void {
   }
 }
 
-/** Names of all clusters below a home. */
+/** Returns the names of all clusters under `home`. */
 export function listClusters(home: string): string[] {
   const folder = join(home, 'clusters');
   if (!existsSync(folder)) return [];
@@ -210,8 +220,8 @@ export function listClusters(home: string): string[] {
 }
 
 /**
- * The plans of all clusters below a home, but of those that cannot be read: whether their addresses
- * are in use shows when they are tried.
+ * Returns the plans of all clusters under `home`, skipping unreadable ones. An address conflict
+ * with a skipped cluster only shows up when the address is used.
  */
 export function readPlans(home: string): readonly ClusterPlan[] {
   return listClusters(home).flatMap((name) => {
@@ -224,7 +234,7 @@ export function readPlans(home: string): readonly ClusterPlan[] {
   });
 }
 
-/** Folders of clusters that were being made, each with the process that did. */
+/** Lists the staging directories of `createPlan`, each with the PID of the process that created it. */
 export function listStaged(
   home: string,
 ): readonly { readonly path: string; readonly maker: number }[] {

@@ -1,5 +1,5 @@
-// Where a folder that Corral works in cannot be used, the machine is at fault: the error names the variable that
-// chooses another one.
+// Explains file system errors in the directories that Corral works in. They are problems of the
+// host, so the error names the environment variable that selects another directory.
 import { accessSync, constants, existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, relative, resolve } from 'node:path';
@@ -8,12 +8,15 @@ import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
 const refusals = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'ELOOP']);
 const full = new Set(['ENOSPC', 'EDQUOT']);
 
-/** The error for people, where this one was thrown for a file below `home` or the folder for temporary files. */
+/**
+ * Converts an access or disk space error under `home` or the temporary directory to a ClusterError
+ * with remedies. Returns any other error unchanged.
+ */
 export function asUnfitFolder(error: unknown, home: string): unknown {
   const code = systemErrorCode(error) ?? '';
   const { path } = error as { readonly path?: string };
   if (path === undefined || (!refusals.has(code) && !full.has(code))) return error;
-  // A path below both is the cluster's.
+  // If a path is under both directories, CORRAL_HOME takes precedence.
   const folder = [
     { variable: 'CORRAL_HOME', place: home, what: 'the directory for clusters' },
     { variable: 'TMPDIR', place: tmpdir(), what: 'the directory for temporary files' },
@@ -33,12 +36,12 @@ export function asUnfitFolder(error: unknown, home: string): unknown {
   });
 }
 
-/** Throws ClusterError E_FOLDER_UNFIT where no cluster could be made there, and makes nothing. */
+/** Throws ClusterError E_FOLDER_UNFIT if no cluster could be created under `home`. Creates nothing. */
 export function checkHome(home: string): void {
   let folder = resolve(home);
   while (!existsSync(folder)) folder = dirname(folder);
   try {
-    // A file has no such entry.
+    // The trailing `/.` makes the check fail if the path is a file.
     accessSync(`${folder}/.`, constants.W_OK);
   } catch (error) {
     throw asUnfitFolder(error, home);

@@ -1,18 +1,18 @@
-// The end of a log file, at a cost that does not grow with the file.
+// Reads the last lines of a log file, at a cost that does not depend on the file's size.
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { LineSplitter } from '@corral/kit';
 
-/** So much of the end is read first, and four times as much when that is not enough. */
+/** How much of the file's end is read first. The amount is quadrupled until it contains enough lines. */
 export const endBytes = 64 * 1024;
 export const pieceBytes = 256 * 1024;
 
 export type LastLinesOptions = {
-  /** Other lines do not count. */
+  /** Only lines for which this returns true are counted and returned. */
   readonly fits?: (line: string) => boolean;
   readonly read?: typeof readSync;
 };
 
-/** The last lines that are not empty, oldest first; nothing where there is no file. */
+/** Returns the last `count` nonempty lines, oldest first. Returns an empty list if the file cannot be opened. */
 export function lastLines(
   path: string,
   count: number,
@@ -50,6 +50,6 @@ function linesBetween(
     at += count;
     lines.push(...splitter.push(piece.subarray(0, count)).map(({ text }) => text));
   }
-  // From the middle of a file on, the first line is a part of one.
+  // If reading started in the middle of the file, the first line is partial.
   return [...lines, splitter.rest()].slice(from > 0 ? 1 : 0);
 }

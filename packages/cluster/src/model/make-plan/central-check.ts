@@ -1,4 +1,5 @@
-// The rules for a central node, checked before anything is made: a member of one store. Pure.
+// Checks, before anything is created, that all central nodes are configured as members of one etcd
+// cluster. Pure.
 import { ClusterError, shellQuote } from '@corral/kit';
 import { placeOf } from '../plan/cloud-config.js';
 import { isProxy, nodeUrls } from '../store-settings/store-urls.js';
@@ -6,7 +7,7 @@ import { centralOf } from './plan.js';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 import { namesItselfAlone } from '../store-settings/store-plan.js';
 
-/** Throws ClusterError E_CLOUD_CONFIG, with the place in the file. */
+/** Throws ClusterError E_CLOUD_CONFIG, with the location in the file. */
 export function checkCentralNodes({ nodes }: Pick<ClusterPlan, 'nodes'>): void {
   const central = centralOf(nodes);
   for (const node of central) {

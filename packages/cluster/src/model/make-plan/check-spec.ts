@@ -1,4 +1,4 @@
-// Refuses specifications that no cluster can meet, before anything is looked at. Pure.
+// Rejects cluster specs that can never be satisfied, before the host is inspected. Pure.
 import { ClusterError } from '@corral/kit';
 import { architectures, fittingNumbers } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
@@ -9,7 +9,7 @@ import { presetOf, specOf, upCommand } from './up-command.js';
 
 const centralMax = 99;
 const workersMax = 140;
-/** Names that a cluster can have. */
+/** Matches valid cluster names. */
 export const namePattern = /^[a-z0-9][a-z0-9_-]{0,38}$/;
 
 /** Throws ClusterError E_CONFIG. */
@@ -53,7 +53,7 @@ export function checkSpec(spec: ClusterSpec): void {
   );
 }
 
-/** Whether the cluster can have one more node. Throws ClusterError E_CONFIG. */
+/** Throws ClusterError E_CONFIG if the cluster's preset does not allow another node of this role. */
 export function checkRoom(plan: ClusterPlan, role: Role): void {
   const spec = specOf(plan);
   const preset = presetOf(spec);
@@ -83,7 +83,7 @@ function whyNot(preset: Preset, role: 'central' | 'workers', wanted: number): st
   return `the preset "${preset}" has ${usual[role] === 0 ? 'none' : 'one'}, because ${fixed[role]}`;
 }
 
-/** The architecture that has these numbers. */
+/** Returns a preset that allows these node counts. */
 function largerThan(preset: Preset, { central, workers }: ClusterSpec): Preset {
   if (workers === 0) return 'dev';
   return central === 1 && preset === 'laptop' ? 'easy' : 'production';

@@ -1,5 +1,5 @@
-// How a cluster that is there differs from the one that is asked for, in words, and what brings the one
-// to the other without a loss.
+// Describes how an existing cluster differs from the requested spec, and suggests commands that
+// reconcile them without losing data.
 import { resolve } from 'node:path';
 import { ClusterError, joinRemedies, shellQuote } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
@@ -21,7 +21,10 @@ import type {
 
 type Difference = { readonly text: string; readonly remedy?: Remedy };
 
-/** Empty when `plan` is what `spec` asks for. What is stopped takes other cloud-configs when it starts. */
+/**
+ * Returns an empty list if `plan` matches `spec`. For a stopped cluster, a different cloud-config
+ * is not a difference, because the next start applies it.
+ */
 export function differences(
   spec: ClusterSpec,
   plan: ClusterPlan,
@@ -42,7 +45,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   if (hasOtherData(spec, plan)) {
     found.push({ text: `data: ${plan.data?.path ?? 'its own'} -> ${spec.from}` });
   }
-  // A start brings it in.
+  // For a stopped cluster this is not a difference, because the next start enables it.
   if (running && spec.enableV3 === true && !servesV3(plan)) {
     found.push({ text: 'v3 API: off -> on', remedy: enableV3Command(spec.name) });
   }
@@ -73,7 +76,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   );
   for (const role of ['central', 'worker'] as const) {
     found.push(...compareNumber(spec, plan, role));
-    // A start brings in a file that was named, and never takes one away.
+    // Starting a stopped cluster applies a requested file, but never removes a file.
     const asked = askedCloudConfig(spec, role, plan);
     if (running || asked === undefined) {
       found.push(...compareCloudConfig(spec, plan, role, asked));
@@ -109,7 +112,8 @@ function compareCloudConfig(
   asked: CloudConfigFile | undefined,
 ): readonly Difference[] {
   const { file: name, text } = asked ?? builtInCloudConfig(role, plan);
-  // Another version of Corral may have written a built-in file in other words.
+  // Compare built-in files by name, because another version of Corral may have written a different
+  // text.
   const isSame = ({ cloudConfig }: NodePlan): boolean =>
     cloudConfig.text === text ||
     (spec.cloudConfigs[role] === undefined && cloudConfig.file === name);
@@ -154,7 +158,10 @@ function changedFile(
   };
 }
 
-/** The correction that its file needs before the node can take it; undefined where it needs none. */
+/**
+ * Returns the fix that the node's changed file needs before the node can use it, or undefined if
+ * the file is valid.
+ */
 function correctionOf(node: NodePlan, plan: ClusterPlan): Remedy | undefined {
   const { file, path } = node.cloudConfig;
   try {
@@ -174,8 +181,9 @@ function correctionOf(node: NodePlan, plan: ClusterPlan): Remedy | undefined {
 }
 
 /**
- * Files that nodes have not read as they are now, where nobody asked for others; with the commands that
- * make them read. A file that is gone has not changed.
+ * Returns a warning for each cloud-config that has changed since its nodes read it, with the
+ * commands that make them reread it. Only covers roles for which no other file was requested. A
+ * deleted file counts as unchanged.
  */
 export function changedFiles(spec: ClusterSpec, plan: ClusterPlan): readonly string[] {
   const found = new Map<string, { readonly first: NodePlan; readonly names: string[] }>();
@@ -202,7 +210,7 @@ function hasChanged({ file, path, text }: CloudConfigFile): boolean {
   }
 }
 
-/** ClusterError E_CLUSTER_EXISTS: what is there, and how it differs from what was asked for. */
+/** Builds an E_CLUSTER_EXISTS error that describes the existing cluster, and how it differs from `spec`. */
 export function existsError(spec: ClusterSpec, plan: ClusterPlan, running: boolean): ClusterError {
   const { name } = spec;
   const count = (role: Role): number => plan.nodes.filter((node) => node.role === role).length;
@@ -217,9 +225,9 @@ export function existsError(spec: ClusterSpec, plan: ClusterPlan, running: boole
   return new ClusterError('E_CLUSTER_EXISTS', `"${name}" ${state} with ${there}${differs}`, {
     details: { differences: words },
     remedies: [
-      // People are shown three: one of them begins anew.
+      // Only three remedies are shown, and one of them should be to recreate the cluster.
       ...remedies.slice(0, 2),
-      // Neither a reset nor a start brings other data.
+      // Do not suggest a reset or a start if other data was requested, because neither would import it.
       ...(remedies.length > 0 || hasOtherData(spec, plan)
         ? []
         : running

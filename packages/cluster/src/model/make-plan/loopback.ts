@@ -1,15 +1,18 @@
-// Units that look for their node's store on the loopback address: on plain processes that is the
-// machine's. Pure.
+// Warns about units that connect to etcd on the loopback address. On process nodes, that address
+// belongs to the host and not to the node. Pure.
 import { parseUserData } from '@corral/cloudinit';
 import type { NodePlan } from '../plan/cluster-plan.js';
 
 const storeAddress = /\b(127\.0\.0\.1|localhost):(2379|4001)\b/;
-/** Our own servers are given the node's address in place of it. */
+/**
+ * Matches the settings of Corral's own servers, in which the loopback address is replaced with the
+ * node's address.
+ */
 const isMapped = /[-_]urls\b|initial[-_]cluster/i;
-/** Finding the line of a warning scans the whole file. */
+/** Limits the warnings, because finding each one's line number scans the entire file. */
 const warningsMax = 100;
 
-/** One warning for each such line of a cloud-config. */
+/** Returns a warning for each line of the node's units that connects to etcd on the loopback address. */
 export function loopbackWarnings({ cloudConfig: { file, text } }: NodePlan): readonly string[] {
   const data = parseUserData(text);
   if (data.kind !== 'cloud-config') return [];

@@ -1,5 +1,5 @@
-// From what a user asks for to a plan: names, numbers, addresses, cloud-configs. Pure; the plan is
-// what is kept on disk, so a cluster that is started again is the same cluster.
+// Turns a cluster spec into a plan with names, numbers, addresses and cloud-configs. The plan is
+// stored on disk, so that a restarted cluster is the same cluster. Pure.
 import { createHash } from 'node:crypto';
 import { ClusterError } from '@corral/kit';
 import { nodeAddress } from '../plan/addresses.js';
@@ -27,15 +27,15 @@ import type {
   RealEtcd,
 } from '../plan/cluster-plan.js';
 
-/** The facts that all nodes of a cluster share. */
+/** The parts of a plan that all its nodes share. */
 type Scene = Pick<ClusterPlan, 'runtime' | 'number' | 'discoveryPort' | 'token'>;
 
-/** A host name is the name of the node and of its folder, too. (RFC 1123) */
+/** A valid hostname (RFC 1123). It also becomes the name of the node and of its directory. */
 const hostnamePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
-/** Words that commands take for something else than the name of a node. */
+/** Names that commands interpret as something other than a node name. */
 const reservedName = /^(leader|follower|worker|any|discovery|\d+)$/;
 
-/** Throws ClusterError E_CONFIG or E_CLOUD_CONFIG; nothing has been touched then. */
+/** Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. Has no side effects. */
 export function makePlan(
   spec: ClusterSpec,
   given: {
@@ -89,7 +89,7 @@ export function makePlan(
   return { plan, warnings: unique(warnings) };
 }
 
-/** A node that is added later: the next free name of its role. */
+/** Plans a node that is added to an existing cluster. It gets the next free name for its role. */
 export function planAddedNode(plan: ClusterPlan, role: Role): NodePlan {
   checkRoom(plan, role);
   const used = new Set(plan.nodes.map((node) => node.name));
@@ -116,7 +116,10 @@ export function planAddedNode(plan: ClusterPlan, role: Role): NodePlan {
   return withStore(node, meetingOf(plan), centralOf([...plan.nodes, node])).node;
 }
 
-/** Also of a plan that does not say: by its central nodes. */
+/**
+ * Returns how the members find each other. For an older plan that does not record this, it is
+ * derived from the central nodes.
+ */
 export function meetingOf(plan: ClusterPlan): Meeting {
   return plan.meeting ?? planMeeting(centralOf(plan.nodes), discoveryUrlOf(plan)).meeting;
 }
@@ -142,7 +145,7 @@ function planStores(
   };
 }
 
-/** The node with what its store has to be told. */
+/** Returns the node with the etcd settings that it needs in addition to its cloud-config. */
 export function withStore(
   node: NodePlan,
   meeting: Meeting,
@@ -156,7 +159,10 @@ export function centralOf(nodes: readonly NodePlan[]): readonly NodePlan[] {
   return nodes.filter(({ role }) => role === 'central');
 }
 
-/** All numbers of clusters, 2 to 250, in an order that depends on the name: the first free one is taken. */
+/**
+ * Returns all cluster numbers, 2 to 250, starting at one that depends on the name. The caller takes
+ * the first free number.
+ */
 export function numbersFrom(name: string): readonly number[] {
   const first = createHash('sha256').update(name).digest().readUInt32BE(0) % 249;
   return Array.from({ length: 249 }, (_, i) => 2 + ((first + i) % 249));
@@ -173,7 +179,8 @@ function planNode(spec: ClusterSpec, role: Role, index: number, scene: Scene): N
   const given = spec.cloudConfigs[role];
   const cloudConfig = given ?? builtInCloudConfig(role, scene, spec.preset);
   const address = nodeAddress(scene.runtime, scene.number, number);
-  // CoreOS names a member by its machine id; who gives no cloud-config never asked for that.
+  // CoreOS names a member after its machine ID. Without a cloud-config from the user, use the
+  // node's name instead.
   const named = given === undefined ? { ETCD_NAME: name } : {};
   const openDoor = role === 'central' ? spec.openDoors?.[index - 1] : undefined;
   const environment = { ...named, ...behindDoor(address, openDoor) };
@@ -192,7 +199,7 @@ function behindDoor(address: string, door: OpenDoor | undefined): Readonly<Recor
   };
 }
 
-/** With what is asked of our store besides its cloud-config. */
+/** Applies the requested options that only Corral's etcd has, on top of the cloud-config. */
 export function withAskedSettings(
   node: NodePlan,
   { enableV3, failover }: Pick<ClusterSpec, 'enableV3' | 'failover'>,
@@ -201,7 +208,10 @@ export function withAskedSettings(
   return failover === undefined ? told : withFailover(told, failover);
 }
 
-/** The file that was asked for a role of a cluster that is planned already; undefined without one. */
+/**
+ * Returns the cloud-config that the spec requests for a role of an existing cluster, or undefined
+ * if it requests none.
+ */
 export function askedCloudConfig(
   { cloudConfigs, preset }: Pick<ClusterSpec, 'cloudConfigs' | 'preset'>,
   role: Role,
@@ -210,7 +220,7 @@ export function askedCloudConfig(
   return cloudConfigs[role] ?? (preset && builtInCloudConfig(role, plan, preset));
 }
 
-/** As the nodes of the cluster reach it. */
+/** Returns the discovery URL as the cluster's nodes reach it. */
 function discoveryUrlOf({ runtime, discoveryPort, token }: Scene): string {
   return runtime === 'docker'
     ? `http://${publicHost}/${token}`
@@ -226,7 +236,10 @@ export function builtInCloudConfig(
   return { file: builtInName(role, preset), text };
 }
 
-/** A host name in the file is the node's; in a file of several nodes it is a mistake. */
+/**
+ * Renames each node to the `hostname` in its cloud-config. A `hostname` in a file that several
+ * nodes share is an error.
+ */
 function applyHostnames(nodes: readonly NodePlan[], spec: ClusterSpec): NodePlan[] {
   const named = nodes.map((node) => {
     const hostname = hostnameOf(node);

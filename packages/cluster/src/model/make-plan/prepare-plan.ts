@@ -1,4 +1,4 @@
-// The choices and checks before anything of a new cluster is made.
+// Chooses and checks the plan of a new cluster, before any part of the cluster is created.
 import { ClusterError, systemClock } from '@corral/kit';
 import { checkCentralNodes } from './central-check.js';
 import type { UpOptions } from './up-options.js';
@@ -6,7 +6,7 @@ import type { ClusterProvider } from '../runtime/provider.js';
 import type { ClusterPlan, ClusterSpec, PlanWarning } from '../plan/cluster-plan.js';
 import { ClusterState } from '../home/state.js';
 
-/** Throws ClusterError, or the reason of an aborted signal. */
+/** Throws ClusterError, or the abort reason if `signal` aborts. */
 export async function preparePlan(
   provider: ClusterProvider,
   { home, spec, onProgress = () => undefined, signal, pull }: Omit<UpOptions, 'signal'> & Signalled,
@@ -26,8 +26,8 @@ export async function preparePlan(
 type Signalled = { readonly signal: AbortSignal | undefined };
 
 /**
- * Throws ClusterError for what `preparePlan` would refuse once a cluster of that name is removed, and
- * gives its warnings.
+ * Returns the warnings of `preparePlan`. Throws the ClusterError that it would throw after an
+ * existing cluster of the same name has been removed.
  */
 export async function checkPlan(
   provider: ClusterProvider,
@@ -45,7 +45,7 @@ export async function checkPlan(
   return warnings;
 }
 
-/** Ports and space may be those of the cluster that is to be removed. */
+/** The ports and the disk space may be in use by the cluster that is about to be removed. */
 function mayBeFreed(error: unknown): boolean {
   if (!(error instanceof ClusterError)) return false;
   const isHeld = error.code === 'E_PORT_TAKEN' && error.details.port !== undefined;

@@ -1,5 +1,5 @@
-// A cloud-config that has changed since its node was started: the next start takes it, and the store
-// keeps its data. What cannot be taken is said, and the last good text goes on to count.
+// Applies a changed cloud-config at a node's next start, keeping its etcd data. If the new file
+// cannot be used, that is reported and the last valid version stays in effect.
 import { ClusterError } from '@corral/kit';
 import { checkCentralNodes } from './central-check.js';
 import {
@@ -28,10 +28,13 @@ import { specOf, upCommand } from './up-command.js';
 
 export type Renewed = { readonly node: NodePlan; readonly warnings: readonly string[] };
 
-/** By these the others know a member, and it its data. */
+/**
+ * A member cannot change these settings, because its peers identify it by them and it finds its
+ * data through them.
+ */
 const lasting = ['ETCD_DATA_DIR', 'ETCD_WAL_DIR', 'ETCD_LISTEN_PEER_URLS'] as const;
 
-/** The node as its file is now. */
+/** Returns the node with the current contents of its cloud-config file. */
 export function renewNode(plan: ClusterPlan, node: NodePlan): Renewed {
   const { file, path, text } = node.cloudConfig;
   if (path === undefined) return { node, warnings: [] };
@@ -45,14 +48,14 @@ export function renewNode(plan: ClusterPlan, node: NodePlan): Renewed {
   }
 }
 
-/** A node that is there, with another cloud-config. Throws ClusterError E_CLOUD_CONFIG. */
+/** Gives an existing node a different cloud-config. Throws ClusterError E_CLOUD_CONFIG. */
 export function withCloudConfig(
   plan: ClusterPlan,
   node: NodePlan,
   cloudConfig: CloudConfigFile,
 ): Renewed {
   const changed = { ...node, cloudConfig };
-  // A mistake in a key is refused as `up` does it, unless the cluster lives with such keys.
+  // Reject unknown keys as `up` does, unless the node's previous file already had some.
   const warnings = inspectCloudConfig(changed, { ignoreUnknown: hasUnknownKeys(node) });
   const hostname = hostnameOf(changed);
   const others = plan.nodes.filter(({ name, role }) => role === node.role && name !== node.name);
@@ -75,7 +78,7 @@ export function withCloudConfig(
   };
 }
 
-/** The settings that a member keeps, where its new file says something else. */
+/** Returns the old values of the `identityVariables` that the new file would change. */
 function identityOf(was: NodePlan, is: NodePlan): Readonly<Record<string, string>> {
   const [before, now] = [storeVariables(was), storeVariables(is)];
   const meant = (value = ''): string => mapUrls(value, is.address);
@@ -86,7 +89,7 @@ function identityOf(was: NodePlan, is: NodePlan): Readonly<Record<string, string
   );
 }
 
-/** A container has the ports that it was made with. */
+/** A container's published ports are fixed when it is created, so one of the client ports must be among them. */
 function checkPublished(node: NodePlan, plan: ClusterPlan): void {
   const { published } = node;
   const ports = nodeUrls(node).client.map((url) => new URL(url).port);
@@ -101,7 +104,7 @@ function checkPublished(node: NodePlan, plan: ClusterPlan): void {
   });
 }
 
-/** The plan of a cluster that is stopped, with the files and the settings that are asked for. Throws ClusterError. */
+/** Applies the requested files and settings to the plan of a stopped cluster. Throws ClusterError. */
 export function withCloudConfigs(
   plan: ClusterPlan,
   spec: ClusterSpec,
@@ -120,7 +123,8 @@ export function withCloudConfigs(
     const file = askedCloudConfig(spec, node.role, plan);
     if (file === undefined || spec.kept?.includes(node.role) === true) return node;
     if (file.text === node.cloudConfig.text) return { ...node, cloudConfig: file };
-    // A built-in file that another version of Corral has written differently: the user has changed nothing.
+    // If another version of Corral wrote the built-in file differently, keep it, because the user
+    // has changed nothing.
     const isBuiltIn = spec.cloudConfigs[node.role] === undefined;
     if (isBuiltIn && file.file === node.cloudConfig.file) return node;
     const renewed = withCloudConfig(plan, node, file);

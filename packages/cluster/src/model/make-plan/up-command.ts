@@ -1,4 +1,5 @@
-// The command line that asks for a cluster, for errors that advise to boot it in another way.
+// Builds the `corral up` command line for a spec, for errors that suggest booting the cluster
+// differently.
 import { shellQuote } from '@corral/kit';
 import { architectures, builtInName, presets } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
@@ -9,20 +10,20 @@ import type { CloudConfigFile, ClusterPlan, ClusterSpec, Role } from '../plan/cl
 
 const roles = ['central', 'worker'] as const;
 
-/** Undefined for a file of the user's. */
+/** Returns the preset that a built-in file belongs to, or undefined for a user's file. */
 function presetOfFile(role: Role, file: CloudConfigFile | undefined): Preset | undefined {
   return file === undefined
     ? 'plain'
     : presets.find((preset) => file.file === builtInName(role, preset));
 }
 
-/** Also where it is known by its files alone. */
+/** Returns the spec's preset, or infers it from the names of its built-in files. */
 export function presetOf({ preset, cloudConfigs }: ClusterSpec): Preset {
   const all = roles.map((role) => presetOfFile(role, cloudConfigs[role]));
   return preset ?? all.find((one) => one !== undefined && one !== 'plain') ?? 'plain';
 }
 
-/** `corral up` with all that `spec` says, and `more` options. */
+/** Formats a `corral up` command with all options of `spec`, plus `extraArgs`. */
 export function upCommand(spec: ClusterSpec, more = ''): `corral up ${string}` {
   const { name, runtime, store, failover, central, workers, ignoreUnknown } = spec;
   const files = roles.flatMap((role) => {
@@ -55,7 +56,7 @@ export function portOptions(ports: readonly number[] = []): readonly string[] {
   return ports.map((port) => `--port ${port}`);
 }
 
-/** The specification of a cluster like one that is there. */
+/** Returns a spec that would create a cluster like the existing one. */
 export function specOf(plan: ClusterPlan): ClusterSpec {
   const { name, runtime, nodes, etcd, data, ports } = plan;
   const of = (role: Role): ClusterPlan['nodes'] => nodes.filter((node) => node.role === role);
@@ -83,7 +84,10 @@ export function specOf(plan: ClusterPlan): ClusterSpec {
   };
 }
 
-/** The cluster may have been made in another folder. What came by a pipe has to be given again. */
+/**
+ * A file from the stored plan uses its absolute path, because the cluster may have been created in
+ * another working directory. Piped input has no path, and must be supplied again.
+ */
 function placeOf({ file, path }: CloudConfigFile, isKept: boolean): string {
   if (path === undefined) return 'FILE';
   return isKept ? path : file;

@@ -1,4 +1,4 @@
-// The options of a boot besides the cluster itself, and what it tells of its progress.
+// The options of a boot, and the progress events that it reports.
 import type { Step } from '@corral/kit';
 import type { ClusterSpec } from '../plan/cluster-plan.js';
 import type { Environment } from '../runtime/provider.js';
@@ -8,11 +8,11 @@ export type UpOptions = {
   readonly spec: ClusterSpec;
   readonly onProgress?: (progress: Progress) => void;
   readonly signal?: AbortSignal;
-  /** False: no registry is asked, also where the image of container nodes cannot be made without one. */
+  /** If false, never pulls from a registry, even if the node image cannot be built without that. */
   readonly pull?: boolean | undefined;
-  /** A boot that fails leaves everything as it is, stopped. */
+  /** If the boot fails, leaves the cluster stopped instead of removing it. */
   readonly keepOnFailure?: boolean;
-  /** Says which engine containers are made on, as the docker command reads it (DOCKER_HOST, ...). */
+  /** Selects the Docker daemon, through the same variables as the docker CLI (DOCKER_HOST and so on). */
   readonly environment?: Environment;
 };
 

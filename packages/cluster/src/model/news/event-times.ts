@@ -1,17 +1,23 @@
-// The times and numbers of events. Pure.
+// Helpers for the times and IDs of events. Pure.
 import type { ClusterEvent } from './news.js';
 
-/** A program may feel an event at any time from its `at` to this one. */
+/**
+ * Returns the time at which an event was complete. It may affect an application at any time from
+ * `at` until then.
+ */
 export function doneAt(event: ClusterEvent): number {
   return event.at + (event.tookMs ?? 0);
 }
 
-/** Events get their numbers when they are known: a fault when it is in force, an election when somebody looks. */
+/**
+ * IDs do not follow time, because they are assigned when an event is recorded: a fault once it is
+ * active, and an election once a poll finds it.
+ */
 export function inOrderOfTime(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
   return events.toSorted((a, b) => a.at - b.at || a.id - b.id);
 }
 
-/** The number behind which a reader goes on: not always that of the last event in time. */
+/** Returns the ID after which a reader should resume. It is not always the ID of the latest event. */
 export function lastIdOf(events: readonly ClusterEvent[], before = 0): number {
   return events.reduce((last, { id }) => Math.max(last, id), before);
 }

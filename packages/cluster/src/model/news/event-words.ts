@@ -1,8 +1,8 @@
-// Events of a cluster in words. Pure.
+// Describes cluster events as text. Pure.
 import type { ClusterEvent } from './news.js';
 import { faultStory, healStory } from './fault-words.js';
 
-/** An event in a few words: "n1 leads, term 7". */
+/** Returns a short description, such as "n1 became leader, term 7". */
 export function titleOf(event: ClusterEvent): string {
   switch (event.kind) {
     case 'fault':
@@ -35,6 +35,6 @@ export function orderStory({
 }
 
 export function sentence(words: string): string {
-  // The names of nodes stay as they are.
+  // Only capitalize a leading "the", because node names must keep their case.
   return /^(the)\b/.test(words) ? `${words[0]?.toUpperCase() ?? ''}${words.slice(1)}` : words;
 }

@@ -1,8 +1,8 @@
-// Faults in words: as a name, and as something that happened. Pure.
+// Describes faults as text, either as a label or as a sentence about what happened. Pure.
 import { linkFaults, nodeFaults, sidesOf, wholeFaultOf } from '@corral/trials/faults';
 import type { Fault, LinkFault } from '@corral/trials/faults';
 
-/** "n1, n2 and n3"; of many the first ones. */
+/** Joins names as in "n1, n2 and n3". With more than `max` names, the last ones are only counted. */
 export function listed(names: readonly string[], max = 6): string {
   const [first = '', ...others] = names;
   if (others.length === 0) return first;
@@ -11,7 +11,7 @@ export function listed(names: readonly string[], max = 6): string {
   return `${shown.slice(0, -1).join(', ')} and ${shown.at(-1) ?? ''}`;
 }
 
-/** "n2 killed", "n1 ⇄ n3 cut", "n1 → n3 slow, 80 ms". */
+/** For example "n2 killed", "n1 ⇄ n3 cut" or "n1 → n3 slow, 80 ms". */
 export function faultTitle(spec: Fault): string {
   if ('node' in spec) return `${spec.node} ${nodeFaults[spec.kind].past}`;
   if (!('links' in spec)) return wholeFaultOf(spec.kind).title;
@@ -20,7 +20,7 @@ export function faultTitle(spec: Fault): string {
   return `${where} ${effectOf(spec)}`;
 }
 
-/** A whole sentence about the past, without its end. */
+/** Returns a past-tense sentence without a final period, such as "n2 was killed". */
 export function faultStory(spec: Fault): string {
   if ('node' in spec) return `${spec.node} was ${nodeFaults[spec.kind].past}`;
   if (!('links' in spec)) return wholeFaultOf(spec.kind).story;
@@ -29,7 +29,7 @@ export function faultStory(spec: Fault): string {
   return `${linkBetween(spec)} was ${linkFaults[spec.kind].past}`;
 }
 
-/** "n2 is back", "the link between n1 and n3 is healed". */
+/** For example "n2 is back" or "the link between n1 and n3 is healed". */
 export function healStory(spec: Fault): string {
   if ('node' in spec) return `${spec.node} is back`;
   if (!('links' in spec)) return wholeFaultOf(spec.kind).healed;
@@ -43,14 +43,14 @@ function linkBetween({ links }: LinkFault): string {
     : `the link from ${listed(left)} to ${listed(right)}`;
 }
 
-/** "cut", "slow, 80 ms, 1 Mbit/s", "loses 30%". */
+/** For example "cut", "slow, 80 ms, 1 Mbit/s" or "loses 30%". */
 export function effectOf(spec: LinkFault): string {
   if (spec.kind === 'slow') return ['slow', ...slownessOf(spec)].join(', ');
   if (spec.kind === 'drop') return `loses ${percentOf(spec.lossRatio)}`;
   return linkFaults[spec.kind].past;
 }
 
-/** "80 ms", "1 Mbit/s". */
+/** Returns the delay and the rate limit, if set, such as "80 ms" and "1 Mbit/s". */
 export function slownessOf(spec: Extract<Fault, { readonly kind: 'slow' }>): readonly string[] {
   const { delayMs, jitterMs, bytesPerSecond } = spec;
   return [

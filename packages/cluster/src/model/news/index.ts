@@ -1,4 +1,5 @@
-// Events of a cluster in words, also for programs that run in a browser: pure functions, nothing of Node.
+// Functions that describe cluster events. They are pure and use no Node APIs, so they also run in a
+// browser.
 export { doneAt, inOrderOfTime, lastIdOf } from './event-times.js';
 export { orderStory, sentence, titleOf } from './event-words.js';
 export {

@@ -1,25 +1,25 @@
-// The news that the keeper tells all who watch a cluster, in one stream: how things stand whenever that has
-// changed, and what happened, each event with a number by which a watcher goes on after a pause.
+// The types of the update stream that the daemon sends to watchers. It carries the status whenever
+// that changes, and events. Each event has an ID from which a watcher can resume.
 import type { Fault, FaultRecord } from '@corral/trials';
 import type { NodeAction } from '../runtime/runtime.js';
 import type { Role } from '../plan/cluster-plan.js';
 import type { ClusterStatus, NodeStatus } from '../status/status.js';
 
-/** A member's part in an election, as its own log says. */
+/** One step that a member took in an election, according to its own log. */
 export type ElectionStep = {
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the epoch. */
   readonly at: number;
   readonly node: string;
   readonly did: 'lost-leader' | 'stood' | 'voted' | 'won';
-  /** Whom it lost, or voted for. */
+  /** The leader that the member lost, or the candidate that it voted for. */
   readonly about?: string;
 };
 
 export type Happening =
-  /** `fault` is its number, as in FaultRecord; null for one that is over at once. */
+  /** `fault` is the ID from the `FaultRecord`, or null for a one-shot fault. */
   | { readonly kind: 'fault'; readonly fault: number | null; readonly spec: Fault }
   | { readonly kind: 'healed'; readonly fault: number; readonly spec: Fault }
-  /** Done on purpose, without being a fault. */
+  /** A deliberate node action, as opposed to a fault. */
   | { readonly kind: 'order'; readonly node: string; readonly action: NodeAction }
   | {
       readonly kind: 'member';
@@ -27,42 +27,45 @@ export type Happening =
       readonly role: Role;
       readonly change: 'added' | 'removed';
     }
-  /** A node came or went, and nobody had asked for it. */
+  /** A node changed its state without any request to do so. */
   | { readonly kind: 'node'; readonly node: string; readonly state: NodeStatus['state'] }
   | {
       readonly kind: 'election';
       readonly term: number;
       readonly leader: string;
-      /** Null for the first leader that was seen. */
+      /** The previous leader. Null for the first leader that was observed. */
       readonly before: string | null;
-      /** How long nobody led, so that writes waited; null where that is not known. */
+      /** How long the cluster had no leader and writes were blocked. Null if unknown. */
       readonly waitedMs: number | null;
-      /** By their time; empty where the members' logs do not say. */
+      /** Sorted by time. Empty if the members' logs do not show the election. */
       readonly steps: readonly ElectionStep[];
     }
-  /** Other code or another system went to the nodes. */
+  /** New code or a new system was rolled out to the nodes. */
   | { readonly kind: 'rollout'; readonly text: string };
 
-/** `at`: when it began, if that was earlier than now. Milliseconds since 1970. */
+/** `at` is the time at which the event started, in milliseconds since the epoch. It defaults to now. */
 export type TellHappening = (happening: Happening, at?: number) => void;
 
 export type ClusterEvent = Happening & {
-  /** Grows from one event to the next, also when the cluster starts again. */
+  /** Increases with each event, even across restarts of the cluster. */
   readonly id: number;
-  /** When it happened, or began: milliseconds since 1970. */
+  /** When the event happened or started, in milliseconds since the epoch. */
   readonly at: number;
-  /** From `at` until it was done, for events that are told only then, such as the end of a node. */
+  /** The duration, for events that are only recorded once they are complete, such as stopping a node. */
   readonly tookMs?: number;
 };
 
-/** Events by their numbers; not whole where some are not kept any more. */
+/** A list of events. `isWhole` is false if some of the requested events are no longer retained. */
 export type Past = { readonly events: readonly ClusterEvent[]; readonly isWhole: boolean };
 
-/** The writes of clients within the last seconds. */
+/** The clients' write rate and latency over the last few seconds. */
 export type Rates = {
   readonly at: number;
   readonly writesPerSecond: number;
-  /** From proposal to commit, as the leader measured it; null without a write or a measurement. */
+  /**
+   * The latency from proposal to commit, as the leader measured it. Null if there were no writes or
+   * no measurements.
+   */
   readonly writeMs: { readonly p50: number; readonly p99: number } | null;
 };
 
@@ -75,9 +78,9 @@ export type ClusterNews =
   | {
       readonly kind: 'event';
       readonly event: ClusterEvent;
-      /** Where a reader that breaks off here goes on, if that is not behind the event's number. */
+      /** The ID from which to resume after a disconnect at this point, if it differs from the event's own ID. */
       readonly resume?: number;
     }
   | { readonly kind: 'rates'; readonly rates: Rates }
-  /** Events between the one that was asked for and `first` are not kept any more. */
+  /** The events between the requested ID and `first` are no longer retained. */
   | { readonly kind: 'missed'; readonly first: number };

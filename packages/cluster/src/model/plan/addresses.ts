@@ -1,6 +1,6 @@
-// Which addresses a cluster's nodes have. A cluster has a number C from 2 to 250, a node a number D
-// from 1 to 240. As plain processes it owns 127.C.0.D; as containers the network 10.x.y.0/23, whose
-// lower half is for nodes, so that nobody else's container ever takes the address of a stopped one.
+// Computes node addresses. A cluster has a number C from 2 to 250, and each node a number D from 1
+// to 240. Process nodes use 127.C.0.D. A Docker cluster uses the network 10.x.y.0/23 and reserves
+// its lower half for nodes, so that no other container can take a stopped node's address.
 import type { RuntimeKind } from './cluster-plan.js';
 
 export function nodeAddress(runtime: RuntimeKind, cluster: number, node: number): string {
@@ -9,25 +9,29 @@ export function nodeAddress(runtime: RuntimeKind, cluster: number, node: number)
     : `127.${cluster}.0.${node}`;
 }
 
-/** The hardware address of a container node, as Docker before 28 makes it from the address. */
+/** Returns a container node's MAC address, derived from its IP address as Docker did before version 28. */
 export function hardwareAddress(address: string): string {
   const bytes = address.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
   return ['02', '42', ...bytes].join(':');
 }
 
-/** Where a relay stands for node `to` as `from` dials it: it knows both ends. */
+/**
+ * Returns the address of the relay through which node `from` connects to node `to`. The address
+ * identifies both ends of the link.
+ */
 export function linkAddress(cluster: number, from: number, to: number): string {
   return `127.${cluster}.${from}.${to}`;
 }
 
-/** The name of that address on each node. */
+/** Returns the hostname that each node resolves to its own `linkAddress` for `node`. */
 export function linkName(node: string): string {
   return `${node}.corral`;
 }
 
 /**
- * The host by which other programs than ours dial another node, so that its link is between them. Containers
- * have their links in the network itself.
+ * Returns the host that third-party programs must use to reach a node, so that their traffic passes
+ * through the link's relay. Containers use the node's address, because their link faults are
+ * applied in the network itself.
  */
 export function linkHost({
   name,
@@ -40,16 +44,16 @@ export function linkHost({
 }
 
 export type ClusterNetwork = {
-  /** The first three numbers of the nodes' addresses. */
+  /** The first three octets of the nodes' addresses. */
   readonly prefix: string;
   readonly subnet: string;
-  /** Where the engine takes addresses from that nobody asked for. */
+  /** The range from which Docker assigns addresses to containers that request none. */
   readonly engineRange: string;
   readonly gateway: string;
   readonly discovery: string;
 };
 
-/** Away from 172.16/12 and 192.168/16, where engines and homes have their own. (RFC 1918) */
+/** Avoids 172.16/12 and 192.168/16 (RFC 1918), which Docker and home networks commonly use. */
 export function clusterNetwork(cluster: number): ClusterNetwork {
   const high = 212 + (cluster >> 7);
   const low = (cluster & 127) * 2;

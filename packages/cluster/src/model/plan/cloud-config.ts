@@ -1,5 +1,5 @@
-// All that a cluster needs of a node's cloud-config: the file as it is saved, its text with the node's
-// addresses, its mistakes, its host name.
+// Reads a node's cloud-config, substitutes the node's addresses, validates it, and looks up its
+// hostname and source locations.
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import {
@@ -14,11 +14,12 @@ import type { Finding, UserData } from '@corral/cloudinit';
 import { ClusterError, errorMessage, readLimitedSync } from '@corral/kit';
 import type { CloudConfigFile, ClusterSpec, NodePlan, PlanWarning } from './cluster-plan.js';
 
-/** `file` is what people call it. Throws ClusterError E_CLOUD_CONFIG. */
+/** `file` is the name to show in messages. Throws ClusterError E_CLOUD_CONFIG. */
 export function readCloudConfig(file: string, path: string = resolve(file)): CloudConfigFile {
   try {
     const text = userDataText(readLimitedSync(path, userDataBytesMax));
-    // A pipe cannot be read again, nor what a shell has opened for this process alone.
+    // A pipe cannot be read again, and neither can a descriptor that the shell opened only for this
+    // process.
     const lasts = statSync(path).isFile() && !/^\/(dev|proc)\//.test(path);
     return lasts ? { file, text, path } : { file, text };
   } catch (error) {
@@ -27,16 +28,16 @@ export function readCloudConfig(file: string, path: string = resolve(file)): Clo
   }
 }
 
-/** The node's cloud-config with its addresses in place. */
+/** Returns the text of the node's cloud-config, with the node's addresses substituted. */
 export function addressed(node: NodePlan): string {
   const { address } = node;
   return substituteAddresses(node.cloudConfig.text, { privateIpv4: address, publicIpv4: address });
 }
 
-/** By file and address: a plan is asked often, and to read YAML takes long. */
+/** Parsed cloud-configs, by file and node address. Plans are queried often, and parsing YAML is slow. */
 const read = new WeakMap<CloudConfigFile, Map<string, UserData>>();
 
-/** The content of the node's cloud-config, with its addresses. */
+/** Returns the node's parsed cloud-config, with the node's addresses substituted. */
 export function userDataOf(node: NodePlan): UserData {
   const known = read.get(node.cloudConfig) ?? new Map<string, UserData>();
   read.set(node.cloudConfig, known);
@@ -45,7 +46,10 @@ export function userDataOf(node: NodePlan): UserData {
   return data;
 }
 
-/** The findings in a cloud-config that are worth telling. Throws ClusterError E_CLOUD_CONFIG for its errors. */
+/**
+ * Returns the warnings about a cloud-config that should be shown at boot. Throws ClusterError
+ * E_CLOUD_CONFIG if it has errors.
+ */
 export function inspectCloudConfig(
   node: NodePlan,
   spec: Pick<ClusterSpec, 'ignoreUnknown'>,
@@ -76,17 +80,20 @@ export function inspectCloudConfig(
   return news.map((one) => ({ text: `${file}:${one.line}:${one.column} ${wordsOf(one)}` }));
 }
 
-/** Refused unless the cluster's file allows it. */
+/** An unknown key is an error unless the spec sets `ignoreUnknown`. */
 function isUnknown({ rule }: Finding): boolean {
   return rule === 'unknown-key';
 }
 
-/** With what was probably meant; a text to paste is for reports that have the room. */
+/**
+ * Appends the hint if it fits on one line. Multi-line hints contain text to paste, and are left to
+ * longer reports.
+ */
 function wordsOf({ message, hint }: Finding): string {
   return hint === undefined || hint.includes('\n') ? message : `${message}; ${hint}`;
 }
 
-/** A text about "line N" of a cloud-config, with the file. */
+/** Prefixes a message with the file name, turning "line N: text" into "FILE:N text". */
 export function placedIn(file: string, text: string): string {
   const line = /^line (\d+): /.exec(text);
   return line === null ? `${file}: ${text}` : `${file}:${line[1]} ${text.slice(line[0].length)}`;
@@ -101,14 +108,14 @@ export function hostnameOf(node: NodePlan): string {
   return data.kind === 'cloud-config' ? data.config.hostname : '';
 }
 
-/** The line that sets a key at the left edge. */
+/** Returns the line number of a top-level key, or 0 if it is not found. */
 export function lineOfKey(text: string, key: string): number {
   return text.split('\n').findIndex((line) => line.startsWith(`${key}:`)) + 1;
 }
 
 /**
- * "FILE:LINE" of the option that sets a variable of the store; of the comment that it became, else of
- * the section, where no line does.
+ * Returns "FILE:LINE" of the option that sets an etcd variable. If no line sets it, falls back to a
+ * commented-out option, and then to the etcd section.
  */
 export function placeOf({ cloudConfig: { file, text } }: NodePlan, variable: string): string {
   const lines = text.split('\n');

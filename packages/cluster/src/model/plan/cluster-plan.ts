@@ -1,74 +1,87 @@
-// A cluster as it is asked for, and as it is planned: what is kept on disk.
+// The types of a cluster's spec, which is what the user requests, and of its plan, which is stored
+// on disk.
 import type { ImportSummary } from '@corral/kv-raft/data';
 import type { Preset } from './presets.js';
 
 export type Role = 'central' | 'worker';
 
 export type CloudConfigFile = {
-  /** As people call it. */
+  /** The name to show in messages. */
   readonly file: string;
   readonly text: string;
-  /** Where it is read again when a node starts; absent for what is no file. */
+  /**
+   * The path from which the file is reread when a node starts. Absent if the text did not come from
+   * a regular file.
+   */
   readonly path?: string;
 };
 
 export type ClusterSpec = {
   readonly name: string;
-  /** Where its nodes live; plain processes unless something else is said. */
+  /** Whether nodes are processes (the default) or containers. */
   readonly runtime?: RuntimeKind;
   readonly central: number;
   readonly workers: number;
   readonly cloudConfigs: Readonly<Partial<Record<Role, CloudConfigFile>>>;
-  /** Says what nodes run whose role has no cloud-config; default: `plain`, a store alone. */
+  /** Provides the cloud-config for roles that have none. Defaults to `plain`, which runs only etcd. */
   readonly preset?: Preset | undefined;
-  /** Roles for which no file was asked for: in a cluster that is there, nodes keep what they have. */
+  /**
+   * The roles for which the user gave no file. In an existing cluster, their nodes keep their
+   * current cloud-config.
+   */
   readonly kept?: readonly Role[];
-  /** The store that central nodes run; default: `corral`. */
+  /** The etcd implementation on the central nodes. Defaults to `corral`. */
   readonly store?: StoreKind | undefined;
   /**
-   * False: a new cluster of our store has the v2 API alone. True: one that an older version made without the v3
-   * API gets it with its next start.
+   * If false, a new cluster of Corral's etcd serves only the v2 API. If true, a cluster that an
+   * older version created without the v3 API gets it at its next start.
    */
   readonly enableV3?: boolean | undefined;
-  /** What clients see when the leader is lost; default: `etcd`. A real etcd has no other way. */
+  /** How clients experience the loss of the leader. Defaults to `etcd`, which is the only mode of a real etcd. */
   readonly failover?: Failover | undefined;
-  /** Settings of etcd for all members, by flag or variable: `{ 'max-txn-ops': 64 }`. */
+  /** etcd settings for all members, by flag or variable name, such as `{ 'max-txn-ops': 64 }`. */
   readonly set?: Readonly<Record<string, string | number | boolean>> | undefined;
   /**
-   * Data with which the cluster begins: a snapshot of etcd's v3 API, or the folder of a member that is stopped, of
-   * etcd 2.0 to 3.7 or of Corral. They stay as they are.
+   * The path of data to import: a v3 snapshot, or the data directory of a stopped member of etcd
+   * 2.0 to 3.7 or of Corral. The source is not modified.
    */
   readonly from?: string | undefined;
-  /** Ports of localhost that lead to a living member, for clients with one fixed address. */
+  /** Ports on localhost that forward to a live member, for clients that only take one fixed address. */
   readonly ports?: readonly number[] | undefined;
-  /** Unknown keys of a cloud-config are a warning instead of an error. */
+  /** Reports unknown cloud-config keys as warnings instead of errors. */
   readonly ignoreUnknown: boolean;
-  /** For a machine that others ask, one for each central node. Nodes are to be processes. */
+  /**
+   * One public port for each central node, so that clients on other machines can connect. Requires
+   * process nodes.
+   */
   readonly openDoors?: readonly OpenDoor[] | undefined;
 };
 
-/** A port at all addresses of this machine that leads clients to a node, and the name by which they know the machine. */
+/**
+ * A port that listens on all of the host's addresses and forwards clients to a node. `host` is the
+ * name by which those clients know the host.
+ */
 export type OpenDoor = { readonly host: string; readonly port: number };
 
 export type NodePlan = {
   readonly name: string;
   readonly role: Role;
-  /** Its place in the cluster's addresses. (addresses.ts) */
+  /** The number that determines the node's address. See `nodeAddress`. */
   readonly number: number;
   readonly address: string;
   readonly hostname: string;
   readonly machineId: string;
   readonly cloudConfig: CloudConfigFile;
-  /** For its store; wins over what the cloud-config says. */
+  /** Environment variables for the node's etcd. They override the cloud-config. */
   readonly environment: Readonly<Record<string, string>>;
   /**
-   * The settings that its store is told where the cloud-config leaves it open or names what is not there; goes before
-   * that and behind `environment`. (store-plan.ts)
+   * etcd settings that fill gaps in the cloud-config, or replace references to things that do not
+   * exist. They override the cloud-config, and `environment` overrides them. See `planStore`.
    */
   readonly store?: Readonly<Record<string, string>>;
-  /** For a container: which port of 127.0.0.1 leads to which of its ports. */
+  /** For a container, maps each of its ports to the port on 127.0.0.1 where it is published. */
   readonly published?: Readonly<Record<string, number>>;
-  /** Takes the place of the door that only this machine can reach. (doors.ts) */
+  /** A public port, which replaces the client proxy address that only the host can reach. See plan/doors.ts. */
   readonly openDoor?: OpenDoor;
 };
 
@@ -76,29 +89,38 @@ export type ClusterPlan = {
   readonly schema: 1;
   readonly name: string;
   readonly runtime: RuntimeKind;
-  /** Which addresses are its nodes'. (addresses.ts) */
+  /** The number that determines the cluster's address range. See `nodeAddress`. */
   readonly number: number;
   readonly discoveryPort: number;
   readonly token: string;
-  /** Tokens that the cloud-configs name on the public service: issued with the cluster's size. */
+  /**
+   * The tokens in the cloud-configs that refer to the public discovery service. They are issued
+   * with the cluster's size.
+   */
   readonly publicTokens: readonly string[];
   readonly size: number;
-  /** How its stores found each other; a plan of an older version does not say. */
+  /** How the members found each other. Absent in plans from older versions. */
   readonly meeting?: Meeting;
   readonly nodes: readonly NodePlan[];
   readonly createdAt: string;
-  /** The machine's own etcd that its nodes run; absent where they run our store. */
+  /** The etcd binary from the host that the nodes run. Absent if they run Corral's etcd. */
   readonly etcd?: RealEtcd;
-  /** With which it began; absent where it began without any. */
+  /** The imported data that the cluster started with. Absent if it started empty. */
   readonly data?: InitialData;
-  /** Ports of localhost that lead to a living member; absent where there are none. */
+  /** Ports on localhost that forward to a live member. Absent if there are none. */
   readonly ports?: readonly number[];
-  /** For containers: the address of the engine they are on, and what else it takes to reach it. */
+  /**
+   * For container nodes, the address of their Docker daemon. `engineSettings` has the other
+   * variables needed to reach it.
+   */
   readonly engine?: string;
   readonly engineSettings?: Readonly<Record<string, string>>;
 };
 
-/** The engine of a cluster, in docker's own variables; undefined where the plan does not say. */
+/**
+ * Returns the Docker environment variables for the cluster's Docker daemon, or undefined if the
+ * plan does not record one.
+ */
 export function engineVariables({
   engine,
   engineSettings,
@@ -106,26 +128,30 @@ export function engineVariables({
   return engine === undefined ? undefined : { ...engineSettings, DOCKER_HOST: engine };
 }
 
-/** As `from` named them, and what was there. */
+/** The path that `from` specified, and a summary of the data that was found there. */
 export type InitialData = ImportSummary & { readonly path: string };
 
 export type PlanWarning = { readonly text: string };
 
 export type RuntimeKind = 'process' | 'docker';
 
-/** Our own store, or an etcd that is not ours. */
+/** Corral's own etcd implementation, or a real etcd. */
 export type StoreKind = 'corral' | 'etcd';
 
-/** As clients of etcd see it, or as little as can be: lost requests are asked again, and elections do not wait. */
+/**
+ * `etcd` behaves as a real etcd does. `quick` hides as much of a failover as possible: lost
+ * requests are retried, and elections start without waiting.
+ */
 export type Failover = 'etcd' | 'quick';
 
 export type RealEtcd = { readonly file: string; readonly version: string };
 
+/** How the initial members find each other. */
 export type Meeting =
   | { readonly by: 'discovery'; readonly url: string }
-  /** As `initial-cluster` has it. */
+  /** A static member list, in the format of `initial-cluster`. */
   | { readonly by: 'members'; readonly list: string }
-  /** Real etcds, by the names of their links. (etcd-plan.ts) */
+  /** Real etcd servers find each other by the hostnames of their links. See `planEtcd`. */
   | { readonly by: 'names' }
-  /** In a way of the file's own that is not looked into: SRV records, or no other member at all. */
+  /** The cloud-config uses a method that Corral does not inspect: SRV records, or a single member. */
   | { readonly by: 'file' };

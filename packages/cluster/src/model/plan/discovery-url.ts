@@ -1,15 +1,15 @@
-// Whose discovery service a URL in a cloud-config asks. Pure.
+// Determines which discovery service a URL in a cloud-config refers to. Pure.
 
 export const publicHost = 'discovery.etcd.io';
 
-/** The token of a URL of the public service, whose part the cluster plays. */
+/** Returns the token if the URL refers to the public discovery service, which the cluster emulates. */
 export function publicToken(text: string): string | undefined {
   const url = safeUrl(text);
   const token = url?.hostname === publicHost ? url.pathname.replaceAll('/', '') : '';
   return token === '' ? undefined : token;
 }
 
-/** The host of a service that is neither the public one nor on this machine. */
+/** Returns the URL's host if it is neither the public discovery service nor local. */
 export function foreignService(text: string): string | undefined {
   const host = safeUrl(text)?.hostname ?? publicHost;
   const isHere = host === publicHost || host === 'localhost' || /^(127\.|\[::1\])/.test(host);

@@ -1,13 +1,14 @@
-// Doors: the addresses by which programs of this machine, the `client` of faults, reach the stores of nodes.
-// Nodes listen without privileges, so only something in between can break such a connection. A door stands at a
-// loopback address of its own, with the ports of its node: that takes nothing from a stored plan and nothing from
-// other programs. It is always in between, since a connection that is there cannot be diverted. Corral asks the
-// nodes themselves, and so sees them during such a fault.
+// The addresses of the client proxies, through which applications on the host (`client` in link
+// faults) reach the nodes. Nodes run without privileges, so only a proxy can break such a
+// connection. Each proxy listens on its own loopback address with its node's ports, so it needs
+// nothing from the stored plan and takes no port from other programs. The proxy is always in the
+// path, because an established connection cannot be diverted. Corral itself connects to the nodes
+// directly, so it still sees them during such a fault.
 import { externalClientOctet } from '@corral/kit';
 import { linkAddress } from './addresses.js';
 import type { ClusterPlan, NodePlan, OpenDoor, RuntimeKind } from './cluster-plan.js';
 
-/** Clusters of both kinds may have the same number. */
+/** The third octet differs by runtime, because a process cluster and a Docker cluster may have the same number. */
 const numbers: Readonly<Record<RuntimeKind, number>> = {
   process: externalClientOctet,
   docker: externalClientOctet + 1,
@@ -20,10 +21,13 @@ export function doorAddress(
   return linkAddress(number, numbers[runtime], node.number);
 }
 
-/** A port that is taken at one address cannot be had at all of them. */
+/**
+ * The port on which a member listens behind a public port. It must differ from the public one,
+ * because a port that is bound on one address cannot also be bound on all addresses.
+ */
 export const portBehindOpenDoor = 4001;
 
-/** The address that a member tells clients who come by an open door. */
+/** Returns the URL that a member advertises to clients that connect through a public port. */
 export function openDoorUrl({ host, port }: OpenDoor): string {
   return `http://${host}:${port}`;
 }

@@ -1,16 +1,17 @@
-// Data with which a cluster began, as its plan remembers them: where its members find the copy, and what to say of
-// them. Pure.
+// The imported data in a cluster's plan: where the members find their copy, and how to describe it.
+// Pure.
 import { pluralize } from '@corral/kit';
 import type { ImportSummary } from '@corral/kv-raft/data';
 import type { ClusterPlan, InitialData, NodePlan } from './cluster-plan.js';
 
-/** In the folder of the cluster; its name in containers. */
+/** The name of the copy in the cluster's directory. `initialDataContainerPath` is its path inside containers. */
 export const initialDataName = 'initial-data';
 export const initialDataInside = `/usr/lib/corral/${initialDataName}`;
 
 /**
- * The first members read the copy at their first start; members that are added have the data of those. A real etcd
- * finds them in its own folder.
+ * Adds imported data to a plan. The initial members load the copy at their first start, and members
+ * that are added later replicate it from them. A real etcd gets the data in its own data directory
+ * instead.
  */
 export function withInitialData(plan: ClusterPlan, data: InitialData, copy: string): ClusterPlan {
   if (plan.etcd !== undefined) return { ...plan, data };
@@ -24,8 +25,8 @@ export function withInitialData(plan: ClusterPlan, data: InitialData, copy: stri
 }
 
 /**
- * For a container with a real etcd: what its unit runs before that, so that it has its folder at the first start. `$$`
- * is a dollar for the shell.
+ * Returns the ExecStartPre command that copies the imported data into a real etcd's data directory
+ * at a container's first start. In a unit file, `$$` passes a `$` to the shell.
  */
 export function fetchCommand({ data, etcd }: ClusterPlan, { name, role }: NodePlan): string {
   if (data === undefined || etcd === undefined || role === 'worker') return '';
@@ -33,7 +34,7 @@ export function fetchCommand({ data, etcd }: ClusterPlan, { name, role }: NodePl
   return `/bin/sh -c 'test -e "$$ETCD_DATA_DIR/member" || { mkdir -p "$$ETCD_DATA_DIR" && ${copy}; }'`;
 }
 
-/** "2 keys at revision 9, 1 lease, from etcd 3.5; left out: the alarm NOSPACE" */
+/** For example "2 keys at revision 9, 1 lease, from etcd 3.5; not imported: the alarm NOSPACE". */
 export function describeData({ origin, v3, v2, alarmsLeftOut }: ImportSummary): string {
   const parts = [
     ...(v3 === undefined ? [] : [`${pluralize(v3.keys, 'key')} at revision ${v3.revision}`]),

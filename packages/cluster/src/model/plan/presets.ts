@@ -1,12 +1,13 @@
-// The presets of a cluster: how many nodes it has, where they live, and the cloud-configs that they get without
-// any file. Those of the architectures are also files for machines, in examples/architectures.
+// The cluster presets: their node counts, their runtime and their built-in cloud-configs. The
+// cloud-configs of the CoreOS architectures are also in examples/architectures, for use on real
+// machines.
 
 type Numbers = { readonly central: number; readonly workers: number };
 
 type Architecture = Numbers & {
-  /** Why a number cannot be another one. */
+  /** For each count that cannot be changed, the reason why. */
   readonly fixed: Readonly<Partial<Record<keyof Numbers, string>>>;
-  /** Absent where its nodes can be processes, too. */
+  /** Set if the preset requires containers. Otherwise its nodes can also be processes. */
   readonly runtime?: 'docker';
 };
 
@@ -26,7 +27,7 @@ export const architectures: Readonly<Record<Preset, Architecture>> = {
   production: usual,
 };
 
-/** The numbers that are asked for, but where the preset has others for certain. */
+/** Returns the requested node counts, except for those that the preset fixes. */
 export function fittingNumbers(preset: Preset, { central, workers }: Numbers): Numbers {
   const own = architectures[preset];
   return {
@@ -38,19 +39,19 @@ export function fittingNumbers(preset: Preset, { central, workers }: Numbers): N
 const start = (...units: readonly string[]): string =>
   units.map((unit) => `    - name: ${unit}.service\n      command: start\n`).join('');
 
-/** For a member of etcd; the addresses that it tells others lead to it from everywhere. */
+/** The URL settings of an etcd member. Its advertised addresses are reachable from every node. */
 const member = `    advertise-client-urls: http://$private_ipv4:2379
     initial-advertise-peer-urls: http://$private_ipv4:2380
     listen-client-urls: http://0.0.0.0:2379
     listen-peer-urls: http://$private_ipv4:2380
 `;
 
-/** The only member there is. The others know it by its host name. */
+/** The settings of a single-member cluster. The other nodes find the member by its hostname. */
 const alone = `    name: n1
     initial-cluster: n1=http://$private_ipv4:2380
 ${member}`;
 
-/** With the metadata of its machine. */
+/** Configures fleet with optional machine metadata, and starts etcd2 and fleet. */
 const fleet = (metadata = ''): string => `  fleet:
 ${metadata === '' ? '' : `    metadata: ${metadata}\n`}    public-ip: $private_ipv4
     agent_ttl: 10s
@@ -143,7 +144,7 @@ coreos:
 ${fleet('role=worker')}`,
 } as const;
 
-/** Besides `plain`, a store alone, they are the architectures of CoreOS's guide. */
+/** `plain` runs only etcd. The other presets are the architectures from CoreOS's guide. */
 export const defaultCloudConfigs = {
   plain,
   laptop: { central: laptop, worker: laptop },
@@ -156,7 +157,7 @@ export type Preset = keyof typeof defaultCloudConfigs;
 
 export const presets = Object.keys(defaultCloudConfigs) as readonly Preset[];
 
-/** The file that a role has where none is given. */
+/** Returns the name of the built-in cloud-config that a role gets if the user provides none. */
 export function builtInName(role: 'central' | 'worker', preset: Preset = 'plain'): string {
   return preset === 'plain' ? `built-in ${role}.yaml` : `built-in ${preset} ${role}.yaml`;
 }

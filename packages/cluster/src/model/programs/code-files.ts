@@ -1,5 +1,6 @@
-// Code from a working tree on disk: one file a program, in the folder where a node takes it from. Its
-// second line says which code it is, so that nobody has to read the rest to know.
+// Stores code from a working tree in a node's dev directory, with one file for each program. The
+// second line of each file has the code's hash, so the code can be identified without reading all
+// of it.
 import {
   chmodSync,
   closeSync,
@@ -21,18 +22,21 @@ import { systemErrorCode } from '@corral/kit';
 const headBytes = 96;
 const headPattern = /^#!.*\n\/\/ corral dev ([0-9a-f]{12})\n/;
 
-/** The text of a program as it is laid on a node, and its hash: 12 hex digits of the code alone. */
+/**
+ * Adds a header with the code's hash, and returns the resulting file text. The hash is 12 hex
+ * digits, and does not cover the header.
+ */
 export function stampCode(code: string): { readonly text: string; readonly hash: string } {
   const hash = createHash('sha256').update(code).digest('hex').slice(0, 12);
   return { text: `#!/usr/bin/env node\n// corral dev ${hash}\n${code}`, hash };
 }
 
-/** The hash of a program's text; undefined for a text that was not stamped. */
+/** Returns the hash from a program's header, or undefined if the text was not stamped. */
 export function hashOf(text: string): string | undefined {
   return headPattern.exec(text)?.[1];
 }
 
-/** Another process that starts the program now sees the old file or the new one, never a part. */
+/** Writes atomically, so that a process that starts the program sees either the old file or the new one. */
 export function writeProgram(path: string, text: string): void {
   const staged = join(dirname(path), `.${basename(path)}.${process.pid}`);
   writeFileSync(staged, text);
@@ -55,7 +59,7 @@ export function removeCode(folder: string, program: string): void {
   }
 }
 
-/** Undefined where the node runs what is installed. */
+/** Returns undefined if the node runs the installed program. */
 export function readCode(folder: string, program: string): string | undefined {
   try {
     return readFileSync(pathOf(folder, program), 'utf8');
@@ -65,7 +69,7 @@ export function readCode(folder: string, program: string): string | undefined {
   }
 }
 
-/** The code in a folder: hash by program. Cheap enough to be asked for with every status. */
+/** Returns the hash of each program in `dir`. This is cheap enough to call for every status request. */
 export function listCode(folder: string): Readonly<Record<string, string>> {
   const found: Record<string, string> = {};
   for (const file of filesOf(folder)) {
@@ -76,7 +80,7 @@ export function listCode(folder: string): Readonly<Record<string, string>> {
   return found;
 }
 
-/** The programs under their own names, for a PATH. */
+/** Returns the directory to put on the PATH, which links to each program under its command name. */
 export function codeBins(folder: string): string {
   return join(folder, 'bin');
 }
@@ -109,14 +113,13 @@ function headOf(path: string): string {
 }
 
 /**
- * The exports of a program as a library, for programs of ours that the keeper runs inside itself (discovery,
- * cloud-config at boot): as installed, or from a working tree where such code lies. Rejects when that cannot be
- * loaded.
+ * Imports a program that the daemon runs in-process (discovery, and cloudinit at boot). Returns the
+ * code in `dir` if there is any, and otherwise `installed`. Rejects if the code cannot be loaded.
  */
 export async function loadCode<T>(folder: string, program: string, installed: T): Promise<T> {
   const text = readCode(folder, program);
   if (text === undefined) return installed;
-  // A module is loaded once a name: each code has a name of its own.
+  // Node caches modules by URL, so the hash gives each version its own URL.
   const url = pathToFileURL(join(folder, `${program}.mjs`));
   return (await import(`${url.href}?${hashOf(text) ?? ''}`)) as T;
 }

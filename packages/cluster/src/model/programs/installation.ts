@@ -1,5 +1,5 @@
-// Where the parts of this installation lie: in a clone as git has them, in the package `corral` beside
-// this very file. Nothing else looks for its own place.
+// Locates the parts of this installation. A Git clone has them in its packages, and the npm package
+// `corral` has them next to this file. No other module looks up its own location.
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import {
@@ -12,34 +12,34 @@ import {
 import type { Environment } from '../runtime/provider.js';
 
 const names = programNamesIn('everywhere');
-/** No commands of this machine, whose own have the same names. */
+/** Programs that are not put on the host's PATH, because the host has its own commands with these names. */
 const namesOnNodes = programNamesIn('process nodes');
 
-/** Our programs by the name of their file at their CoreOS path. */
+/** The paths of Corral's programs, by the file name that each has on CoreOS. */
 export type OwnPrograms = Readonly<Record<string, string>>;
 
 export type Installation = {
-  /** Holds everything of it; undefined where no program of ours is to be found. */
+  /** The root directory of the installation. Undefined if none of Corral's programs were found. */
   readonly folder: string | undefined;
-  /** Our own programs by name, as Node runs them; those that are not there are left out. */
+  /** The script that Node runs for each of Corral's programs. Missing programs are omitted. */
   readonly programs: OwnPrograms;
-  /** The folder with the same programs as commands, for PATH. */
+  /** The directory that has the same programs as executables, for the PATH. */
   readonly commands: string | undefined;
-  /** The program that holds a cluster, always the built one. */
+  /** The daemon's entry point. Like the next three paths, it always refers to a built file. */
   readonly keeper: string;
-  /** The program that serves a cluster's page, likewise. */
+  /** The dashboard server's entry point. */
   readonly page: string;
-  /** The thread of the addresses for clients, likewise. */
+  /** The entry point of the worker thread that runs the client proxies. */
   readonly doors: string;
-  /** What envtest starts in place of its programs, likewise. */
+  /** The entry point of the shim that envtest starts in place of its own binaries. */
   readonly standIn: string;
-  /** Our `etcd`, which is on no node. */
+  /** Corral's standalone `etcd` command, which is not installed on nodes. */
   readonly etcd: string;
-  /** Files of which one is written anew when our programs change. */
+  /** Lists marker files. At least one of them is rewritten whenever Corral's programs change. */
   readonly marks: () => readonly string[];
 };
 
-/** The same text as long as nobody has installed or built our programs anew. */
+/** Returns a string that changes whenever Corral's programs are reinstalled or rebuilt. */
 export function stateOf({ marks }: Pick<Installation, 'marks'>): string {
   const files = marks().map((file) => {
     const facts = statSync(file, { throwIfNoEntry: false });
@@ -48,12 +48,12 @@ export function stateOf({ marks }: Pick<Installation, 'marks'>): string {
   return files.join('\n');
 }
 
-/** `from` is the folder of this file, or stands for it in a test. */
+/** `from` is the directory of this file. Tests pass a different one. */
 export function findInstallation(from: string = import.meta.dirname): Installation {
   return findPackage(from) ?? findClone(from);
 }
 
-/** Throws ClusterError E_INSTALLATION where a program that nodes need is not there, or not built. */
+/** Throws ClusterError E_INSTALLATION if a program that nodes need is missing or not built. */
 export function requirePrograms(from: string = import.meta.dirname): void {
   const { programs } = findInstallation(from);
   const missing = names.filter((name) => !isWhole(programs[name]));
@@ -66,14 +66,17 @@ export function requirePrograms(from: string = import.meta.dirname): void {
   });
 }
 
-/** PATH with our own programs in front, after those in `first`, for what is run on this machine. */
+/**
+ * Returns the environment for commands that run on the host. Its PATH starts with `firstDir`,
+ * followed by Corral's programs.
+ */
 export function machineEnvironment(base: Environment, first?: string): Environment {
   const { commands } = findInstallation();
   const path = [first, commands, base['PATH']].filter((one) => one !== undefined).join(':');
   return { ...base, PATH: path };
 }
 
-/** The package has one file for each program; `npm run package` lays it out. */
+/** Finds the layout of the npm package, which has one file for each program. `npm run package` creates it. */
 function findPackage(from: string): Installation | undefined {
   const files = [...names, ...namesOnNodes].map(
     (name) => [name, join(from, 'programs', `${name}.mjs`)] as const,
@@ -93,14 +96,17 @@ function findPackage(from: string): Installation | undefined {
   };
 }
 
-/** A clone has the programs in its packages; npm links them in node_modules of its top folder. */
+/**
+ * Finds the layout of a Git clone. The programs are in its packages, and npm links them in the
+ * root's node_modules.
+ */
 function findClone(from: string): Installation {
   const packages = join(from, '..', '..', '..', '..');
   const bins = join('node_modules', '.bin');
   const programs: Record<string, string> = {};
   for (const { name, package: home, place } of builtinPrograms) {
     if (place === 'component image' || place === 'installation') continue;
-    // Not by the links of npm, which lack what is newer than the last `npm ci`.
+    // Do not rely on npm's links, which lack programs that were added after the last `npm ci`.
     const file = join('packages', home, 'bin', `${name}.js`);
     const folder = findAbove(from, file);
     if (folder !== undefined) programs[name] = join(folder, file);
@@ -119,19 +125,19 @@ function findClone(from: string): Installation {
   };
 }
 
-/** The compiler's own notes: programs load modules of many packages. */
+/** Lists the .tsbuildinfo files of all packages, because programs load modules from many of them. */
 function buildMarks(tree: string): readonly string[] {
   return packageNames(tree).map((name) => join(tree, 'packages', name, 'dist', '.tsbuildinfo'));
 }
 
-/** A bin of a clone is a stub that loads what the build makes. */
+/** In a clone, a bin file is a stub that loads build output, so that output must exist too. */
 function isWhole(path: string | undefined): boolean {
   if (path === undefined) return false;
   const [, built] = /^(?:import|require)[ (]'(.+)'\)?;$/m.exec(readFileSync(path, 'utf8')) ?? [];
   return built === undefined || existsSync(resolve(dirname(path), built));
 }
 
-/** The nearest folder, `from` or above it, that has such a file. */
+/** Returns the nearest directory, at or above `from`, that contains `file`. */
 function findAbove(from: string, file: string): string | undefined {
   for (let folder = from; ; folder = dirname(folder)) {
     if (existsSync(join(folder, file))) return folder;
@@ -139,7 +145,7 @@ function findAbove(from: string, file: string): string | undefined {
   }
 }
 
-/** Variables of a person's machine lead to its own fleet. */
+/** Removes the user's FLEETCTL_ variables, which would point fleetctl at the user's own fleet cluster. */
 export function withoutFleetctl(environment: Environment): Environment {
   return Object.fromEntries(
     Object.entries(environment).filter(([name]) => !name.startsWith('FLEETCTL_')),

@@ -1,5 +1,5 @@
-// Which code of the store is installed here, and whether that is the code of the sources beside it: in a working tree
-// a build may be older than a change.
+// Identifies the installed code of Corral's etcd, and checks that it matches the sources. In a
+// working tree, the build may be older than the last edit.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -8,7 +8,10 @@ import type { Installation } from './installation.js';
 
 const store = builtinPrograms[0];
 
-/** 12 hex digits, the same for the same code; undefined where no store is installed, or a build is under way. */
+/**
+ * Returns a hash of the installed code, as 12 hex digits. Returns undefined if Corral's etcd is not
+ * installed, or if a build is in progress.
+ */
 export function codeOfStore(installation: Installation): string | undefined {
   const hash = createHash('sha256');
   try {
@@ -21,13 +24,16 @@ export function codeOfStore(installation: Installation): string | undefined {
   return hash.digest('hex').slice(0, 12);
 }
 
-/** The working tree that an installation lies in; undefined where there are no sources. */
+/** Returns the working tree that contains the installation, or undefined if there are no sources. */
 export function treeOf({ folder }: Installation): string | undefined {
   const main = join(sourceOf(store.package), `${store.main}.ts`);
   return folder !== undefined && existsSync(join(folder, main)) ? folder : undefined;
 }
 
-/** A source that has changed since the store was built from it, below the working tree; undefined where none has. */
+/**
+ * Returns a source file of Corral's etcd that has changed since the last build, relative to the
+ * working tree. Returns undefined if there is none.
+ */
 export function sourceSinceBuild(installation: Installation): string | undefined {
   const folder = treeOf(installation);
   if (folder === undefined) return undefined;
@@ -47,7 +53,10 @@ export function sourceSinceBuild(installation: Installation): string | undefined
   return undefined;
 }
 
-/** The files that change with its code: the bundle of the package, or the compiler's notes on all that it is made of. */
+/**
+ * Lists the files that change whenever the code does: the bundle in the npm package, or else the
+ * .tsbuildinfo files of the store's packages.
+ */
 function filesOf({ folder, programs }: Installation): readonly string[] {
   const program = programs[store.name];
   if (program === undefined || folder === undefined) return [];
@@ -60,7 +69,7 @@ function filesOf({ folder, programs }: Installation): readonly string[] {
     .filter((file) => existsSync(file));
 }
 
-/** The store's own, and all that it depends on. */
+/** Returns the store's package and its transitive Corral dependencies. */
 function packagesOfStore(folder: string): readonly string[] {
   const found = new Set<string>([store.package]);
   for (const name of found) {

@@ -1,17 +1,17 @@
-// Nodes that are told to end do so in their own time, as machines do: each unit has as long as its file says. What
-// they wait for is told meanwhile, and what had to be killed afterwards.
+// Stops a node gracefully, as a real machine shuts down: each unit gets the stop timeout from its
+// unit file. Reports which units the node is waiting for, and afterwards which had to be killed.
 import type { Clock } from '@corral/kit';
 import type { NodeEnd, NodeHandle } from './runtime.js';
 
-/** systemd gives a machine that turns itself off as long. (poweroff.target, JobTimeoutSec=) */
+/** The same limit that systemd gives a machine to power off (JobTimeoutSec= in poweroff.target). */
 export const endLimitMs = 30 * 60_000;
 
 const lookMs = 3_000;
 
-/** Is told what whoever waits for an end has to know. */
+/** Receives warnings for the user who is waiting for a node to stop. */
 export type Tell = (text: string) => void;
 
-/** `end` resolves when the node has ended. */
+/** `stop` must resolve when the node has stopped. */
 export async function endNode(
   node: NodeHandle,
   end: () => Promise<NodeEnd>,

@@ -1,5 +1,5 @@
-// The seam to what a cluster needs of its kind of runtime where no keeper is: before it is there, and after one is
-// gone. Commands ask here; what a living cluster does is behind runtime.ts, in the keeper.
+// The runtime operations that commands need when no daemon is running: before a cluster exists, and
+// after its daemon has exited. The daemon operates a running cluster through `NodeRuntime`.
 import type { Step } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, PlanWarning } from '../plan/cluster-plan.js';
 import type { ClusterState } from '../home/state.js';
@@ -13,19 +13,25 @@ export type ChosenPlan = {
 
 export type PrepareOptions = {
   readonly signal?: AbortSignal | undefined;
-  /** False: no registry is asked for what is missing. */
+  /** If false, missing images are not pulled from a registry. */
   readonly pull?: boolean | undefined;
 };
 
 export interface ClusterProvider {
   /**
-   * Addresses and ports that nobody uses, and a plan with them. Nobody else chooses them before `release`. Throws
-   * ClusterError.
+   * Chooses free addresses and ports, and returns a plan that uses them. They are reserved until
+   * `release`. Throws ClusterError.
    */
   choose(home: string, spec: ClusterSpec): Promise<ChosenPlan>;
-  /** The cluster has its keeper, or comes to nothing. Absent where its engine keeps what was chosen. */
+  /**
+   * Ends the reservation, once the daemon is running or the cluster has been abandoned. Absent if
+   * the container engine holds the reservation.
+   */
   release?(): void;
-  /** Makes what nodes are made of, where it is not there yet; `onStep` is told. Throws ClusterError. */
+  /**
+   * Builds whatever the nodes need and is still missing, such as their image, and reports progress
+   * to `onStep`. Throws ClusterError.
+   */
   prepare(
     home: string,
     spec: ClusterSpec,
@@ -33,18 +39,21 @@ export interface ClusterProvider {
     how?: PrepareOptions,
   ): Promise<void>;
   /**
-   * The image that nodes boot from: the one named, or that of this installation, which is built where it is
-   * missing. Absent where nodes have none. Throws ClusterError.
+   * Returns the image for the nodes: the one with this `name`, or else this installation's, which
+   * is built if it is missing. Absent if nodes have no image. Throws ClusterError.
    */
   systemImage?(
     name: string | undefined,
     onStep: (step: Step) => void,
     how?: PrepareOptions & { readonly mayBuild?: boolean },
   ): Promise<string>;
-  /** Before anything is made: is there what the plan needs? A line for people. Throws ClusterError. */
+  /**
+   * Checks that the host has what the plan needs, before anything is created. Returns a summary
+   * line for the user. Throws ClusterError.
+   */
   preflight(plan: ClusterPlan, home: string): Promise<string>;
-  /** Nodes run although no keeper does. */
+  /** Whether the cluster's nodes are running, even though no daemon is. */
   outlives(state: ClusterState): Promise<boolean>;
-  /** Ends what a keeper that is gone has left; with `remove` it is removed. */
+  /** Stops whatever an exited daemon left running. With `remove`, also deletes it. */
   sweep(state: ClusterState, how: { readonly remove: boolean }): Promise<void>;
 }

@@ -1,7 +1,11 @@
-// Failures of single requests of programs on this machine, which reach the stores by doors. (nodes/doors/)
+// The types for faults in single requests of applications on the host, which connect through the
+// client proxies. See nodes/doors/.
 import type { FailureKind } from '@corral/witness';
 
-/** `late-start` hits no request, and only a search knows which processes it may kill. */
+/**
+ * Excludes `late-start`, which does not target a request, and the kill faults, because only a
+ * search knows which processes it may kill.
+ */
 export type RequestFailureKind = Exclude<
   FailureKind<'etcd'>,
   'late-start' | 'killed-before' | 'killed-after'
@@ -20,7 +24,7 @@ export const requestFailureKinds = Object.keys({
   overtaken: true,
 } satisfies Record<RequestFailureKind, true>) as readonly RequestFailureKind[];
 
-/** The `count`th request of that name from now on fails. A star in the name stands for any text. */
+/** Fails the `count`th request from now whose name matches `name`. A `*` in the name matches any text. */
 export type FailureOrder = {
   readonly name: string;
   readonly kind: FailureKind;
@@ -28,30 +32,39 @@ export type FailureOrder = {
 };
 
 export type FailureOutcome = {
-  /** The request that failed, and what its member said to it, as far as that is known. */
+  /** The request that the fault hit, and the member's response to it if that is known. */
   readonly hit: { readonly request: string; readonly answer: string | null } | null;
-  /** Why the failure could not be brought about. */
+  /** Why the fault could not be injected. */
   readonly problem: string | null;
 };
 
-/** Both are null while it waits for its request. */
+/** `hit` and `problem` are both null while the fault is waiting for a matching request. */
 export type NextFailure = FailureOrder &
   FailureOutcome & {
     readonly id: number;
-    /** Connections of programs that are open, and too old for a failure. */
+    /**
+     * The number of open connections that request faults cannot affect, because they were opened
+     * before watching started.
+     */
     readonly unwatched: number;
   };
 
-/** Kills the leader, after the member at that client URL has become it. */
+/** Makes the member at this client URL the leader, then kills it. */
 export type KillLeader = (member: string) => Promise<unknown>;
 
 export interface RequestFailures {
-  /** Connections that begin from now on can be hit. Throws ClusterError E_FAULT_UNAVAILABLE where there are no doors. */
+  /**
+   * Makes connections that are opened from now on eligible for faults. Throws ClusterError
+   * E_FAULT_UNAVAILABLE if there are no client proxies.
+   */
   watch(killLeader: KillLeader): Promise<void>;
-  /** Resolves when its request has come. In force before any later call resolves. */
+  /**
+   * Registers a fault, and resolves when its request has arrived. The fault is active before any
+   * later call resolves.
+   */
   failNext(order: FailureOrder): Promise<FailureOutcome>;
-  /** Those that wait for their request have a problem now. */
+  /** Cancels the pending faults, which then resolve with a `problem`. */
   forget(): Promise<void>;
-  /** How many connections are open that cannot be hit. */
+  /** Returns the number of open connections that are not eligible for faults. */
   unwatched(): Promise<number>;
 }

@@ -1,141 +1,159 @@
-// The seam to where nodes live: plain processes, containers, memory in tests. What a
-// cluster does with its nodes (controller.ts) and how it is broken (faults.ts) is written against
-// these interfaces alone; every implementation passes test/nodes/runtime.contract.ts.
+// The interfaces of a node runtime, whose nodes are processes, containers or in-memory fakes. The
+// daemon's `Controller` and `Faults` use only these interfaces. Every implementation passes
+// test/nodes/runtime.contract.ts.
 import type { LinkName } from '@corral/trials';
 import type { RequestFailures } from './request-failures.js';
 import type { ClusterPlan, NodePlan, RuntimeKind } from '../plan/cluster-plan.js';
 
 export type NodeState = 'running' | 'killed' | 'paused' | 'stopped';
 
-/** A unit of a node, in systemd's words; `skipped` and `failed` ones carry the reason. */
+/** A unit's state in systemd's terms. Skipped and failed units have a `reason`. */
 export type UnitFacts = {
   readonly name: string;
-  /** systemd's ActiveState (org.freedesktop.systemd1(5)), or `skipped`: it cannot run here. */
+  /** systemd's ActiveState (see org.freedesktop.systemd1(5)), or `skipped` if the unit cannot run on this node. */
   readonly state: string;
   /**
-   * What the state leaves open. `done`: an inactive oneshot did its work and was not stopped.
-   * `restarting`: an activating service failed and is started again (systemd's auto-restart).
+   * Refines `state`. `done` means that an inactive oneshot unit has completed, and was not stopped.
+   * `restarting` means that an activating service has failed and is being restarted (systemd's
+   * auto-restart).
    */
   readonly detail?: 'done' | 'restarting' | undefined;
   readonly reason?: string | undefined;
-  /** What its files say and what does not count. */
+  /** Warnings about settings in the unit's files that have no effect. */
   readonly warnings?: readonly string[];
 };
 
-/** What a runtime knows of a node without asking its store. */
+/** What a runtime knows about a node without querying its etcd. */
 export type NodeFacts = {
   readonly state: NodeState;
-  /** The store's process, or that in `pidOf`, as the node itself counts; null where it has none now. */
+  /**
+   * The PID of etcd, or of the unit in `pidOf`, as seen from inside the node. Null if that process
+   * is not running.
+   */
   readonly pid: number | null;
   readonly container: string | null;
-  /** That its container was made from. */
+  /** The image that the node's container was created from. */
   readonly image?: string | undefined;
   readonly root: string | null;
-  /** The installed code that its store has started with, or that of its image. */
+  /** The hash of the installed code that the node's etcd started with, or of the code in its image. */
   readonly code?: string | undefined;
   readonly units: readonly UnitFacts[];
-  /** What of its cloud-config could not be applied at its last start. */
+  /** The parts of the cloud-config that could not be applied at the node's last start. */
   readonly warnings?: readonly string[];
 };
 
 export type InspectOptions = {
   readonly units: boolean;
-  /** Nothing of what was read a moment ago. */
+  /** Bypasses any recently cached result. */
   readonly fresh?: boolean;
-  /** The unit whose main process is meant by `pid`. */
+  /** The unit whose main process is reported as `pid`. */
   readonly pidOf?: string;
-  /** What the node told when it came up will do, however long ago that was. */
+  /** Accepts the unit states that the node reported when it booted, however old they are. */
   readonly asTold?: boolean;
 };
 
-/** How a node ended that was told to. */
+/** The result of stopping a node. */
 export type NodeEnd = {
-  /** Units that had not ended when their time was over, and were killed. */
+  /** The units that were killed because they exceeded their stop timeout. */
   readonly killedUnits: readonly string[];
-  /** The whole node was killed before all of it had ended. */
+  /** Whether the entire node was killed before it had finished stopping. */
   readonly isKilled: boolean;
 };
 
 export const endedWell: NodeEnd = { killedUnits: [], isKilled: false };
 
-/** Where programs of this machine connect. */
+/** The listeners to which applications on the host connect. */
 export interface ClientSide {
-  /** A program has sent something. Also true where programs can reach a store unseen. */
+  /**
+   * Whether an application has sent any data. Also true if applications can reach a member without
+   * being observed.
+   */
   isUsed(): Promise<boolean>;
-  /** Serves these ports of localhost. `route` gives the members' URLs, best first. Throws ClusterError E_PORT_TAKEN. */
+  /**
+   * Listens on these ports of localhost, and forwards connections to the members. `route` returns
+   * their URLs, best first. Throws ClusterError E_PORT_TAKEN.
+   */
   servePorts(ports: readonly number[], route: () => readonly string[]): Promise<void>;
 }
 
-/** One node. Every promise resolves when it is so, not when it was asked for. */
+/** Controls one node. Each method resolves when its action is complete, not when it has merely been requested. */
 export interface NodeHandle {
-  /** The name of its cluster. */
+  /** The name of the node's cluster. */
   readonly cluster: string;
   readonly plan: NodePlan;
-  /** As reached from the machine that runs Corral; empty where the node has no store. */
+  /** The client URLs, as reached from the host. Empty if the node does not run etcd. */
   readonly clientUrls: readonly string[];
   readonly peerUrls: readonly string[];
-  /** The client URLs for programs of this machine, whose connections can be broken. (plan/doors.ts) */
+  /**
+   * The URLs of the node's client proxy, for applications on the host. Faults can break connections
+   * to them. See plan/doors.ts.
+   */
   readonly doorUrls: readonly string[];
   /**
-   * A folder of this machine, made when it is needed. What lies there as NAME.mjs is run by the node
-   * for our program NAME (etcd2, etcdctl ...) from that program's next start on; see dev/.
+   * A directory on the host, created on demand. A file NAME.mjs in it replaces Corral's program
+   * NAME (etcd2, etcdctl and so on) on this node, from that program's next start. `corral dev`
+   * writes to it.
    */
   readonly devFolder: string;
   /**
-   * Applies the cloud-config and boots; a paused node goes on instead. Resolves when the store
-   * serves, or when the config starts none. Throws ClusterError E_FAILED with the end of its log.
+   * Applies the cloud-config and boots the node, or resumes it if it is paused. Resolves when etcd
+   * is serving, or when the boot is done if the config does not start etcd. Throws ClusterError
+   * E_FAILED with the end of the log.
    */
   start(): Promise<void>;
-  /** Ends everything on it in order, in the time that its units have; a paused node goes on first. */
+  /** Stops the node gracefully, giving each unit its stop timeout. A paused node is resumed first. */
   stop(): Promise<NodeEnd>;
-  /** Units whose stop goes on. Empty where the node does not tell. */
+  /** Returns the units that are still stopping, or an empty list if the node does not report them. */
   stopping(): Promise<readonly string[]>;
   /**
-   * Ends everything on it in order and boots again, with a boot id of its own; one that is down is started.
-   * Its cloud-config is that of its last start. Resolves and throws as `start` does; `onEnd` is called between.
+   * Stops the node gracefully and boots it again with a new boot ID. A node that is down is just
+   * started. It uses the cloud-config from its last start. Resolves and throws as `start` does.
+   * `onStopped` is called between the stop and the boot.
    */
   reboot(onEnd?: (end: NodeEnd) => void): Promise<void>;
-  /** SIGKILL to everything on it; it stays down until started. */
+  /** Sends SIGKILL to all processes of the node, which stays down until it is started. */
   kill(): Promise<void>;
-  /** SIGSTOP to everything on it. */
+  /** Sends SIGSTOP to all processes of the node. */
   pause(): Promise<void>;
   /**
-   * The node, which is down, starts from this image from now on, and keeps all that it holds outside /usr.
-   * Absent where a node has no image.
+   * Switches a node that is down to another image, keeping all its files outside /usr. Absent if
+   * the node has no image.
    */
   useImage?(image: string): Promise<void>;
   /**
-   * It has booted since our programs were installed or built. Absent where the image of a node has them.
+   * Whether the node has booted since Corral's programs were last installed or built. Absent if the
+   * programs come from the node's image.
    */
   hasInstalled?(): boolean;
-  /** Writes a file of the running node, whose readers see the old text or the new one. */
+  /** Atomically replaces a file on the running node. */
   replaceFile(path: string, text: string): Promise<void>;
   /**
-   * Stops and starts one unit in order, however often; `kill` ends it by SIGKILL instead. Resolves when it is active again. Throws
-   * ClusterError E_FAILED, with the end of the store's log, when it does not come up; when the node
-   * does not run; and when it has no such unit.
+   * Restarts one unit gracefully, with no limit on how often. With `kill`, the unit is stopped with
+   * SIGKILL instead. Resolves when it is active again. Throws ClusterError E_FAILED if the unit
+   * does not come up (with the end of the etcd log), if the node is not running, or if it has no
+   * such unit.
    */
   restartUnit(unit: string, end?: 'stop' | 'kill'): Promise<void>;
   /**
-   * Without `units` (who waits for something else asks often) units and pid may be left out, where
-   * they cost something.
+   * With `units: false`, the runtime may omit the units and the PID if they are expensive to get.
+   * Use that for frequent polling.
    */
   inspect(options?: InspectOptions): Promise<NodeFacts>;
-  /** The end of a unit's log, the store's unless named; oldest line first. */
+  /** Returns the last lines of a unit's log, oldest first. The unit defaults to etcd. */
   lastLogLines(count: number, unit?: string): Promise<readonly string[]>;
 }
 
 export type LinkRule = {
-  /** Bytes stall, ends are held back; all of it arrives after healing. */
+  /** Holds back all data and connection closes. They are delivered after the link heals. */
   readonly cut: boolean;
   /** New connections are refused. */
   readonly refuse: boolean;
   readonly delayMs: number;
-  /** A random part on top of the delay; never reorders. */
+  /** The upper bound of a random delay that is added to `delayMs`. It never reorders data. */
   readonly jitterMs: number;
-  /** Undefined = as fast as it goes. */
+  /** Undefined means unlimited. */
   readonly bytesPerSecond: number | undefined;
-  /** The part of packets that is lost, 0 to 1. */
+  /** The fraction of packets that is dropped, from 0 to 1. */
   readonly lossRatio: number;
 };
 
@@ -150,13 +168,16 @@ export const passRule: LinkRule = {
 
 export type LinkProbe = 'passes' | 'silent' | 'refused';
 
-/** The cluster's discovery service; it keeps tokens and registrations over stops. */
+/** The cluster's discovery service. Its tokens and registrations survive a restart. */
 export interface DiscoveryHandle {
-  /** Without token; undefined while it is stopped. */
+  /** The base URL, without a token. Undefined while the service is stopped. */
   readonly url: string | undefined;
-  /** As NodeHandle's; undefined where its code cannot be changed. */
+  /** Like `NodeHandle.devDir`. Undefined if the service's code cannot be changed. */
   readonly devFolder?: string | undefined;
-  /** Nodes may start before it answers: they find it at its place later, and ask again until then. */
+  /**
+   * Whether nodes may start before the service responds. They already know its address, and retry
+   * until it is up.
+   */
   readonly mayLag: boolean;
   start(): Promise<void>;
   stop(): Promise<void>;
@@ -168,38 +189,41 @@ export interface NodeRuntime {
   readonly discovery: DiscoveryHandle;
   readonly requests: RequestFailures;
   readonly clients?: ClientSide;
-  /** What this machine does not give to any node, as far as that is known by now. */
+  /** Returns notes about features that the host cannot provide to any node, as far as they are known yet. */
   notes?(): readonly string[];
-  /** A node that is to be added, with what only the runtime can choose for it. */
+  /** Completes the plan of a node that is being added, with the values that only the runtime can choose. */
   place(node: NodePlan): Promise<NodePlan>;
-  /** The handle of a planned node; nothing is started. */
+  /** Returns the handle for a planned node, without starting it. */
   create(node: NodePlan): NodeHandle;
-  /** Ends a node and removes all that is its own. */
+  /** Stops a node and deletes all its resources. */
   remove(node: NodeHandle): Promise<void>;
-  /** Nodes came or went: there is a link between every two of them. */
+  /** Applies a plan whose nodes have changed, so that every pair of nodes has a link. */
   setPlan(plan: ClusterPlan): Promise<void>;
   setLink(link: LinkName, rule: LinkRule): Promise<void>;
-  /** Resets every connection that a link belongs to. */
+  /** Resets all connections that use the link. */
   resetLink(link: LinkName): Promise<void>;
-  /** What a dial over a link meets now: the store at its end answers, silence, or a refusal. */
+  /**
+   * Tests a connection over the link: the member at its other end responds, stays silent, or the
+   * connection is refused.
+   */
   probeLink(link: LinkName): Promise<LinkProbe>;
-  /** Calls back with the name of each node that a program of its own reboots or turns off. */
+  /** Calls `onAction` with a node's name when a program on that node reboots it or powers it off. */
   watchOrders?(onOrder: (node: string) => void): void;
-  /** Takes over what a keeper that is gone has left running; nothing where nothing outlives one. */
+  /** Takes over whatever a previous daemon left running. Does nothing if nodes cannot outlive their daemon. */
   adopt(): Promise<void>;
-  /** Nodes need not be ended before `close` removes them. */
+  /** Whether `close` can remove running nodes, so that they do not have to be stopped first. */
   readonly removesRunning?: boolean;
   /**
-   * Ends links and discovery; nodes are ended by then. With `remove` nothing of the cluster stays but
-   * its folder.
+   * Stops the links and the discovery service, after the nodes have been stopped. With `remove`,
+   * deletes all resources of the cluster except its directory.
    */
   close(remove: boolean): Promise<void>;
 }
 
-/** Something that is done to a node on purpose, without being a fault. */
+/** A deliberate operation on a node, as opposed to a fault. */
 export type NodeAction = 'stop' | 'start' | 'restart' | 'reboot';
 
-/** One fault by its id, all that touch a node, or all when both are undefined. */
+/** Selects one fault by `id`, all faults that affect `node`, or all faults if both are undefined. */
 export type HealTarget = {
   readonly id?: number | undefined;
   readonly node?: string | undefined;

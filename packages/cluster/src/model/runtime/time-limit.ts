@@ -1,14 +1,17 @@
-// How long a node or a cluster may take to come up, and what is said when it takes longer.
+// The timeout for booting a node or a cluster, and the error when it expires.
 import { ClusterError } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
 /**
- * A store that dies is seen at once: this is for one that hangs. On a machine that others keep busy, a node that is
- * well may take a minute.
+ * This timeout only matters for a member that hangs, because a crash is detected at once. On a busy
+ * host, a healthy node may take a minute.
  */
 export const bootLimitMs = 120_000;
 
-/** `work`, or ClusterError E_TIMEOUT after the limit, or the signal's reason. */
+/**
+ * Returns the result of `work`. Rejects with ClusterError E_TIMEOUT after `bootTimeoutMs`, or with
+ * the abort reason of `signal`.
+ */
 export async function within<T>(
   clock: Clock,
   work: Promise<T>,

@@ -1,4 +1,4 @@
-// The alarms of a cluster in words, and the commands that clear them. Pure, also for pages in a browser.
+// Describes a cluster's alarms, and the commands that clear them. Pure, so it also runs in a browser.
 import { nameFlag } from './missing.js';
 import type { ClusterStatus } from './status.js';
 
@@ -9,17 +9,20 @@ const effects: Readonly<Record<string, string>> = {
   CORRUPT: "a member's data is marked as corrupt",
 };
 
-/** Each kind once: every member may raise its own. */
+/** Returns each kind of alarm once, although several members may have raised it. */
 export function alarmNames({ alarms = [] }: Alarmed): readonly string[] {
   return [...new Set(alarms.map(({ alarm }) => alarm))];
 }
 
-/** "alarm NOSPACE: the store is full, and refuses v3 writes", for each kind. */
+/** Returns one line for each kind, such as "alarm NOSPACE: the store is full and rejects v3 writes". */
 export function describeAlarms(status: Alarmed): readonly string[] {
   return alarmNames(status).map((name) => `alarm ${name}: ${effects[name] ?? 'raised by etcd'}`);
 }
 
-/** Shell commands, to be run in this order; none without an alarm. (etcd 3.6 documentation, maintenance.md) */
+/**
+ * Returns the shell commands to run, in order, or none if there is no alarm. See maintenance.md in
+ * the etcd 3.6 documentation.
+ */
 export function clearAlarms(status: Alarmed): readonly string[] {
   const names = alarmNames(status);
   if (names.length === 0) return [];
@@ -32,7 +35,7 @@ export function clearAlarms(status: Alarmed): readonly string[] {
   return [...(names.includes('NOSPACE') ? freeSpace : []), `${etcdctl} alarm disarm`];
 }
 
-/** What to do before the commands of `clearAlarms`. */
+/** Tells the user what to do before running the commands from `clearAlarmCommands`. */
 export function alarmAdvice(status: Alarmed): string {
   const first = alarmNames(status).includes('NOSPACE')
     ? 'delete the keys that you do not need'

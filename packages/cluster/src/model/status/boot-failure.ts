@@ -1,4 +1,5 @@
-// The errors of a node that does not come up: which one, why, and the end of its log.
+// Builds the errors for a node that fails to come up. They name the node and the reason, and
+// include the end of its log.
 import { ClusterError, joinRemedies } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { nameFlag } from './missing.js';
@@ -8,7 +9,7 @@ import { storeUnit } from '../store-settings/store-unit.js';
 
 const logLines = 3;
 
-/** The store of a node ended while it booted; `why` in a few words. */
+/** The error for an etcd that exited while its node was booting. `reason` should be a few words. */
 export async function startFailure(node: NodeHandle, why: string): Promise<ClusterError> {
   const { name } = node.plan;
   return new ClusterError('E_FAILED', `etcd2 on ${name} failed to start (${why})`, {
@@ -22,7 +23,10 @@ export function notPausable({ plan }: NodeHandle, state: NodeState): ClusterErro
   return new ClusterError('E_FAILED', message);
 }
 
-/** A unit of a running node could not be restarted; `what` follows its name. */
+/**
+ * The error for a unit of a running node that could not be restarted. `problem` follows the unit's
+ * name in the message.
+ */
 export async function unitFailure(
   node: NodeHandle,
   unit: string,
@@ -35,7 +39,10 @@ export async function unitFailure(
   });
 }
 
-/** A time-out says which store is in the way, and how its log ends; other errors stay as they are. */
+/**
+ * Extends a timeout error with the node that is holding things up, and the end of its log. Returns
+ * other errors unchanged.
+ */
 export async function explainTimeout(
   error: unknown,
   nodes: readonly NodeHandle[],
@@ -51,7 +58,10 @@ export async function explainTimeout(
   });
 }
 
-/** The first store that does not run, else the first that does not answer, else any. */
+/**
+ * Returns the first node whose etcd is not running, or else the first that does not respond, or
+ * else any node with etcd.
+ */
 async function findSlow(
   nodes: readonly NodeHandle[],
 ): Promise<{ readonly node: NodeHandle | undefined; readonly why: string }> {
@@ -77,8 +87,9 @@ async function findSlow(
 }
 
 /**
- * A cluster that failed is taken away, so nobody can look inside. `again` is the command line that tries it again, and
- * keeps it.
+ * A failed cluster or node is removed, so the remedy to inspect it would not work. `retryCommand`,
+ * which retries and keeps the cluster on failure, is put before that remedy. Without it, the
+ * remedies are dropped.
  */
 export function undoneError(error: unknown, again?: Remedy): unknown {
   if (!(error instanceof ClusterError)) return error;
@@ -91,12 +102,12 @@ export function undoneError(error: unknown, again?: Remedy): unknown {
   );
 }
 
-/** For a node that stays. */
+/** Only useful for a node that is not removed after the failure. */
 export function startAgain({ cluster, plan }: NodeHandle): Remedy {
   return `corral node start ${plan.name}${nameFlag(cluster)}`;
 }
 
-/** For a node that stays. */
+/** Only useful for a node that is not removed after the failure. */
 export function lookInside({ cluster, plan }: NodeHandle): Remedy {
   return `corral logs ${plan.name}${nameFlag(cluster)}`;
 }

@@ -1,4 +1,5 @@
-// A cluster's status for programs that run in a browser: pure functions, nothing of Node.
+// Functions that interpret a cluster's status. They are pure and use no Node APIs, so they also run
+// in a browser.
 export { alarmAdvice, alarmNames, clearAlarms, describeAlarms } from './alarms.js';
 export { age, explainAbsent, explainMissing, nameFlag } from './missing.js';
 export type { MissingNode, QuorumView } from './missing.js';

@@ -1,5 +1,5 @@
-// Asks the members of a store for the status of a cluster, each once and with a time limit: those of its nodes, and
-// those that run on no node, which a list of members tells.
+// Queries each etcd member once, with a timeout, to build the cluster's status. This covers the
+// members on the cluster's nodes, and external members that only appear in the member list.
 import type { Clock } from '@corral/kit';
 import type { Member, RaftAnswer, RaisedAlarm, StoreAdapter } from '../ask-stores/store-adapter.js';
 import type { NodePlan } from '../plan/cluster-plan.js';
@@ -12,7 +12,7 @@ export type MemberView = Pick<
   readonly alarms?: readonly RaisedAlarm[];
 };
 
-/** One that is not asked, or is no member. */
+/** The view of a node that was not queried, or is not a member. */
 export const noView: MemberView = { raft: null, memberId: null };
 
 type AskedStore = Pick<StoreAdapter, 'members' | 'learners' | 'raft' | 'peerUrlOf'>;
@@ -21,15 +21,18 @@ type Asked = Pick<
   'clientUrls' | 'memberId' | 'raft' | 'slowToAnswer' | 'waitsForQuorum'
 >;
 
-/** As long as a node has for its answer. */
+/** The same timeout as for a node's status request. */
 const listLimitMs = 1_000;
 
 export class MemberViews {
   readonly #clock: Clock;
   readonly #store: AskedStore;
-  /** By node: the last that it said. */
+  /** The last status that each member reported, by node name. */
   readonly #last = new Map<string, RaftAnswer>();
-  /** Ids that nodes have said to be theirs: one that is down now may have an address of its own choice. */
+  /**
+   * The member IDs that nodes have reported. They identify a node that is down now, whose peer URL
+   * may not match its address.
+   */
   readonly #own = new Set<string>();
 
   constructor(clock: Clock, store: AskedStore) {
@@ -38,8 +41,8 @@ export class MemberViews {
   }
 
   /**
-   * By node; `urls` likewise. A member without an answer in time is called slow, not gone; that it leads is then taken
-   * from those who follow it.
+   * Queries the members at `urls`. Both maps are keyed by node name. A member that times out is
+   * marked as slow, not as down, and its followers' responses show whether it is the leader.
    */
   async ask(urls: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, MemberView>> {
     const said = await Promise.all(
@@ -69,7 +72,7 @@ export class MemberViews {
     );
   }
 
-  /** Members that run on no node of the cluster. None while no node answers: nobody tells then. */
+  /** Returns the members that do not run on a node of this cluster. The list is empty while no node responds. */
   async findOthers(
     plans: readonly NodePlan[],
     nodes: readonly Asked[],
@@ -95,7 +98,10 @@ export class MemberViews {
     }));
   }
 
-  /** Another server may listen at an address that only means something elsewhere, such as localhost. */
+  /**
+   * Checks the ID in the response, because an address such as localhost may lead to a different
+   * server from here.
+   */
   async #askOther({ id, clientUrls }: Member): Promise<OtherMember['raft']> {
     const url = clientUrls.find((one) => one.startsWith('http://')) ?? clientUrls[0];
     if (url === undefined) return null;
@@ -105,7 +111,10 @@ export class MemberViews {
   }
 }
 
-/** As the member knows them that has applied the most: one that is cut off remembers alarms that are over. */
+/**
+ * Returns the alarms according to the member with the highest applied index. A partitioned member
+ * may still report alarms that have been cleared.
+ */
 export function alarmsIn(views: ReadonlyMap<string, MemberView>): readonly Alarm[] {
   const [newest] = [...views.values()]
     .filter(({ raft, slowToAnswer }) => raft !== null && slowToAnswer !== true)
@@ -116,7 +125,10 @@ export function alarmsIn(views: ReadonlyMap<string, MemberView>): readonly Alarm
   });
 }
 
-/** Followers hear their leader many times a second; what it had applied once it still has. */
+/**
+ * A slow member is taken to be the leader if others follow it, because followers get heartbeats
+ * many times a second. Its last applied index is still valid as a lower bound.
+ */
 function viewOfSlow(last: RaftAnswer | undefined, answers: readonly RaftAnswer[]): MemberView {
   const memberId = last?.memberId ?? null;
   const followers = answers.filter(
@@ -134,7 +146,7 @@ function viewOfSlow(last: RaftAnswer | undefined, answers: readonly RaftAnswer[]
   };
 }
 
-/** Whether a member is known by the address of this node. */
+/** Whether one of the member's peer URLs refers to this node. */
 export function isMemberOf(
   node: NodePlan,
   { peerUrls }: Pick<Member, 'peerUrls'>,
@@ -145,7 +157,7 @@ export function isMemberOf(
   );
 }
 
-/** The node that has applied the most has the newest list. */
+/** The responsive node with the highest applied index has the most recent member list. */
 function newestOf(nodes: readonly Asked[]): Asked | undefined {
   const answering = nodes.filter(
     ({ raft, slowToAnswer, waitsForQuorum }) => raft !== null && !slowToAnswer && !waitsForQuorum,

@@ -1,5 +1,6 @@
-// Why central nodes do not take part, in words, and the command that brings each back. The status
-// without a quorum and the refusal of a membership change say the same. Pure, also for pages in a browser.
+// Explains why central nodes are not participating, and which command brings each one back. The
+// status without a quorum and a rejected membership change both use these explanations. Pure, so it
+// also runs in a browser.
 import { joinRemedies } from '@corral/kit/page';
 import type { NameFlag, Remedy } from '@corral/kit/page';
 import { blockedLinks } from '@corral/trials/faults';
@@ -10,27 +11,27 @@ import type { ClusterStatus, NodeStatus } from './status.js';
 
 export type MissingNode = {
   readonly node: string;
-  /** For instance "killed 12 s ago by fault #2". */
+  /** For example "killed 12 s ago by fault #2". */
   readonly why: string;
-  /** One command. */
+  /** A single command that recovers or diagnoses the node. */
   readonly remedy: Remedy;
 };
 
 export type QuorumView = {
   readonly status: Pick<ClusterStatus, 'name' | 'nodes' | 'leader' | 'otherMembers'>;
-  /** In force now. */
+  /** The active faults. */
   readonly faults: readonly FaultRecord[];
   /** Milliseconds since the epoch. */
   readonly wallTime: number;
 };
 
-/** With more to heal than that, everything is. */
+/** If more heal commands than this are needed, `heal --all` is suggested instead. */
 const healedMax = 2;
 
 /**
- * The largest group of central nodes that run, answer and can talk to each other (the leader's, if
- * there is one), and for each central node outside of it why it is there. `slow` are those of them that
- * nothing is known against but that they were slow to answer.
+ * Finds the largest group of central nodes that run, respond and can reach each other, or the
+ * leader's group if there is a leader. Explains why each other central node is missing from it.
+ * `slow` lists the missing nodes whose only known problem is a slow response.
  */
 export function explainMissing(view: QuorumView): {
   readonly reachable: readonly string[];
@@ -50,7 +51,10 @@ export function explainMissing(view: QuorumView): {
   return { reachable, missing, slow };
 }
 
-/** "2 of 3 central nodes reachable (n1 n3)"; `isEnough` for a majority, perhaps with those that are slow. */
+/**
+ * `words` is a summary such as "2 of 3 central nodes reachable (n1 n3)". `isEnough` means that they
+ * form a majority, and `isEnoughWithSlow` that they would with the slow nodes.
+ */
 export function countReachable(view: QuorumView): {
   readonly words: string;
   readonly isEnough: boolean;
@@ -73,7 +77,7 @@ export function countReachable(view: QuorumView): {
   };
 }
 
-/** How many votes there are, and the word for those that have them. */
+/** Returns the number of voters, and the noun to use for them in messages. */
 export function countVoters(status: Pick<ClusterStatus, 'nodes' | 'otherMembers'>): {
   readonly total: number;
   readonly noun: 'central nodes' | 'voting members';
@@ -83,7 +87,7 @@ export function countVoters(status: Pick<ClusterStatus, 'nodes' | 'otherMembers'
   return { total, noun: isOwn ? 'central nodes' : 'voting members' };
 }
 
-/** All nodes that do not do their part: central ones as above, and workers that do not run. */
+/** Like `explainMissing`, but also includes workers that are not running. */
 export function explainAbsent(view: QuorumView): readonly MissingNode[] {
   const { reachable, missing } = explainMissing(view);
   const workers = view.status.nodes
@@ -92,7 +96,10 @@ export function explainAbsent(view: QuorumView): readonly MissingNode[] {
   return [...missing, ...workers];
 }
 
-/** One command line for all that can be mended, since one node alone may not be enough; then what tells more. */
+/**
+ * Combines all heal and start commands into one command line, because recovering a single node may
+ * not be enough. Diagnostic commands follow it.
+ */
 export function bringBack(missing: readonly MissingNode[], cluster: string): readonly Remedy[] {
   const each = [...new Set(missing.map(({ remedy }) => remedy))];
   const heals = each.filter((one) => one.startsWith('corral fault heal'));
@@ -104,7 +111,7 @@ export function bringBack(missing: readonly MissingNode[], cluster: string): rea
   return few.length + starts.length === 0 ? rest : [line, ...rest];
 }
 
-/** "12 s", "5 min", "3 h", "2 d": how long ago a moment was. */
+/** Formats the time since a timestamp, such as "12 s", "5 min", "3 h" or "2 d". */
 export function age(since: string, wallTime: number): string {
   const seconds = Math.max(0, Math.round((wallTime - Date.parse(since)) / 1000));
   if (seconds < 120) return `${seconds} s`;
@@ -114,20 +121,19 @@ export function age(since: string, wallTime: number): string {
     : `${Math.floor(seconds / 86_400)} d`;
 }
 
-/** The option that a command needs for a cluster that is not the default. */
+/** Returns the `-n NAME` option for a suggested command, or an empty string for the default cluster. */
 export function nameFlag(name: string): NameFlag {
   return name === 'default' ? '' : ` -n ${name}`;
 }
 
-/** The command that adds `count` nodes. */
 export function addNodes(role: Role, count: number, cluster: string): Remedy {
   const add = `corral node add --role ${role}${nameFlag(cluster)}` as const;
   return count === 1 ? add : `for i in $(seq ${count}); do ${add} || break; done`;
 }
 
 /**
- * The command that puts a new node in the place of one. A member makes room first; the last worker would take
- * its cloud-config with it.
+ * A member is removed before its replacement is added, to make room. A worker is added first,
+ * because removing the last worker would lose its cloud-config.
  */
 export function replaceNode({ name, role }: NodePlan, cluster: string): Remedy {
   const flag = nameFlag(cluster);
@@ -138,7 +144,7 @@ export function replaceNode({ name, role }: NodePlan, cluster: string): Remedy {
   return joinRemedies(role === 'worker' ? steps : steps.reverse());
 }
 
-/** With those that may only be slow. */
+/** The group includes nodes that are merely slow to respond. */
 function largestGroup(view: QuorumView, central: readonly NodeStatus[]): readonly NodeStatus[] {
   const alive = central.filter(
     ({ state, raft, slowToAnswer }) =>
@@ -159,7 +165,7 @@ function largestGroup(view: QuorumView, central: readonly NodeStatus[]): readonl
   return central.filter(({ name }) => names.includes(name));
 }
 
-/** Faults that keep a node from every one of `others`' links, in either direction. */
+/** Returns the faults that block a link between `node` and any of `others`, in either direction. */
 function cuts(
   faults: readonly FaultRecord[],
   node: string,

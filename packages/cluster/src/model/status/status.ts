@@ -1,4 +1,4 @@
-// The status of a cluster as `corral status -o json` prints it. The shape is a contract.
+// A cluster's status, as `corral status -o json` prints it. Its shape is a public contract.
 import { blockingKinds } from '@corral/trials/faults';
 import type { ClusterPlan, InitialData, RealEtcd, Role } from '../plan/cluster-plan.js';
 import type { UnitStatus } from './unit-status.js';
@@ -11,8 +11,8 @@ export type NodeStatus = {
   readonly clientUrls: readonly string[];
   readonly peerUrls: readonly string[];
   /**
-   * Lead to the same store as `clientUrls`, in the same order, and faults of `client` break them. Left out where there
-   * are none, and by the keeper of an older version.
+   * The client proxy's URL for each of `clientUrls`, in the same order. Link faults on `client`
+   * break connections to them. Omitted if there are none, and by older daemons.
    */
   readonly doorUrls?: readonly string[];
   readonly memberId: string | null;
@@ -20,55 +20,59 @@ export type NodeStatus = {
   readonly container: string | null;
   readonly hostname: string;
   readonly root: string | null;
-  /** The member's own view; null while it says nothing. */
+  /** The Raft status that the member reports. Null while it reports none. */
   readonly raft: {
     readonly role: 'leader' | 'follower' | 'candidate';
     readonly term: number;
     readonly commit: number;
     readonly applied: number;
-    /** It gets the log and does not vote. Left out of all others. */
+    /** Set only for a member that replicates the log but does not vote. */
     readonly learner?: true;
   } | null;
   /**
-   * Its store was asked and gave no answer within a second: on a busy machine it may be well all the same.
-   * `raft` is null then, but for a leader whose followers say that it leads. Left out where it is not so.
+   * Set if the member did not respond within a second. On a busy host it may still be healthy.
+   * `raft` is then null, unless other members report this one as their leader.
    */
   readonly slowToAnswer?: true;
-  /** Its store has had no quorum since it started, and holds the requests of clients until then, as etcd does. */
+  /**
+   * Set if the member has had no quorum since it started. Like etcd, it blocks client requests
+   * until it has one.
+   */
   readonly waitsForQuorum?: true;
   readonly units: readonly UnitStatus[];
-  /** What its last start has to say of its cloud-config; absent where there is nothing. */
+  /** Warnings about the cloud-config from the node's last start. Omitted if there are none. */
   readonly warnings?: readonly string[];
   readonly faults: readonly string[];
-  /** Programs that run code from a working tree (`corral dev`), each with the hash of that code. */
+  /** The hash of each program that runs code from a working tree (`corral dev`), by program name. */
   readonly dev: Readonly<Record<string, string>>;
   /**
-   * The installed code with which its store has started last, 12 hex digits: another one after a build of Corral. For a
-   * container it is that of its image. Left out for real etcds and by the keeper of an older version.
+   * The hash (12 hex digits) of the installed code that the member last started with. It changes
+   * when Corral is rebuilt. For a container, it identifies the image. Omitted for a real etcd, and
+   * by older daemons.
    */
   readonly code?: string;
 };
 
-/** A member of the store that runs on no node of the cluster: somebody has added it by hand. */
+/** An etcd member that was added by hand, and does not run on a node of the cluster. */
 export type OtherMember = {
   readonly id: string;
-  /** '' before its first start. */
+  /** Empty until the member has started for the first time. */
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
-  /** It does not vote. Left out of all others. */
+  /** Set only for a member that does not vote. */
   readonly learner?: true;
-  /** Its own view; null while it gives no answer, and then it counts as lost. */
+  /** The Raft status that the member reports. Null while it does not respond, in which case it counts as down. */
   readonly raft: Pick<NonNullable<NodeStatus['raft']>, 'role' | 'term'> | null;
 };
 
-/** An alarm of the v3 API. While it is active, all members refuse v3 writes. */
+/** A v3 alarm. While it is active, all members reject v3 writes. */
 export type Alarm = {
-  /** etcd's name for it: NOSPACE or CORRUPT. */
+  /** etcd's name for the alarm: NOSPACE or CORRUPT. */
   readonly alarm: string;
-  /** Of the member that raised it. */
+  /** The ID of the member that raised the alarm. */
   readonly memberId: string;
-  /** That member's node; null where it is none, or does not respond. */
+  /** The node of the member that raised the alarm. Null if the member is on no node, or does not respond. */
   readonly node: string | null;
 };
 
@@ -79,11 +83,11 @@ export type ClusterStatus = {
   readonly name: string;
   readonly runtime: 'process' | 'docker';
   /**
-   * `healthy` and `no-quorum` are claimed only where they were seen; where members are slow to answer and
-   * a quorum is possible it is `degraded`, and so it is during an alarm.
+   * `healthy` and `no-quorum` are only reported if they were observed. The state is `degraded` if
+   * members are slow to respond but a quorum is possible, and also during an alarm.
    */
   readonly state: 'healthy' | 'degraded' | 'no-quorum' | 'stopped';
-  /** That many central nodes can be lost for certain. */
+  /** The number of central nodes that can certainly fail without losing quorum. */
   readonly tolerates: number;
   readonly leader: string | null;
   readonly discovery: {
@@ -92,32 +96,35 @@ export type ClusterStatus = {
     readonly size: number;
   } | null;
   readonly nodes: readonly NodeStatus[];
-  /** They count for the majority, too; left out where there are none. */
+  /** Members that do not run on a node. They also count toward the majority. Omitted if there are none. */
   readonly otherMembers?: readonly OtherMember[];
-  /** Left out where there are none. */
+  /** Omitted if there are no alarms. */
   readonly alarms?: readonly Alarm[];
   readonly timings: { readonly total: number; readonly steps: readonly StepTiming[] };
-  /** The machine's own etcd, where the members run that; left out where they run our store. */
+  /** The etcd binary from the host that the members run. Omitted if they run Corral's etcd. */
   readonly etcd?: RealEtcd;
-  /** The data with which it began (`--from`); left out where it began without any. */
+  /** The data that was imported with `--from`. Omitted if the cluster started empty. */
   readonly data?: InitialData;
-  /** Ports of localhost that lead to a living member (`--port`); left out where there are none. */
+  /** Ports on localhost that forward to a live member (`--port`). Omitted if there are none. */
   readonly ports?: readonly number[];
-  /** The members serve the v3 API; left out where they do not. */
+  /** Set if the members serve the v3 API. */
   readonly v3?: true;
-  /** Clients see little of a lost leader; left out where they see what those of etcd see. */
+  /** Set if the members hide most of a leader's loss from clients. Omitted if they fail over as etcd does. */
   readonly failover?: 'quick';
-  /** What this machine does not give to any node, with the cure; left out where there is nothing. */
+  /** Features that the host cannot provide to any node, each with a remedy. Omitted if there are none. */
   readonly notes?: readonly string[];
 };
 
-/** The facts that decide over a majority. */
+/** The fields of a node that determine whether it counts toward a quorum. */
 type Stance = Pick<NodeStatus, 'role' | 'state' | 'waitsForQuorum'> & {
   readonly raft: Pick<NonNullable<NodeStatus['raft']>, 'role' | 'term' | 'learner'> | null;
 };
 type Judged = Stance & Pick<NodeStatus, 'name' | 'faults' | 'slowToAnswer'>;
 
-/** Who leads: of two that say so the one with the higher term, since the other does not know yet. */
+/**
+ * Returns the leader. If two nodes claim to lead, the one with the higher term does, and the other
+ * has not noticed yet.
+ */
 export function leaderOf<N extends Pick<Stance, 'state' | 'raft'>>(
   nodes: readonly N[],
 ): N | undefined {
@@ -125,14 +132,14 @@ export function leaderOf<N extends Pick<Stance, 'state' | 'raft'>>(
   return leaders.sort((a, b) => (b.raft?.term ?? 0) - (a.raft?.term ?? 0))[0];
 }
 
-/** The central nodes that count for a majority: all that are not known to be learners. */
+/** Returns the central nodes that count toward a majority, which are all except known learners. */
 export function votersOf<N extends Pick<Stance, 'role' | 'raft'>>(
   nodes: readonly N[],
 ): readonly N[] {
   return nodes.filter(({ role, raft }) => role === 'central' && raft?.learner !== true);
 }
 
-/** All that may count for a majority: the nodes, and the voters that are none. */
+/** Returns the cluster's nodes, followed by the voting members that do not run on a node. */
 export function withOthers<N extends Judged>(status: {
   readonly nodes: readonly N[];
   readonly otherMembers?: readonly OtherMember[];
@@ -147,7 +154,7 @@ export function withOthers<N extends Judged>(status: {
   ];
 }
 
-/** The central nodes that follow the leader, and itself; none without a leader. */
+/** Returns the leader and the central nodes that follow it. The list is empty if there is no leader. */
 export function servingOf<N extends Stance>(nodes: readonly N[]): readonly N[] {
   const term = leaderOf(nodes)?.raft?.term;
   return nodes.filter(
@@ -161,12 +168,12 @@ export function servingOf<N extends Stance>(nodes: readonly N[]): readonly N[] {
   );
 }
 
-/** The newest entry that a node with a leader knows to be committed. */
+/** Returns the highest commit index among the leader and its followers. */
 export function committedOf(nodes: readonly Pick<NodeStatus, 'role' | 'state' | 'raft'>[]): number {
   return Math.max(0, ...servingOf(nodes).map(({ raft }) => raft?.commit ?? 0));
 }
 
-/** Whether central nodes with a leader have applied the entries up to `index`; who is hampered need not. */
+/** Whether the leader and its followers have applied all entries up to `index`. Nodes with a fault are exempt. */
 export function haveApplied(
   nodes: readonly Pick<NodeStatus, 'role' | 'state' | 'raft' | 'faults'>[],
   index: number,
@@ -176,7 +183,10 @@ export function haveApplied(
   );
 }
 
-/** The verdict over a cluster's members: who is only slow to answer is neither well nor lost. */
+/**
+ * Computes the cluster's state and how many failures it tolerates. A member that is merely slow to
+ * respond counts as neither healthy nor down.
+ */
 export function judge(
   own: readonly Judged[],
   otherMembers: readonly OtherMember[] = [],
@@ -201,7 +211,10 @@ export function judge(
   };
 }
 
-/** Enough central nodes say that they follow one leader: writes are possible. */
+/**
+ * Whether a majority of the voters report that they lead or follow the same leader, so that writes
+ * are possible.
+ */
 export function hasQuorum(nodes: readonly Stance[]): boolean {
   return votersOf(servingOf(nodes)).length >= majorityOf(votersOf(nodes));
 }
@@ -210,13 +223,16 @@ function majorityOf(central: readonly unknown[]): number {
   return Math.floor(central.length / 2) + 1;
 }
 
-/** How many central nodes may be a quorum with those that did not answer in time. */
+/**
+ * Returns the size of the largest quorum that is possible if the members that timed out are
+ * healthy. Returns 0 if there are no such members.
+ */
 function mayServe(central: readonly Judged[]): number {
   const silent = central.filter(
     (node) => node.slowToAnswer === true && node.raft === null && !isCutOff(node, central),
   );
   if (silent.length === 0) return 0;
-  // Their leader may be one of the silent.
+  // Count all followers of the latest term, since their leader may be one of the silent members.
   const following = central.flatMap(({ state, raft }) =>
     state === 'running' && raft !== null && raft.role !== 'candidate' ? [raft.term] : [],
   );
@@ -224,7 +240,7 @@ function mayServe(central: readonly Judged[]): number {
   return silent.length + following.filter((one) => one === term).length;
 }
 
-/** Every link between it and another central node is cut in one direction at least. */
+/** Whether every link between this node and the other central nodes is blocked in at least one direction. */
 function isCutOff({ name, faults }: Judged, central: readonly Judged[]): boolean {
   if (faults.includes('no-leader')) return true;
   const others = central.filter((node) => node.name !== name);
@@ -241,9 +257,9 @@ function isCutOff({ name, faults }: Judged, central: readonly Judged[]): boolean
 }
 
 /**
- * No election is under way: some running central node leads, `lost` is not taken for the leader, the
- * others that reach it follow it, and those that do not hear it any more have noticed; or too few are
- * left for a leader.
+ * Whether no election is pending. That is the case if a running central node other than
+ * `lostLeader` leads, the nodes that can reach it follow it, and the nodes that cannot hear it have
+ * noticed. It is also the case if too few nodes are running to elect a leader.
  */
 export function isSettled(
   status: Pick<ClusterStatus, 'nodes' | 'leader' | 'otherMembers'>,
@@ -254,7 +270,7 @@ export function isSettled(
   const majority = majorityOf(central);
   const alive = central.filter((node) => node.state === 'running');
   if (alive.length < majority) return true;
-  // A leader that is cut off leads until it has noticed.
+  // An isolated leader keeps leading until it notices, so wait for it to step down.
   if (central.some(({ faults }) => faults.includes('no-leader'))) {
     return leaderOf(members) === undefined;
   }
@@ -264,7 +280,8 @@ export function isSettled(
   return alive.every((node) => {
     const { name } = node;
     if (node.faults.includes(`cut:${leader}>${name}`)) return !serving.has(name);
-    // What is slowed, refused or not heard may follow, or not.
+    // A node whose links are slow or refused, or that the leader cannot hear, may or may not be
+    // following.
     const hampered = node.faults.some(
       (fault) => !fault.startsWith('cut:') || fault.endsWith(`>${leader}`),
     );
@@ -272,7 +289,10 @@ export function isSettled(
   });
 }
 
-/** Nobody is known to lead, and a majority runs that can change that; who is silent may only be slow. */
+/**
+ * Whether no leader is known, although a majority is running that could elect one. A member that
+ * does not respond counts as running, since it may only be slow.
+ */
 export function isElecting(status: {
   readonly nodes: readonly Judged[];
   readonly otherMembers?: readonly OtherMember[];
@@ -286,7 +306,7 @@ export function isElecting(status: {
   return isOpen && running.length > central.length / 2;
 }
 
-/** What is known of a cluster that has no keeper: its plan. */
+/** Derives the status of a cluster without a daemon from its plan. */
 export function stoppedStatus(plan: ClusterPlan): ClusterStatus {
   const nodes = plan.nodes.map((node): NodeStatus => ({
     name: node.name,

@@ -1,4 +1,4 @@
-// Facts of a cluster's stores in its status, besides their state.
+// The fields of a cluster's status that describe how its store is configured.
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 import type { ClusterStatus } from './status.js';
 import { failoverOf } from '../store-settings/failover-setting.js';
@@ -6,7 +6,7 @@ import { servesV3 } from '../store-settings/v3-setting.js';
 
 type StoreFacts = Pick<ClusterStatus, 'data' | 'etcd' | 'failover' | 'ports' | 'v3'>;
 
-/** The status is asked for often, and cloud-configs are long. */
+/** The status is requested often, and reading long cloud-configs is slow. */
 const known = new WeakMap<ClusterPlan, StoreFacts>();
 
 export function storeFacts(plan: ClusterPlan): StoreFacts {

@@ -1,10 +1,11 @@
-// The words by which a user may call a node: its name, a unique beginning of it, or a role.
+// Resolves the ways in which a user can refer to a node: by its name, a unique prefix of its name,
+// or its role.
 import { ClusterError } from '@corral/kit';
 import type { StoreAddress } from '@corral/trials';
 import { client } from '@corral/trials/faults';
 import type { ClusterStatus, NodeStatus } from './status.js';
 
-/** Throws ClusterError E_UNKNOWN_NODE, which names what there is. */
+/** Throws ClusterError E_UNKNOWN_NODE, with a list of the valid names. */
 export function resolveTarget(status: ClusterStatus, target: string): NodeStatus {
   const { nodes, leader, name } = status;
   const exact = nodes.find((node) => node.name === target);
@@ -32,7 +33,7 @@ export function resolveTarget(status: ClusterStatus, target: string): NodeStatus
   );
 }
 
-/** The stores of the nodes named, or of all central ones. Throws ClusterError. */
+/** Returns the etcd addresses of the given nodes, or else of all central nodes. Throws ClusterError. */
 export function storesOf(
   status: ClusterStatus,
   through: readonly string[] | undefined,
@@ -56,8 +57,9 @@ export function storesOf(
 }
 
 /**
- * The URLs that programs of this machine are given, so that faults of `client` reach them; a keeper of an older
- * version knows none. Certificates name the node and not its door, so https leads to the node itself.
+ * Returns the URLs for applications on the host. They lead through the client proxy, so that link
+ * faults on `clientEndpoint` affect them. Older daemons report no proxy URLs. An https URL leads
+ * directly to the node, because certificates name the node and not its proxy.
  */
 export function urlsForClients({
   doorUrls,
@@ -68,7 +70,7 @@ export function urlsForClients({
   );
 }
 
-/** Words for a node that has a role just now. */
+/** The names that refer to whichever node currently has that role. */
 export const roles: readonly string[] = ['leader', 'follower', 'worker', 'any'];
 
 function nodeOfRole({ nodes, leader }: ClusterStatus, role: string): NodeStatus | undefined {
@@ -81,9 +83,10 @@ function nodeOfRole({ nodes, leader }: ClusterStatus, role: string): NodeStatus 
     case 'follower': {
       const others = running.filter((node) => node.role === 'central' && node.name !== leader);
       const followers = others.filter((node) => node.raft !== null);
-      // A member that is cut off follows nobody, and may not know it yet.
+      // Prefer a member without faults. A partitioned member follows no leader, and may not have
+      // noticed yet.
       const found = followers.find((node) => node.faults.length === 0) ?? followers[0];
-      // Beside a leader that is known, who is slow to answer follows as well.
+      // If the leader is known, assume that a slow member is a follower too.
       return found ?? others.find((node) => leader !== null && node.slowToAnswer === true);
     }
     case 'any':

@@ -1,20 +1,24 @@
-// The words of `corral status` for a unit, whatever runtime it lives in. Pure. Three words are a contract:
-// `active`, `failed`, `skipped`; the reason tells what systemd's words tell more finely.
+// Maps a unit's systemd state to the state that `corral status` shows, for all runtimes. The three
+// states `active`, `failed` and `skipped` are a public contract, and `reason` carries systemd's
+// finer distinctions. Pure.
 import type { UnitFacts } from '../runtime/runtime.js';
 
 export type UnitStatus = {
   readonly name: string;
-  /** It does, or did, what it was asked; it broke; it does nothing now, and that is no failure. */
+  /**
+   * `active`: the unit is running or has completed. `failed`: it broke. `skipped`: it is not
+   * running, but that is not an error.
+   */
   readonly state: 'active' | 'failed' | 'skipped';
-  /** Always there but for what is simply active. */
+  /** Always present, unless the unit is simply active. */
   readonly reason?: string;
-  /** What its files say and what does not count; absent where all counts. */
+  /** Warnings about settings in the unit's files that have no effect. Omitted if there are none. */
   readonly warnings?: readonly string[];
 };
 
 /**
- * A oneshot that ran to its end is active: its work is done. What breaks and is started again is
- * failed while it waits. A unit that was stopped, or is on its way up or down, counts as skipped.
+ * A completed oneshot unit counts as active. A unit that has crashed counts as failed while it
+ * waits to be restarted. A unit that is stopped, starting or stopping counts as skipped.
  */
 export function unitStatus({ name, state, detail, reason, warnings }: UnitFacts): UnitStatus {
   const as = (word: UnitStatus['state'], why: string | undefined): UnitStatus => ({

@@ -1,4 +1,5 @@
-// The verdict over a cluster in words, as `corral status` and the dashboard begin. Pure, also for pages in a browser.
+// Describes a cluster's health for the headline of `corral status` and of the dashboard. Pure, so
+// it also runs in a browser.
 import type { FaultRecord } from '@corral/trials';
 import { describeAlarms } from './alarms.js';
 import { countReachable, countVoters } from './missing.js';
@@ -7,7 +8,7 @@ import type { ClusterStatus } from './status.js';
 
 export type VerdictView = {
   readonly status: ClusterStatus;
-  /** In force now. */
+  /** The active faults. */
   readonly faults: readonly FaultRecord[];
   /** Milliseconds since the epoch. */
   readonly wallTime: number;
@@ -23,7 +24,7 @@ export function describeVerdict(view: VerdictView): Verdict {
   const alarms = describeAlarms(view.status);
   if (alarms.length === 0) return { title, words };
   if (title === 'NO QUORUM') return { title, words: [words, ...alarms].join(' · ') };
-  // That the members could write is of no use to anybody now.
+  // Drop "writes are possible", which would be misleading during an alarm.
   const members = words.replace(/ · writes are possible$/, '');
   return {
     title: 'DEGRADED',
@@ -56,7 +57,10 @@ function describeMembers(view: VerdictView): Verdict {
   }
 }
 
-/** Says how many losses a healthy cluster bears, and which nodes must not be lost at all. */
+/**
+ * Describes how many failures a healthy cluster tolerates. If it tolerates none, names the nodes
+ * that writes depend on.
+ */
 export function toleranceOf(status: ClusterStatus): string {
   const { tolerates } = status;
   const names = votersOf(withOthers(status)).map(({ name }) => name);
@@ -65,7 +69,7 @@ export function toleranceOf(status: ClusterStatus): string {
   return `can lose ${tolerates} of ${total} ${noun}${needed}`;
 }
 
-/** Members that are only slow to answer are not called missing; only what was seen is claimed. */
+/** Reports only what was observed, so members that are merely slow to respond are not described as missing. */
 function describeDegraded({ status, faults }: VerdictView): Verdict {
   const members = withOthers(status);
   const { total, noun } = countVoters(status);
@@ -88,7 +92,7 @@ function describeDegraded({ status, faults }: VerdictView): Verdict {
     : { title: 'DEGRADED', words: `${up} · slow to respond: ${slow.join(' ')} · ${writes}` };
 }
 
-/** Nodes whose stores did not answer in time when they were asked. */
+/** Returns the names of the nodes whose members did not respond in time. */
 export function slowOf({ nodes }: ClusterStatus): readonly string[] {
   return nodes.filter((node) => node.slowToAnswer === true).map(({ name }) => name);
 }

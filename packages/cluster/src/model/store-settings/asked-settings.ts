@@ -1,5 +1,5 @@
-// Settings that all members of a cluster share: those that it was asked for with, and what becomes of those in
-// cloud-configs. Pure.
+// Validates and applies the etcd settings that all members share (`--set`), and warns about
+// settings in cloud-configs that have no effect. Pure.
 import { ClusterError, nearestName, parseGoBoolean } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import {
@@ -24,10 +24,13 @@ import { servesV3 } from './v3-setting.js';
 
 type Settings = NonNullable<ClusterSpec['set']>;
 
-/** With options of their own. */
+/** These variables have their own command-line flags, so they are not reported as `--set` options. */
 const ofOptions = ['ETCD_ENABLE_V3', 'ETCD_FAILOVER'];
 
-/** What the cluster was asked for; undefined: nothing. Members that are added get the same. */
+/**
+ * Returns the `--set` settings that the cluster was created with, or undefined if there are none.
+ * Added members get the same settings.
+ */
 export function askedSet({
   nodes,
   etcd,
@@ -38,9 +41,9 @@ export function askedSet({
     .filter(([variable]) => !ofOptions.includes(variable))
     .filter(([variable, value]) => variable !== defaultsVariable || value !== usualDefaults(member))
     .map(([variable, value]) => [resolveSettingName(variable), value] as const)
-    // Earlier releases stored it, and ignored it.
+    // Earlier releases stored `enable-v2=false`, but ignored it.
     .filter((setting) => etcd !== undefined || !turnsV2Off(setting))
-    // The node has its name there, and an added member how it joined.
+    // Skip per-member variables, such as the node's name and how an added member joined.
     .filter(([name, value]) => checkSetting(name, value, 'corral').kind !== 'own');
   return asked.length === 0 ? undefined : Object.fromEntries(asked);
 }
@@ -49,18 +52,18 @@ function turnsV2Off([name, value]: Setting): boolean {
   return name === 'enable-v2' && parseGoBoolean(value) === false;
 }
 
-/** Wins over the cloud-config. Workers have no store of their own. */
+/** Adds settings that override the cloud-config. Workers are skipped, because they are not members. */
 export function withSet(node: NodePlan, set: Settings): NodePlan {
   if (node.role === 'worker') return node;
   return { ...node, environment: { ...node.environment, ...variablesOf(set) } };
 }
 
-/** With names of flags, whether they were given as these or as variables. */
+/** Returns the settings by flag name, whether they were given as flags or as variables. */
 export function entriesOf(set: Settings): readonly Setting[] {
   return Object.entries(set).map(([name, value]) => [resolveSettingName(name), String(value)]);
 }
 
-/** What is asked for and is otherwise now, by names of flags. */
+/** Returns the requested settings whose value differs on at least one member, by flag name. */
 export function changedBy(
   set: Settings,
   { nodes }: Pick<ClusterPlan, 'nodes'>,
@@ -73,12 +76,15 @@ export function changedBy(
   });
 }
 
-/** Options of `corral up`. */
+/** Formats the settings as options for `corral up`. */
 export function setOptions(set: Settings): readonly string[] {
   return entriesOf(set).map(([name, value]) => `--set ${name}=${value}`);
 }
 
-/** Throws ClusterError E_CONFIG for names and values that no store takes. Which names a real etcd has, it says itself. */
+/**
+ * Throws ClusterError E_CONFIG for invalid names and values. A real etcd reports its own flag
+ * names, which `checkSettingNames` checks.
+ */
 export function checkSet(spec: ClusterSpec, commandWith: CommandWith): void {
   const { set = {}, store = 'corral' } = spec;
   for (const [name, value] of entriesOf(set)) {
@@ -89,14 +95,14 @@ export function checkSet(spec: ClusterSpec, commandWith: CommandWith): void {
         'set it in a cloud-config',
       ]);
     }
-    // The store would read an empty value as 2.3, which is not the default of a new cluster.
+    // The member would read an empty value as 2.3, which is not the default of a new cluster.
     if (flagToEnvVar(name) === defaultsVariable && value === '' && store === 'corral') {
       throw refusal([name, value], 'must be 3.6 or 2.3', [
         'set a version: --set defaults=3.6',
         'omit it when you create a cluster',
       ]);
     }
-    // A cluster has it on unless its cloud-config decides.
+    // The v3 API is always enabled, unless the cloud-config says otherwise.
     if (name === 'enable-v3' && value !== 'true' && store === 'corral') {
       const why = 'must be true: the v3 API can only be disabled in a cloud-config';
       throw refusal([name, value], why, ['set it in a cloud-config']);
@@ -116,7 +122,10 @@ export function checkSet(spec: ClusterSpec, commandWith: CommandWith): void {
   }
 }
 
-/** Throws ClusterError E_CONFIG for what is none of `flags`, which are those of the etcd `whose`. */
+/**
+ * Throws ClusterError E_CONFIG for a setting that is not in `flags`. `etcdName` names the etcd with
+ * those flags in the message.
+ */
 export function checkNames(
   spec: ClusterSpec,
   { flags, whose }: { readonly flags: readonly string[]; readonly whose: string },
@@ -147,7 +156,10 @@ function refusal([name, value]: Setting, why: string, remedies: readonly Remedy[
   return new ClusterError('E_CONFIG', `--set ${name}=${value}: ${why}`, { remedies });
 }
 
-/** Settings that do not count, each with the reason. Throws ClusterError E_CONFIG for what no store starts with. */
+/**
+ * Returns a warning, with the reason, for each setting that has no effect. Throws ClusterError
+ * E_CONFIG for settings with which a member would not start.
+ */
 export function inspectSettings(
   nodes: readonly NodePlan[],
   spec: Pick<ClusterSpec, 'set' | 'store' | 'from'>,
@@ -161,7 +173,7 @@ export function inspectSettings(
   return [...warnings, ...members.flatMap((node) => inspectMember(node, set, store))];
 }
 
-/** Why a setting of `--set` has no effect on the members; undefined where it has one. */
+/** Explains why a `--set` setting has no effect on the members, or returns undefined if it has one. */
 function whyIdle(
   [name, value]: Setting,
   nodes: readonly NodePlan[],
@@ -184,7 +196,10 @@ function whyIdle(
 const ofTls = /^((peer-)?(auto-tls|client-cert-auth)|tls-.*|cipher-suites|self-signed-.*)$/;
 const withoutV3 = 'the members read it only when they serve the v3 API';
 
-/** More than etcd has settings. Finding a variable's line scans the whole file, so later ones get no line number. */
+/**
+ * Finding a variable's line scans the entire file, so only this many variables get a line number.
+ * It is more than etcd has settings.
+ */
 const locatedMax = 250;
 
 function inspectMember(node: NodePlan, set: Settings, store: StoreKind): readonly PlanWarning[] {

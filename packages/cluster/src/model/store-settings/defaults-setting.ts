@@ -1,5 +1,6 @@
-// Which etcd's defaults a cluster's members have. It is decided when the cluster is created, and stored with its nodes.
-// Older store programs ignore the variable, with a warning. Pure.
+// Decides which etcd version's defaults a cluster's members use. The choice is made when the
+// cluster is created, and stored with its nodes. Older builds of Corral's etcd ignore the variable,
+// with a warning. Pure.
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { builtInName, presets } from '../plan/presets.js';
 import { storeSettings } from './store-settings.js';
@@ -8,8 +9,9 @@ import { servesV3 } from './v3-setting.js';
 export const defaultsVariable = 'ETCD_DEFAULTS';
 
 /**
- * What a member of a new cluster is told unless `--set` decides: 3.6, the version that it reports. Nothing, and so 2.3,
- * without the v3 API, or where the user's own cloud-config has `coreos.etcd2`, as on CoreOS.
+ * Returns the defaults for a member of a new cluster, unless `--set` overrides them: 3.6, the
+ * version that the member reports. Returns undefined, which means 2.3, if there is no v3 API, or if
+ * the user's own cloud-config has a `coreos.etcd2` section, as on CoreOS.
  */
 export function usualDefaults(node: NodePlan): '3.6' | undefined {
   const { from, variables } = storeSettings(node);
@@ -18,18 +20,18 @@ export function usualDefaults(node: NodePlan): '3.6' | undefined {
   return isDecided || !servesV3({ nodes: [node] }) ? undefined : '3.6';
 }
 
-/** A node of a new cluster. */
+/** Sets the defaults version of a node in a new cluster. */
 export function withUsualDefaults(node: NodePlan): NodePlan {
   return withDefaults(node, node.environment[defaultsVariable] ?? usualDefaults(node));
 }
 
-/** A node that is added follows the members that are there, whichever release created them. */
+/** Gives an added node the same defaults as the existing members, whichever release created them. */
 export function withDefaultsOf({ nodes }: Pick<ClusterPlan, 'nodes'>, node: NodePlan): NodePlan {
   const member = nodes.find(({ role }) => role === 'central');
   return withDefaults(node, member?.environment[defaultsVariable]);
 }
 
-/** Workers are proxies, for which the two versions do not differ. */
+/** Workers are skipped, because the two versions do not differ for proxies. */
 function withDefaults(node: NodePlan, value: string | undefined): NodePlan {
   if (value === undefined || node.role === 'worker') return node;
   return { ...node, environment: { ...node.environment, [defaultsVariable]: value } };

@@ -1,11 +1,12 @@
-// Settings of real etcds besides their cloud-config. They know nothing of how ours dial, so each finds
-// the others by names, which the hosts file of its own node resolves to its links. Pure.
+// The settings that a real etcd needs in addition to its cloud-config. Unlike Corral's etcd, it
+// does not know about link relays. It therefore reaches its peers by hostnames, which each node's
+// hosts file resolves to that node's links. Pure.
 import { linkAddress, linkHost, linkName } from '../plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { mapUrls, nodeUrls, checkStoreUrls } from './store-urls.js';
 import { storeSettings } from './store-settings.js';
 
-/** Where a node finds the machine's etcd; no program of ours has that name. */
+/** The path of the host's etcd binary inside a node. The name does not clash with any of Corral's programs. */
 export const etcdInside = {
   process: '/run/corral/etcd-server',
   docker: '/usr/lib/corral/etcd-server',
@@ -22,7 +23,8 @@ export function planEtcd(
   const told = (name: string, usual: string): string =>
     mapUrls(variables.get(name) ?? usual, node.address);
   const clients = told('ETCD_LISTEN_CLIENT_URLS', 'http://0.0.0.0:2379');
-  // etcd finds none of its members by a token here: their addresses are not those that it would register.
+  // Disable discovery. A member would register its own address, which is not the one that its peers
+  // must use.
   const own = { ETCD_DISCOVERY: '', ETCD_DISCOVERY_SRV: '', ETCD_NAME: node.name };
   if (node.role === 'worker') {
     const [first = ''] = clients.split(',');
@@ -36,14 +38,15 @@ export function planEtcd(
     ETCD_LISTEN_PEER_URLS: listenPeerUrls(node),
     ETCD_INITIAL_ADVERTISE_PEER_URLS: peerUrlOf(node),
     ETCD_INITIAL_CLUSTER: members.join(','),
-    // For programs of the etcd2 era, fleet among them; 3.6 has it no more, and takes no notice.
+    // For programs that need the v2 API, such as fleet. etcd 3.6 has removed it, and ignores the
+    // setting.
     ETCD_ENABLE_V2: 'true',
-    // Lines with a time that can be read, as 3.5 writes them in any case.
+    // Log with parsable timestamps, as etcd 3.5 does by default.
     ETCD_LOGGER: 'zap',
   };
 }
 
-/** By which a member is known to the others. */
+/** Returns the peer URL by which the other members know this node. */
 export function peerUrlOf(node: NodePlan): string {
   const [listened = ''] = listenPeerUrls(node).split(',');
   const { protocol, port } = new URL(listened);
@@ -56,8 +59,8 @@ function listenPeerUrls(node: NodePlan): string {
 }
 
 /**
- * The command of the store's unit; empty where that is our store. Workers run etcd's own gateway, which passes
- * connections on to the members with every protocol.
+ * Returns the command line for a real etcd's unit, or an empty list for Corral's etcd. Workers run
+ * etcd's gateway, which forwards connections of any protocol to the members.
  */
 export function etcdCommand(
   { runtime, etcd }: Pick<ClusterPlan, 'runtime' | 'etcd'>,
@@ -87,8 +90,8 @@ export function etcdCommand(
 export type Host = { readonly name: string; readonly address: string };
 
 /**
- * The hosts that `node` knows: each by its name, which leads to all of its ports, and by that of the link,
- * which leads to its store and notices what is done to the link.
+ * Returns the entries for the hosts file of `node`. Every node has two: its hostname, which reaches
+ * all its ports directly, and its link name, which reaches its etcd and is subject to link faults.
  */
 export function hostsOf(
   { number }: Pick<ClusterPlan, 'number'>,

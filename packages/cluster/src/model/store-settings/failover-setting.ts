@@ -1,4 +1,5 @@
-// What clients of a cluster's stores see when the leader is lost: what those of etcd see, or as little as can be. Pure.
+// The failover mode, which decides how clients experience the loss of the leader: as with a real
+// etcd, or as little as possible. Pure.
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, Failover, NodePlan } from '../plan/cluster-plan.js';
@@ -8,13 +9,13 @@ export const failovers: readonly Failover[] = ['etcd', 'quick'];
 
 const variable = 'ETCD_FAILOVER';
 
-/** What the cluster was asked for; undefined: nobody has said. Nodes that are added get the same. */
+/** Returns the mode that was explicitly requested, or undefined if there is none. Added nodes get the same mode. */
 export function askedFailover({ nodes }: Pick<ClusterPlan, 'nodes'>): Failover | undefined {
   const asked = nodes.map(({ environment }) => environment[variable]);
   return failovers.find((one) => asked.includes(one));
 }
 
-/** Also where cloud-configs say so. */
+/** Returns the mode in effect, including one that a cloud-config sets. */
 export function failoverOf({ etcd, nodes }: Pick<ClusterPlan, 'etcd' | 'nodes'>): Failover {
   const isQuick = (node: NodePlan): boolean => storeVariables(node)?.get(variable) === 'quick';
   const isOfOurs = etcd === undefined;
@@ -23,17 +24,17 @@ export function failoverOf({ etcd, nodes }: Pick<ClusterPlan, 'etcd' | 'nodes'>)
     : 'etcd';
 }
 
-/** A real etcd has no other way. */
+/** Whether switching to `quick` is an option. A real etcd does not have that mode. */
 export function couldBeQuicker(plan: Pick<ClusterPlan, 'etcd' | 'nodes'>): boolean {
   return plan.etcd === undefined && failoverOf(plan) === 'etcd';
 }
 
-/** Changes it without loss of data. */
+/** Returns the command that changes the mode without losing data. */
 export function failoverCommand(cluster: string, failover: Failover): Remedy {
   return `corral stop ${cluster} && corral up ${cluster} --failover ${failover}`;
 }
 
-/** A value in its environment wins over its cloud-config. */
+/** Sets the mode in the node's environment, which overrides its cloud-config. */
 export function withFailover(node: NodePlan, failover: Failover): NodePlan {
   return { ...node, environment: { ...node.environment, [variable]: failover } };
 }

@@ -1,6 +1,7 @@
-// How the stores of a cluster come to know each other, and what each is told besides its cloud-config:
-// what that leaves open, and what it names that is not there. The file stays as it is; this goes into
-// the environment of its store, and people are told each time. Pure.
+// Decides how a cluster's members find each other, and which settings each needs in addition to its
+// cloud-config. These fill gaps, and replace references to things that do not exist. The file is
+// never modified: the settings go into etcd's environment, and the user gets a warning each time.
+// Pure.
 import { placeOf } from '../plan/cloud-config.js';
 import { foreignService } from '../plan/discovery-url.js';
 import { planEtcd } from './etcd-plan.js';
@@ -27,7 +28,10 @@ const urlVariables = [
   'ETCD_LISTEN_PEER_URLS',
 ] as const;
 
-/** Decided once, by the central nodes; `ownUrl` is a discovery URL of this cluster's own. */
+/**
+ * Decides once, from the central nodes' cloud-configs, how the members find each other.
+ * `localDiscoveryUrl` is a URL of the cluster's own discovery service.
+ */
 export function planMeeting(
   central: readonly NodePlan[],
   ownUrl: string,
@@ -36,7 +40,7 @@ export function planMeeting(
   const [first] = central;
   const settings = first === undefined ? nothing : storeSettings(first);
   const { from, variables } = settings;
-  // One without a store, or with a proxy, is refused before it is booted.
+  // A central node without etcd, or in proxy mode, is rejected later, before the boot.
   if (first === undefined || from === undefined || isOn(variables)) {
     return { meeting: own, warnings: [] };
   }
@@ -57,7 +61,7 @@ export function planMeeting(
 
 const nothing: StoreSettings = { from: undefined, variables: new Map() };
 
-/** The settings that a node's store is told besides its cloud-config, so that it takes part. */
+/** Returns the settings that a node's etcd needs, in addition to its cloud-config, to join the cluster. */
 export function planStore(
   node: NodePlan,
   meeting: Meeting,
@@ -93,7 +97,7 @@ type Joining = {
   readonly node: NodePlan;
   readonly meeting: Exclude<Meeting, { by: 'names' }>;
   readonly central: readonly NodePlan[];
-  /** Everything that the store is to be told. */
+  /** The complete settings for the node's etcd. The join functions modify them in place. */
   readonly wanted: Map<string, string>;
   readonly warnings: PlanWarning[];
 };
@@ -109,7 +113,7 @@ function joinAsMember({ node, meeting, central, wanted, warnings }: Joining): vo
   warnings.push({ text: `${placeOf(node, 'ETCD_NAME')} ${text}` });
 }
 
-/** A worker follows the central nodes, whatever its own file says of other clusters. */
+/** A worker always connects to the central nodes, even if its own file refers to another cluster. */
 function joinAsWorker({ node, meeting, central, wanted, warnings }: Joining): void {
   if (meeting.by === 'file') return;
   const list = wanted.get(members) ?? '';
@@ -126,10 +130,11 @@ function joinAsWorker({ node, meeting, central, wanted, warnings }: Joining): vo
     wanted.set(members, mapUrls(meeting.list, central[0]?.address ?? ''));
     if (!isOn(wanted)) wanted.set('ETCD_PROXY', 'on');
   }
-  // The built-in file asks for a token that a file of the central nodes may have replaced.
+  // Do not warn about the built-in file. Its token may simply have been replaced by the central
+  // nodes' file.
   if (isBuiltIn(node)) return;
   const isToken = isUsable(storeSettings(node));
-  // Nobody could have written the token of this cluster.
+  // Do not warn either if the central nodes use a generated token, which the user could not have known.
   if (isToken && central.every(isBuiltIn)) return;
   const why = isToken
     ? `${placeOf(node, discovery)} has a different discovery token than the central nodes`
@@ -137,12 +142,12 @@ function joinAsWorker({ node, meeting, central, wanted, warnings }: Joining): vo
   warnings.push({ text: `${why}: the node connects to this cluster's central nodes instead` });
 }
 
-/** A node with a file of its user's gets no name. */
+/** Only nodes with a built-in cloud-config get ETCD_NAME in their environment. */
 function isBuiltIn({ environment }: NodePlan): boolean {
   return environment['ETCD_NAME'] !== undefined;
 }
 
-/** etcd's defaults are the loopback address of whatever machine it runs on. */
+/** Fills in missing URLs, because etcd's defaults are the loopback address of whichever machine it runs on. */
 function fillUrls({ node, meeting, wanted }: Joining): void {
   const fill = (name: string, value: string): void => {
     if (!has(wanted, name)) wanted.set(name, value);
@@ -154,12 +159,12 @@ function fillUrls({ node, meeting, wanted }: Joining): void {
   const listed = membersOf(wanted.get(members) ?? '').map(({ url }) => url);
   const own = listed.filter((url) => leadsTo(node, url, node)).join(',');
   fill('ETCD_INITIAL_ADVERTISE_PEER_URLS', own === '' ? told('ETCD_LISTEN_PEER_URLS') : own);
-  // With discovery etcd2 finds out by itself.
+  // With discovery, etcd2 determines its advertised client URL itself.
   if (meeting.by !== 'discovery')
     fill('ETCD_ADVERTISE_CLIENT_URLS', told('ETCD_LISTEN_CLIENT_URLS'));
 }
 
-/** The addresses that a member tells the others lead to itself. */
+/** Replaces advertised addresses that do not lead to the member itself. */
 function keepAtHome({ node, wanted, warnings }: Joining): void {
   for (const name of advertised) {
     const urls = (wanted.get(name) ?? '').split(',').filter((url) => url.trim() !== '');
@@ -174,7 +179,10 @@ function keepAtHome({ node, wanted, warnings }: Joining): void {
   }
 }
 
-/** Why a file leads its node to no other; with its place, and what it says. */
+/**
+ * Explains why a cloud-config does not let its node find the others, with the location and the
+ * value in the file.
+ */
 function whyNoWay(
   node: NodePlan,
   told: { readonly url: string; readonly list: string; readonly nodes: readonly NodePlan[] },
@@ -202,7 +210,7 @@ function warnOfService(node: NodePlan, url: string): readonly PlanWarning[] {
   ];
 }
 
-/** The list names every central node, by the name that its member has, and nobody else. */
+/** Whether every node's `initial-cluster` lists exactly the central nodes, each under its member name. */
 function namesAll(central: readonly NodePlan[]): boolean {
   return central.every((reader) => {
     const list = storeSettings(reader).variables.get(members) ?? '';
@@ -214,7 +222,7 @@ function namesAll(central: readonly NodePlan[]): boolean {
   });
 }
 
-/** By its list the node is a cluster of its own. */
+/** Whether the node's `initial-cluster` makes it a single-member cluster. */
 export function namesItselfAlone(node: NodePlan): boolean {
   const { variables } = storeSettings(node);
   const listed = membersOf(resolved(variables.get(members) ?? '', [node]));
@@ -226,7 +234,7 @@ function memberNameOf(node: NodePlan): string {
   return node.environment['ETCD_NAME'] ?? storeSettings(node).variables.get('ETCD_NAME') ?? '';
 }
 
-/** The store can ask at its discovery URL. */
+/** Whether a discovery URL is set, and is not an unfilled placeholder. */
 function isUsable({ variables, flaw }: StoreSettings): boolean {
   return has(variables, discovery) && flaw === undefined;
 }

@@ -1,6 +1,6 @@
-// The environment that etcd2 finds on a node: what the cloud-config's section, its drop-ins and its
-// unit files set, read as systemd reads them, and what the cluster adds. The view of the program
-// counts, not the text of the file. Pure.
+// Computes the environment that etcd2 gets on a node. It combines the cloud-config's `etcd2`
+// section, drop-ins and unit files, parsed as systemd would, with what the cluster adds. What
+// matters is what the program sees, not how the file is written. Pure.
 import type { CloudConfig } from '@corral/cloudinit';
 import { shippedUnits } from '@corral/images/shipped';
 import {
@@ -17,16 +17,16 @@ import { storeUnit } from './store-unit.js';
 export type Variables = ReadonlyMap<string, string>;
 
 export type StoreSettings = {
-  /** Which section is for a store; `unit`: only a unit asks for one; undefined: nothing does. */
+  /** What makes the node run etcd: the `etcd2` section, only a unit entry, or nothing (undefined). */
   readonly from: 'etcd2' | 'unit' | undefined;
   readonly variables: Variables;
-  /** The reason why the discovery URL is none: `<token> was never filled in`. */
+  /** Why the discovery URL is invalid, such as `<token> was never filled in`. */
   readonly flaw?: string;
 };
 
 const storeUnits = [storeUnit, 'etcd.service'];
 
-/** By the cloud-config alone. */
+/** Returns the settings from the cloud-config alone, without those that the cluster adds. */
 export function storeSettings(node: NodePlan): StoreSettings {
   const data = userDataOf(node);
   if (data.kind !== 'cloud-config') return { from: undefined, variables: new Map() };
@@ -40,14 +40,17 @@ export function storeSettings(node: NodePlan): StoreSettings {
   return { from: isAsked ? 'unit' : undefined, variables };
 }
 
-/** A drop-in may have put something better into its place. */
+/** An unfilled discovery URL is only a problem if no drop-in overrides it. */
 function flawOf({ discovery }: CloudConfig, variables: Variables): { readonly flaw?: string } {
   const isRead =
     discovery.kind === 'unfilled' && discovery.value === variables.get('ETCD_DISCOVERY');
   return isRead ? { flaw: discovery.problem } : {};
 }
 
-/** All that the store is told; undefined where a node has none. An empty value is as none. */
+/**
+ * Returns all variables that the node's etcd gets, or undefined if the node does not run etcd.
+ * Empty values count as unset.
+ */
 export function storeVariables(node: NodePlan): Variables | undefined {
   const { from, variables } = storeSettings(node);
   if (from === undefined) return undefined;
@@ -55,7 +58,7 @@ export function storeVariables(node: NodePlan): Variables | undefined {
   return new Map([...variables, ...Object.entries(more)].filter(([, value]) => value !== ''));
 }
 
-/** `Environment=` of a unit with its drop-ins, as they lie on the node. */
+/** Returns the `Environment=` variables of a unit and its drop-ins, as they would be on the node. */
 function environmentOf(name: string, config: CloudConfig, node: NodePlan): Variables {
   const lines = unitOf(name, config).list('Service', 'Environment');
   const values: Readonly<Record<string, string>> = {
@@ -69,7 +72,10 @@ function environmentOf(name: string, config: CloudConfig, node: NodePlan): Varia
   );
 }
 
-/** What `EnvironmentFile=` of the store's unit reads, as far as the cloud-config writes it. Wins over all else. */
+/**
+ * Returns the variables from the etcd unit's `EnvironmentFile=`, for files that the cloud-config
+ * writes. They override all other settings.
+ */
 export function storeFileVariables(node: NodePlan): Variables {
   const data = userDataOf(node);
   if (data.kind !== 'cloud-config') return new Map();
@@ -98,7 +104,7 @@ function readable(text: string): ReturnType<typeof parseUnitFile> {
   return [...ignoringErrors(() => parseUnitFile(text, ''))];
 }
 
-/** systemd leaves out lines that it cannot read. */
+/** systemd skips lines that it cannot parse. */
 function ignoringErrors<T>(read: () => readonly T[]): readonly T[] {
   try {
     return read();

@@ -1,14 +1,18 @@
-// The unit that runs a node's store, whichever store that is, and what the cluster tells it. Pure.
+// The systemd unit that runs etcd on a node, for either implementation, and Corral's drop-in for
+// it. Pure.
 import { quoteUnitFileWord } from '@corral/kit';
 import type { NodePlan } from '../plan/cluster-plan.js';
 
-/** CoreOS's name of it. */
+/** The unit's name on CoreOS. */
 export const storeUnit = 'etcd2.service';
 
-/** Behind the drop-ins of the cloud-config: in plain processes and in containers. */
+/** This drop-in sorts after those from the cloud-config. Both process and container nodes use it. */
 export const storeDropInPath = `/etc/systemd/system/${storeUnit}.d/99-corral.conf`;
 
-/** Empty where nothing has to be said. `command` takes the place of our own store; `before` runs before that. */
+/**
+ * Returns the drop-in's text, which is empty if there are no settings. `command` replaces Corral's
+ * etcd, and `preCommand` runs before it.
+ */
 export function storeDropIn(
   { store, environment }: NodePlan,
   command: readonly string[] = [],
@@ -16,7 +20,8 @@ export function storeDropIn(
 ): string {
   const values = Object.entries({ ...store, ...environment });
   if (values.length === 0) return '';
-  // Files of the node belong to its root, which is the user of Corral: there may be no other user id.
+  // Run as the node's root, which is the user who runs Corral and owns the node's files. There may
+  // be no other user ID.
   const program =
     command.length === 0 ? '' : `User=root\nExecStart=\nExecStart=${command.join(' ')}\n`;
   const first = before === '' ? '' : `ExecStartPre=${before}\n`;

@@ -1,4 +1,5 @@
-// The URLs in a store's settings: where it listens, which nodes they lead to, and mistakes in them. Pure.
+// Works with the URLs in etcd settings: where a member listens, which nodes they refer to, and
+// whether they are valid. Pure.
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { placeOf } from '../plan/cloud-config.js';
@@ -6,7 +7,10 @@ import type { NodePlan } from '../plan/cluster-plan.js';
 import { storeVariables } from './store-settings.js';
 import type { Variables } from './store-settings.js';
 
-/** True for those that the node has to listen on: what others are told is mended. (store-plan.ts) */
+/**
+ * True for the URLs that the node must listen on. They are checked more strictly, because
+ * `planStore` corrects advertised URLs.
+ */
 const urlVariables = {
   ETCD_LISTEN_CLIENT_URLS: true,
   ETCD_LISTEN_PEER_URLS: true,
@@ -16,8 +20,8 @@ const urlVariables = {
 const variables = "$private_ipv4 and $public_ipv4 are the variables for the node's addresses";
 
 /**
- * Before anything starts: etcd2 would refuse a mistake with the name of a variable that is in no file. Throws
- * ClusterError E_CLOUD_CONFIG with the line.
+ * Validates the URLs before anything starts, because etcd2's own error would name a variable that
+ * appears in no file. Throws ClusterError E_CLOUD_CONFIG with the line number.
  */
 export function checkStoreUrls(node: NodePlan, told: Variables): void {
   for (const [variable, isOwn] of Object.entries(urlVariables)) {
@@ -53,7 +57,7 @@ function mistakeIn(url: string, isOwn: boolean): Mistake | undefined {
 
 type NodeUrls = { readonly client: readonly string[]; readonly peer: readonly string[] };
 
-/** A wildcard and the loopback names mean the node's own address. */
+/** Replaces wildcard and loopback hosts with the node's own address. */
 export function mapUrls(value: string, address: string): string {
   return value.replace(
     /(\/\/)(0\.0\.0\.0|127\.0\.0\.1|localhost|\[::\])(?=[:/,]|$)/g,
@@ -62,8 +66,8 @@ export function mapUrls(value: string, address: string): string {
 }
 
 /**
- * Client and peer URLs of a node's store, as reached from this machine; none where it has no store. Programs take
- * the first one for clients: one that needs no certificate, where there is one.
+ * Returns a node's client and peer URLs, as reached from the host. Both lists are empty if the node
+ * does not run etcd. Callers use the first client URL, so URLs without TLS come first.
  */
 export function nodeUrls(node: NodePlan): NodeUrls {
   const told = storeVariables(node);
@@ -81,7 +85,7 @@ export function nodeUrls(node: NodePlan): NodeUrls {
   };
 }
 
-/** Its store is told `proxy: on` (or readonly): it never becomes a member. */
+/** Whether the node's etcd is configured with `proxy: on` or `readonly`, so that it never becomes a member. */
 export function isProxy(node: NodePlan): boolean {
   return (storeVariables(node)?.get('ETCD_PROXY') ?? 'off') !== 'off';
 }
@@ -92,7 +96,7 @@ export function portsOf(urls: NodeUrls): readonly number[] {
 
 const host = /\/\/(\[[^\]]*\]|[^:/,\s]*)/;
 
-/** `name=url` pairs, as `initial-cluster` has them. */
+/** Parses the `name=url` pairs of an `initial-cluster` value. */
 export function membersOf(
   list: string,
 ): readonly { readonly name: string; readonly url: string }[] {
@@ -103,7 +107,7 @@ export function membersOf(
   });
 }
 
-/** Host names of nodes become their addresses. */
+/** Replaces the nodes' names and hostnames in URLs with their addresses. */
 export function resolved(text: string, nodes: readonly NodePlan[]): string {
   return text.replace(/\/\/([\w.-]+)/g, (whole, name: string) => {
     const node = nodes.find((one) => one.name === name || one.hostname === name);
@@ -111,12 +115,15 @@ export function resolved(text: string, nodes: readonly NodePlan[]): string {
   });
 }
 
-/** The URL leads to `node`; loopback names in it are those of `reader`. */
+/**
+ * Whether the URL refers to `node`. A loopback host refers to `reader`, the node whose settings
+ * contain the URL.
+ */
 export function leadsTo(node: NodePlan, url: string, reader: NodePlan): boolean {
   return hostOf(mapUrls(url, reader.address)) === node.address;
 }
 
-/** Hosts of URLs that are none of `nodes`, as `reader` sees them. */
+/** Returns the hosts in `urls` that belong to none of `nodes`, from the point of view of `reader`. */
 export function strangersIn(
   urls: readonly string[],
   nodes: readonly NodePlan[],

@@ -1,5 +1,5 @@
-// The seam to what a person does on a node: programs, shells, files and logs, whatever the node is made
-// of. `corral exec|shell|ssh|cp|logs|env` are written against these interfaces alone.
+// The interfaces for user access to a node (commands, shells, files and logs), independent of its
+// runtime. `corral exec|shell|ssh|cp|logs|env` use only these interfaces.
 import type { Readable, Writable } from 'node:stream';
 import type { ClusterState } from '../../model/home/state.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
@@ -7,79 +7,93 @@ import type { Environment } from '../../model/runtime/provider.js';
 import type { NodeStatus } from '../../model/status/status.js';
 import type { LogLine } from './log-lines.js';
 
-/** The ends that the one who runs a program on a node gives it; a terminal where all three are one. */
+/**
+ * The standard streams that a caller gives to a program on a node. If they are all one terminal,
+ * the program runs in a terminal.
+ */
 export type Ends = {
-  /** Undefined: there is nothing to read, as with </dev/null. */
+  /** Undefined means no input, as with `</dev/null`. */
   readonly stdin: Readable | undefined;
   readonly stdout: Writable;
   readonly stderr: Writable;
-  /** Signals to the caller that are meant for the program; gives what ends the listening. */
+  /**
+   * Subscribes to the caller's signals that should be forwarded to the program. Returns a function
+   * that unsubscribes.
+   */
   readonly onSignal?: ((listener: (signal: NodeJS.Signals) => void) => () => void) | undefined;
 };
 
 export type LastLines = {
   readonly count: number;
-  /** Others do not count. */
+  /** If set, only the lines that match this filter count toward `count`. */
   readonly fits?: ((line: Pick<LogLine, 'text' | 'time'>) => boolean) | undefined;
 };
 
 export type LogQuery = {
-  /** With its suffix: `etcd2.service`. */
+  /** The unit name with its suffix, such as `etcd2.service`. */
   readonly unit: string;
-  /** ISO 8601; older lines may be left out. */
+  /** An ISO 8601 time. The source may omit older lines. */
   readonly since?: string | undefined;
-  /** Lines that are there at the first look may be left out, but for these last ones. */
+  /** Of the lines that exist at the first read, the source may omit all but these last ones. */
   readonly last?: LastLines | undefined;
-  /** There will be further calls of `more`. */
+  /** Whether the caller will keep calling `more` to receive new lines. */
   readonly follow: boolean;
 };
 
-/** The log of one unit of one node, piece by piece. */
+/** Reads the log of one unit on one node incrementally. */
 export interface LogSource {
-  /** There has been such a log. */
+  /** Whether the log has been found to exist. */
   readonly seen: boolean;
   /**
-   * The next whole lines, oldest first, no more than memory has room for. None ends what there was by now, also of a
-   * log that grows all the time; the call after that asks for what has come meanwhile.
+   * Returns the next batch of complete lines, oldest first, limited so that it fits in memory. An
+   * empty batch marks the end of the lines that existed so far, even if the log grows constantly.
+   * The call after that reads the lines written since.
    */
   next(): Promise<readonly LogLine[]>;
-  /** All whole lines that came since the last call, however many. */
+  /** Returns all complete lines written since the last call, without a size limit. */
   more(): Promise<readonly LogLine[]>;
-  /** A last line without an end: its program is still writing it, or never will. */
+  /**
+   * Returns the last line if it has no newline, because the program is still writing it or will
+   * never finish it.
+   */
   remainder(): readonly LogLine[];
   close(): void;
 }
 
 export type FileKind = 'file' | 'folder' | 'link' | 'other';
 
-/** Files of a node, or of this machine. Paths are absolute; they are taken as cp(1) takes them. */
+/** Access to the files of a node or of the host. Paths are absolute, and are interpreted as by cp(1). */
 export interface FileSide {
-  /** For messages: "n1:", or nothing for this machine. */
+  /** The prefix of paths in messages: "n1:" for a node, or empty for the host. */
   readonly prefix: string;
-  /** Undefined where there is nothing. With `follow` of what a link leads to. */
+  /**
+   * Returns the type of the file, or undefined if it does not exist. With `follow`, a symlink is
+   * resolved first.
+   */
   kindOf(path: string, options: { readonly follow: boolean }): Promise<FileKind | undefined>;
   /**
-   * A tar archive of `name` in `folder` (`.` is its content), links as links. The stream fails with
-   * ClusterError E_FAILED when something cannot be read.
+   * Returns a tar archive of `name` in `dir`, or of the contents of `dir` if `name` is `.`.
+   * Symlinks are not followed. The stream fails with ClusterError E_FAILED if a file cannot be
+   * read.
    */
   pack(folder: string, name: string): Promise<Readable>;
-  /** Unpacks a tar archive in `folder`, made where it is not there; modes are kept, owners are not. */
+  /** Extracts a tar archive into `dir`, which is created if needed. Preserves modes, but not owners. */
   unpack(folder: string, archive: Readable): Promise<void>;
 }
 
-/** How the machine's own ssh reaches a node. */
+/** The parameters that the host's ssh client needs to connect to a node. */
 export type SshTarget = {
   readonly host: string;
   readonly port: number;
   readonly user: string;
-  /** A key of the cluster's own, besides those that the user has. */
+  /** The cluster's private key, which is offered in addition to the user's keys. */
   readonly identityFile: string | undefined;
   readonly knownHostsFile: string;
-  /** The name by which its key is remembered. */
+  /** The name under which the node's host key is stored in `knownHostsFile`. */
   readonly alias: string;
 };
 
-/** The facts that it takes to reach a node; `environment` is that of whoever asks. */
+/** The information needed to access a node. `environment` holds the caller's environment variables. */
 export type AccessOptions = {
   readonly state: ClusterState;
   readonly plan: ClusterPlan;
@@ -90,23 +104,26 @@ export type AccessOptions = {
 export interface NodeAccess {
   readonly node: string;
   readonly files: FileSide;
-  /** Where its log is, for people: a path or a command. */
+  /** Tells the user where to find the node's logs. It is a path or a command. */
   readonly logPlace: string;
   /**
-   * Runs a program on the node; a terminal where the ends are one. Gives its exit code, or 128 and the
-   * number of the signal that ended it, as shells do. Throws ClusterError E_FAILED when the node is
-   * down, E_PROGRAM_MISSING or E_PROGRAM_UNFIT.
+   * Runs a program on the node, in a terminal if `stdio` is one. Returns its exit code, or 128 plus
+   * the signal number if it was killed, as shells do. Throws ClusterError E_FAILED if the node is
+   * down, and E_PROGRAM_MISSING or E_PROGRAM_UNFIT if the program cannot be run.
    */
   run(words: readonly string[], ends: Ends): Promise<number>;
-  /** A login shell; its exit code. */
+  /** Runs a login shell and returns its exit code. */
   shell(ends: Ends): Promise<number>;
-  /** Units that have a log. */
+  /** Lists the units that have a log. */
   loggedUnits(): Promise<readonly string[]>;
   log(query: LogQuery): LogSource;
-  /** The end of a unit's log, oldest line first; nothing where there is none. */
+  /** Returns the last `count` lines of a unit's log, oldest first, or no lines if the unit has no log. */
   lastLines(unit: string, count: number): Promise<readonly string[]>;
-  /** Throws ClusterError E_NODE_LACKS. */
+  /** Returns the ssh connection parameters. Throws ClusterError E_NODE_LACKS if the node offers no ssh. */
   ssh(): Promise<SshTarget>;
-  /** The value of DOCKER_HOST for the node's own engine. Throws ClusterError E_NODE_LACKS. */
+  /**
+   * Returns the DOCKER_HOST value for the Docker daemon inside the node. Throws ClusterError
+   * E_NODE_LACKS if there is none.
+   */
   dockerHost(): Promise<string>;
 }

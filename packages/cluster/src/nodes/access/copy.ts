@@ -1,4 +1,4 @@
-// `corral cp`: from one side to another, as cp(1) and `docker cp` name what comes to be.
+// Implements `corral cp`. The destination path follows the rules of cp(1) and `docker cp`.
 import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 import { ClusterError } from '@corral/kit';
@@ -7,26 +7,30 @@ import { mapArchive } from './tar-entries.js';
 
 export type Place = {
   readonly side: FileSide;
-  /** Absolute. `/.` at the end of a folder means its content. */
+  /** An absolute path. A trailing `/.` means the contents of the directory. */
   readonly path: string;
 };
 
 /**
- * Copies a file, a link (as a link) or a folder. Into a folder that is there goes the source under its
- * own name, of `SRC/.` the content; else the target is its new name. Throws ClusterError E_FAILED.
+ * Copies a file, a symlink (without following it) or a directory. If the target is an existing
+ * directory, the source is copied into it under its own name, and `SRC/.` copies the contents of
+ * SRC. Otherwise the target is the name of the copy. Throws ClusterError E_FAILED.
  */
 export async function copyFiles(from: Place, to: Place): Promise<void> {
   const archive = await archiveFor(from, to);
   await archive.target.side.unpack(archive.target.path, archive.stream);
 }
 
-/** A tar archive of the source, under its own name; of `SRC/.` its content. Throws ClusterError. */
+/**
+ * Returns a tar archive of the source under its own name, or of the contents of SRC for `SRC/.`.
+ * Throws ClusterError.
+ */
 export async function packFiles(from: Place): Promise<Readable> {
   const { folder, name } = await inspect(from);
   return from.side.pack(folder, name);
 }
 
-/** Unpacks a tar archive in a folder that is there. Throws ClusterError E_FAILED. */
+/** Extracts a tar archive into an existing directory. Throws ClusterError E_FAILED. */
 export async function unpackFiles(archive: Readable, to: Place): Promise<void> {
   if ((await to.side.kindOf(to.path, { follow: true })) !== 'folder') {
     throw failed(
@@ -61,12 +65,12 @@ async function archiveFor(
   return { target: parent, stream: mapArchive(stream, (header) => ({ ...header, name })) };
 }
 
-/** Where the source is, and under which name it is packed. */
+/** Returns the directory to run tar in, and the name to archive there. */
 async function inspect(
   from: Place,
 ): Promise<{ readonly folder: string; readonly name: string; readonly isFolder: boolean }> {
   const path = withoutEnd(from.path);
-  // A slash at the end asks for a folder, be it behind a link.
+  // A trailing slash requires a directory, and follows a symlink to one.
   const follow = /\/\.?$/.test(from.path);
   const kind = await from.side.kindOf(path, { follow });
   if (kind === undefined) throw failed(`no such file or directory: ${nameOf(from)}`);
@@ -77,7 +81,7 @@ async function inspect(
     : { folder: posix.dirname(path), name: posix.basename(path), isFolder: kind === 'folder' };
 }
 
-/** Without what is only said of folders: a slash or `/.` at the end. */
+/** Normalizes a path and removes a trailing `/` or `/.`. */
 function withoutEnd(path: string): string {
   const normal = posix.normalize(path.replace(/\/\.$/, '/')).replace(/\/+$/, '');
   return normal === '' ? '/' : normal;

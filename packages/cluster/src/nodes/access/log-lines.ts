@@ -1,18 +1,21 @@
-// Lines of logs, and several logs merged in the order of time.
+// Parses the timestamps of log lines, and merges several logs in time order.
 
 export type LogLine = {
   readonly node: string;
   readonly text: string;
-  /** ISO 8601; of a line without a time that of the last line before it that has one. */
+  /** An ISO 8601 time. A line without a timestamp inherits the time of the last line before it that has one. */
   readonly time: string;
 };
 
-/** The time that our own programs and etcd write at the beginning; undefined for lines of others. */
+/**
+ * Parses the timestamp that Corral's programs and etcd write at the start of a line. Returns
+ * undefined for other lines.
+ */
 export function timeOf(text: string): string | undefined {
-  // Programs of other make may write a time without being asked; only these are known to tell its zone.
+  // Other programs may write timestamps too, but only the time zone of these formats is known.
   const own = /^\{"time":"([^"]+)"/.exec(text)?.[1];
   if (own !== undefined) return own;
-  // The first lines of etcd 3.4, in UTC where its node has no other zone.
+  // The format of etcd 3.4's first lines. The time is in UTC unless the node has another time zone.
   const [, day, clock] = /^([\d-]{10}) ([\d:]{8}\.\d{3})\d{3} [A-Z] \| /.exec(text) ?? [];
   if (day !== undefined) return `${day}T${clock}Z`;
   const [, iso, seconds] = /^\{"level":"\w+","ts":(?:"([^"]+)"|([\d.]+))/.exec(text) ?? [];
@@ -20,7 +23,7 @@ export function timeOf(text: string): string | undefined {
   return Number.isNaN(time.getTime()) ? undefined : time.toISOString();
 }
 
-/** All that a log has by now. */
+/** Reads all the lines that are currently in a log. */
 export async function allOf(log: {
   next(): Promise<readonly LogLine[]>;
 }): Promise<readonly LogLine[]> {
@@ -32,7 +35,10 @@ export async function allOf(log: {
   }
 }
 
-/** In the order of time; lines of one log keep their order, equal times that of the logs. */
+/**
+ * Merges logs in time order. The lines of each log keep their order, and ties go to the log that is
+ * listed first.
+ */
 export function mergeByTime<Line extends LogLine>(
   logs: readonly (readonly Line[])[],
 ): readonly Line[] {
@@ -40,8 +46,9 @@ export function mergeByTime<Line extends LogLine>(
 }
 
 /**
- * Until one of the pieces is at its end: what its log goes on with may be older than the others' next lines.
- * `taken` says how many lines of each are in it.
+ * Merges batches of lines in time order until one batch runs out, because the next batch of that
+ * log may hold older lines than the rest of the others. `consumed` is the number of lines merged
+ * from each batch.
  */
 export function mergeToFirstEnd<Line extends LogLine>(
   pieces: readonly (readonly Line[])[],

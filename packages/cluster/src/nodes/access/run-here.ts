@@ -1,5 +1,5 @@
-// Programs of this machine with the ends of whoever asked for them: a terminal stays the same terminal,
-// what is no file is piped.
+// Runs programs on the host with the caller's standard streams. A stream with a file descriptor is
+// inherited, so a terminal stays a terminal. Other streams are piped.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
@@ -15,8 +15,9 @@ import type { NodeStatus } from '../../model/status/status.js';
 const silenceMs = 200;
 
 /**
- * The program's exit code, or 128 and the number of the signal that ended it, as shells do. Throws
- * ClusterError E_PROGRAM_MISSING or E_PROGRAM_UNFIT; `where` says in them where it was looked for.
+ * Runs a program and returns its exit code, or 128 plus the signal number if it was killed, as
+ * shells do. Throws ClusterError E_PROGRAM_MISSING or E_PROGRAM_UNFIT, whose message includes
+ * `options.where` (such as "on n1").
  */
 export function runHere(
   words: readonly string[],
@@ -25,9 +26,9 @@ export function runHere(
     readonly cwd: string;
     readonly env: Environment;
     readonly where: string;
-    /** A command that becomes the program, somewhere else than here. */
+    /** A wrapper command that execs the program in another environment, such as a node's namespaces. */
     readonly by?: readonly string[];
-    /** Nobody waits for what it leaves behind. */
+    /** If true, does not wait for background processes that keep the program's output open after it exits. */
     readonly isAlone?: boolean;
   },
 ): Promise<number> {
@@ -39,11 +40,12 @@ export function runHere(
       cwd: options.cwd,
       env: { ...options.env },
     });
-    // A terminal sends SIGINT to everyone that it runs, so the program has it already.
+    // A terminal sends SIGINT to its whole foreground process group, so the child has already
+    // received it.
     const unlisten = ends.onSignal?.((signal) => {
       if (signal !== 'SIGINT') child.kill(signal);
     });
-    // A program may end before it has read everything.
+    // Ignore write errors, because a program may exit before it has read all its input.
     if (stdin !== undefined && child.stdin !== null) pipeline(stdin, child.stdin, () => undefined);
     child.stdout?.pipe(stdout, { end: false });
     child.stderr?.pipe(stderr, { end: false });
@@ -59,7 +61,7 @@ export function runHere(
   });
 }
 
-/** Runs a program of this machine, our own first. */
+/** Runs a program on the host. Corral's programs come first in the PATH. */
 export function runOnMachine(
   words: readonly string[],
   ends: Ends,
@@ -70,8 +72,9 @@ export function runOnMachine(
 }
 
 /**
- * For a program that has ended: what it has left behind may hold its output open for ever. All that it wrote itself is
- * read by then, unless the reader is slow.
+ * Closes the output pipes of a child that has exited, once they are drained. Its background
+ * processes could otherwise keep the pipes open forever. Keeps waiting while a slow reader still
+ * has unread output.
  */
 export function letGo(child: ChildProcess): void {
   const outputs = [child.stdout, child.stderr].filter((one) => one !== null);
@@ -79,7 +82,8 @@ export function letGo(child: ChildProcess): void {
     if (outputs.some((one) => one.isPaused() || one.readableLength > 0)) wait();
     else for (const one of outputs) one.destroy();
   };
-  // On a busy machine the time may be over before anything was read: an immediate comes behind that.
+  // On a busy host the timer may fire before the pipes have been read. `setImmediate` runs the
+  // check after the pending reads.
   const wait = (): void => {
     const timer = systemClock.setTimer(silenceMs, () => setImmediate(look));
     child.once('close', () => timer.cancel());
@@ -87,7 +91,7 @@ export function letGo(child: ChildProcess): void {
   wait();
 }
 
-/** Why a program cannot be run; `where` is "on n1" or "on this machine". */
+/** Converts a spawn error to a ClusterError. `location` is "on n1" or "on this machine". */
 export function programError(file: string, where: string, error: Error): ClusterError {
   const code = systemErrorCode(error);
   return code === 'ENOENT'
@@ -109,7 +113,7 @@ export function unfitProgram(
   return new ClusterError('E_PROGRAM_UNFIT', `${file} ${where} cannot be run: ${why}`, { cause });
 }
 
-/** Nothing can be run on a node that is down or paused. */
+/** The error for running a command on a node that is down or paused. */
 export function notRunning({ name, state }: NodeStatus, cluster: string): ClusterError {
   const start = `corral node start ${name}${nameFlag(cluster)}` as const;
   return new ClusterError('E_FAILED', `${name} is ${state}: cannot run commands on it`, {
@@ -117,14 +121,17 @@ export function notRunning({ name, state }: NodeStatus, cluster: string): Cluste
   });
 }
 
-/** Ends for a program that says little, and what it said on both of them. */
+/** Returns streams that collect a program's stdout and stderr in one string. Meant for short output. */
 export function keptOutput(): { readonly ends: Ends; readonly text: () => string } {
   let said = '';
   const sink = new PassThrough().on('data', (data: Buffer) => (said += data.toString()));
   return { ends: { stdin: undefined, stdout: sink, stderr: sink }, text: () => said.trim() };
 }
 
-/** The descriptor of what is a file, a pipe or a terminal of this process. */
+/**
+ * Returns the stream's file descriptor if it has one (a file, pipe or terminal of this process), so
+ * that a child can inherit it.
+ */
 function shared(stream: Readable | Writable): number | 'pipe' {
   const { fd } = stream as { readonly fd?: unknown };
   return typeof fd === 'number' && fd >= 0 ? fd : 'pipe';

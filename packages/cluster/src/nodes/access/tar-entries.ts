@@ -1,4 +1,4 @@
-// A tar archive on its way, with the heads of its entries changed, or looked at.
+// Rewrites or inspects the entry headers of a tar archive while it is streamed.
 import { once } from 'node:events';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -6,14 +6,15 @@ import { ClusterError, errorMessage } from '@corral/kit';
 import { extract, pack } from '@corral/images/tar';
 import type { Header } from '@corral/images/tar';
 
-/** The same archive; fails as the given one does. */
+/** Returns the archive with `change` applied to each header. Errors of the input stream are propagated. */
 export function mapArchive(archive: Readable, change: (header: Header) => Header): Readable {
   const reader = extract();
   const writer = pack();
   const out = new PassThrough();
   const copied = (async () => {
     for await (const entry of reader) {
-      // The fields of pax would win over what is changed; all of it is in the header.
+      // Clear the pax fields, which would override the changed values. The header already contains
+      // their data.
       await pipeline(entry, writer.entry({ ...change(entry.header), pax: {} }));
     }
     writer.finalize();
@@ -29,14 +30,15 @@ export function mapArchive(archive: Readable, change: (header: Header) => Header
 }
 
 /**
- * The same bytes, so that tar alone judges names, kinds and times. `look` sees the head of an entry before
- * anybody gets it; what it throws ends the archive there.
+ * Passes the archive through unchanged, so that only tar interprets its names, types and times.
+ * `onHeader` is called with each header before the consumer receives it. If it throws, the stream
+ * fails at that point.
  */
 export function watchArchive(archive: Readable, look: (header: Header) => void): Readable {
   return Readable.from(watched(archive, look), { objectMode: false });
 }
 
-/** With room for nothing a reader drains when it has read all that it was given. */
+/** With a high-water mark of 0, the parser emits 'drain' once it has consumed everything written to it. */
 const watching = { highWaterMark: 0, allowUnknownFormat: true };
 
 async function* watched(

@@ -1,5 +1,5 @@
-// Files of this machine, or below a folder that is the root of a node, packed and unpacked by the
-// machine's own tar.
+// Packs and unpacks files with the host's tar, either on the host itself or under a node's root
+// directory.
 import { spawn } from 'node:child_process';
 import { lstatSync, mkdirSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
@@ -13,10 +13,16 @@ import { leadsOut } from '../process/environment/node-paths.js';
 import { programError } from './run-here.js';
 import { watchArchive } from './tar-entries.js';
 
-/** The exit code of tar when a file changed while it was read; the archive is whole. (tar(1), exit status) */
+/**
+ * tar's exit code if a file changed while it was being read. The archive is still complete.
+ * (tar(1), exit status)
+ */
 const changedMeanwhile = 1;
 
-/** Links on the way are followed as on the node: no path leads out of `root`. */
+/**
+ * Returns access to the files under `root`. Symlinks are resolved as they would be on the node, so
+ * no path escapes `root`.
+ */
 export function filesBelow(root: string, prefix: string): FileSide {
   const place = (path: string, followLast: boolean): string =>
     resolveInRoot(root, path, { followLast });
@@ -34,7 +40,7 @@ export function filesBelow(root: string, prefix: string): FileSide {
   };
 }
 
-/** The words of GNU tar for both directions; unpacking leaves folders that are there as they are. */
+/** The GNU tar command that writes an archive to stdout. */
 export const packWords = (folder: string, name: string): readonly string[] => [
   'tar',
   '-C',
@@ -44,6 +50,7 @@ export const packWords = (folder: string, name: string): readonly string[] => [
   '--',
   name,
 ];
+/** The GNU tar command that extracts an archive from stdin. It preserves the metadata of existing directories. */
 export const unpackWords = (folder: string): readonly string[] => [
   'tar',
   '-C',
@@ -54,7 +61,7 @@ export const unpackWords = (folder: string): readonly string[] => [
   '-',
 ];
 
-/** The outcome of a tar that has ended; undefined when it did what it should. */
+/** Converts tar's exit code and stderr to an error. Returns undefined if tar succeeded. */
 export function tarFailure(
   exitCode: number,
   said: string,
@@ -89,14 +96,17 @@ function packed(folder: string, name: string, what: string): Readable {
     if (failure === undefined) out.end();
     else out.destroy(failure);
   });
-  // A reader that reads no further ends it.
+  // Kill tar if the consumer stops reading.
   out.once('close', () => child.kill());
   return out;
 }
 
-/** Fails at an entry that tar would write out of `root`, through a link that is there. */
+/**
+ * Passes the archive through, but fails at an entry that tar would write outside `root` through an
+ * existing symlink.
+ */
 function checked(archive: Readable, root: string, folder: string, prefix: string): Readable {
-  /** Links that tar replaces by a folder of the archive. */
+  /** Symlinks that tar will replace with a directory from the archive. */
   const replaced: string[] = [];
   const isLink = (path: string): boolean =>
     lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
@@ -127,7 +137,8 @@ async function unpack(folder: string, archive: Readable, what: string): Promise<
     (error: unknown) => error,
   );
   const [exitCode, broken] = await Promise.all([ended, fed]);
-  // A stream that broke is the cause; a tar that closed its end early has a better one.
+  // Prefer the error of a failed input archive. If the write failed because tar closed its stdin
+  // early, tar's own message is more useful.
   if (broken instanceof ClusterError) throw broken;
   const failure = tarFailure(exitCode, said, what, 'unpack');
   if (failure !== undefined) throw failure;

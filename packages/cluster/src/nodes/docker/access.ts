@@ -1,5 +1,5 @@
-// All that a person does on a node that is a container: programs run inside by the engine, as root; logs
-// are its journal. The engine is only asked when something is done.
+// User access to a container node. Commands run as root through Docker exec, and logs come from the
+// node's journal. The connection to the Docker daemon is opened on first use.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, toSpawnableArgs } from '@corral/kit';
@@ -27,7 +27,10 @@ import { execForUser, isTerminal } from './inside/user-exec.js';
 
 const [notFound, notFit] = [127, 126];
 const enginePort = 2375;
-/** As shells look for a program: 127 where there is none, 126 where it cannot be run. */
+/**
+ * Looks up the program `$1` as shells do. Exits with 127 if it is missing, and with 126 if it is
+ * not executable.
+ */
 const lookUp =
   'found=$(command -v -- "$1" 2>/dev/null) || exit 127; case $found in */*) ' +
   '[ -e "$found" ] || exit 127; { [ -x "$found" ] && [ ! -d "$found" ]; } || exit 126;; esac; ';
@@ -62,7 +65,8 @@ export class DockerAccess implements NodeAccess {
   async run(words: readonly string[], ends: Ends): Promise<number> {
     const code = await this.#exec(`${login}${lookUp}exec "$@"`, words, ends, '/');
     if (code !== notFound && code !== notFit) return code;
-    // The program's own code, or the shell's?
+    // Either the lookup or the program itself exited with 126 or 127. Repeat the lookup alone to
+    // find out which.
     const nobody = { ...ends, stdin: undefined };
     const looked = await this.#exec(`${login}${lookUp}`, words.slice(0, 1), nobody, '/');
     const where = `on ${this.node}`;
@@ -100,7 +104,7 @@ export class DockerAccess implements NodeAccess {
       user: 'core',
       identityFile: existsSync(key) ? key : undefined,
       knownHostsFile: join(folder, 'known_hosts'),
-      // A node that was removed and added again has another key.
+      // Include the container ID, because a node that was removed and added again has a new host key.
       alias: `${plan.name}.${node.name}.${(node.container ?? '').slice(0, 12)}`,
     };
   }
@@ -110,12 +114,15 @@ export class DockerAccess implements NodeAccess {
     return `tcp://127.0.0.1:${await this.#published(enginePort, why)}`;
   }
 
-  /** The port of 127.0.0.1 that leads to one of the node's. Throws ClusterError E_NODE_LACKS. */
+  /**
+   * Returns the port on 127.0.0.1 at which the node's `port` is published. Throws ClusterError
+   * E_NODE_LACKS if it is not.
+   */
   async #published(port: number, why: string): Promise<number> {
     const { node, plan } = this.#options;
     if (node.state !== 'running') throw notRunning(node, plan.name);
     const { NetworkSettings: settings } = await (await this.#container()).inspect();
-    // The types leave out that a port may have no bindings.
+    // dockerode's types omit that a port's bindings can be null.
     const ports: Readonly<Record<string, readonly { readonly HostPort: string }[] | null>> =
       settings.Ports;
     const [binding] = ports[`${port}/tcp`] ?? [];

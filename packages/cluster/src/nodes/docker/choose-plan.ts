@@ -1,4 +1,4 @@
-// Which network and which ports a new cluster of containers gets, and whether there is what it needs.
+// Chooses the network and the ports of a new container cluster, and runs its preflight checks.
 import { statfsSync } from 'node:fs';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from '@corral/images/engine';
@@ -13,7 +13,10 @@ import { portsOfPlan, publishPorts } from './published.js';
 
 const freeBytesMin = 512 * 1024 * 1024;
 
-/** `plans` are those of the other clusters of this home: they keep their ports while they are stopped. */
+/**
+ * Plans a new container cluster. `plans` are the other clusters in `home`, whose ports stay
+ * reserved even while they are stopped.
+ */
 export async function chooseDockerPlan(
   engine: Engine,
   home: string,
@@ -35,7 +38,7 @@ export async function chooseDockerPlan(
   return { plan: { ...plan, nodes, ...placeOf(engine) }, warnings };
 }
 
-/** For the plan of a cluster on it. */
+/** Returns the fields of a cluster plan that identify its Docker daemon. */
 export function placeOf({
   address,
   settings,
@@ -43,7 +46,10 @@ export function placeOf({
   return { engine: address, ...(settings === undefined ? {} : { engineSettings: settings }) };
 }
 
-/** Throws ClusterError E_UNSUPPORTED_SYSTEM, E_DISK_LOW or E_CLOUD_CONFIG. Gives a line for people. */
+/**
+ * Checks that the cluster can run on this engine, and returns a one-line summary for the user.
+ * Throws ClusterError E_UNSUPPORTED_SYSTEM, E_DISK_LOW or E_CLOUD_CONFIG.
+ */
 export async function dockerPreflight(engine: Engine, plan: ClusterPlan): Promise<string> {
   checkCentralNodes(plan);
   const info = await readInfo(engine);
@@ -62,7 +68,7 @@ export async function dockerPreflight(engine: Engine, plan: ClusterPlan): Promis
   return `${engine.isPodman ? 'Podman' : 'Docker'} ${engine.version} · cgroup v${cgroups}${space}`;
 }
 
-/** Undefined where we cannot look. */
+/** Returns the free space of the file system at `path`, or undefined if it cannot be read. */
 function freeBytes(path: string): number | undefined {
   try {
     const { bavail, bsize } = statfsSync(path);

@@ -1,5 +1,6 @@
-// The discovery service as a container: under the name of the public one, over TLS with a certificate
-// of the cluster's own CA, so that a cloud-config with the public address boots as it is.
+// Runs the discovery service in a container. It uses the public service's host name and a TLS
+// certificate from the cluster's CA, so a cloud-config with the public discovery URL boots
+// unchanged.
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { createContainer, statusOf } from '@corral/images/engine';
@@ -21,9 +22,8 @@ export type DockerDiscoveryOptions = {
   readonly key: ClusterKey;
   readonly plan: ClusterPlan;
   readonly image: () => Promise<string>;
-  /** Resolves when the cluster's network is there. */
+  /** Resolves once the cluster's network exists. */
   readonly network: () => Promise<void>;
-  /** The cluster's folder. */
   readonly folder: string;
   readonly clock: Clock;
 };
@@ -32,7 +32,7 @@ const plainPort = 80;
 
 type Made = {
   readonly authority: string;
-  /** Resolves when the container is there. */
+  /** Resolves once the container exists. */
   readonly isThere: Promise<void>;
 };
 
@@ -50,7 +50,10 @@ export class DockerDiscovery {
     this.devFolder = this.#folders.dev;
   }
 
-  /** The certificate of the cluster's CA, which nodes trust; the container that carries it may still come. */
+  /**
+   * Returns the certificate of the cluster's CA, which the nodes trust. Does not wait until the
+   * container has been created.
+   */
   async authority(): Promise<string> {
     return (await this.#current()).authority;
   }
@@ -61,11 +64,11 @@ export class DockerDiscovery {
     return this.#made;
   }
 
-  /** Makes the container with a new CA, or takes the CA of the one that is there. */
+  /** Starts creating the container with a new CA, or reuses the CA of the existing container. */
   async #make(): Promise<Made> {
     const { engine, plan, clock } = this.#options;
     const there = await this.look();
-    // One that never ran may have been left without its certificate.
+    // A container that never ran may have been left without its certificate, so replace it.
     if (there?.State.Status === 'created') await removeContainer(engine, this.containerName);
     else if (there !== undefined) {
       return { authority: there.Config.Labels[authorityLabel] ?? '', isThere: Promise.resolve() };
@@ -97,12 +100,12 @@ export class DockerDiscovery {
     }
   }
 
-  /** Resolves when nothing of it is being made. */
+  /** Waits until a container creation in progress has succeeded or failed. */
   async made(): Promise<void> {
     await this.#made?.then(({ isThere }) => isThere).catch(() => undefined);
   }
 
-  /** Resolves when it answers. */
+  /** Starts the container, and resolves once the service passes its health check. */
   async start(): Promise<void> {
     const { engine, plan, network, clock } = this.#options;
     await Promise.all([network(), this.#current().then(({ isThere }) => isThere)]);
@@ -117,7 +120,7 @@ export class DockerDiscovery {
     const answers = async (): Promise<true | undefined> => {
       if ((await ask(health))?.status === 200) return true;
       const state = (await this.look())?.State;
-      // The engine would start it again for ever.
+      // Fail now, because Docker would restart a crashing container forever.
       if (state?.Running !== true || state.Restarting) throw await this.#died();
       return undefined;
     };
@@ -128,7 +131,7 @@ export class DockerDiscovery {
   async #died(): Promise<ClusterError> {
     const container = this.#options.engine.docker.getContainer(this.containerName);
     const log = await container.logs({ stdout: true, stderr: true, tail: 3 });
-    // Without a terminal each piece has a head of eight bytes.
+    // Without a TTY, Docker prefixes each log frame with an 8-byte header. Strip it.
     const lines = log
       .toString('utf8')
       .split('\n')
@@ -204,7 +207,7 @@ export class DockerDiscovery {
   }
 }
 
-/** It is no node: it comes up with its cluster. */
+/** Builds the same errors as for a node, although the service is not one and only starts with its cluster. */
 function discoveryError(what: string, error: unknown): ClusterError {
   return nodeError('the discovery service', what, error);
 }

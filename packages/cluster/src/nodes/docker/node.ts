@@ -1,5 +1,6 @@
-// One node as a container whose first process is systemd. What it is, the engine knows: a handle keeps
-// nothing but what it was given, so that any keeper can take over from another.
+// A node that runs as a container with systemd as its first process. The node's state is read from
+// the Docker daemon and not kept in this handle, so a new cluster daemon can take over from a
+// previous one.
 import { ClusterError } from '@corral/kit';
 import type Docker from 'dockerode';
 import { statusOf, withoutEngine } from '@corral/images/engine';
@@ -61,10 +62,10 @@ export class DockerNode implements NodeHandle {
   readonly #options: DockerNodeOptions;
   readonly #units: KnownUnits;
   readonly #starts = new Starts(this);
-  /** The container is being made and started: who ends it waits for that. */
+  /** The pending creation, start or image change of the container. Stopping the node waits for it. */
   #coming: Promise<unknown> = Promise.resolve();
   #making: Promise<unknown> = Promise.resolve();
-  /** Its end was asked for since its last start, which the engine may not have heard yet. */
+  /** Whether a stop was requested since the last start. The Docker daemon may not have received it yet. */
   #isUnwanted = false;
 
   constructor(options: DockerNodeOptions) {
@@ -85,7 +86,10 @@ export class DockerNode implements NodeHandle {
     return this.#starts.join((checkWanted) => this.#startNow(checkWanted));
   }
 
-  /** After a restart of the engine, which does not promise to start a container of the policy on-failure. */
+  /**
+   * Starts the node again if a restart of the Docker daemon left it down. Docker does not guarantee
+   * this for the on-failure restart policy.
+   */
   async comeBack(): Promise<void> {
     const facts = await this.#look();
     if (facts !== undefined && isLeftDown(facts) && !this.#isUnwanted) await this.start();
@@ -159,18 +163,21 @@ export class DockerNode implements NodeHandle {
     throw await unitFailure(this, unit, `failed to start (${result.stderr.trim()})`);
   }
 
-  /** Resolves when no container is being made for it. One that starts is not waited for. */
+  /**
+   * Cancels a start in progress, and waits until the container is no longer being created. Does not
+   * wait for a container that is starting.
+   */
   async giveUp(): Promise<void> {
     this.#unwant();
     await this.#making.catch(() => undefined);
   }
 
-  /** Ends a change of its image that was interrupted. */
+  /** Completes or rolls back an interrupted image change. */
   async settle(): Promise<void> {
     await settleImage(this.#place);
   }
 
-  /** Ends it and removes it with its volume. */
+  /** Kills the node, and removes its container and its volume. */
   async remove(): Promise<void> {
     await this.#endStart();
     await this.settle();
@@ -190,7 +197,7 @@ export class DockerNode implements NodeHandle {
     const { state, ...facts } = await this.#state();
     if (options?.units === false) return { state, ...facts, pid: null, root: null, units: [] };
     if (options?.fresh === true) this.#units.forget();
-    // A paused one tells nothing: it is as it was.
+    // A paused node cannot be queried, so report the units' last known state.
     const isTold = options?.asTold === true && this.#units.text !== '';
     if (state === 'running' && !isTold) await this.#units.refresh();
     const text = state === 'running' || state === 'paused' ? this.#units.text : '';
@@ -201,17 +208,20 @@ export class DockerNode implements NodeHandle {
   }
 
   async lastLogLines(count: number, unit = storeUnit): Promise<readonly string[]> {
-    // Not what systemd says of it, as with -u.
+    // Match `_SYSTEMD_UNIT`, because `-u` would include systemd's own messages about the unit.
     const words = ['journalctl', '-q', '-o', 'cat', '-n', String(count), `_SYSTEMD_UNIT=${unit}`];
     let text = '';
-    // One that is paused meanwhile would answer when it goes on.
+    // Limit the wait, because a node that is paused in the meantime only responds once it resumes.
     await within(this.#options.clock, logLateMs, async () => {
       text = (await this.exec(words)).stdout;
     });
     return text.split('\n').filter((line) => line !== '');
   }
 
-  /** Throws ClusterError E_FAILED where it does not run. It may still boot: hence the leaf. */
+  /**
+   * Runs a command in the node, through `leafWrapper` because the node may still be booting. Throws
+   * ClusterError E_FAILED if the node is not running.
+   */
   exec(words: readonly string[], stdin?: string): Promise<ExecResult> {
     return execIn(this.#options.engine, this.containerName, [leaf, ...words], stdin);
   }
@@ -223,8 +233,6 @@ export class DockerNode implements NodeHandle {
   async isRunning(): Promise<boolean> {
     return (await this.#state()).state === 'running';
   }
-
-  // own affairs
 
   get #container(): Docker.Container {
     return this.#options.engine.docker.getContainer(this.containerName);
@@ -248,15 +256,15 @@ export class DockerNode implements NodeHandle {
   }
 
   async #startNow(checkWanted: () => void): Promise<void> {
-    // It may be given another image just now.
+    // Wait for an image change that may be in progress.
     await this.#coming.catch(() => undefined);
-    // Also one that never came up may have been given another image.
+    // Always recover from an interrupted image change, which can also affect a node that never started.
     const facts = await this.#look(false);
     if (facts?.State.Paused === true) {
       await this.#container.unpause().catch((error: unknown) => {
         throw this.#failed('continued', error);
       });
-      // Rules that were set on its links while it was paused have not reached it.
+      // Link rules that were set while the node was paused have not been applied to it yet.
       await this.#options.onContinued(this.plan);
       return;
     }
@@ -266,7 +274,8 @@ export class DockerNode implements NodeHandle {
     const boot = await coming;
     checkWanted();
     await this.#options.onStarted(this.plan);
-    // One that ran already, or boots again by itself, is asked.
+    // There is no boot report if the node was already running or rebooted by itself. Query it with
+    // `wait-ready` instead.
     const ready =
       (await boot?.told) ??
       (await this.run('/usr/lib/corral/wait-ready').catch((why: unknown) => why));
@@ -280,7 +289,8 @@ export class DockerNode implements NodeHandle {
     checkWanted: () => void,
   ): Promise<BootReport | undefined> {
     if (facts?.State.Running === true) return undefined;
-    // One that never ran holds nothing, and what it would be given may be gone.
+    // Recreate a container that never ran. It holds no data, and the files for its first start may
+    // be gone.
     const isUnused = facts?.State.Status === 'created';
     if (facts === undefined && !this.#options.isNew()) {
       throw containerGone(this.plan, this.#options.plan);
@@ -291,7 +301,7 @@ export class DockerNode implements NodeHandle {
       await this.#restartBy('on-failure');
       await this.#maker.giveAgain(this.#container);
     }
-    // To make it takes long, and to start it longer.
+    // Creating the container is slow and starting it is slower, so check for cancellation in between.
     checkWanted();
     const tells = facts === undefined || tellsBootLabel in facts.Config.Labels;
     const boot = tells ? await this.#listen() : undefined;
@@ -322,20 +332,26 @@ export class DockerNode implements NodeHandle {
     this.#starts.end();
   }
 
-  /** A start under way gives up; what it is just making is there when this resolves. */
+  /** Cancels a start in progress, and waits for its pending container operation to finish. */
   async #endStart(): Promise<void> {
     this.#unwant();
     await this.#coming.catch(() => undefined);
   }
 
-  /** Off on purpose it stays off, also over a restart of the engine. */
+  /**
+   * With the policy 'no', a node that was stopped on purpose stays down, even across a restart of
+   * the Docker daemon.
+   */
   async #restartBy(policy: 'no' | 'on-failure'): Promise<void> {
     await this.#end('given a restart policy', () =>
       this.#container.update({ RestartPolicy: { Name: policy } }),
     );
   }
 
-  /** Undefined where there is none, also where somebody else's has its name. */
+  /**
+   * Inspects the node's container. Returns undefined if there is none, or if the container with
+   * that name does not belong to this cluster.
+   */
   async #look(isSettled = this.#options.isNew()): Promise<Docker.ContainerInspectInfo | undefined> {
     try {
       const facts = await this.#container.inspect();
@@ -355,7 +371,7 @@ export class DockerNode implements NodeHandle {
     const facts = await this.#look();
     if (facts === undefined) return { state: 'stopped', container: null };
     const { Image: image } = facts.Config;
-    // An image of our own is named by its content.
+    // The tags of Corral's images are content hashes.
     const code = /:([0-9a-f]{12})$/.exec(image)?.[1];
     return { state: nodeStateOf(facts.State), container: facts.Id, image, code };
   }
@@ -364,7 +380,7 @@ export class DockerNode implements NodeHandle {
     try {
       await act();
     } catch (error) {
-      // Not there, or ended already.
+      // Ignore these statuses: the container is gone or has already stopped.
       if (![304, 404, 409].includes(statusOf(error) ?? 0)) throw this.#failed(what, error);
     }
   }
@@ -382,7 +398,8 @@ export class DockerNode implements NodeHandle {
       throw await startFailure(this, store.reason ?? store.state);
     }
     const { name } = this.plan;
-    // A command is cut off by the end of its node, which the engine may notice later.
+    // The command fails when its container exits, but Docker may report the exit only later. Wait
+    // for that.
     if (ready instanceof Error || result.code > 125) {
       const { clock } = this.#options;
       await within(clock, endLateMs, (abortSignal) => this.#container.wait({ abortSignal }));
@@ -404,7 +421,10 @@ export class DockerNode implements NodeHandle {
   }
 }
 
-/** A new one in its place would vote for the second time, with an empty log. */
+/**
+ * The error for a node whose container is gone. It is not recreated, because a member with an empty
+ * log could vote twice.
+ */
 function containerGone(node: NodePlan, plan: ClusterPlan): ClusterError {
   const { name } = node;
   return new ClusterError(

@@ -1,5 +1,6 @@
-// Containers where no keeper is: they run on without one, and the engine knows them by their labels.
-// The code that talks to the engine is loaded when it is asked: other commands do not wait for it.
+// The provider for container clusters, which works without a cluster daemon. Containers keep
+// running without one, and are found by their labels. Most Docker code is imported lazily, so that
+// other commands do not wait for it to load.
 import { connectEngine, withoutEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
@@ -32,7 +33,8 @@ export class DockerProvider implements ClusterProvider {
     const engine = await this.#connect();
     const key = { home: canonicalPath(home), name: spec.name };
     const found = await belongings(engine, clusterFilter(key));
-    // One that has its folder is there: it may be asked what would follow it.
+    // A cluster that still has its state directory may have resources. The caller may be planning
+    // its replacement.
     const isLost = !new ClusterState(home, spec.name).exists;
     if (isLost && Object.values(found).flat().length > 0) {
       const isWhole = (await namesOnEngine(engine, key.home)).whole.includes(spec.name);
@@ -56,7 +58,8 @@ export class DockerProvider implements ClusterProvider {
     if ((await findNodeImage(engine)) !== undefined) return;
     const { checkControlGroups, readInfo } = await import('./engine/control-groups.js');
     checkControlGroups(engine.address, await readInfo(engine));
-    // Nobody waits for an image to hear of a mistake in a file.
+    // Validate the spec first, so that the user does not wait for an image build to learn of a
+    // configuration error.
     await this.choose(home, spec);
     const environment = this.#environment;
     await buildImages(engine, { targets: ['node'], environment, onStep, ...how });
@@ -72,7 +75,7 @@ export class DockerProvider implements ClusterProvider {
     if (name !== undefined) {
       const { requireNodeImage } = await import('./container/change-image.js');
       await requireNodeImage(engine, name);
-      // A name that means the same image later, where it has one: `latest` does not.
+      // Prefer the content-hash tag, which will still name the same image later. `latest` may not.
       const { RepoTags: tags } = await engine.docker.getImage(name).inspect();
       return tags.find((tag) => /:[0-9a-f]{12}$/.test(tag)) ?? name;
     }
@@ -93,7 +96,10 @@ export class DockerProvider implements ClusterProvider {
     return hasRunningNode(await this.#connect(), keyOf(state));
   }
 
-  /** Stopped containers hold the data: without `remove` they stay. */
+  /**
+   * Removes the cluster's Docker resources if `remove` is set. Otherwise the stopped containers
+   * stay, because they hold the data.
+   */
   async sweep(state: ClusterState, { remove }: { readonly remove: boolean }): Promise<void> {
     if (!remove) return;
     const { destroyCluster } = await import('./engine/clusters.js');

@@ -1,24 +1,27 @@
-// Which ports of a node are published on 127.0.0.1, and as which: chosen once and kept in the plan,
-// because the engine would give another one at each start.
+// Decides which ports of a node are published on 127.0.0.1, and at which host ports. They are
+// chosen once and stored in the plan, because Docker would assign new ones at each start.
 import { planCloudConfig } from '@corral/cloudinit';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
 import { userDataOf } from '../../model/plan/cloud-config.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { freePort } from '../machine/new-cluster.js';
 
-/** The store's client ports, sshd's, and what socket units of the cloud-config open. */
+/** Returns the store's client ports, the ports of the cloud-config's socket units, and the sshd port. */
 export function portsToPublish(node: NodePlan): readonly number[] {
   const store = nodeUrls(node).client.map((url) => Number(new URL(url).port));
   return [...new Set([...store, ...socketPorts(node, () => true), sshPort(node)])];
 }
 
-/** Where the node's sshd listens: 22, unless its cloud-config gives it or its socket another port. */
+/** Returns the node's ssh port. It is 22 unless the cloud-config sets another one for sshd or `sshd.socket`. */
 export function sshPort(node: NodePlan): number {
   const bySocket = socketPorts(node, (name) => name === 'sshd.socket').at(-1);
   return sshdPort(node) ?? bySocket ?? 22;
 }
 
-/** By sshd's own settings. Undefined where its socket listens: then they do not count. */
+/**
+ * Returns the port from `sshd_config`. Returns undefined unless the cloud-config starts
+ * `sshd.service`, because socket activation ignores that setting.
+ */
 function sshdPort(node: NodePlan): number | undefined {
   const data = userDataOf(node);
   if (data.kind !== 'cloud-config') return undefined;
@@ -37,7 +40,10 @@ function sshdPort(node: NodePlan): number | undefined {
   return Number(port);
 }
 
-/** The port of `ListenStream=2375` and `ListenStream=0.0.0.0:2375`. (systemd.socket(5)) */
+/**
+ * Returns the ports of the selected socket units, from lines such as `ListenStream=2375` or
+ * `ListenStream=0.0.0.0:2375`. (systemd.socket(5))
+ */
 function socketPorts(node: NodePlan, isWanted: (name: string) => boolean): readonly number[] {
   const data = userDataOf(node);
   const units = data.kind === 'cloud-config' ? data.config.units : [];
@@ -48,12 +54,15 @@ function socketPorts(node: NodePlan, isWanted: (name: string) => boolean): reado
     .map((match) => Number(match[1]));
 }
 
-/** Ports of 127.0.0.1 that a plan has already. */
+/** Returns the ports on 127.0.0.1 that a plan already uses. */
 export function portsOfPlan({ discoveryPort, nodes }: ClusterPlan): ReadonlySet<number> {
   return new Set([discoveryPort, ...nodes.flatMap((node) => Object.values(node.published ?? {}))]);
 }
 
-/** The nodes with a free port of 127.0.0.1 for each of theirs, none of `taken`. */
+/**
+ * Returns the nodes with a free port on 127.0.0.1 assigned to each port that they publish. Skips
+ * the ports in `reserved`.
+ */
 export async function publishPorts(
   nodes: readonly NodePlan[],
   taken: ReadonlySet<number>,
@@ -70,7 +79,7 @@ export async function publishPorts(
   return placed;
 }
 
-/** The client URLs of a node's store, as this machine reaches them. */
+/** Returns the client URLs of a node's store as seen from the host. */
 export function publishedUrls(node: NodePlan): readonly string[] {
   return nodeUrls(node).client.flatMap((url) => {
     const { port, protocol } = new URL(url);

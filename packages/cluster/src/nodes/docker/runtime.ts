@@ -1,5 +1,5 @@
-// Nodes as containers of a Docker engine. It holds nothing that the engine does not know, but the
-// rules on links that were set through it.
+// The runtime that runs nodes as Docker containers. Apart from the link rules that were set through
+// it, all its state is also known to the Docker daemon.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { findNodeImage } from '@corral/images';
@@ -32,11 +32,13 @@ export type DockerRuntimeOptions = {
   readonly engine: Engine;
   readonly key: ClusterKey;
   readonly plan: ClusterPlan;
-  /** The cluster's folder. */
   readonly folder: string;
-  /** It has never been proven: its containers may be made. Those of another hold data. */
+  /**
+   * Whether the cluster has never completed a boot, so its containers may be created. Otherwise
+   * they must already exist, because they hold data.
+   */
   readonly isNew: boolean;
-  /** The image of the nodes; default: that of this very tree. */
+  /** The node image. Defaults to the image that matches this copy of Corral. */
   readonly image?: string;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -52,7 +54,7 @@ export class DockerRuntime implements NodeRuntime {
   readonly #doors: Doors;
   readonly #nodes = new Map<string, DockerNode>();
   readonly #mayMake: Set<string>;
-  /** Those of nodes that were added. */
+  /** The image that each added node is pinned to, by node name. */
   readonly #givenImages = new Map<string, string | undefined>();
   #events: { close(): void } | undefined;
   #plan: ClusterPlan;
@@ -135,7 +137,8 @@ export class DockerRuntime implements NodeRuntime {
     await node.stop();
     await this.#nodes.get(name)?.remove();
     this.#nodes.delete(name);
-    // Another node of that name must not run the code that was tried on this one.
+    // Delete the node's directory, so that a later node with the same name does not run this node's
+    // development code.
     rmSync(join(this.#options.folder, 'nodes', name), { recursive: true, force: true });
   }
 
@@ -163,7 +166,7 @@ export class DockerRuntime implements NodeRuntime {
     this.#onOrder = onOrder;
   }
 
-  /** Takes over what runs from a keeper that is gone: its rules on links end. */
+  /** Takes over the running containers of a previous cluster daemon, and clears the link rules that it had set. */
   async adopt(): Promise<void> {
     const { folder, plan } = this.#options;
     const { publicKey, isNew } = ensureSshKey(folder);
@@ -185,7 +188,8 @@ export class DockerRuntime implements NodeRuntime {
   async close(remove: boolean): Promise<void> {
     this.#events?.close();
     await this.#doors.close();
-    // A container that is being made now would come after the last look.
+    // Wait for containers that are being created. Otherwise they could appear after the cleanup has
+    // finished.
     await Promise.all([...this.#nodes.values()].map((node) => node.giveUp()));
     await this.#discovery.made();
     if (remove) await destroyCluster(this.#options.engine, this.#options.key);
@@ -197,15 +201,15 @@ export class DockerRuntime implements NodeRuntime {
   }
 
   async #startDiscovery(): Promise<void> {
-    // The engine takes its time for it, in which all else is prepared.
+    // Creating the network is slow, so start it now and prepare the rest in parallel.
     this.#ensureNetwork().catch(() => undefined);
     await this.#discovery.start();
     this.#discoveryUp = true;
   }
 
   /**
-   * Reboots inside and restarts of the engine end what is in force on a node's links: set it again. Start the
-   * nodes that the engine left down.
+   * Watches the Docker events. Reapplies a node's link rules after it reboots or the Docker daemon
+   * restarts, because both clear them. Also starts the nodes that a Docker restart left down.
    */
   #watchStarts(): { close(): void } {
     const { engine, key, clock, logger } = this.#options;
@@ -226,7 +230,7 @@ export class DockerRuntime implements NodeRuntime {
         });
       });
     };
-    // All at once: members wait for each other.
+    // Start all nodes concurrently, because etcd members wait for each other.
     const onBack = (): void => {
       for (const [node, handle] of this.#nodes) {
         handle.comeBack().catch((error: unknown) => {

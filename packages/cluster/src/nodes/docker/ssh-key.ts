@@ -1,12 +1,15 @@
-// The key that `corral ssh` logs in with: made once per cluster, kept beside its plan, in OpenSSH's
-// own form, which Node cannot write. (PROTOCOL.key of OpenSSH; RFC 8709)
+// The key pair that `corral ssh` logs in with. It is generated once per cluster and stored next to
+// the plan, in OpenSSH's format, which Node cannot write. (PROTOCOL.key of OpenSSH; RFC 8709)
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const algorithm = 'ssh-ed25519';
 
-/** The public key as authorized_keys has it; `isNew` when the pair was made just now. */
+/**
+ * Returns the cluster's public key in authorized_keys format. `isNew` is true if this call
+ * generated the key pair.
+ */
 export function ensureSshKey(clusterFolder: string): {
   readonly publicKey: string;
   readonly isNew: boolean;
@@ -19,12 +22,12 @@ export function ensureSshKey(clusterFolder: string): {
   const { privateText, publicKey } = generateSshKey('corral');
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   writeFileSync(path, privateText, { mode: 0o600 });
-  // Last: whoever sees it finds both.
+  // Write the public key last, so that its presence implies that both files exist.
   writeFileSync(`${path}.pub`, `${publicKey}\n`, { mode: 0o644 });
   return { publicKey, isNew: true };
 }
 
-/** An ed25519 pair: the private key without a pass phrase. */
+/** Generates an Ed25519 key pair whose private key has no passphrase. */
 export function generateSshKey(comment: string): {
   readonly privateText: string;
   readonly publicKey: string;

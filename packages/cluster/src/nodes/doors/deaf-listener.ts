@@ -1,9 +1,10 @@
-// An address where nobody answers at all. A server that does not accept is not enough: the kernel completes the
-// handshake of those who dial, and they believe that they are connected. But once its queue is full, it drops what
-// comes, and connect() hangs and tries again, as it does when a network is cut. (listen(2), tcp(7))
+// A listener that makes connection attempts hang, as they do across a network partition. Not
+// accepting is not enough, because the kernel still completes the handshake. Once the accept queue
+// is full, however, the kernel drops new SYNs, and connect() blocks and retries. (listen(2),
+// tcp(7))
 //
-// Node accepts whatever comes, so another process holds the listening socket. It ends with the pipe to this one, so
-// that the address is free whatever happens here.
+// Node.js accepts every connection, so a child process holds the listening socket. The child exits
+// when its stdin pipe closes, which frees the address however this process ends.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
@@ -13,20 +14,24 @@ import type { Clock } from '@corral/kit';
 
 type Address = { readonly host: string; readonly port: number };
 
-/** Linux takes one more than that. */
+/** The listen backlog. Linux queues one more connection than this. */
 const queueMax = 1;
 
-/** The kernel answers a dial on the same machine at once; one that it drops is tried again after a second. */
+/**
+ * How long to wait before treating a local connection attempt as dropped. The kernel responds at
+ * once on the same host, and retries a dropped SYN only after a second.
+ */
 export const silentMs = 150;
 
-/** Resolves when dials hang. Gives what frees the address, and resolves when it is free. */
+/** Resolves once connection attempts to `address` hang. Returns a function that frees the address. */
 export async function listenDeaf(address: Address, clock: Clock): Promise<() => Promise<void>> {
   const server = createServer();
   server.listen({ ...address, backlog: queueMax });
   await once(server, 'listening');
   const filling = Array.from({ length: queueMax + 1 }, () => connect(address));
   const filled = Promise.all(filling.map((socket) => dialled(socket, clock)));
-  // Node dials in the next tick. Programs that dial before that are in the queue, and believe that they are connected.
+  // Node.js starts the connections in the next tick. Another program that connects before then
+  // enters the queue, and believes that it is connected.
   await new Promise<void>((resolve) => process.nextTick(resolve));
   let letGo = (): Promise<void> => Promise.resolve();
   const leave = (): Promise<void> => {
@@ -44,7 +49,7 @@ export async function listenDeaf(address: Address, clock: Clock): Promise<() => 
   }
 }
 
-/** Resolves also when there is no answer: then the queue is full of others. */
+/** Resolves on connect, or after a timeout, which means that other connections have already filled the queue. */
 function dialled(socket: Socket, clock: Clock): Promise<void> {
   return new Promise((resolve, reject) => {
     const timer = setPauseAwareTimer(clock, silentMs, resolve);
@@ -56,7 +61,7 @@ function dialled(socket: Socket, clock: Clock): Promise<void> {
 
 type Holder = { readonly started: Promise<unknown>; readonly letGo: () => Promise<void> };
 
-/** Moves the listening socket to another process. */
+/** Passes the listening socket to a child process, which never accepts a connection. */
 function hold(server: Server): Holder {
   try {
     const holder = spawn('cat', { stdio: ['pipe', 'ignore', 'ignore', descriptorOf(server)] });
@@ -70,7 +75,7 @@ function hold(server: Server): Holder {
     };
     return { started: once(holder, 'spawn'), letGo };
   } finally {
-    // The process has the socket by now, or there is none.
+    // Close this process's copy. The child has inherited the socket by now, unless spawning failed.
     server.close();
   }
 }

@@ -1,4 +1,5 @@
-// The witness behind all doors of a cluster. It is loaded when the first request is to fail.
+// The fault proxy that all client proxies of a cluster share. It is loaded when the first request
+// fault is injected.
 import type { Socket } from 'node:net';
 import { systemClock } from '@corral/kit';
 import type { LinkWitness, LocalEnd } from '@corral/witness';
@@ -15,7 +16,7 @@ export class DoorWitness {
   #witness: LinkWitness | undefined;
   readonly #waiting = new WaitingFailures();
 
-  /** `members` gives the URLs to which the doors lead. */
+  /** `memberUrls` returns the URLs that the client proxies forward to. */
   constructor(members: () => readonly string[], killLeader: KillLeader) {
     this.#members = members;
     this.#killLeader = killLeader;
@@ -30,12 +31,15 @@ export class DoorWitness {
     });
   }
 
-  /** The end for a client of a connection to a member. Undefined: there is no witness yet. */
+  /**
+   * Puts the fault proxy in front of a connection to a member, and returns the endpoint for the
+   * client. Returns undefined if the fault proxy is not loaded yet.
+   */
   before(member: Socket, url: string): LocalEnd | undefined {
     return this.#witness?.before(member, url);
   }
 
-  /** Resolves when its request has come, or is not waited for any more. */
+  /** Injects a request fault. Resolves when a matching request has arrived or the fault is canceled. */
   failNext(order: FailureOrder): Promise<FailureOutcome> {
     if (this.#witness !== undefined) return this.#waiting.ask(this.#witness, order);
     return Promise.reject(

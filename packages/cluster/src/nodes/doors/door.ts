@@ -1,5 +1,6 @@
-// The door of one node. Programs of this machine dial it, and it passes bytes on to the node, so that what is between
-// them can be cut, delayed, throttled, reset or refused at any time.
+// The client proxy of one node. Programs on the host connect to it, and it relays their bytes to
+// the node. This allows the connections to be cut, delayed, throttled, reset or refused while they
+// are in use.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
@@ -13,15 +14,15 @@ import { listenDeaf, silentMs } from './deaf-listener.js';
 
 export type DoorPlan = {
   readonly host: string;
-  /** By port of the door. */
+  /** The ports that the proxy listens on, each with the address that it forwards to. */
   readonly targets: readonly { readonly port: number; readonly to: Target }[];
 };
 type Target = { readonly host: string; readonly port: number };
 
 export type DoorState = {
-  /** The node serves. */
+  /** Whether the node's store is serving. */
   readonly isUp: boolean;
-  /** On the bytes of clients, and on those for them. */
+  /** `there` is the rule for bytes from clients to the node, and `back` the rule for the opposite direction. */
   readonly there: LinkRule;
   readonly back: LinkRule;
 };
@@ -29,11 +30,14 @@ export type DoorState = {
 export type DoorSeams = {
   readonly clock: Clock;
   readonly prng: Prng;
-  /** Gives the end for a client of a connection to the member at `url`; undefined: it is the connection itself. */
+  /**
+   * Intercepts a connection to the member at `url`, and returns the endpoint to relay the client
+   * to. Undefined means that the connection is used directly.
+   */
   readonly watch: (member: Socket, url: string) => End | undefined;
 };
 
-/** What a dial meets: the node, nobody, or a refusal. */
+/** How a port treats connection attempts: `open` accepts them, `deaf` lets them hang, and `shut` refuses them. */
 type Way = 'open' | 'deaf' | 'shut';
 
 export class Door {
@@ -42,7 +46,7 @@ export class Door {
   readonly #entries: readonly Entry[];
   readonly #pairs = new Set<RelayedPair>();
   readonly #unwatched = new Set<RelayedPair>();
-  /** Connections that may have sent nothing yet, as Corral's own probes do. */
+  /** The open client sockets. Some never send data, such as Corral's own probes. */
   readonly #open = new Set<Socket>();
   #wasUsed = false;
   #state: DoorState = { isUp: false, there: passRule, back: passRule };
@@ -56,22 +60,22 @@ export class Door {
     );
   }
 
-  /** How many connections have nobody who watches them. */
+  /** The number of connections that bypass the fault proxy. */
   get unwatched(): number {
     return this.#unwatched.size;
   }
 
-  /** A client has sent something. */
+  /** Whether a client has sent data through this proxy. */
   get isUsed(): boolean {
     return this.#wasUsed || [...this.#open].some(({ bytesRead }) => bytesRead > 0);
   }
 
-  /** Where it leads to. */
+  /** The URLs that this proxy forwards to. */
   get urls(): readonly string[] {
     return this.plan.targets.map(({ to }) => urlOf(to));
   }
 
-  /** Resolves when it is so for all who dial from then on. */
+  /** Applies `state`. Resolves once it is in effect for new connections. */
   async set(state: DoorState): Promise<void> {
     this.#state = state;
     for (const pair of this.#pairs) pair.setRules(state.there, state.back);
@@ -79,12 +83,12 @@ export class Door {
     await Promise.all(this.#entries.map((entry) => entry.become(way)));
   }
 
-  /** Both ends of every connection see a reset. */
+  /** Resets both sides of every connection. */
   reset(): void {
     for (const pair of this.#pairs) pair.reset();
   }
 
-  /** By a connection alone: what is spoken over it may be encrypted. */
+  /** Probes the proxy with a bare TCP connect, because the protocol on the connection may be encrypted. */
   probe(): Promise<LinkProbe> {
     const { host, targets } = this.plan;
     return new Promise((resolve) => {
@@ -133,18 +137,21 @@ export class Door {
   }
 }
 
-/** As the keeper knows the member. */
+/** Formats the address as the URL by which the daemon knows the member. */
 function urlOf({ host, port }: Target): string {
   return `http://${host}:${port}`;
 }
 
-/** A handshake needs both directions, and a refusal has to come back. */
+/**
+ * A cut in either direction makes connection attempts hang, because both a handshake and a refusal
+ * need a round trip.
+ */
 function wayOf({ isUp, there, back }: DoorState): Way {
   if (there.cut || back.cut) return 'deaf';
   return isUp && !there.refuse && !back.refuse ? 'open' : 'shut';
 }
 
-/** One port of a door. */
+/** The listener on one port of a client proxy. */
 class Entry {
   readonly #address: Target;
   readonly #clock: Clock;
@@ -160,7 +167,7 @@ class Entry {
     this.#onConnection = onConnection;
   }
 
-  /** One turn after another; those that are overtaken are left out. */
+  /** Switches to `mode`. Transitions run one at a time, and a mode that has been superseded is skipped. */
   become(way: Way): Promise<void> {
     this.#wanted = way;
     const turned = this.#turning.then(() => this.#turn());
@@ -186,10 +193,11 @@ class Entry {
     );
     server.listen({ ...this.#address, backlog: listenBacklog });
     await once(server, 'listening');
-    // With no file left for a connection, the next one may find one.
+    // Ignore accept errors. If the process is out of file descriptors, a later connection may still
+    // succeed.
     server.on('error', () => undefined);
     return () => {
-      // Connections that are there go on.
+      // Existing connections stay open.
       server.close();
       return Promise.resolve();
     };

@@ -1,5 +1,5 @@
-// The doors of a cluster as its keeper has them: where each stands, what is in force at it, and the thread that
-// holds them all.
+// The daemon's handle on the client proxies of a cluster. It tracks their addresses and link rules,
+// and manages the worker thread that runs them.
 import { Worker } from 'node:worker_threads';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
@@ -32,7 +32,7 @@ export class Doors implements ClientSide, RequestFailures {
   readonly #states = new Map<string, DoorState>();
   readonly #waiting = new Map<number, Waiting>();
   #plan: ClusterPlan;
-  /** Set when requests are watched. */
+  /** Set once the fault proxy has been enabled by `watch`. */
   #killLeader: KillLeader | undefined;
   #ports: readonly number[] = [];
   #route: (() => readonly string[]) | undefined;
@@ -44,7 +44,7 @@ export class Doors implements ClientSide, RequestFailures {
     this.#logger = logger;
   }
 
-  /** Nodes came or went. */
+  /** Updates the proxies after nodes were added or removed. */
   async setPlan(plan: ClusterPlan): Promise<void> {
     const names = plan.nodes.map(({ name }) => name);
     const gone = [...this.#states.keys()].filter((node) => !names.includes(node));
@@ -56,13 +56,14 @@ export class Doors implements ClientSide, RequestFailures {
     ]);
   }
 
-  /** The store of a node serves, or is gone: dials are taken or refused. */
+  /** Makes a node's proxy accept connections while its store is serving, and refuse them otherwise. */
   setUp(node: string, isUp: boolean): Promise<void> {
     return this.#change(node, { isUp });
   }
 
   async servePorts(ports: readonly number[], route: () => readonly string[]): Promise<void> {
-    // A keeper that has adopted a cluster may be asked to boot it, too.
+    // The ports may already be open, because a daemon that has adopted a cluster can also be asked
+    // to boot it.
     if (this.#ports.length > 0) return;
     this.#route = route;
     await this.#tell({ kind: 'ports', ports }).catch((error: unknown) => {
@@ -80,14 +81,17 @@ export class Doors implements ClientSide, RequestFailures {
     return isUnseen || ((await this.#tell({ kind: 'used' })) as boolean);
   }
 
-  /** The link is one that clients have, and not one between nodes. */
+  /** Whether the link connects clients to a node, as opposed to two nodes. */
   has({ from, to }: LinkName): boolean {
-    // A cloud-config may have given that name to a node.
+    // A cloud-config may have named a node "client".
     const isNode = this.#plan.nodes.some(({ name }) => name === client);
     return !isNode && (from === client || to === client);
   }
 
-  /** Throws ClusterError E_FAULT_UNAVAILABLE where a node has no door. */
+  /**
+   * Sets the rule for one direction of a client link. Throws ClusterError E_FAULT_UNAVAILABLE if
+   * the node has no client proxy.
+   */
   async setRule(link: LinkName, rule: LinkRule): Promise<void> {
     const node = nodeOf(link);
     if (this.#planOf(node) === undefined)
@@ -153,7 +157,8 @@ export class Doors implements ClientSide, RequestFailures {
   }
 
   #start(): Worker {
-    // Options of this process may lead to other code. (--conditions)
+    // Do not inherit this process's Node.js options, because `--conditions` could make the worker
+    // load different code.
     const thread = new Worker(findInstallation().doors, { execArgv: [] });
     let hasAnswered = false;
     thread.on('message', (message: Answer | Wish | RouteWish) => {
@@ -180,7 +185,7 @@ export class Doors implements ClientSide, RequestFailures {
       for (const { reject } of this.#waiting.values())
         reject(new Error('the client proxies stopped'));
       this.#waiting.clear();
-      // One that cannot even start is not tried again.
+      // Do not restart a worker that never responded, because it probably cannot start.
       if (!hasAnswered) return;
       if (this.#killLeader !== undefined) this.#tell({ kind: 'watch' }).catch(() => undefined);
       this.#tell({ kind: 'ports', ports: this.#ports }).catch(() => undefined);

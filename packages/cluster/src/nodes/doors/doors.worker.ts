@@ -1,5 +1,5 @@
-// The thread of all doors of a cluster. What clients send must not hold up the links between nodes, which run through
-// the keeper's own thread.
+// The worker thread that runs all client proxies of a cluster. It keeps client traffic from
+// delaying the links between nodes, which run on the daemon's main thread.
 import { isDeepStrictEqual } from 'node:util';
 import { parentPort } from 'node:worker_threads';
 import { errorMessage, randomPrng, systemClock } from '@corral/kit';
@@ -54,7 +54,7 @@ async function obey(order: Order): Promise<unknown> {
   }
 }
 
-/** One that stands elsewhere now is another one. */
+/** Returns the node's proxy, and replaces it first if its plan has changed. */
 async function place(node: string, plan: DoorPlan): Promise<Door> {
   const before = doors.get(node);
   if (before !== undefined && isDeepStrictEqual(before.plan, plan)) return before;
@@ -64,13 +64,13 @@ async function place(node: string, plan: DoorPlan): Promise<Door> {
   return door;
 }
 
-/** Only the keeper knows the faults in force. */
+/** Asks the daemon for the member URLs to try, because only the daemon knows the active faults. */
 function route(): Promise<readonly string[]> {
   parentPort?.postMessage({ wantsRoute: true } satisfies RouteWish);
   return new Promise((resolve) => routeWishes.push(resolve));
 }
 
-/** The keeper does it. */
+/** Asks the daemon to kill the member at `memberUrl`. */
 function killLeader(toKill: string): Promise<void> {
   lastWish += 1;
   const wish = lastWish;

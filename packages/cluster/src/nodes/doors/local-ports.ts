@@ -1,4 +1,5 @@
-// The ports of `--port`: each connection goes to the first member that accepts it.
+// Serves the localhost ports of `--port`. Each connection is relayed to the first member that
+// accepts it.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
@@ -10,11 +11,11 @@ import { RelayedPair } from '../relay/relayed-pair.js';
 type Seams = {
   readonly clock: Clock;
   readonly prng: Prng;
-  /** The members' URLs for clients, best first. */
+  /** Returns the members' client URLs in order of preference. */
   readonly route: () => Promise<readonly string[]>;
 };
 
-/** They stay open as long as this thread lives. Throws the system's error. */
+/** Listens on `ports` until this thread exits. Throws the system error if a port cannot be bound. */
 export async function serveLocalPorts(ports: readonly number[], seams: Seams): Promise<void> {
   const listener = await Listener.open(ports.flatMap(localhostAddresses));
   listener.serve((accepted) => void forward(accepted, seams));

@@ -1,4 +1,4 @@
-// What the keeper tells the thread of its doors, and what comes back.
+// The messages between the daemon and the client proxy worker.
 import type { FailureOrder } from '../../model/runtime/request-failures.js';
 import type { DoorPlan, DoorState } from './door.js';
 
@@ -10,26 +10,30 @@ export type Order =
       readonly state: DoorState;
     }
   | { readonly kind: 'remove' | 'reset' | 'probe'; readonly node: string }
-  /** Of all doors. */
+  /** These commands apply to all client proxies. */
   | { readonly kind: 'watch' | 'forget' | 'unwatched' | 'used' }
   | { readonly kind: 'fail'; readonly failure: FailureOrder }
   | { readonly kind: 'ports'; readonly ports: readonly number[] }
-  /** The answer to the oldest `RouteWish`. */
+  /** The response to the oldest pending `RouteRequest`. */
   | { readonly kind: 'route'; readonly urls: readonly string[] }
-  /** The answer to a wish. */
+  /** The response to the `KillRequest` whose ID is `wish`. */
   | { readonly kind: 'killed'; readonly wish: number; readonly error?: string | undefined };
 
+/** A command (`order`) with the ID that its response will carry. */
 export type Request = { readonly id: number; readonly order: Order };
 
 export type Answer = {
   readonly id: number;
   readonly result?: unknown;
-  /** Its message. */
+  /** The error message, if the command failed. */
   readonly error?: string;
 };
 
-/** What the thread asks of the keeper: the member at this URL is to die as the leader. */
+/**
+ * Asks the daemon to kill the leader, which is the member at the URL `toKill`. `wish` is the ID of
+ * this request.
+ */
 export type Wish = { readonly wish: number; readonly toKill: string };
 
-/** The thread asks where a connection to a port of localhost should go. */
+/** Asks the daemon where to forward a connection to a `--port` port. */
 export type RouteWish = { readonly wantsRoute: true };

@@ -1,4 +1,4 @@
-// Where the door of a node stands, and which addresses its ports lead to. Pure.
+// Computes the address of a node's client proxy and the targets of its ports. Does no I/O.
 import { platform } from 'node:os';
 import { doorAddress, openDoorUrl, portBehindOpenDoor } from '../../model/plan/doors.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
@@ -8,8 +8,9 @@ import type { DoorPlan } from './door.js';
 type Cluster = Pick<ClusterPlan, 'runtime' | 'number'>;
 
 /**
- * Undefined where a node has no store that programs of this machine can reach, and where this machine has no
- * loopback addresses for doors: only Linux has them without set-up.
+ * Plans a node's client proxy. Returns undefined if the node has no store that is reachable from
+ * the host, or if the host is not Linux. Only Linux provides the extra loopback addresses without
+ * setup.
  */
 export function planDoor(
   cluster: Cluster,
@@ -30,7 +31,7 @@ export function planDoor(
   return targets.length === 0 ? undefined : { host: doorAddress(cluster, node), targets };
 }
 
-/** The client URLs of a node at its door. */
+/** Returns the client URLs that reach a node through its client proxy. */
 export function doorUrls(cluster: Cluster, node: NodePlan): readonly string[] {
   if (node.openDoor !== undefined) return [openDoorUrl(node.openDoor)];
   const door = planDoor(cluster, node);

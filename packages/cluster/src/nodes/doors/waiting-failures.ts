@@ -1,4 +1,4 @@
-// Failures that a witness was asked for, until their requests have come or they are undone.
+// Tracks injected request faults until a matching request arrives or they are canceled.
 import type { LinkWitness, Seen } from '@corral/witness';
 import type { FailureOrder, FailureOutcome } from '../../model/runtime/request-failures.js';
 
@@ -7,10 +7,10 @@ export type FailsNext = Pick<LinkWitness, 'failNext'>;
 const undone = 'the fault was healed before a matching request arrived';
 
 export class WaitingFailures {
-  /** Each ends the wait of one failure. */
+  /** One cancel function for each pending fault. */
   readonly #waiting = new Set<() => void>();
 
-  /** Resolves when its request has come, or is not waited for any more. */
+  /** Injects a request fault. Resolves when a matching request has arrived or the fault is canceled. */
   ask(witness: FailsNext, { name, kind, count }: FailureOrder): Promise<FailureOutcome> {
     return new Promise((resolve) => {
       const next = witness.failNext(name, kind, count);

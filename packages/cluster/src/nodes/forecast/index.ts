@@ -1,4 +1,5 @@
-// Tells without a cluster how a node takes a cloud-config. Loads little.
+// Predicts how a node would handle a cloud-config, without booting a cluster. This entry point has
+// few imports, so it loads quickly.
 export { forecastUnits } from './units.js';
 export type { DryRunUnit } from '@corral/units';
 export { forecastRole } from './role.js';

@@ -1,4 +1,5 @@
-// Tells how `corral up` takes a cloud-config for one role, with the built-in one for the other role.
+// Predicts how `corral up` would handle a cloud-config for one role, if the other role uses the
+// built-in one.
 import { ClusterError } from '@corral/kit';
 import { parseUserData } from '@corral/cloudinit';
 import { checkCentralNodes } from '../../model/make-plan/central-check.js';
@@ -13,15 +14,21 @@ import { makePlan } from '../../model/make-plan/plan.js';
 import { loopbackWarnings } from '../../model/make-plan/loopback.js';
 
 export type RoleForecast = {
-  /** News of `up` besides the findings of the file: how stores find each other. With file and line. */
+  /**
+   * The warnings of `up`, with file and line, about how the members find each other. Excludes the
+   * findings about the file itself.
+   */
   readonly warnings: readonly string[];
-  /** Settings of the store that the cluster adds or replaces: `discovery`. */
+  /** The store settings that the cluster adds or overrides, such as `discovery`. */
   readonly settings: readonly string[];
-  /** Why `up` would not take the file. */
+  /** The error with which `up` would reject the file. */
   readonly refusal?: ClusterError;
 };
 
-/** As many nodes as `up` boots unless told otherwise. A file with a host name is for one node. */
+/**
+ * The number of central nodes that `up` boots by default. A file that sets a host name is checked
+ * with one node instead.
+ */
 const centralUsual = 3;
 const anyCluster = { number: 2, discoveryPort: 1, token: 'forecast-1', createdAt: '' };
 

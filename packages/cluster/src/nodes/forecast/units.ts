@@ -1,5 +1,5 @@
-// Which units a node of processes would start, skip or refuse. Their files are written below a folder that
-// goes away again, and the supervisor's own rules are asked. Nothing is started.
+// Predicts which units a process node would start, skip or reject. It writes their files to a
+// temporary directory and applies the supervisor's rules, without starting anything.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ const programs = Object.fromEntries(
 const machineId = '0'.repeat(32);
 const ofUnits = /^\/(etc|run)\/systemd\//;
 
-/** `steps` are the plan of a cloud-config. */
+/** Dry-runs `steps`, the plan of a cloud-config, and returns the outcome for each unit. */
 export async function forecastUnits(
   steps: readonly Step[],
   hostname = 'localhost',
@@ -48,7 +48,10 @@ export async function forecastUnits(
   }
 }
 
-/** Other files may hold secrets, and of them it matters only whether they are there and empty. */
+/**
+ * Replaces the contents of files outside the systemd directories, which may hold secrets. The dry
+ * run only checks whether such a file exists and is empty.
+ */
 function shownBytes(path: string, bytes: Buffer): Buffer {
   return ofUnits.test(path) ? bytes : Buffer.alloc(Math.min(1, bytes.length), '.');
 }

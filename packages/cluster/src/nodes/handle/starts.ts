@@ -1,39 +1,45 @@
-// The starts of one node, whatever it is made of: one at a time, and a node that is ended meanwhile gives
-// its start up.
+// Coordinates the starts of one node, on either runtime. Only one start is active at a time, and
+// stopping the node cancels it.
 import { ClusterError } from '@corral/kit';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { startAgain } from '../../model/status/boot-failure.js';
 
 /**
- * One start. It calls `checkWanted` after all that it waited for: this throws ClusterError E_FAILED where the
- * node was ended meanwhile.
+ * A function that starts a node. It calls `throwIfCanceled` after each wait, which throws
+ * ClusterError E_FAILED if the node was stopped in the meantime.
  */
 export type Start = (checkWanted: () => void) => Promise<void>;
 
 type Begun = {
   readonly ended: Promise<void>;
-  /** The start of a reboot that took its place. */
+  /** The start that superseded this one, if the node was rebooted. */
   next?: Begun;
 };
 
 export class Starts {
   readonly #node: NodeHandle;
-  /** How often the node was ended or rebooted, and the last time how. */
+  /**
+   * Incremented each time the node is stopped, killed or rebooted. `#cancelReason` describes the
+   * last such event.
+   */
   #ends = 0;
   #how = '';
-  /** Undefined while none is under way. */
+  /** The start in progress, if there is one. */
   #current: Begun | undefined;
 
   constructor(node: NodeHandle) {
     this.#node = node;
   }
 
-  /** A caller who asks while the node starts joins that start. */
+  /** Runs `start`, or joins the start that is already in progress. */
   join(start: Start): Promise<void> {
     return settled(this.#current ?? this.#begin(start));
   }
 
-  /** A reboot takes the place of a start under way, also for those who wait for that. */
+  /**
+   * Cancels the start in progress and runs `start` instead, for a reboot. Callers that were waiting
+   * get the result of the new start.
+   */
   replace(start: Start): Promise<void> {
     const former = this.#current;
     this.end();
@@ -42,7 +48,7 @@ export class Starts {
     return settled(next);
   }
 
-  /** A start under way gives up. */
+  /** Cancels the start in progress, if there is one. */
   end(how: 'ended' | 'stopped' | 'killed' = 'ended'): void {
     this.#how = how;
     this.#ends += 1;
@@ -69,7 +75,7 @@ export class Starts {
   }
 }
 
-/** A unit may reboot the node while it boots: then the last boot counts. */
+/** Returns the result of the last attempt in the chain, because a unit may reboot the node while it is booting. */
 async function settled(begun: Begun): Promise<void> {
   await begun.ended.catch(() => undefined);
   return begun.next === undefined ? begun.ended : settled(begun.next);

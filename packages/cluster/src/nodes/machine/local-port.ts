@@ -1,4 +1,5 @@
-// Takes a port of localhost that the user has named. It only binds: what listens there may hold real data.
+// Reserves a localhost port that the user has chosen. It only binds and never connects, because an
+// existing listener may hold real data.
 import {
   ClusterError,
   Listener,
@@ -8,10 +9,11 @@ import {
 } from '@corral/kit';
 import { findHolder } from './preflight.js';
 
-/** Throws ClusterError E_PORT_TAKEN. */
+/** Listens on a localhost port. Throws ClusterError E_PORT_TAKEN if that fails. */
 export async function takeLocalPort(port: number): Promise<Listener> {
   try {
-    // Linux refuses a loopback address beside a wildcard listener. Other systems would let us shadow it.
+    // Linux rejects binding a loopback address if a wildcard listener has the port. Other systems
+    // would let Corral shadow that listener, so check for one.
     if (process.platform !== 'linux') {
       for (const host of ['0.0.0.0', '::']) {
         (await Listener.open([{ host, port, isOptional: true }])).close();
@@ -23,12 +25,12 @@ export async function takeLocalPort(port: number): Promise<Listener> {
   }
 }
 
-/** Throws ClusterError E_PORT_TAKEN. */
+/** Checks that the localhost ports are free. Throws ClusterError E_PORT_TAKEN if one is not. */
 export async function requireLocalPorts(ports: readonly number[] = []): Promise<void> {
   for (const port of ports) (await takeLocalPort(port)).close();
 }
 
-/** `cause` is the error of the bind. */
+/** Converts a bind error to a ClusterError that names the process on the port, if it can be found. */
 export function localPortError(port: number, cause: unknown): ClusterError {
   if (systemErrorCode(cause) !== 'EADDRINUSE') {
     return new ClusterError('E_PORT_TAKEN', `cannot use port ${port}: ${errorMessage(cause)}`, {

@@ -1,17 +1,22 @@
-// The choices for a new cluster that do not depend on its kind of nodes: a token, and ports of 127.0.0.1 that
-// it keeps.
+// Chooses the values that a new cluster needs on either runtime: a token, and fixed ports on 127.0.0.1.
 import { createHash } from 'node:crypto';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { makePlan } from '../../model/make-plan/plan.js';
 import type { RealEtcd } from '../../model/plan/cluster-plan.js';
 import { isFree } from './preflight.js';
 
-/** The name and the time, which tell a cluster also from older ones of the same name: `default-mjf3k2a1`. */
+/**
+ * Returns a token such as `default-mjf3k2a1`. The timestamp distinguishes the cluster from earlier
+ * ones with the same name.
+ */
 export function newToken(name: string): string {
   return `${name}-${Math.floor(systemClock.wallTime()).toString(36)}`;
 }
 
-/** For `makePlan`. `used` are the ports of other clusters of this home. */
+/**
+ * Chooses the runtime-independent inputs of `makePlan`. `usedPorts` holds the ports of the other
+ * clusters in `home`.
+ */
 export async function chooseShared(
   home: string,
   name: string,
@@ -26,11 +31,14 @@ export async function chooseShared(
   };
 }
 
-/** Below the range that outgoing connections are given. (ip(7), ip_local_port_range) */
+/** The port range lies below the ephemeral ports of outgoing connections. (ip(7), ip_local_port_range) */
 const portMin = 20_000;
 const portMax = 31_999;
 
-/** The same one for the same seed, if it is free. Throws ClusterError E_PORT_TAKEN. */
+/**
+ * Picks a free port and adds it to `usedPorts`. The same seed yields the same port if that port is
+ * free. Throws ClusterError E_PORT_TAKEN.
+ */
 export async function freePort(seed: string, used: Set<number>): Promise<number> {
   const count = portMax - portMin + 1;
   const first = createHash('sha256').update(seed).digest().readUInt32BE(0) % count;

@@ -1,5 +1,6 @@
-// Before anything is made: is this a system where processes can be nodes, are the addresses free, is
-// there space? The first failure says who is in the way.
+// The checks that run before a process cluster is created: the platform, free addresses and disk
+// space. The first check that fails throws an error, which names the conflicting process if there
+// is one.
 import { statfsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { ClusterError, systemClock, systemErrorCode, unbracketHost } from '@corral/kit';
@@ -14,7 +15,7 @@ const freeBytesMin = 256 * 1024 * 1024;
 const looksMax = 10;
 const lookMs = 20;
 
-/** The facts that are looked at besides ports. */
+/** The properties of the host that the preflight checks, apart from its ports. */
 export type System = {
   readonly platform: string;
   freeBytes(path: string): number;
@@ -29,8 +30,8 @@ export const thisSystem: System = {
 };
 
 /**
- * Throws ClusterError E_UNSUPPORTED_SYSTEM, E_DISK_LOW, E_PORT_TAKEN, E_CONFIG or E_CLOUD_CONFIG. Gives a line for
- * people.
+ * Runs the checks and returns a one-line summary for the user. Throws ClusterError
+ * E_UNSUPPORTED_SYSTEM, E_DISK_LOW, E_PORT_TAKEN, E_CONFIG or E_CLOUD_CONFIG.
  */
 export async function preflight(
   plan: ClusterPlan,
@@ -64,7 +65,10 @@ export async function preflight(
   return `node ${process.versions.node} · ${Math.round(free / 2 ** 30)} GiB free · ${ports + 1} ports free`;
 }
 
-/** Whether the store of a node can listen; gives the number of its ports. Throws ClusterError, where `then` ends the message. */
+/**
+ * Checks that a node's store can listen on its URLs, and returns their number. Otherwise throws a
+ * ClusterError whose message ends with `messageSuffix`.
+ */
 export async function requirePorts(node: NodePlan, then = ''): Promise<number> {
   const { client, peer } = nodeUrls(node);
   const urls = [...client, ...peer].map((url) => new URL(url));
@@ -74,12 +78,12 @@ export async function requirePorts(node: NodePlan, then = ''): Promise<number> {
   return urls.length;
 }
 
-/** True when nothing of another program lives at this address. */
+/** Whether this process can listen on the address. */
 export async function isFree(host: string, port: number): Promise<boolean> {
   return (await listenError(host, port)) === undefined;
 }
 
-/** Throws ClusterError E_PORT_TAKEN: what the cluster itself needs, beside its nodes. */
+/** Checks the port of the cluster's discovery service. Throws ClusterError E_PORT_TAKEN if it is not available. */
 export async function requireFree(host: string, port: number): Promise<void> {
   const obstacle = await findObstacle(host, port);
   if (obstacle === undefined) return;
@@ -127,7 +131,10 @@ async function tryListen(host: string, port: number, then: string): Promise<void
 
 type Obstacle = { readonly error: Error; readonly holder: SocketHolder | undefined };
 
-/** Why nobody can listen there. Another command that looks for free ports takes each one for a moment. */
+/**
+ * Returns the reason why listening on the address fails, if it does. Retries on EADDRINUSE, because
+ * another command that is looking for free ports binds each one briefly.
+ */
 async function findObstacle(host: string, port: number): Promise<Obstacle | undefined> {
   for (let looks = 1; ; looks += 1) {
     const error = await listenError(host, port);
@@ -146,7 +153,10 @@ function listenError(host: string, port: number): Promise<Error | undefined> {
   });
 }
 
-/** The program that listens on a port there or on all addresses, by /proc; undefined when it cannot be told. */
+/**
+ * Finds the process that listens on `port` at `host` or at the wildcard address, using /proc.
+ * Returns undefined if it is unknown.
+ */
 export function findHolder(host: string, port: number): SocketHolder | undefined {
   return holderOf(listenersAt(host, port));
 }

@@ -1,4 +1,5 @@
-// Finds an etcd on this machine that is none of ours, and new enough to be a member of a cluster.
+// Finds a real etcd binary on the host (not Corral's implementation) that is recent enough to run
+// as a cluster member.
 import { execFile } from 'node:child_process';
 import { accessSync, constants, realpathSync, statSync } from 'node:fs';
 import { basename, isAbsolute, join } from 'node:path';
@@ -13,7 +14,7 @@ const oldest = { major: 3, minor: 4 };
 const usualPath = '/usr/local/bin:/usr/bin:/bin';
 const answerLimitMs = 10_000;
 
-/** The first one on PATH that will do. Throws ClusterError E_UNSUPPORTED_SYSTEM. */
+/** Returns the first suitable etcd on PATH. Throws ClusterError E_UNSUPPORTED_SYSTEM if there is none. */
 export async function findEtcd(spec: ClusterSpec, { PATH }: Environment): Promise<RealEtcd> {
   const unfit: string[] = [];
   for (const file of programsOn(PATH ?? usualPath, 'etcd')) {
@@ -36,7 +37,7 @@ export async function findEtcd(spec: ClusterSpec, { PATH }: Environment): Promis
   });
 }
 
-/** Throws ClusterError E_CONFIG for settings that this etcd does not have. */
+/** Throws ClusterError E_CONFIG if the spec has a setting that this etcd does not support. */
 async function checkFlags(spec: ClusterSpec, { file, version }: RealEtcd): Promise<void> {
   const options = { timeout: answerLimitMs, env: {} };
   const { stdout } = await promisify(execFile)(file, ['--help'], options);
@@ -44,7 +45,10 @@ async function checkFlags(spec: ClusterSpec, { file, version }: RealEtcd): Promi
   checkNames(spec, { flags, whose: `etcd ${version}` }, (set) => upCommand({ ...spec, set }));
 }
 
-/** A cluster keeps the file that it was booted with. Throws ClusterError E_UNSUPPORTED_SYSTEM when it is gone. */
+/**
+ * Checks that the etcd binary that the cluster was booted with still exists, because the cluster
+ * keeps using it. Throws ClusterError E_UNSUPPORTED_SYSTEM otherwise.
+ */
 export function requireEtcd({ name, etcd }: Pick<ClusterPlan, 'name' | 'etcd'>): void {
   if (etcd === undefined) return;
   try {
@@ -57,12 +61,11 @@ export function requireEtcd({ name, etcd }: Pick<ClusterPlan, 'name' | 'etcd'>):
   }
 }
 
-/** For people. */
 export function describeEtcd({ file, version }: RealEtcd): string {
   return `etcd ${version} (${file})`;
 }
 
-/** By what it says of itself; a text says why it will not do. */
+/** Runs `etcd --version`. Returns the binary's details, or a string that says why it is unsuitable. */
 async function inspectEtcd(file: string): Promise<RealEtcd | string> {
   let said: string;
   try {
@@ -74,7 +77,7 @@ async function inspectEtcd(file: string): Promise<RealEtcd | string> {
   const [, version = '', major = '', minor = ''] =
     /^etcd Version: ((\d+)\.(\d+)\.\S+)/m.exec(said) ?? [];
   if (version === '') return 'is not etcd';
-  // Ours says that no Go has built it.
+  // Corral's etcd does not report a real Go version.
   if (!/^Go Version: go\d/m.test(said)) return "is Corral's etcd";
   const isNew =
     Number(major) > oldest.major ||
@@ -82,7 +85,10 @@ async function inspectEtcd(file: string): Promise<RealEtcd | string> {
   return isNew ? { file, version } : `is ${version}`;
 }
 
-/** Each once, though folders of PATH can be links to each other. */
+/**
+ * Lists the executables called `name` on `path`. Each file appears once, even if PATH directories
+ * are symlinks to each other.
+ */
 function programsOn(path: string, name: string): readonly string[] {
   const found = new Map<string, string>();
   for (const folder of path.split(':').filter(isAbsolute)) {
@@ -93,7 +99,7 @@ function programsOn(path: string, name: string): readonly string[] {
       const real = realpathSync(file);
       if (statSync(real).isFile() && !found.has(real)) found.set(real, file);
     } catch {
-      // It is not there.
+      // This directory has no such executable.
     }
   }
   return [...found.values()];

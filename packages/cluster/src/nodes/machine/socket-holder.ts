@@ -1,10 +1,10 @@
-// Sockets that listen, and the processes that have them open, by /proc. The system shows the processes of other users
-// to root alone.
+// Finds listening sockets and the processes that own them, using /proc. Only root can see the
+// sockets of other users' processes.
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 
 export type SocketHolder = { readonly pid: number; readonly name: string };
 
-/** The first process with one of these sockets; undefined when it cannot be told. */
+/** Returns the first process that has one of these sockets open, or undefined if none is found. */
 export function holderOf(inodes: ReadonlySet<string>): SocketHolder | undefined {
   if (inodes.size === 0) return undefined;
   for (const pid of safely(() => readdirSync('/proc')) ?? []) {
@@ -20,7 +20,7 @@ export function holderOf(inodes: ReadonlySet<string>): SocketHolder | undefined 
   return undefined;
 }
 
-/** The inodes of sockets that listen on a port there or on all addresses. */
+/** Returns the inodes of the sockets that listen on `port` at `host` or at the wildcard address. */
 export function listenersAt(host: string, port: number): ReadonlySet<string> {
   const hex = port.toString(16).toUpperCase().padStart(4, '0');
   const inodes = new Set<string>();
@@ -36,7 +36,7 @@ export function listenersAt(host: string, port: number): ReadonlySet<string> {
   return inodes;
 }
 
-/** An IPv4 address as /proc/net/tcp writes it: its bytes from the last to the first. (proc(5)) */
+/** Formats an IPv4 address as in /proc/net/tcp, in hex with the bytes reversed. (proc(5)) */
 function hexAddress(host: string): string {
   const bytes = host.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
   return bytes.reverse().join('').toUpperCase();

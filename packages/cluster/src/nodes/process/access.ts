@@ -1,5 +1,5 @@
-// All that a person does on a node that is a folder and plain processes: programs run with the node's
-// environment, its root as folder, and its files in place of the machine's; logs are files.
+// User access to a process node. Commands run with the node's environment, in its root directory,
+// and see its files in place of the host's. Logs are read from files.
 import { existsSync, readdirSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { ClusterError, errorMessage, shellQuote } from '@corral/kit';
@@ -61,7 +61,7 @@ export class ProcessAccess implements NodeAccess {
     return this.#run(words, ends, {});
   }
 
-  /** $SHELL of whoever asks; its prompt begins with the node's name where that can be had. */
+  /** Runs the caller's $SHELL. The prompt starts with the node's name if the shell allows that. */
   shell(ends: Ends): Promise<number> {
     const shell = this.#options.environment['SHELL'] ?? '';
     const file = shell === '' ? '/bin/sh' : shell;
@@ -128,7 +128,10 @@ export class ProcessAccess implements NodeAccess {
     }
   }
 
-  /** Undefined for a program that is only this machine's, and where that gives no name spaces. */
+  /**
+   * Creates namespaces that show the node's files. Returns undefined if the program exists only on
+   * the host, or if the namespaces cannot be created.
+   */
   async #view(
     program: string,
     environment: Environment,
@@ -159,7 +162,7 @@ export class ProcessAccess implements NodeAccess {
     try {
       return await showNode(root, person);
     } catch (error) {
-      // A script reads what its program says, and nothing else.
+      // Warn only on a terminal, because a script expects nothing but its program's output.
       if ('isTTY' in stderr && stderr.isTTY === true) {
         stderr.write(`you see the host's files, not those of ${node.name}: `);
         stderr.write(`${errorMessage(error)}\n`);
@@ -169,8 +172,8 @@ export class ProcessAccess implements NodeAccess {
   }
 
   /**
-   * The environment of the node's units. Our own programs reach other nodes through its links, so they notice
-   * what is done to these.
+   * Returns the environment of the node's units. With it, Corral's programs connect to other nodes
+   * through this node's links, so link faults affect them.
    */
   #ownEnvironment(): Environment {
     const { plan, state, node } = this.#options;
@@ -193,7 +196,10 @@ export class ProcessAccess implements NodeAccess {
     return folder;
   }
 
-  /** bash reads its own start file last, so nothing of the user's undoes the prompt. */
+  /**
+   * Writes an rcfile that sets the prompt after loading ~/.bashrc, so that the user's settings
+   * cannot override it.
+   */
   #startFile(): string {
     const path = join(this.#shellFolder(), 'bashrc');
     writeFileSync(
@@ -206,8 +212,9 @@ export class ProcessAccess implements NodeAccess {
 }
 
 /**
- * Lays our programs in a folder below `folder`, for the PATH of what a person runs on a node: on the PATH of their
- * machine some would hide its own.
+ * Writes wrappers for Corral's programs to `bin` under `dir`, and returns that directory. It is
+ * only added to the PATH of commands on a node, because some wrappers would shadow the host's own
+ * programs.
  */
 function layNodePrograms(folder: string, programs: OwnPrograms): string {
   const place = join(folder, 'bin');

@@ -1,5 +1,5 @@
-// The root of a process node as a boot begins with it: what an operating system brings, what the cluster tells
-// its programs, and the user's cloud-config on top.
+// Prepares a process node's root directory at the start of a boot. It writes the operating system's
+// files and the cluster's settings, and then applies the user's cloud-config.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as installed from '@corral/cloudinit';
@@ -20,9 +20,9 @@ import { fleetDropIn, fleetDropInPath } from './environment/node-environment.js'
 import { writeBelow, writeShippedFiles, writeShippedUnits } from './shipped-system.js';
 
 export type Configured = {
-  /** The commands of the cloud-config on units. */
+  /** The unit commands that the cloud-config requests. */
   readonly commands: readonly UnitCommand[];
-  /** The parts of it that could not be applied. */
+  /** The parts of the cloud-config that could not be applied. */
   readonly failures: readonly string[];
 };
 
@@ -40,7 +40,8 @@ export async function configureNode(
   const data = parseUserData(addressed(node));
   if (data.kind !== 'cloud-config') return { commands: [], failures: [] };
   const addresses = { privateIpv4: node.address, publicIpv4: node.address };
-  // Commands on units come after boot's own order: they are kept until then.
+  // Collect the unit commands instead of running them, because they must follow the boot's own
+  // start order.
   const commands: UnitCommand[] = [];
   const target = rootTarget({
     root,
@@ -54,7 +55,8 @@ export async function configureNode(
     },
   });
   const failures: string[] = [];
-  // One thing that cannot be had costs nothing else. Failures that the plan shows were told before.
+  // A failing step does not stop the others. Failures in planning have already been reported, so
+  // ignore them here.
   const steps = planCloudConfig(data.config, addresses, { onFailure: () => undefined });
   const onFailure = ({ message }: Error): void => {
     failures.push(placedIn(node.cloudConfig.file, message));
@@ -65,7 +67,7 @@ export async function configureNode(
   return { commands, failures: [...failures, ...codeNotRun(root, programs, plan.name)] };
 }
 
-/** /run is empty at a boot. */
+/** Clears /run, as a boot does, and writes the files that exist before the cloud-config is applied. */
 function writeSkeleton({ plan, node, nodes, root }: ProcessNodeOptions): void {
   rmSync(join(root, 'run'), { recursive: true, force: true });
   writeShippedUnits(root);
@@ -84,8 +86,8 @@ function writeSkeleton({ plan, node, nodes, root }: ProcessNodeOptions): void {
 }
 
 /**
- * Other nodes know the flanneld of a node by its loopback address. These options come after the user's, which may
- * ask for what only a machine of its own has.
+ * Returns a drop-in that makes flanneld advertise the node's loopback address. Its options come
+ * last to override the user's, which may need a dedicated machine.
  */
 function flannelFiles(address: string): Readonly<Record<string, string>> {
   return {

@@ -1,5 +1,5 @@
-// Where in a log file to begin, so that what nobody asked for is not read: with the last lines, or with those that
-// are younger than a time. Both cost the same in a log of any size.
+// Finds the offset at which to start reading a log file, for its last lines or for the lines since
+// a given time. This skips the unwanted lines, so the cost barely depends on the file's size.
 import { LineSplitter } from '@corral/kit';
 import type { SplitLine } from '@corral/kit';
 import { endBytes, pieceBytes } from '../../model/logs/last-lines.js';
@@ -17,7 +17,10 @@ export interface LogFile {
   close(): Promise<void>;
 }
 
-/** The beginning of a line, and the time of the lines there that have none: that of the last line before them. */
+/**
+ * The offset of a line, and the time of the last timestamp before it. Lines without a timestamp
+ * inherit that time.
+ */
 export type LogStart = { readonly offset: number; readonly time: string };
 
 const start: LogStart = { offset: 0, time: '' };
@@ -36,7 +39,7 @@ export async function startOf(
     const isCut = size - bytes > begin.offset;
     const from = isCut ? { offset: size - bytes, time: '' } : begin;
     const starts = await fittingStarts(file, { from, size, isCut }, last);
-    // The last one is that of a line that nobody has begun, or ended.
+    // The last entry is the end of the last complete line, so it does not count as a line.
     const found = starts.at(-1 - last.count) ?? (isCut ? undefined : starts[0]);
     if (found !== undefined) return found;
   }
@@ -45,11 +48,11 @@ export async function startOf(
 type Range = {
   readonly from: LogStart;
   readonly size: number;
-  /** It begins in the middle of a line, which is left out. */
+  /** Whether the range starts in the middle of a line. That partial line is skipped. */
   readonly isCut: boolean;
 };
 
-/** Where the lines begin that fit, and where the last one ends. */
+/** Returns the start of each matching line, followed by the end of the last complete line. */
 async function fittingStarts(
   file: LogFile,
   { from, size, isCut }: Range,
@@ -68,7 +71,10 @@ async function fittingStarts(
   return isPart ? [] : [...starts, { offset, time }];
 }
 
-/** By halves, since lines are in the order of time. Those before it are older. */
+/**
+ * Finds a position before which all lines are older than `since`. Uses binary search, because the
+ * lines are in time order.
+ */
 async function firstSince(file: LogFile, size: number, since: string): Promise<LogStart> {
   let [low, high] = [0, size];
   let before = '';
@@ -79,7 +85,8 @@ async function firstSince(file: LogFile, size: number, since: string): Promise<L
     else high = middle;
   }
   if (low === 0) return start;
-  // Lines without a time that come first are older than the time that was found behind them.
+  // Skip the partial line. Lines without a timestamp that follow it are no newer than
+  // `previousTime`, the next timestamp in the file.
   for await (const { bytes } of linesOf(file, low, size)) {
     return { offset: low + bytes, time: before };
   }
@@ -96,7 +103,7 @@ async function firstTime(file: LogFile, from: number, to: number): Promise<strin
   return undefined;
 }
 
-/** Whole lines only. */
+/** Yields the newline-terminated lines between two offsets. */
 async function* linesOf(file: LogFile, from: number, to: number): AsyncGenerator<SplitLine> {
   const splitter = new LineSplitter();
   const piece = Buffer.alloc(Math.min(pieceBytes, to - from));

@@ -1,5 +1,5 @@
-// A log file as lines: what it gained since it was last read, also when it appears later, is cut short
-// or replaced. Held are one piece of it and one line.
+// Reads a log file incrementally as lines, even if the file appears later, is truncated, or is
+// replaced. Only one chunk and one partial line are kept in memory.
 import { open } from 'node:fs/promises';
 import { LineSplitter } from '@corral/kit';
 import { pieceBytes } from '../../model/logs/last-lines.js';
@@ -13,10 +13,13 @@ export class LogTail implements LogSource {
   readonly node: string;
   readonly #path: string;
   readonly #open: (path: string) => Promise<LogFile>;
-  /** Chooses among the lines that are there at the first look; all that come later are wanted. */
+  /** Selects among the lines that exist at the first read. All later lines are returned. */
   #past: Pick<LogQuery, 'since' | 'last'> | undefined;
   #offset = 0;
-  /** Where the file ended when its lines were asked for; what comes while they are told is for the next time. */
+  /**
+   * The file's size when the current pass began. Data that is appended during the pass is left for
+   * the next one.
+   */
   #end: number | undefined;
   #inode: number | undefined;
   #splitter = new LineSplitter();
@@ -34,12 +37,12 @@ export class LogTail implements LogSource {
     this.#open = openFile;
   }
 
-  /** The file has been there. */
+  /** Whether the file has been found to exist. */
   get seen(): boolean {
     return this.#inode !== undefined;
   }
 
-  /** A shorter or another file is read from its start. */
+  /** Returns the next batch of lines. A truncated or replaced file is read from its start. */
   async next(): Promise<readonly LogLine[]> {
     const past = this.#past ?? {};
     this.#past = undefined;
@@ -75,13 +78,16 @@ export class LogTail implements LogSource {
     return allOf(this);
   }
 
-  /** A last line without an end: its program is still writing it, or never will. */
+  /**
+   * Returns the last line if it has no newline, because the program is still writing it or will
+   * never finish it.
+   */
   remainder(): readonly LogLine[] {
     const text = this.#splitter.rest();
     return text === '' ? [] : [this.#line(text)];
   }
 
-  /** Nothing is held open between two calls. */
+  /** Drops the buffered partial line. The file itself is not kept open between calls. */
   close(): void {
     this.#splitter = new LineSplitter();
   }

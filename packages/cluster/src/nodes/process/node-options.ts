@@ -1,4 +1,4 @@
-// The parts of a node of plain processes, and those that it tells.
+// The dependencies and callbacks of a process node.
 import type { Clock, Logger } from '@corral/kit';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type { Refusals } from './inside/node-holder.js';
@@ -8,26 +8,26 @@ import type { OwnPrograms } from '../../model/programs/installation.js';
 export type ProcessNodeOptions = {
   readonly plan: ClusterPlan;
   readonly node: NodePlan;
-  /** All nodes as they are now. */
+  /** Returns the cluster's current nodes. */
   readonly nodes: () => readonly NodePlan[];
   readonly refusals: Refusals;
-  /** For tests: false leaves out overlay file systems. */
+  /** Set to false in tests to disable overlay file systems. */
   readonly overlays?: boolean;
   readonly root: string;
   readonly logFolder: string;
   readonly clusterFolder: string;
   readonly programs: OwnPrograms;
   readonly stateOfPrograms: () => string;
-  /** Names the installed code of the store. */
+  /** Returns the ID of the installed build of the store. */
   readonly codeOfStore: () => string | undefined;
   readonly nodeBinary: string;
   readonly machinePath: string;
-  /** host:port of the discovery proxy. */
+  /** Returns the host:port of the discovery proxy. */
   readonly discoveryProxy: () => string;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** A program of its own reboots it or turns it off. */
+  /** Called when one of the node's programs reboots it or powers it off. */
   readonly onOrder: () => void;
-  /** Something that other nodes dial became ready or ended. */
+  /** Called when a service that other nodes connect to becomes available or stops. */
   readonly onServing: (what: Dialled, up: boolean) => Promise<void>;
 };

@@ -1,5 +1,5 @@
-// One node as plain processes: a folder as its root file system, its cloud-config applied there, and
-// a supervisor that runs its units.
+// A node that runs as host processes. A directory serves as its root file system, its cloud-config
+// is applied there, and a supervisor runs its units.
 import { dirname, join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { CallServer } from '@corral/kit';
@@ -69,20 +69,20 @@ export class ProcessNode implements NodeHandle {
   readonly #root: string;
   readonly #options: ProcessNodeOptions;
   #state: NodeState = 'stopped';
-  /** That of the installed programs when it booted. */
+  /** The fingerprint of the installed programs when the node booted. */
   #programs = '';
-  /** With which its store has started last. */
+  /** The build that the store was last started with. */
   #code: string | undefined;
-  /** As %b has it. */
+  /** The boot ID, in the format of systemd's %b specifier. */
   #bootId = '';
   readonly #starts = new Starts(this);
-  /** Those that dial the node reach what serves there. */
+  /** Resolves once the links to this node reflect the last state change of its services. */
   #opening: Promise<void> = Promise.resolve();
   #ending: Promise<NodeEnd> | undefined;
-  /** The parts of its cloud-config that could not be applied. */
+  /** The parts of the cloud-config that could not be applied. */
   #failures: readonly string[] = [];
   readonly #holder: NodeHolder;
-  /** Made at the first start, when it is known what the node's environment is. */
+  /** Created at the first start, once the node's environment is known. */
   #supervisor: Supervisor | undefined;
   #control: Promise<CallServer | undefined> | undefined;
 
@@ -112,7 +112,7 @@ export class ProcessNode implements NodeHandle {
   }
 
   async #boot(checkWanted: () => void): Promise<void> {
-    // A unit that cannot listen knows the port, and not who is in the way.
+    // Check the ports first, because a unit that fails to listen cannot say which process has the port.
     await requirePorts(this.plan);
     checkWanted();
     this.#state = 'running';
@@ -128,7 +128,7 @@ export class ProcessNode implements NodeHandle {
     await this.#supervisor.boot(commands, { urgent: storeUnit });
     await this.#opening;
     checkWanted();
-    // Restart=always would try for ever: what does not come up at boot is told now.
+    // Report a store that did not start now, because Restart=always would retry forever.
     const store = this.#unit(storeUnit);
     const state = store?.state ?? 'inactive';
     if (state === 'active' || state === 'inactive') return;
@@ -153,10 +153,10 @@ export class ProcessNode implements NodeHandle {
     });
   }
 
-  /** Everything ends in order; who asks meanwhile waits for the same end. */
+  /** Stops the node gracefully. Concurrent callers wait for the same shutdown. */
   #end(): Promise<NodeEnd> {
     this.#goOn();
-    // One that runs does so until its last program has ended.
+    // A running node stays 'running' until its last process has exited.
     if (this.#state !== 'running') this.#state = 'stopped';
     this.#ending ??= this.#endAll().finally(() => {
       this.#ending = undefined;
@@ -165,7 +165,7 @@ export class ProcessNode implements NodeHandle {
   }
 
   async #endAll(): Promise<NodeEnd> {
-    // Programs may manage units while they end.
+    // Stop the units before closing the control socket, because they may call systemctl while stopping.
     const killedUnits = (await this.#supervisor?.stopAll()) ?? [];
     await this.#closeControl();
     await this.#holder.end();
@@ -275,7 +275,8 @@ export class ProcessNode implements NodeHandle {
       },
       processes: new UnitProcesses(this.#holder, this.#mark),
       onChange: (unit, state) => {
-        // Before its process starts: a build may replace the program while it runs.
+        // Record the build before the process starts, because a rebuild may replace the program
+        // while it runs.
         const starts = unit === storeUnit && state === 'activating';
         if (starts && plan.etcd === undefined) this.#code = codeOfStore();
         if (unit === storeUnit) this.#opening = reach.follow(state);
@@ -286,13 +287,19 @@ export class ProcessNode implements NodeHandle {
     });
   }
 
-  /** Node names are told before there is such a node: who looks for it in vain does not look again at once. */
+  /**
+   * Updates /etc/hosts. A new node is listed before it exists, because a program whose lookup fails
+   * does not retry at once.
+   */
   writeHosts(nodes: readonly NodePlan[]): void {
     const { plan, node } = this.#options;
     if (this.#state === 'running') writeHosts(this.#root, hostsOf(plan, node.name, nodes));
   }
 
-  /** Without it the node runs all the same; only its programs cannot manage units. */
+  /**
+   * Opens the control socket for systemctl and journalctl. If that fails, the node still runs, but
+   * its programs cannot manage units.
+   */
   async #openControl({ manager }: Supervisor): Promise<CallServer | undefined> {
     const control = {
       units: manager,
@@ -315,7 +322,10 @@ export class ProcessNode implements NodeHandle {
     }
   }
 
-  /** A program of the node asks for it, and gets its answer before it ends. */
+  /**
+   * Handles a reboot or poweroff request from one of the node's programs. The action is deferred,
+   * so that the program gets its response before it is stopped.
+   */
   #begin(what: string, act: () => Promise<unknown>): Promise<void> {
     const { node, clock, logger, onOrder } = this.#options;
     onOrder();
@@ -353,7 +363,10 @@ export class ProcessNode implements NodeHandle {
     });
   }
 
-  /** That of a member: a proxy tells its clients those of the members. */
+  /**
+   * The client proxy address that a central node advertises. Workers have none, because an etcd
+   * proxy returns the members' URLs.
+   */
   get #toldDoor(): string | undefined {
     const { plan, node } = this.#options;
     return node.role === 'central' ? doorAddress(plan, node) : undefined;
@@ -393,7 +406,7 @@ export class ProcessNode implements NodeHandle {
     return this.#supervisor?.units().find((unit) => unit.name === name);
   }
 
-  /** The environment that every unit of the node gets. */
+  /** Returns the environment variables that every unit of the node receives. */
   #baseEnvironment(): Record<string, string> {
     const { machinePath, discoveryProxy } = this.#options;
     return {

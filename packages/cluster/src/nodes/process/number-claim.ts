@@ -1,13 +1,13 @@
-// Whose the number of a cluster is. Clusters of several homes know nothing of each other, and share the loopback
-// addresses of this machine. Abstract sockets belong to the same network name space as those: who listens at the
-// name of a number has its addresses, and a process that ends leaves nothing.
+// Locks a cluster number across the host. Clusters in different homes do not know of each other,
+// but share the loopback addresses. The lock is an abstract Unix socket, which has the same scope
+// as those addresses (the network namespace) and disappears when its process exits.
 import { connect, createServer } from 'node:net';
 import type { Server } from 'node:net';
 
-/** A command that makes a cluster has the number until the keeper does. */
+/** The command that creates a cluster (`maker`) holds the number until the daemon (`keeper`) locks it. */
 type Holder = 'maker' | 'keeper';
 
-/** Undefined when another process has it. */
+/** Acquires the lock and returns its server, or undefined if another process holds it. */
 export function claimNumber(number: number, holder: Holder): Promise<Server | undefined> {
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());
@@ -28,7 +28,10 @@ export function hasKeeperAt(number: number): Promise<boolean> {
   });
 }
 
-/** Of full length, since Node 20 pads shorter names with zeros, and later ones do not. */
+/**
+ * Pads the name to the maximum length, because Node.js 20 pads shorter names with zeros and later
+ * versions do not.
+ */
 function nameOf(number: number, holder: Holder): string {
   return `\0corral-addresses-127.${number}-${holder}`.padEnd(108, '.');
 }

@@ -1,4 +1,5 @@
-// Plain processes where no keeper is: nothing of them outlives one, but what SIGKILL left.
+// The provider for process clusters, which works without a cluster daemon. Their processes exit
+// with the daemon, except for leftovers after a SIGKILL.
 import type { Server } from 'node:net';
 import { ClusterError } from '@corral/kit';
 import type { ChosenPlan, ClusterProvider, Environment } from '../../model/runtime/provider.js';
@@ -21,12 +22,12 @@ export class ProcessProvider implements ClusterProvider {
   readonly #environment: Environment;
   #claimed: Server | undefined;
 
-  /** Its PATH says where an etcd is looked for. */
+  /** The PATH in `environment` is searched for an etcd binary. */
   constructor(environment: Environment = {}) {
     this.#environment = environment;
   }
 
-  /** A cluster number whose addresses nobody uses, and a plan with it. */
+  /** Finds a cluster number whose addresses are unused, and returns a plan with that number. */
   async choose(home: string, spec: ClusterSpec): Promise<ChosenPlan> {
     checkSpec(spec);
     const etcd = spec.store === 'etcd' ? await findEtcd(spec, this.#environment) : undefined;
@@ -44,15 +45,15 @@ export class ProcessProvider implements ClusterProvider {
     throw new ClusterError('E_FAILED', 'all 249 cluster numbers are in use');
   }
 
-  /** False when a cluster of another home has the number. */
+  /** Locks a cluster number. Returns false if a cluster in another home uses it. */
   async #claim(number: number): Promise<boolean> {
     this.release();
-    // Other systems have no such names. The preflight refuses them.
+    // Only Linux has abstract sockets. The preflight rejects other systems later.
     if (process.platform !== 'linux') return true;
     this.#claimed = await claimNumber(number, 'maker');
     if (this.#claimed === undefined || (await hasKeeperAt(number))) return false;
-    // The keeper of an older version has no claim. A wildcard holder blocks all addresses and is the
-    // preflight's to name.
+    // Older daemons take no lock, so also check the first node's peer port. If an unrelated address
+    // is blocked too, a wildcard listener has the port, and the preflight reports it.
     return (
       (await isFree(nodeAddress('process', number, 1), 2380)) ||
       !(await isFree(nodeAddress('process', 1, 1), 2380))
@@ -64,7 +65,7 @@ export class ProcessProvider implements ClusterProvider {
     this.#claimed = undefined;
   }
 
-  /** They are made of what is here. */
+  /** Does nothing, because process nodes need no image. */
   prepare(): Promise<void> {
     return Promise.resolve();
   }

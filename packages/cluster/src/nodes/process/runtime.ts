@@ -1,5 +1,5 @@
-// Nodes as plain processes: folders, loopback addresses, supervisors, a relay on every link, and the
-// discovery service in this process. It lives in the keeper.
+// The runtime that runs nodes as host processes, inside the daemon. It provides their directories,
+// loopback addresses and supervisors, a relay on every link, and an in-process discovery service.
 import { mkdirSync } from 'node:fs';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
@@ -33,9 +33,9 @@ export type ProcessRuntimeOptions = {
   readonly nodeBinary: string;
   readonly machinePath: string;
   readonly programs: OwnPrograms;
-  /** The same text as long as these programs are as they were. */
+  /** Returns a string that changes whenever the installed programs change. */
   readonly stateOfPrograms: () => string;
-  /** Names the installed code of the store. */
+  /** Returns the ID of the installed build of the store. */
   readonly codeOfStore: () => string | undefined;
 };
 
@@ -78,7 +78,7 @@ export class ProcessRuntime implements NodeRuntime {
     ];
   }
 
-  /** The others have to know its name before it comes. */
+  /** Adds the new node to the other nodes' hosts files, because they must resolve its name before it starts. */
   place(node: NodePlan): Promise<NodePlan> {
     this.#tellNames([...this.#plan.nodes, node]);
     return Promise.resolve(node);
@@ -141,7 +141,7 @@ export class ProcessRuntime implements NodeRuntime {
     this.#onOrder = onOrder;
   }
 
-  /** Nodes end with their keeper. */
+  /** There is nothing to adopt, because process nodes exit with their daemon. */
   adopt(): Promise<void> {
     return Promise.resolve();
   }
@@ -156,7 +156,7 @@ export class ProcessRuntime implements NodeRuntime {
     return this.#doors.has(link) ? this.#doors : this.#links;
   }
 
-  /** Not waited for: a node that starts waits for its own. */
+  /** Updates the client proxies in the background. A starting node waits for its own proxy separately. */
   #placeDoors(plan: ClusterPlan): void {
     this.#doors.setPlan(plan).catch((error: unknown) => {
       const { logger } = this.#options;

@@ -1,11 +1,11 @@
-// Brings to a node of processes what an operating system has: unit files, accounts, and files that
-// programs read.
+// Writes the files that an operating system would provide to a process node: unit files, accounts,
+// and other system files.
 import { existsSync, mkdirSync, writeFileSync, renameSync, chownSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { shippedFiles, shippedUnits } from '@corral/images/shipped';
 import { resolveInRoot, writeVendorUnit } from '@corral/units';
 
-/** Users and groups that a node of CoreOS has before any cloud-config, with CoreOS's numbers. */
+/** The users and groups of a stock CoreOS node, with CoreOS's IDs. */
 const accounts = {
   '/etc/passwd': `root:x:0:0:root:/root:/bin/bash
 bin:x:1:1:bin:/bin:/bin/false
@@ -35,7 +35,7 @@ nobody:x:65534:
 `,
 };
 
-/** Files that are there stay. */
+/** Writes the account files and creates /home/core. Existing files are not overwritten. */
 export function writeAccounts(root: string): void {
   writeMissing(root, accounts);
   const home = resolveInRoot(root, '/home/core');
@@ -44,18 +44,18 @@ export function writeAccounts(root: string): void {
   try {
     chownSync(home, 500, 500);
   } catch {
-    // A user who may not give files away has a single id, and is core as well as root.
+    // Without permission to chown, the node has a single UID, which serves as both core and root.
   }
 }
 
 export function writeShippedUnits(root: string): void {
   for (const [name, text] of Object.entries(shippedUnits)) {
-    // Node takes as many open files as its user may have.
+    // Drop LimitNOFILE, because Node.js raises its open-file limit to the user's maximum by itself.
     writeVendorUnit(root, name, text.replace(/^LimitNOFILE=.*\n/m, ''));
   }
 }
 
-/** Files that are there stay; `more` are files of this very node. */
+/** Writes the standard system files and `nodeFiles`. Existing files are not overwritten. */
 export function writeShippedFiles(root: string, more: Readonly<Record<string, string>>): void {
   writeMissing(root, { ...shippedFiles, ...more });
 }
@@ -66,14 +66,17 @@ function writeMissing(root: string, files: Readonly<Record<string, string>>): vo
   }
 }
 
-/** A unit can have put a link anywhere. */
+/**
+ * Writes a file under `root`. Symlinks are resolved within `root`, because a unit may have created
+ * one anywhere.
+ */
 export function writeBelow(root: string, path: string, text: string): void {
   const target = resolveInRoot(root, path);
   mkdirSync(dirname(target), { recursive: true });
   writeFileSync(target, text);
 }
 
-/** Its readers see the old text or the new one. */
+/** Replaces a file under `root` atomically. */
 export function replaceBelow(root: string, path: string, text: string): void {
   const staged = `${path}.new`;
   writeBelow(root, staged, text);

@@ -1,5 +1,5 @@
-// The remains of a killed keeper: processes that carry a cluster's mark in their environment; and those of killed
-// tests, which were started with a temporary folder of the tests.
+// Finds and kills leftover processes. Those of a killed daemon carry their cluster's marker in the
+// environment. Those of a killed test run have its temporary directory as TMPDIR.
 import { readFileSync, readdirSync } from 'node:fs';
 import { isAlive, hasProcFs } from '@corral/kit';
 import { markVariable } from './environment/node-environment.js';
@@ -10,7 +10,7 @@ export type Leftover = {
   readonly node: string;
 };
 
-/** Processes of the cluster in `folder`, or of any cluster below it. */
+/** Returns the processes of the cluster in `dir`, and of all clusters under it. */
 export function findLeftovers(folder: string): readonly Leftover[] {
   const found: Leftover[] = [];
   if (!hasProcFs()) return found;
@@ -25,7 +25,7 @@ export function findLeftovers(folder: string): readonly Leftover[] {
   return found;
 }
 
-/** Processes that were started with this temporary folder. */
+/** Returns the processes that were started with `dir` as TMPDIR. */
 export function findUsers(folder: string): readonly { readonly pid: number }[] {
   if (!hasProcFs()) return [];
   return readdirSync('/proc').flatMap((name) => {
@@ -40,7 +40,7 @@ export function killLeftovers(leftovers: readonly { readonly pid: number }[]): v
     try {
       process.kill(pid, 'SIGKILL');
     } catch {
-      // It ended by itself meanwhile.
+      // The process has already exited.
     }
   }
 }
@@ -50,7 +50,7 @@ function readMark(pid: string): string | undefined {
   return mark?.slice(markVariable.length + 1);
 }
 
-/** None of a process that is gone, or of somebody else. */
+/** Reads a process's environment. Returns an empty list if the process has exited or belongs to another user. */
 function readEnvironment(pid: string): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0');

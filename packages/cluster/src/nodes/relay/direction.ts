@@ -1,14 +1,15 @@
-// The bytes of one connection, one way: one queue and one timer, so that jitter never reorders the
-// stream. What waits here is bounded; beyond that, and during a cut, the kernel pushes back.
+// Relays one direction of a connection. A single queue and timer ensure that jitter never reorders
+// the stream. When the queue is full, or during a cut, reading stops and TCP backpressure takes
+// over.
 import type { Duplex } from 'node:stream';
 import type { Clock, Prng, Timer } from '@corral/kit';
 import { passRule } from '../../model/runtime/runtime.js';
 import type { LinkRule } from '../../model/runtime/runtime.js';
 
-/** About what a kernel holds for a connection that is not read. */
+/** Roughly what the kernel buffers for a connection that is not being read. */
 const queuedBytesMax = 4 * 1024 * 1024;
 
-/** A socket, or what behaves as one. */
+/** A socket, or a stream that behaves like one. */
 export type End = Duplex & { resetAndDestroy(): unknown };
 
 export class Direction {
@@ -18,10 +19,10 @@ export class Direction {
   readonly #prng: Prng;
   #rule: LinkRule = passRule;
   #isFree = true;
-  /** Undefined is the end of the stream. */
+  /** The chunks that are waiting for delivery. An undefined chunk marks the end of the stream. */
   #queue: { readonly due: number; readonly chunk: Buffer | undefined }[] = [];
   #queuedBytes = 0;
-  /** When the last byte so far has passed a throttled link. */
+  /** The time at which a throttled link finishes sending the bytes received so far. */
   #throttledUntil = 0;
   #timer: Timer | undefined;
   #blocked = false;
@@ -61,7 +62,7 @@ export class Direction {
   }
 
   #push(chunk: Buffer | undefined): void {
-    // Nearly all chunks: nothing is in force, and nothing waits.
+    // The fast path for most chunks: no rule applies and nothing is queued.
     if (chunk !== undefined && this.#isFree && this.#queue.length === 0 && !this.#blocked) {
       this.#blocked = !this.#to.write(chunk);
       if (this.#blocked) this.#adjust();

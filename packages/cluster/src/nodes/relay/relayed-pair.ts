@@ -1,4 +1,4 @@
-// One connection through a relay: both directions, and an end at one side that is the same end at the other.
+// Relays one connection in both directions. A close or reset on one side is passed on to the other.
 import { resetConnection } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import type { LinkRule } from '../../model/runtime/runtime.js';
@@ -19,7 +19,7 @@ export class RelayedPair {
     this.#forward = new Direction({ from: accepted, to: target, clock, prng });
     this.#backward = new Direction({ from: target, to: accepted, clock, prng });
     for (const socket of this.#sockets) {
-      // An error at one end is a reset at the other.
+      // An error on one socket resets both.
       socket.on('error', () => this.reset());
       socket.on('close', () => this.#onSocketClosed());
     }

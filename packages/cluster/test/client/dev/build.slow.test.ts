@@ -1,4 +1,4 @@
-// From sources to one file, without a compiler's leave.
+// Tests that `corral dev` bundles a component's sources into one file, independently of type checking.
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { smallTree } from '../../keeper/dev/tree.js';
 
 const store = findComponent('kv-raft');
 const own = findTree(import.meta.dirname);
-/** What the keeper takes from components that it runs inside itself. */
+/** The export that the daemon uses from each component that it runs in-process. */
 const libraries: Readonly<Record<string, string>> = {
   cloudinit: 'applyPlan',
   'discovery-service': 'startDiscoveryService',
@@ -140,7 +140,8 @@ describe('the components of this repository', () => {
   it.each(components.map((one) => [one.name, one] as const))(
     '%s is built and starts; as a library it starts nothing',
     async (name, one) => {
-      // vitest rewrites what it loads from other places, which takes long.
+      // Write the bundle under node_modules, because vitest transforms files loaded from anywhere
+      // else, which is slow.
       const folder = join(smallTree().folder, 'node_modules');
 
       const { text } = await buildComponent(one, own);

@@ -1,4 +1,4 @@
-// Changes of sources: which ones count, and how many runs they make.
+// Tests which source changes the watcher reports, and how changes are coalesced into runs.
 import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ManualClock } from '@corral/kit/testing';
@@ -6,7 +6,10 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { Coalescer, sourceFolders, watchSources } from '../../../src/client/dev/watch.js';
 import { smallTree } from '../../keeper/dev/tree.js';
 
-/** Gives the next change; what was told before somebody waits counts for who waits first. */
+/**
+ * Watches `dirs` and records the changed paths. `next()` waits for a new change, and resolves at
+ * once if one has arrived since the previous call.
+ */
 function watching(folders: readonly string[]): {
   next(): Promise<void>;
   readonly paths: readonly string[];
@@ -48,7 +51,7 @@ describe('sources that are watched', () => {
     write('packages/kit/greeting.new', 'export const greeting = 2;\n');
     renameSync(join(folder, 'packages/kit/greeting.new'), join(folder, file));
     await changes.next();
-    // The same file again: a watch on the file itself would have lost it by the rename.
+    // Write the same path again. A watch on the file itself would not have survived the rename.
     write(file, 'export const greeting = 3;\n');
     await changes.next();
     write('packages/kit/src/added.ts', 'export const added = 1;\n');

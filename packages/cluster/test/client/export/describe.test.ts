@@ -1,4 +1,4 @@
-// The description of a planned cluster for other machines, and the list of parts that stay behind.
+// Tests how a cluster plan is described for export, including the list of what cannot be exported.
 import { expect, it } from 'vitest';
 import { describeForExport } from '../../../src/client/export/describe.js';
 import { makePlan } from '../../../src/model/make-plan/plan.js';
@@ -46,7 +46,7 @@ it('settings and TLS files of a cloud-config go along; what only a machine has i
   const plan = planned({ workers: 0, cloudConfigs: { central: { file: 'c.yaml', text } }, set });
   const cluster = describeForExport(plan);
 
-  // Several clusters may share the token of a cloud-config.
+  // The cloud-config's `initial-cluster-token` is ignored, because several clusters may share it.
   expect(cluster.token).toBe('tok');
   expect(cluster.nodes[0]).toMatchObject({
     clientPorts: [4001],

@@ -1,4 +1,4 @@
-// fleet of a cluster whose store cannot answer now.
+// Tests the fleet client while the store responds with errors.
 import { expect, it } from 'vitest';
 import { Fleet } from '../../../src/client/fleet/fleet.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
@@ -7,7 +7,7 @@ import { serve } from '../../support/serve.js';
 
 const plan = planOf({ name: 'a' });
 
-/** Its store gives answers that are none; `asked` counts them. */
+/** Returns a `Fleet` whose store responds to every request with status 400. */
 async function unfitFleet(): Promise<{ readonly fleet: Fleet; readonly asked: () => number }> {
   let count = 0;
   const { url } = await serve((_request, response) => {

@@ -1,4 +1,4 @@
-// fleet's units as users see them, made from fleet's registry and the state of nodes.
+// Tests the unit status shown to users, which is derived from fleet's registry and the node states.
 import { parseUnitText, readRequirements, unitFile } from '@corral/fleet';
 import type { Job, Snapshot, TargetState } from '@corral/fleet';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-// What a cluster does with its nodes, on nodes in memory.
+// Tests the controller's node operations against the in-memory runtime.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { seededPrng, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
@@ -62,7 +62,7 @@ describe('a controller', () => {
   it('an aborted boot ends with the reason', async () => {
     const { controller } = world();
     const abort = new AbortController();
-    // Nodes in memory have no leader: the boot would wait for one.
+    // In-memory nodes never elect a leader, so the boot would keep waiting unless it is aborted.
     const booting = controller.boot((event) => {
       const { name, state } = event as { readonly name: string; readonly state: string };
       if (name === 'central nodes' && state === 'started') abort.abort(new Error('asked to'));
@@ -71,7 +71,8 @@ describe('a controller', () => {
     await expect(booting).rejects.toThrow('asked to');
   });
 
-  // etcd's gateway looks again after a minute for members that were not there yet.
+  // etcd's gateway waits a minute before it retries members that were not up yet, so it must start
+  // after them.
   it.each([
     ['proxies of ours with the members', undefined, 'running'],
     ['the gateway of an etcd behind them', { file: '/usr/bin/etcd', version: '3.4.23' }, 'stopped'],

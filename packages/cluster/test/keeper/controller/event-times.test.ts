@@ -1,4 +1,5 @@
-// An event has the time at which it began: a program must not seem to feel it before it happens.
+// Tests that an event is timestamped when its operation starts. Otherwise an application would
+// appear to see the effect before the cause.
 import { seededPrng } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it } from 'vitest';

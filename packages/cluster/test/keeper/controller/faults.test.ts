@@ -1,4 +1,5 @@
-// Faults in force: what they do, that each undoes itself alone, and what is refused.
+// Tests the set of active faults: their effects, that each heals independently of the others, and
+// which are rejected.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { linksBetween } from '@corral/trials';
@@ -144,7 +145,8 @@ describe('a fault', () => {
     };
 
     expect(await cutFor(500)).toEqual({ proven: true, leftMs: 1_500, after: false });
-    // A proof that takes longer than the fault should last ends it.
+    // If the probe takes longer than the fault's duration, the fault ends as soon as the probe has
+    // finished.
     expect(await cutFor(3_000)).toEqual({ proven: true, leftMs: 0, after: false });
   });
 

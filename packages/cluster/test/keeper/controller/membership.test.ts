@@ -1,4 +1,4 @@
-// What is done when the members API does not answer as it should.
+// Tests adding and removing members when the members API fails or rejects requests.
 import type { RequestListener } from 'node:http';
 import { describe, expect, it } from 'vitest';
 import { announceMember, dismissMember } from '../../../src/keeper/controller/membership.js';
@@ -13,7 +13,7 @@ import { serve } from '../../support/serve.js';
 const plan = planOf({ name: 'm', central: 3 });
 const coming = planAddedNode(plan, 'central');
 
-/** The status of a cluster whose stores all answer at `url`. */
+/** Returns the status of a healthy cluster whose members all have the client URL `url`. */
 function healthy(url: string, of = plan): ClusterStatus {
   const raft = { role: 'leader', term: 2, commit: 1, applied: 1 } as const;
   const stopped = stoppedStatus(of);
@@ -27,6 +27,7 @@ function healthy(url: string, of = plan): ClusterStatus {
 }
 
 describe('a member that is to come', () => {
+  // The new member refuses to start if its initial cluster has a different member count.
   it('is told of members that are down, too: it refuses to start with another count', async () => {
     const members = [
       { id: 'a', name: 'one', peerURLs: ['http://10.0.0.1:2380'] },
@@ -43,7 +44,7 @@ describe('a member that is to come', () => {
       }
     });
     const status = healthy(url);
-    // It does not say who it is.
+    // The status has no member IDs, so the members can only come from the members API.
     const nodes = status.nodes.map((node) => ({ ...node, memberId: null }));
 
     const view = { status: { ...status, nodes }, faults: [], wallTime: 0 };
@@ -100,7 +101,10 @@ describe('a member that is to come', () => {
     expect(asked).toEqual([post, post, post, 'GET /v2/members']);
   });
 
-  /** A members API that takes n4 as `d4` after its `refusals`, and then answers its `turns`; keeps what it was asked. */
+  /**
+   * Adds n4 through a fake members API, and returns the requests that the API received. The API
+   * first sends `rejections`, then accepts n4 with the ID `d4`, then sends `laterResponses`.
+   */
   async function announce(
     turns: readonly (readonly [status: number, body: string])[],
     refusals: typeof turns = [],
@@ -119,7 +123,7 @@ describe('a member that is to come', () => {
     return { asked, error };
   }
 
-  /** All three members are asked. */
+  /** Listing or removing members fails only after all three members have sent this response. */
   const busy = [503, 'busy'] as const;
 
   it('is taken back when it cannot be told whom to join: nobody waits for it', async () => {
@@ -152,7 +156,10 @@ describe('a member that is to come', () => {
 });
 
 describe('a member that is to leave', () => {
-  /** Removes n3 of `central` nodes while n2 is down; the store refuses twice, as right after a boot. */
+  /**
+   * Removes n3 from a cluster of `central` members while n2 is down. The fake API rejects the first
+   * two rounds of requests, as a cluster does right after a boot.
+   */
   async function dismissBeside(central: number): Promise<string> {
     const { nodes: plans, ...more } = planOf({ name: 'm', central });
     const leaving = plans[2]!;

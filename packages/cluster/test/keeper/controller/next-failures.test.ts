@@ -1,4 +1,4 @@
-// What the keeper tells of a failure that waits for its request.
+// Tests how the daemon tracks `fail-next` faults, each of which waits for a matching request.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { NextFailures } from '../../../src/keeper/controller/next-failures.js';
@@ -39,7 +39,7 @@ it('forgets a failure that is over for a new one, and never one that waits', asy
   for (let i = 0; i < 1_000; i += 1) await failures.ask(order);
   await expect(failures.ask(order)).rejects.toThrow('1000 are already waiting');
 
-  // That ends the last one alone.
+  // In the fake runtime, this ends only the most recent fault.
   await failures.forget();
   await failures.ask(order);
 

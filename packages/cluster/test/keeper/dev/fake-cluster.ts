@@ -1,6 +1,9 @@
-// Three members and workers in memory, whose stores obey what their code says in its comments:
-// "lags" never applies anything again, "dies" ends a moment after it came up, "splits" takes the
-// leader away from everybody, "process.exit(1)" does not come up at all.
+// An in-memory cluster for rollout tests. Keywords in the code that a node receives control how its
+// store behaves:
+// - "lags": never applies another entry.
+// - "dies": exits shortly after it starts.
+// - "splits": leaves the whole cluster without a leader.
+// - "process.exit(1)": does not start at all.
 import { ManualClock } from '@corral/kit/testing';
 import { findComponent } from '../../../src/keeper/dev/components.js';
 import { stampCode } from '../../../src/model/programs/code-files.js';
@@ -16,7 +19,7 @@ import { node as nodeStatus } from '../../support/node-status.js';
 import { temporaryFolder } from '../../support/folder.js';
 import { planOf } from '../../support/plan.js';
 
-/** Time passes as soon as somebody waits. */
+/** A clock that advances as soon as something sleeps on it. */
 class EagerClock extends ManualClock {
   override sleep(delayMs: number): Promise<void> {
     return this.advance(delayMs);
@@ -26,11 +29,11 @@ class EagerClock extends ManualClock {
 class FakeNode extends MemoryNode {
   override readonly clientUrls = ['http://store'];
   hasInstalled = (): boolean => false;
-  /** Told of every start and stop. */
+  /** Called on every start, stop and unit restart. */
   onEvent: (event: string) => void = () => undefined;
-  /** Is done before each look at its processes. */
+  /** Runs at the start of each `inspect()` call. */
   onLook: () => Promise<void> = () => Promise.resolve();
-  /** Its store ended, and is down until its unit is restarted. */
+  /** Whether the store process has crashed. It stays down until its unit is restarted. */
   crashed = false;
   #looks = 0;
 
@@ -67,11 +70,11 @@ export class FakeCluster {
   readonly #nodes: readonly FakeNode[];
   readonly #stop = new AbortController();
   leader = 'n1';
-  /** Members that are slow to answer, by how many looks at them it lasts. */
+  /** For each slow member, the number of status polls for which it stays slow. */
   readonly slow = new Map<string, number>();
-  /** How often others started or ended a node. */
+  /** For each node, the number of start and stop commands from outside the rollout. */
   readonly orders = new Map<string, number>();
-  /** Workers of which the store does not answer. */
+  /** The names of the workers whose store does not respond. */
   readonly silent = new Set<string>();
 
   readonly plan: ClusterPlan;
@@ -99,14 +102,14 @@ export class FakeCluster {
     return found;
   }
 
-  /** The node has this code, and runs it. */
+  /** Installs and runs `code` on a node, then clears the recorded events. */
   async give(name: string, code: string): Promise<void> {
     await this.roll(code, [name]);
     this.events.length = 0;
     this.told.length = 0;
   }
 
-  /** As a roll sees it. */
+  /** The cluster as a rollout's dependencies. */
   get world(): RollWorld {
     let known = new Map<string, NodeStatus['state']>();
     return {
@@ -132,7 +135,7 @@ export class FakeCluster {
     };
   }
 
-  /** Rolls code of kv-raft; undefined takes it away. */
+  /** Rolls out `code` for a component. Passing `undefined` removes the previously rolled-out code. */
   roll(
     code: string | undefined,
     names?: readonly string[],
@@ -162,7 +165,7 @@ export class FakeCluster {
     };
   }
 
-  /** A leader that stops hands over to the next member. */
+  /** Records an event. If the leader stops or restarts its unit, the next member becomes the leader. */
   #onEvent(node: FakeNode, event: string): void {
     this.events.push(event);
     if (node.plan.name !== this.leader || event.startsWith('start')) return;

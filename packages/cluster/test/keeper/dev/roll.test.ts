@@ -1,4 +1,4 @@
-// Code that goes from node to node: order, health between the steps, and the way back.
+// Tests the rollout of new code: the node order, the health checks between steps, and the rollback.
 import { describe, expect, it } from 'vitest';
 import { listCode, stampCode } from '../../../src/model/programs/code-files.js';
 import { FakeCluster } from './fake-cluster.js';
@@ -114,6 +114,7 @@ describe('new code', () => {
     expect(codes(cluster, 'n2', 'n3')).toEqual([good.hash, undefined]);
   });
 
+  // A graceful stop of fleetd would also stop its units.
   it('of fleetd kills it, since it would end its units; the store is left alone', async () => {
     const cluster = await FakeCluster.start(1, 0);
 
@@ -205,7 +206,7 @@ describe('code that makes it worse', () => {
     const { onEvent } = cluster.node('n4');
     cluster.node('n4').onEvent = (event) => {
       onEvent(event);
-      // By what it runs since the first step.
+      // n2 crashes because of the code that it received in the first step.
       if (cluster.events.length === 3) cluster.node('n2').crashed = true;
     };
 
@@ -254,7 +255,7 @@ describe('on a busy machine', () => {
     const { onEvent } = cluster.node('n2');
     cluster.node('n2').onEvent = (event) => {
       onEvent(event);
-      // A look every 10 ms of the cluster's clock: for 20 s.
+      // The status is polled every 10 ms on the fake clock, so 2,000 polls last 20 s.
       for (const name of ['n2', 'n3']) cluster.slow.set(name, 2_000);
     };
 
@@ -294,7 +295,7 @@ describe('taking code away', () => {
     let looks = 0;
     n2.onLook = async () => {
       looks += 1;
-      // The first look finds the process whose life is watched.
+      // The first inspection finds the process to monitor, so restart it during the second.
       if (looks !== 2) return;
       cluster.orders.set('n2', 1);
       await n2.restartUnit('etcd2.service');

@@ -1,4 +1,5 @@
-// A working tree in small: kit, and a kv-raft that imports it, with sources that a test may change.
+// A minimal working tree for tests, with `kit` and a `kv-raft` that imports it. Tests can overwrite
+// its sources.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { temporaryFolder } from '../../support/folder.js';

@@ -1,4 +1,4 @@
-// Elections as the members' logs tell them.
+// Tests how elections and outages are reconstructed from the members' logs.
 import { describe, expect, it } from 'vitest';
 import { electionsOf, outageBegin, readSteps } from '../../../src/keeper/observe/elections.js';
 import type { ClusterEvent } from '../../../src/model/news/news.js';
@@ -27,7 +27,7 @@ describe('the logs of members', () => {
       ],
       nameOf,
     );
-    // The clocks of two logs differ by what it takes to write a line.
+    // Timestamps in different logs are skewed by the time that it takes to write a line.
     const n3 = readSteps(
       'n3',
       [
@@ -78,11 +78,11 @@ describe('the logs of members', () => {
       { at: at(101), term: 2, leader: 'n4', before: null, steps: [{ node: 'n4', did: 'won' }] },
       { at: at(9_009), term: 3, leader: 'n2', before: 'n4', steps: { length: 3 } },
     ]);
-    // That of the first leader was before the cluster was stopped.
+    // The first election is ignored if it precedes the given start time, as after a cluster restart.
     expect(electionsOf([...n2, ...n3], { ...unseen, at: at(5_000) })).toMatchObject([
       { leader: 'n2', before: null },
     ]);
-    // The winner's own log may come later than those of the others.
+    // No election is reported yet without the winner's own log, which may arrive after the others.
     expect(electionsOf(n3, unseen)).toEqual([]);
   });
 
@@ -96,7 +96,7 @@ describe('the logs of members', () => {
       own(8_999, 'lost leader', { term: 2, leader: 'a1' }),
       own(9_005, 'leader elected', { term: 3, leader: 'c3', role: 'leader' }),
     ];
-    // This one is still cut off.
+    // n4 is still partitioned from the others.
     const n4 = [own(2_000, 'lost leader', { term: 2, leader: 'a1' })];
     const said = Object.entries({ n2, n3, n4 }).flatMap(([name, lines]) =>
       readSteps(name, lines, nameOf),

@@ -1,4 +1,5 @@
-// Those who watch a cluster get one stream, and nobody looks while nobody watches.
+// Tests the cluster monitor. All watchers share one stream of updates, and nothing is polled while
+// there is no watcher.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import type { ClusterNews, Rates } from '../../../src/model/news/news.js';
@@ -8,7 +9,7 @@ import type { ClusterStatus, NodeStatus } from '../../../src/model/status/status
 import { judge } from '../../../src/model/status/status.js';
 import { node } from '../../support/node-status.js';
 
-/** Three members in memory: their views, their logs, their counters. */
+/** A monitor over three fake members, whose status, logs and metrics the test controls. */
 class World {
   readonly clock = new ManualClock();
   readonly logs = new Map<string, string[]>();
@@ -20,7 +21,6 @@ class World {
   readonly down = new Set<string>();
   isChanging = false;
   breaking = '';
-  /** How long members take to give their counters. */
   slowMs = 0;
   readonly rates: Rates[] = [];
   #held: Promise<void> | undefined;
@@ -56,14 +56,14 @@ class World {
     this.logs.set(leader, [...(this.logs.get(leader) ?? []), JSON.stringify({ time, ...fields })]);
   }
 
-  /** The next look gets its answer when the given function is called. */
+  /** Delays the response to the next status poll until the returned function is called. */
   hold(): () => void {
     let release = (): void => undefined;
     this.#held = new Promise<void>((resolve) => (release = resolve));
     return () => release();
   }
 
-  /** Gives what ends it. */
+  /** Starts a watcher and returns a function that stops it. */
   async watch(after?: number): Promise<() => void> {
     const left = new AbortController();
     const emit = (news: ClusterNews): void => {
@@ -216,7 +216,8 @@ describe('an observer', () => {
     expect(seen).toEqual(['fault', 'n2 after null', 'healed']);
     expect(newsInOrder(world.observer.log.all)).toMatchObject([
       { event: { id: fault } },
-      // The election came last, and the end of the fault would be missed behind it.
+      // The election was logged last and has the highest ID. Resuming from that ID would skip the
+      // `healed` event.
       { event: { id: election }, resume: fault },
       { event: { id: healed } },
     ]);
@@ -235,7 +236,8 @@ describe('an observer', () => {
     (await world.watch(id))();
     expect(world.heard.splice(0)).toEqual(['status healthy', 'order', 'n1 after null']);
 
-    // Those of an earlier life of the cluster, also where the clock was set back since.
+    // An ID from an earlier run of the cluster is reported as missed events. Such an ID can also be
+    // too high, if the clock was set back since.
     for (const unknown of [id - 5, id + 5_000]) {
       world.heard.length = 0;
       (await world.watch(unknown))();

@@ -1,4 +1,4 @@
-// Writes per second, from the members' counters.
+// Tests the write rate and latency computed from the members' metrics.
 import { expect, it } from 'vitest';
 import { ratesOf, readCounters } from '../../../src/keeper/observe/rates.js';
 

@@ -1,11 +1,11 @@
-// The reboot lock of a cluster in memory, with one place.
+// An in-memory reboot lock with a single slot.
 import type { LockStatus, LockResult } from '@corral/locksmith';
 import type { NodePlan } from '../../../src/model/plan/cluster-plan.js';
 import type { GroupLock } from '../../../src/keeper/upgrade/turn.js';
 
 export class FakeLock implements GroupLock {
   readonly since = 1_450_000_000_000;
-  /** Machines that were refused a place are told here. */
+  /** Called when a lock attempt is rejected because the slot is taken. */
   onFull: () => void = () => undefined;
   readonly #nodes: readonly NodePlan[];
   readonly #emit: (event: string) => void;
@@ -21,13 +21,13 @@ export class FakeLock implements GroupLock {
     return this.#holder === undefined ? [] : [this.#holder.id];
   }
 
-  /** Somebody else takes it for a node. */
+  /** Acquires the lock for a node, as another process would. */
   take(name: string, reason: string): void {
     const id = this.#nodes.find((node) => node.name === name)?.machineId ?? '';
     this.#holder = { id, reason };
   }
 
-  /** The holder releases it when others have asked so often. */
+  /** Makes the holder release the lock after this many rejected attempts. */
   releaseAfter(refusals: number): void {
     this.#refusalsLeft = refusals;
   }

@@ -1,4 +1,4 @@
-// Another system for every node: the turn that each waits for, what it keeps, and the way back.
+// Tests rolling upgrades: the reboot lock, the upgrade record on each node, and the rollback.
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ import { Upgrades } from '../../../src/keeper/upgrade/upgrades.js';
 import { FakeCluster } from '../dev/fake-cluster.js';
 import { FakeLock } from './fake-lock.js';
 
-/** Programs as they come from a working tree. */
+/** Returns a new system whose store runs `code`, as if it had been built from a working tree. */
 function systemOf(code: string): NewSystem {
   const folder = mkdtempSync(join(tmpdir(), 'corral-system-'));
   onTestFinished(() => removeTree(folder));
@@ -50,7 +50,7 @@ class Upgrading {
     return upgradeNodes({ system, isNamed }, this.world);
   }
 
-  /** The code that its store runs, and that lies there for its next start. */
+  /** Returns the code that a node's store runs now and will run on its next start. */
   codeOf(name: string): string | undefined {
     return this.cluster.node(name).code;
   }
@@ -153,7 +153,8 @@ describe('an upgrade', () => {
     const { nodes } = await upgrading.run(systemOf('good'));
 
     expect(nodes).toEqual([]);
-    // Killed at any time, the keeper leaves a note of each lock that it may have.
+    // The daemon records the lock before it tries to acquire it, so a record remains if the daemon
+    // is killed at any point.
     expect([...known, readRecord(upgrading.cluster.node('n2'))?.lock]).toEqual(['', null]);
     expect(upgrading.cluster.events).toEqual([]);
   });
@@ -210,7 +211,7 @@ describe('a system that makes a node worse', () => {
 });
 
 describe('an upgrade whose keeper was killed', () => {
-  /** n2 has booted with it, and nobody has looked whether it is well. */
+  /** Sets up a cluster in which n2 has booted the new system, but its health was never checked. */
   async function halfway(): Promise<Upgrading> {
     const upgrading = await Upgrading.start();
     const node = upgrading.cluster.node('n2');

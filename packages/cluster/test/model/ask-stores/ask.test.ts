@@ -1,4 +1,5 @@
-// Questions to members: connections are kept, and one that the other side has closed is no answer.
+// Tests HTTP requests to members. Connections are reused, and the server closing an idle one does
+// not count as a response.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
@@ -8,7 +9,10 @@ import { expect, it, onTestFinished } from 'vitest';
 import { ask, askOnce, messageOf } from '../../../src/model/ask-stores/ask.js';
 import { serve } from '../../support/serve.js';
 
-/** Serves one request on each connection, and breaks it at the next. */
+/**
+ * Starts a server that responds to the first request on each connection, and drops the connection
+ * on the second.
+ */
 async function forgetful(): Promise<{ readonly url: string; readonly got: string[] }> {
   const served = new WeakSet<Socket>();
   const got: string[] = [];

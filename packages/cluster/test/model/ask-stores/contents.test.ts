@@ -1,4 +1,4 @@
-// Looks at what is left of a store that was emptied.
+// Tests what a client can still see after a store has been emptied.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

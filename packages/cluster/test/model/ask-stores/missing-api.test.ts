@@ -1,4 +1,5 @@
-// An API is missing where a store has no such path. A refusal comes from an API that is there, and silence tells nothing.
+// Tests how a missing API is detected. Only an unknown path means that the API is missing. An error
+// response proves that it exists, and no response proves nothing.
 import type { RequestListener } from 'node:http';
 import { expect, it } from 'vitest';
 import { contentsOf, emptyStore } from '../../../src/model/ask-stores/contents.js';
@@ -15,7 +16,7 @@ const noPath: Answer = [404, '404 page not found\n'];
 const noUser: Answer = [400, '{"error":"etcdserver: user name is empty","code":3}'];
 const v2Keys: Answer = [200, '{"action":"get","node":{"dir":true,"nodes":[{"key":"/a"}]}}'];
 
-/** Breaks the connection where there is no answer for a path. */
+/** Returns a request handler that drops the connection for any path without an entry in `responses`. */
 const store =
   (answers: Readonly<Record<string, Answer>>): RequestListener =>
   ({ url = '' }, response) => {

@@ -1,5 +1,5 @@
-// Stores that answer about themselves, in time, late or never. They are stand-ins that answer
-// when the test lets them.
+// Tests querying the Raft status of members that respond in time, late or never. The members are
+// fakes whose responses the test controls.
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { systemClock } from '@corral/kit';
@@ -24,7 +24,10 @@ type Raft = {
 const deposed = { id: 'a1', term: 4, commit: 12, leader: 'b2', role: 'follower' };
 const usual = { applied: 11, serves: true, learners: [], alarms: [] };
 
-/** A member whose answers can be held back; `asked` resolves when it was asked. */
+/**
+ * Starts a fake member that does not respond while `isHeld` is set. `nextRequest()` resolves when
+ * the next request arrives.
+ */
 async function startMember(raft: Raft): Promise<{
   readonly url: string;
   raft: Raft;
@@ -114,7 +117,7 @@ describe('a look at a store', () => {
   });
 
   it('counts an answer that came while this process was busy', async () => {
-    // Its own thread answers while this one stands still.
+    // The fake member runs in a worker thread, so it can respond while this thread is blocked.
     const shared = new Int32Array(new SharedArrayBuffer(8));
     const worker = new Worker(answeringThread, { eval: true, workerData: shared });
     onTestFinished(() => void worker.terminate());
@@ -130,7 +133,8 @@ describe('a look at a store', () => {
 
     const looking = v2Adapter.raft(`http://127.0.0.1:${port}`, clock);
     await once(worker, 'message');
-    // As the limit itself: among the timers, before this thread looks at its sockets.
+    // Fire the timeout as a real one would fire: in the timers phase, before the event loop polls
+    // its sockets.
     await new Promise<void>((resolve) => {
       systemClock.setTimer(0, () => {
         Atomics.store(shared, 0, 1);
@@ -145,7 +149,10 @@ describe('a look at a store', () => {
   });
 });
 
-/** Says its port, then that the question is there; answers when told, and says so in shared memory. */
+/**
+ * A server that posts its port, and then a message when a request arrives. It responds once flag 0
+ * is set, and then sets flag 1.
+ */
 const answeringThread = `
   const { parentPort, workerData: shared } = require('node:worker_threads');
   const server = require('node:http').createServer((question, answer) => {

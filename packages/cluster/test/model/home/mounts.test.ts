@@ -1,4 +1,4 @@
-// Mounts as text, and the words of our own servers.
+// Tests fstab generation for a node's mounts, and the mapping of flags for Corral's own servers.
 import { expect, it } from 'vitest';
 import { fstab } from '../../../src/model/home/mounts.js';
 import { mapFlags } from '../../../src/nodes/process/environment/mapping.js';

@@ -1,4 +1,4 @@
-// A folder that something is mounted in stays whole.
+// Tests that a directory that contains a mount point is left intact.
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

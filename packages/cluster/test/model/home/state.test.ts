@@ -1,4 +1,4 @@
-// The folder of a cluster: its plan is whole, or said to be damaged.
+// Tests the state directory of a cluster. Its plan is either read intact or reported as corrupt.
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

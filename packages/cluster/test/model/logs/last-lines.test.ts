@@ -1,4 +1,4 @@
-// The end of a file of any size.
+// Tests reading the last lines of a file of any size.
 import { readSync, truncateSync, writeFileSync, appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

@@ -1,5 +1,5 @@
-// The architectures of CoreOS's guide: as presets, and as files for machines.
-// UPDATE_GOLDENS=1 writes the files anew.
+// Tests the cluster architectures from CoreOS's guide, both as presets and as the example files for
+// real machines. Set UPDATE_GOLDENS=1 to regenerate the files.
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseUserData } from '@corral/cloudinit';
@@ -71,7 +71,7 @@ describe.each(architectures)('%s', (preset, spec) => {
     }));
 
     expect(differences(spec, { ...plan, nodes })).toEqual([]);
-    // Nor does it change when it starts again.
+    // A restart does not replace the stored cloud-configs either.
     expect(withCloudConfigs({ ...plan, nodes }, spec).plan.nodes).toEqual(nodes);
   });
 });

@@ -1,4 +1,4 @@
-// Files that changed since their nodes were started.
+// Tests cloud-config files that have changed since their nodes started.
 import { closeSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,5 @@
-// What a boot says of a cloud-config: what makes a node another one than the file says.
+// Tests which cloud-config warnings a boot prints: only those where the node will differ from what
+// the file says.
 import { expect, it } from 'vitest';
 import { makePlan } from '../../../src/model/make-plan/plan.js';
 

@@ -1,4 +1,4 @@
-// Which addresses clusters have: none in common.
+// Tests the address ranges of clusters, which must not overlap.
 import { expect, it } from 'vitest';
 import { clusterNetwork, nodeAddress } from '../../../src/model/plan/addresses.js';
 

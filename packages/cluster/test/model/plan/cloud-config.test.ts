@@ -1,4 +1,4 @@
-// A cloud-config is read only up to its size limit.
+// Tests the size limit for reading a cloud-config.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

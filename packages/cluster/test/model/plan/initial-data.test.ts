@@ -1,4 +1,4 @@
-// How the data of a new cluster are described, and which members read them.
+// Tests the summary of a new cluster's imported data, and which members load the data.
 import { expect, it } from 'vitest';
 import { describeData, withInitialData } from '../../../src/model/plan/initial-data.js';
 import { planOf } from '../../support/plan.js';

@@ -1,4 +1,4 @@
-// Code from a working tree on disk, and as a module of the keeper.
+// Tests storing code built from a working tree on disk, and loading it as a module in the daemon.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

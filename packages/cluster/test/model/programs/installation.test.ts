@@ -1,4 +1,4 @@
-// What is said of an installation that lacks a program.
+// Tests the error for an installation that lacks a program.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { builtinPrograms } from '@corral/kit';
@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../support/folder.js';
 
 const packages = 'packages';
 
-/** An installation whose programs are all built. */
+/** Creates an installation in which all programs are built, and returns its directory. */
 function installation(): string {
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'package-lock.json'), '{}');

@@ -6,7 +6,7 @@ import type { NodeEnd } from '../../../src/model/runtime/runtime.js';
 import { MemoryNode } from '../../support/memory-runtime.js';
 import { planOf } from '../../support/plan.js';
 
-/** A node whose end takes 20 s, and what is said of it. */
+/** Stops a node that takes 20 s to shut down, and returns the progress messages. */
 async function endSlowly(
   end: NodeEnd,
   stoppingAfter: (seconds: number) => readonly string[],

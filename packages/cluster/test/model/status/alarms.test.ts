@@ -1,4 +1,4 @@
-// The advice for an alarm.
+// Tests the advice that is printed for an etcd alarm.
 import { expect, it } from 'vitest';
 import { alarmAdvice } from '../../../src/model/status/alarms.js';
 

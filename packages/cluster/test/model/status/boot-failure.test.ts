@@ -1,4 +1,4 @@
-// A time-out never comes without its reason.
+// Tests that a boot timeout is reported together with its cause.
 import { describe, expect, it } from 'vitest';
 import { explainTimeout } from '../../../src/model/status/boot-failure.js';
 import { ClusterError } from '../../../src/model/errors.js';

@@ -1,4 +1,5 @@
-// Members that run on no node, found in the lists of stand-ins for stores.
+// Tests finding members that do not run on any of the cluster's nodes, using the member lists of
+// fake stores.
 import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -12,7 +13,7 @@ import { serve } from '../../support/serve.js';
 const { nodes: plans } = planOf({ name: 'm', central: 3 });
 const peerUrlOf = (i: number): string => `http://${plans[i]?.address}:2380`;
 
-/** A store with these answers, by path; 404 for all else. Gives its address. */
+/** Starts a fake store and returns its URL. It serves `responses` by path, and 404 for any other path. */
 async function storeWith(answers: Readonly<Record<string, unknown>>): Promise<string> {
   const { url: address } = await serve(({ url = '' }, response) => {
     const answer = answers[url];
@@ -25,7 +26,7 @@ const raft = { role: 'follower', term: 2, commit: 5, applied: 5 } as const;
 const silent = { clientUrls: [], memberId: null, raft: null };
 const own = [
   { id: 'a1', name: 'n1', peerURLs: [peerUrlOf(0)], clientURLs: [] },
-  // Its cloud-config gives it a name of its own.
+  // n2's cloud-config advertises a custom host name, so only its ID links it to the node.
   { id: 'b2', name: 'n2', peerURLs: ['http://two.example:2380'], clientURLs: [] },
   { id: 'c3', name: 'n3', peerURLs: [peerUrlOf(2)], clientURLs: [] },
 ];
@@ -36,7 +37,7 @@ describe('members that are no nodes', () => {
     const there = await storeWith({ '/debug/vars': { 'raft.status': says }, '/v2/keys/': {} });
     const added = [
       { id: 'd4', name: 'n4', peerURLs: ['http://127.0.0.1:1'], clientURLs: [there] },
-      // Another server has this address here.
+      // The client URL of e5 leads to a different member (d4), whose status must not be used for it.
       { id: 'e5', name: 'n5', peerURLs: ['http://127.0.0.1:2'], clientURLs: [there] },
       { id: 'f6', name: '', peerURLs: ['http://127.0.0.1:3'] },
     ];

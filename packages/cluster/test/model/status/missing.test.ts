@@ -1,4 +1,5 @@
-// Who does not take part, why, and the command for each: by status and faults, without a cluster.
+// Tests the explanation of which nodes are missing from the quorum, why, and which command restores
+// each. The inputs are a status and faults, so no cluster runs.
 import { describe, expect, it } from 'vitest';
 import type { Fault, FaultRecord } from '@corral/trials';
 import { linksBetween } from '@corral/trials';

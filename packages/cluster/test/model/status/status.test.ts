@@ -14,8 +14,12 @@ import type { NodeStatus, OtherMember } from '../../../src/model/status/status.j
 type Brief = Pick<NodeStatus, 'name' | 'role' | 'state' | 'raft' | 'faults' | 'slowToAnswer'>;
 
 /**
- * `L2` leads in term 2, `F2` follows, `C3` is a candidate; `slow` gave no answer, of `l2` only the followers
- * did; `killed`, `paused`, `worker`.
+ * Builds a node status from a shorthand:
+ * - `L2`, `F2`, `C2`: leader, follower or candidate in term 2.
+ * - `l2`: a leader that did not respond, and is known only from its followers.
+ * - `slow`: a running member that did not respond.
+ * - `worker`: a running worker.
+ * - Anything else is a node state, such as `killed` or `paused`.
  */
 function node(name: string, word: string, faults: readonly string[] = []): Brief {
   const match = /^([LlFC])(\d+)$/.exec(word);
@@ -38,7 +42,6 @@ function node(name: string, word: string, faults: readonly string[] = []): Brief
 
 const nodes = (...words: readonly string[]): Brief[] => words.map((word, i) => node(`n${i}`, word));
 
-/** The same node, which does not vote. */
 const learner = ({ raft, ...rest }: Brief): Brief => {
   return { ...rest, raft: raft && { ...raft, learner: true } };
 };

@@ -1,4 +1,5 @@
-// What a user may call a node, and how a cluster differs from what is asked for.
+// Tests how node names and roles on the command line are resolved, and how a cluster is compared
+// with a requested spec.
 import { describe, expect, it } from 'vitest';
 import { differences } from '../../../src/model/make-plan/differences.js';
 import { makePlan } from '../../../src/model/make-plan/plan.js';

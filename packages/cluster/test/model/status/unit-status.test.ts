@@ -1,4 +1,4 @@
-// The three words of a unit's state, from all of systemd's.
+// Tests how systemd's unit states map to the three reported states: active, skipped and failed.
 import { expect, it } from 'vitest';
 import type { UnitFacts } from '../../../src/model/runtime/runtime.js';
 import { unitStatus } from '../../../src/model/status/unit-status.js';

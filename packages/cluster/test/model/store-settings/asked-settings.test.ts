@@ -1,4 +1,5 @@
-// Settings of etcd for all members: from `set`, from drop-ins and from environment files.
+// Tests etcd settings that apply to all members, whether they come from `set`, drop-ins or
+// environment files.
 import { describe, expect, it } from 'vitest';
 import { checkSpec } from '../../../src/model/make-plan/check-spec.js';
 import { differences, existsError } from '../../../src/model/make-plan/differences.js';
@@ -24,7 +25,10 @@ const told = ({ nodes }: Pick<ClusterPlan, 'nodes'>, line: string): readonly boo
   nodes.map((node) => storeDropIn(node).includes(`Environment="${line}"\n`));
 const limit = 'ETCD_MAX_TXN_OPS=64';
 
-/** The warnings for a central cloud-config whose store has these lines in a drop-in. */
+/**
+ * Returns the warnings about ineffective or overridden settings for a central cloud-config that has
+ * `lines` in a drop-in of etcd2.service.
+ */
 function warningsOf(lines: readonly string[], set?: ClusterSpec['set']): readonly string[] {
   const text = `#cloud-config
 write_files:

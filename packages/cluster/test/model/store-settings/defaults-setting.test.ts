@@ -1,4 +1,4 @@
-// Which clusters get the defaults of etcd 3.6, and which keep those of 2.3.
+// Tests which clusters get the defaults of etcd 3.6, and which keep those of etcd 2.3.
 import { describe, expect, it } from 'vitest';
 import { describeForExport } from '../../../src/client/export/describe.js';
 import { checkSpec } from '../../../src/model/make-plan/check-spec.js';
@@ -22,13 +22,13 @@ const unitAlone = {
 
 const defaultsOf = (node: NodePlan): string => storeVariables(node)?.get('ETCD_DEFAULTS') ?? '2.3';
 
-/** Those of all members, with one that is added later. */
+/** Returns the distinct defaults versions of all members, including one that is added later. */
 function membersOf(plan: ClusterPlan): readonly string[] {
   const members = plan.nodes.filter(({ role }) => role === 'central');
   return [...new Set([...members, planAddedNode(plan, 'central')].map(defaultsOf))];
 }
 
-/** As an earlier release stored it, with `more` in the environment of its members. */
+/** Returns a plan as an earlier release stored it, with `extraEnvironment` added to each node. */
 function storedEarlier(more: Record<string, string> = {}): ClusterPlan {
   const plan = planOf({ central: 3, workers: 0 });
   const nodes = plan.nodes.map((node) => {

@@ -1,4 +1,4 @@
-// Settings of real etcds, by which they find each other over the links of their nodes.
+// Tests the settings with which real etcd members find each other over the links between their nodes.
 import { expect, it } from 'vitest';
 import { etcdCommand, hostsOf } from '../../../src/model/store-settings/etcd-plan.js';
 import { nodeUrls } from '../../../src/model/store-settings/store-urls.js';

@@ -1,4 +1,5 @@
-// What clients see when the leader is lost: what asks for it, what keeps it, and who is told.
+// Tests the failover setting, which controls what clients see when the leader is lost: how it is
+// requested, stored and passed to the nodes.
 import { describe, expect, it } from 'vitest';
 import { describeForExport } from '../../../src/client/export/describe.js';
 import { differences, existsError } from '../../../src/model/make-plan/differences.js';

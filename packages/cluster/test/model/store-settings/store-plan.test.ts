@@ -1,4 +1,4 @@
-// What a plan adds to cloud-configs as people have them, so that their stores find each other.
+// Tests the settings that a plan adds to real-world cloud-configs so that the members find each other.
 import { describe, expect, it } from 'vitest';
 import { checkCentralNodes } from '../../../src/model/make-plan/central-check.js';
 import { nodeUrls } from '../../../src/model/store-settings/store-urls.js';

@@ -1,4 +1,4 @@
-// The URLs of a node's store, as programs of this machine take them.
+// Tests the URLs at which applications on the host reach a node's store.
 import { expect, it } from 'vitest';
 import { nodeUrls } from '../../../src/model/store-settings/store-urls.js';
 import { alone, planOf } from '../../support/plan.js';

@@ -1,4 +1,5 @@
-// The v3 API of our own store: what asks for it, what keeps it, and that it answers.
+// Tests the v3 API of Corral's store: how it is requested, how the setting is kept, and that it
+// serves clients.
 import { describe, it, onTestFinished } from 'vitest';
 import { withCloudConfigs } from '../../../src/model/make-plan/renew.js';
 import { differences, existsError } from '../../../src/model/make-plan/differences.js';
@@ -15,7 +16,7 @@ import { keptEnds } from '../../support/ends.js';
 const given = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '2026-01-01' };
 const plain = { name: 'x', central: 1, workers: 1, cloudConfigs: {}, ignoreUnknown: false };
 const asked: ClusterSpec = { ...plain, enableV3: true };
-/** As an older version planned it that was not asked for the v3 API. */
+/** The spec of a cluster that an older version created without being asked for the v3 API. */
 const old: ClusterSpec = { ...plain, enableV3: false };
 const withVariable = (value: string): ClusterSpec => {
   const dropIn = `[Service]\\nEnvironment=ETCD_ENABLE_V3=${value}`;

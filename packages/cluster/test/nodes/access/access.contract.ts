@@ -1,4 +1,4 @@
-// What every access to a node promises, whatever the node is made of (src/nodes/access/access.ts).
+// The contract tests that every `NodeAccess` implementation must pass (src/nodes/access/access.ts).
 import { createHash } from 'node:crypto';
 import {
   mkdirSync,
@@ -21,9 +21,9 @@ import { temporaryFolder } from '../../support/folder.js';
 
 export type AccessUnderTest = {
   readonly access: NodeAccess;
-  /** The same node while it does not run. */
+  /** Access to a node that is not running. */
   readonly stopped: NodeAccess;
-  /** Makes a unit of the node say lines, which are in its log when this resolves. */
+  /** Makes a unit on the node print `lines`, and resolves once they are in its log. */
   readonly say: (unit: string, lines: readonly string[]) => Promise<void>;
 };
 
@@ -125,7 +125,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
   });
 
   describe(`files on a node of the ${name} runtime`, () => {
-    /** A folder with what archives must keep. */
+    /** Creates a directory with file modes and a symlink that copying must preserve. */
     const sample = (): string => {
       const folder = join(temporaryFolder(), 'sample');
       mkdirSync(join(folder, 'sub'), { recursive: true });

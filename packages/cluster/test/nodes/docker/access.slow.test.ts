@@ -1,4 +1,4 @@
-// Programs, files and logs of a node that is a container, and how ssh and docker reach it.
+// Tests access to a container node: commands, files, logs, ssh and its Docker daemon.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -57,7 +57,7 @@ beforeAll(async () => {
   world = await startDockerRuntime(here.engine, { ...spec, cloudConfigs: { central } });
   nodes = world.plan.nodes.map((node) => world.runtime.create(node));
   await nodes[0]!.start();
-  // A worker that finds no cluster waits for ever: it is killed as soon as it is there.
+  // A worker that finds no cluster never finishes starting, so kill it as soon as it runs.
   const worker = nodes[1]!;
   const starting = worker.start().catch(() => undefined);
   const isThere = async (): Promise<true | undefined> =>
@@ -75,7 +75,7 @@ afterAll(async () => {
 if (here !== undefined) {
   describeAccess('docker', () => ({
     access: open('n1', 'running'),
-    // Made, and killed before it served.
+    // The worker was killed before it started serving.
     stopped: open('w1', 'killed'),
     say: async (unit, lines) => {
       const script = lines.map((line) => `echo '${line}'`).join('; ');
@@ -88,7 +88,7 @@ if (here !== undefined) {
 }
 
 describe.runIf(here !== undefined)('a program in a container', () => {
-  /** A terminal of 100 columns that keeps what is shown. */
+  /** Creates a fake terminal of 100 columns that captures its output. */
   const terminal = () => {
     const raw: boolean[] = [];
     const stdin = Object.assign(new PassThrough(), {
@@ -107,7 +107,7 @@ describe.runIf(here !== undefined)('a program in a container', () => {
       'tty; echo $TERM; while :; do stty size; read line || exit 3; ' +
       'test "$line" != end || exit 4; done';
 
-    // The program runs before the engine can tell it a size, so it is asked until it knows.
+    // The program starts before Docker can set its terminal size, so poll until it reports the size.
     const knows = (size: string): Promise<true> =>
       poll(
         async () => {
@@ -141,7 +141,7 @@ describe.runIf(here !== undefined)('a program in a container', () => {
     stdin.write("sh -c 'echo at $PWD; exec sleep 60'\n");
     await kept.said(/\r\n.*at \/root\r\n/s);
     stdin.write('\u0003');
-    // What is typed before the next prompt goes with it.
+    // Wait for the next prompt, because input typed before it is discarded.
     await kept.said(/\^C[^]*n1:~# /);
     stdin.write('echo $?; exit 6\n');
 
@@ -282,7 +282,7 @@ describe.runIf(here !== undefined)('from outside', () => {
   });
 });
 
-// The last one: it stops the node.
+// This test must run last, because it kills the node.
 it.runIf(here !== undefined)(
   'a log outlives its node, and goes on with its next life',
   async () => {

@@ -1,5 +1,5 @@
-// A cloud-config is applied in a node for real: what it asks for is seen from outside, by ssh and by the
-// programs of the node's system.
+// Applies a cloud-config in a real container node, and checks the result over ssh and with the
+// node's system tools.
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -101,7 +101,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** What a command line gives that a user runs over ssh, with the user's key alone. */
+/** Runs a command over ssh with only that user's key, and returns its stdout. */
 async function asUser(user: keyof typeof keys, command: string): Promise<string> {
   const key = join(folder, user);
   writeFileSync(key, keys[user].privateText, { mode: 0o600 });
@@ -160,7 +160,7 @@ core
 
   it('makes a network, and leaves the address of the node alone', async () => {
     const { NetworkSettings: network } = await node.container.inspect();
-    // A bridge without ports never has a carrier.
+    // Accept no-carrier, because a bridge without ports never has a carrier.
     await node.ask('/lib/systemd/systemd-networkd-wait-online', '-i', 'lan0:no-carrier');
     const links = await node.ask('networkctl', '--no-legend', 'list');
     const addresses = await node.ask('ip', '-brief', '-4', 'address');
@@ -178,7 +178,7 @@ core
     const look = 'ip -brief -4 address show eth0; ip route show default';
     const before = await node.ask('sh', '-c', look);
 
-    // How machines that have an address from DHCP get a static one.
+    // This is the usual way to switch a machine from DHCP to a static address.
     await node.ask('sh', '-c', 'ip link set eth0 down; ip address flush dev eth0');
     await node.ask('systemctl', 'restart', 'systemd-networkd');
 
@@ -196,7 +196,7 @@ core
       coreos-cloudinit -from-configdrive=/run/drive -convert-netconf=debian`;
 
     const said = await node.ask('sh', '-c', script);
-    // systemd-networkd-wait-online also waits for a router of IPv6.
+    // Poll instead of using systemd-networkd-wait-online, which would also wait for an IPv6 router.
     const isThere = async (): Promise<true | undefined> =>
       /^lan1@lan2 +UP +192\.0\.2\.7\/24 *$/m.test(
         await node.ask('ip', '-brief', '-4', 'address'),

@@ -1,4 +1,4 @@
-// What the keeper hears of a boot on the output of a container, from an engine that says it as told.
+// Tests reading the boot report from a container's output, using a fake Docker daemon.
 import { createServer } from 'node:http';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { listenToBoot } from '../../../src/nodes/docker/inside/boot-report.js';
 import type { BootReport } from '../../../src/nodes/docker/inside/boot-report.js';
 
-/** Listens to a container that says these pieces, and ends. */
+/** Attaches to a fake container that prints `chunks` and then exits. */
 async function hear(...pieces: readonly string[]): Promise<BootReport> {
   const folder = mkdtempSync(join(tmpdir(), 'corral-boot-report-'));
   const server = createServer((_request, response) => {
@@ -30,7 +30,7 @@ async function hear(...pieces: readonly string[]): Promise<BootReport> {
   return listenToBoot(engine, engine.docker.getContainer('n1'));
 }
 
-/** Of stdout. (Docker Engine API, "Stream format") */
+/** Returns the header of a stdout frame. (Docker Engine API, "Stream format") */
 function frameHead(text: string): Buffer {
   const head = Buffer.alloc(8);
   head.writeUInt8(1);

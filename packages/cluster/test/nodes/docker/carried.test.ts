@@ -1,4 +1,4 @@
-// The files that are carried to another image, and how it is taken out of archives.
+// Tests which files migrate to another image, and how they are picked from archives.
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { extract, pack } from '@corral/images/tar';

@@ -1,4 +1,4 @@
-// A node that gets another image and its first one back: it holds what it held, and starts from the image.
+// Switches a node to another image and back, and checks that it keeps its files and runs the new image.
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DockerNode } from '../../../src/nodes/docker/node.js';
@@ -11,14 +11,14 @@ const here = await containersHere();
 const name = `image-${process.pid}`;
 const other = `corral/node:test-${randomUUID().slice(0, 8)}`;
 
-/** All that is the node's, but for what each start writes anew and the times of folders around that. */
+/** Lists the node's files, except for those that each start rewrites and the timestamps of their directories. */
 const look = `
   cd / && find home opt root srv var/lib/own -printf '%p %y %m %U:%G %n %l %Ts\\n' | sort
   find etc -printf '%p %y %m %U:%G %l\\n' | grep -v corral | sort
   find opt etc var/lib/own -type f ! -path '*corral*' ! -path etc/resolv.conf -exec sha256sum {} + | sort
   getcap -r /opt`;
 
-/** Runs on the node, and leaves there what is hard to carry. */
+/** Makes changes on the node that are hard to migrate, such as hard links, capabilities and deletions. */
 const change = `
   set -e
   mkdir -p /opt/own/empty "/opt/own/with space" /var/lib/own /srv/link-target
@@ -36,7 +36,7 @@ b"
     >/etc/systemd/system/own.service
   systemctl -q enable own.service`;
 
-// Its body is read where it is skipped, too.
+// Provide placeholders, because vitest runs the body of `describe` even if it is skipped.
 const { engine, image } = here ?? { engine: undefined!, image: '' };
 
 describe.runIf(here !== undefined)('another image', () => {

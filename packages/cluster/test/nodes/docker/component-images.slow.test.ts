@@ -1,5 +1,6 @@
-// The component images by themselves: built here without a registry and without a network, and run as
-// `docker run` would. An image that was there before stays, one that the test built goes.
+// Tests the component images on their own. They are built locally without a registry or network,
+// and run as `docker run` would run them. Only the images that the test built are removed
+// afterwards.
 import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -52,7 +53,7 @@ async function start(
   };
 }
 
-/** Until it does not fail. */
+/** Retries `action` until it succeeds. */
 const eventually = (what: string, work: () => Promise<string>): Promise<string> =>
   poll(() => work().catch(() => undefined), {
     clock: systemClock,
@@ -61,7 +62,7 @@ const eventually = (what: string, work: () => Promise<string>): Promise<string> 
     intervalMaxMs: 200,
   });
 
-/** Its exit code, and what it said. */
+/** Waits for the container to exit, and returns its exit code and log. */
 async function ended({
   container,
 }: Running): Promise<{ readonly code: number; readonly log: string }> {
@@ -148,7 +149,7 @@ describe.runIf(engine !== undefined)('a component image', () => {
       expect(cluster.store.image).toBe(image('etcd2'));
       const file = join(temporaryFolder(), 'compose.yaml');
       const [{ text }] = writers['compose']!(cluster).files;
-      // Others may use the ports of this machine: the engine chooses free ones.
+      // Let Docker choose free host ports, because the fixed ones may be in use.
       writeFileSync(file, text.replace(/127\.0\.0\.1:\d+:/g, '127.0.0.1::'));
       const run = async (...words: readonly string[]): Promise<string> => {
         const asked = await promisify(execFile)(compose!, ['-f', file, '-p', name, ...words]);

@@ -1,4 +1,5 @@
-// An engine that does as its manual says: after its own restart it starts no container of the policy on-failure.
+// Tests recovery after a restart of the Docker daemon. As Docker's manual describes, the fake
+// daemon does not restart containers with the on-failure policy.
 import { PassThrough } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Engine } from '@corral/images/engine';
@@ -13,7 +14,10 @@ import { planOf } from '../../support/plan.js';
 
 type Found = { readonly policy: string; readonly status: string; readonly code: number };
 
-/** Whether the keeper starts a node that it finds so. `meanwhile` comes while the engine is asked. */
+/**
+ * Whether the runtime starts a node whose container is in this state. `duringInspect` runs while
+ * the inspect request is pending.
+ */
 async function isStarted(
   { policy, status, code }: Found,
   meanwhile: (node: DockerNode) => unknown = () => undefined,
@@ -38,7 +42,7 @@ async function isStarted(
   const clock = new ManualClock();
   const options = { engine, key, plan, folder, clock, isNew: false, logger: silentLogger };
   const runtime = new DockerRuntime(options);
-  // The rest of an end needs an engine.
+  // Ignore errors, because the rest of `close` needs a real Docker daemon.
   onTestFinished(() => runtime.close(false).catch(() => undefined));
   const node = runtime.create(plan.nodes[0]!);
   const start = vi.spyOn(node, 'start').mockResolvedValue();

@@ -1,5 +1,5 @@
-// Whether containers can run on this machine, for tests that need them: an engine that answers and the
-// image of the nodes. What is missing is said in one line.
+// Detects whether tests can run containers on this host, which needs a reachable Docker daemon and
+// the node image. Reports a missing requirement in one line.
 import { findNodeImage } from '@corral/images';
 import { findEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
@@ -16,14 +16,14 @@ export async function containersHere(): Promise<ContainersHere | undefined> {
   return undefined;
 }
 
-/** For tests that bring their own image. */
+/** Checks only for a Docker daemon, for tests that build their own image. */
 export async function engineHere(): Promise<Engine | undefined> {
   const { engine } = await findEngine(process.env);
   if (engine === undefined) await tellWhy();
   return engine;
 }
 
-/** In the words of `--runtime auto`, as all tests say it. */
+/** Reports the same reason as `--runtime auto`, so that all tests use one wording. */
 async function tellWhy(): Promise<void> {
   const { why } = await chooseRuntime(process.env);
   reportNotTested(`containers are not tested here: ${why}`);

@@ -1,4 +1,4 @@
-// What is said of an engine that cannot hold a cluster, or refuses something on the way.
+// Tests the errors for a Docker daemon that cannot run a cluster, or that rejects a request.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -23,7 +23,7 @@ describe('what an engine refuses', () => {
 });
 
 it('an engine that may be on another machine is not asked to make a cluster', async () => {
-  // An address that is none of the loopback's, and is answered here all the same.
+  // 0.0.0.0 is not a loopback address, but still reaches this test's server.
   const version = JSON.stringify({ Version: '20.10.24', ApiVersion: '1.41' });
   const server = createServer((_request, response) => void response.end(version));
   onTestFinished(() => void server.close());
@@ -60,7 +60,7 @@ it('an engine without control groups is refused before anything is made, with th
 });
 
 it('an engine whose disk is full is E_DISK_LOW before anything is made', async () => {
-  // Nothing is ever free there.
+  // /proc always reports zero free bytes.
   const info = { DockerRootDir: '/proc', CgroupVersion: '1' };
   const docker = { info: () => Promise.resolve(info) };
   const plan = planOf({ name: 'full', runtime: 'docker' });

@@ -1,4 +1,4 @@
-// Containers that come up, as the engine tells it.
+// Tests parsing Docker's container events.
 import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
 import { readEvents } from '../../../src/nodes/docker/engine/events.js';
@@ -26,6 +26,6 @@ it('names the nodes that start, and those that reboot by themselves, however the
 
   expect(seen).toEqual(['n1', 'w1']);
   expect(ended).toEqual(['w1', 'w2']);
-  // One that was killed was not asked for by the node.
+  // w2 was killed (exit code 137), so it did not request its shutdown.
   expect(orders).toEqual(['w1']);
 });

@@ -1,4 +1,5 @@
-// The containers of an engine in memory, each with its files, for a program that may die at any call.
+// An in-memory fake of Docker's containers and their files. It can simulate a crash of the client
+// at each API call.
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
@@ -26,7 +27,7 @@ export class FakeContainer {
     this.files = new Map(this.#first);
   }
 
-  /** Its first process deletes what the list names, as the script in its place does. */
+  /** Simulates a start, which deletes the listed paths as the temporary entrypoint script does. */
   run(now: string): void {
     this.startedAt = now;
     const deleted = this.files.get(deletedList)?.split('\0') ?? [];
@@ -53,7 +54,7 @@ export class FakeContainer {
 
   async take(archive: Readable, folder: string): Promise<void> {
     const entries = extract();
-    // A pipe hands on no error.
+    // `pipe` does not forward errors.
     archive.once('error', (error) => entries.destroy(error));
     for await (const entry of archive.pipe(entries)) {
       const pieces: Buffer[] = [];
@@ -65,14 +66,17 @@ export class FakeContainer {
 
 export class FakeContainers {
   readonly all: FakeContainer[] = [];
-  /** Called before each call of the program, by its number from 1. */
+  /** Called before each API call with the call's number, starting at 1. */
   onCall: (call: number) => void = () => undefined;
-  /** The program dies at this call: before the engine has done it, or before it has the answer. */
+  /**
+   * Makes the client crash at call number `call`. If `isApplied` is true, Docker performs that call
+   * but the response is lost.
+   */
   dies: { readonly at: number; readonly isDone: boolean } | undefined;
   #calls = 0;
   #seconds = 0;
 
-  /** A program that has just begun. */
+  /** Returns the engine as a newly started client sees it, and resets the call count. */
   get engine(): Engine {
     this.#calls = 0;
     const docker = {
@@ -94,7 +98,7 @@ export class FakeContainers {
     return made;
   }
 
-  /** As the program makes one. */
+  /** Creates a container through a counted API call. */
   create(...given: Parameters<FakeContainers['add']>): Promise<Docker.Container> {
     return this.#call(() => this.#handle(this.add(...given).id));
   }
@@ -134,7 +138,7 @@ export class FakeContainers {
     this.#calls += 1;
     this.onCall(this.#calls);
     const { at, isDone } = this.dies ?? { at: Infinity, isDone: false };
-    // The dead do nothing any more.
+    // After the crash, no call has an effect.
     if (this.#calls > at || (this.#calls === at && !isDone)) throw new Error('killed');
     const result = await work();
     if (this.#calls === at) throw new Error('killed');

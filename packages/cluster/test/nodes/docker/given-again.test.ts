@@ -1,5 +1,5 @@
-// A node whose container is there, on a stand-in for the engine: what it is given when it starts again, and
-// what is told of its units after a restart.
+// Tests a node whose container already exists, using a fake Docker daemon. Covers the files that it
+// receives when it starts again, and its unit status after a unit restart.
 import { silentLogger, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
@@ -14,7 +14,7 @@ import { planAddedNode } from '../../../src/model/make-plan/plan.js';
 import { temporaryFolder } from '../../support/folder.js';
 import { planOf } from '../../support/plan.js';
 
-/** `state` and `means` are the engine's answers for the container. */
+/** Returns node options for a fake container that reports `state` and has the given `methods`. */
 function optionsOn(
   state: Readonly<Record<string, unknown>>,
   means: Readonly<Record<string, unknown>>,
@@ -48,7 +48,7 @@ function optionsOn(
   };
 }
 
-/** An engine that keeps the files for a container, and starts nothing. */
+/** Returns container methods that record the uploaded archives and fail to start. */
 function takingFiles(given: string[]): Readonly<Record<string, unknown>> {
   return {
     update: () => Promise.resolve(),
@@ -89,7 +89,7 @@ it('after a restart of a unit that is its new process, however slow the engine i
   });
   const answers = [store(10), store(20)];
   class SlowNode extends DockerNode {
-    /** Behind the last answer there is none. */
+    /** Hangs once the prepared responses are used up. */
     override exec(): Promise<ExecResult> {
       const answer = answers.shift();
       return answer === undefined ? new Promise(() => undefined) : Promise.resolve(answer);

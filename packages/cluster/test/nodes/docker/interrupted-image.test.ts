@@ -1,4 +1,5 @@
-// A change of a node's image whose program dies at any step: one container is left, with all that the node holds.
+// Crashes an image change at each step, and checks that one container remains with all the node's
+// files.
 import { expect, it } from 'vitest';
 import { changeImage, settleImage } from '../../../src/nodes/docker/container/change-image.js';
 import type { ContainerPlace } from '../../../src/nodes/docker/container/change-image.js';
@@ -17,7 +18,7 @@ class Changing {
     node.files.delete('/etc/skel/profile');
   }
 
-  /** As each new program sees it. */
+  /** Returns the container reference for a newly started client. */
   get place(): ContainerPlace {
     const { engine } = this.containers;
     return { engine, key: { home: '/home', name: 'c' }, node: 'n1', name: 'n1' };
@@ -27,7 +28,7 @@ class Changing {
     return changeImage(this.place, (name) => this.containers.create(name, 'new', image));
   }
 
-  /** All that there is, with what makes a node of it. */
+  /** The remaining containers, reduced to the properties that define the node. */
   get left(): unknown {
     return this.containers.all.map(({ name, files, startedAt }) => ({
       name,
@@ -61,7 +62,7 @@ it.each([
     expect([at, changing.left]).toEqual([at, whole]);
   }
 
-  // Killed at each of its steps, and once not at all.
+  // There is one run for each API call, and a last one without a crash.
   expect(images.length).toBeGreaterThan(20);
   expect(images.join(' ')).toMatch(/^(old )+(new ?)+$/);
 });

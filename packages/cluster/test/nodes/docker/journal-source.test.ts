@@ -1,4 +1,4 @@
-// The journal of a container that ends while it is read.
+// Tests reading the journal of a container that exits or is removed during the read.
 import { Duplex } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import type Docker from 'dockerode';
@@ -6,7 +6,10 @@ import { poll, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { Journal } from '../../../src/nodes/docker/inside/journal-source.js';
 
-/** Its journalctl ends with `code`; the engine says `running` times that it runs, and has no journal at rest. */
+/**
+ * Returns a fake container whose journalctl exits with `code`. It is reported as running
+ * `runningChecks` times, and has no journal on disk.
+ */
 function containerWith(code: number, running: number): Docker.Container {
   let left = running;
   const exec = {
@@ -32,7 +35,7 @@ const journalOf = (container: Docker.Container): Journal =>
     isRunning: true,
     labels: {},
     container: () => Promise.resolve(container),
-    // Nothing is asked of it.
+    // The Docker client is not used in these tests.
     docker: () => Promise.resolve({} as unknown as Docker),
   });
 
@@ -71,7 +74,7 @@ it('waits with what nobody reads, and loses nothing', async () => {
   async function* frames() {
     for (; told < 100; told += 1) yield await Promise.resolve(Buffer.concat([head, lines]));
   }
-  // The first one asks for what there is by now.
+  // The first exec reads the existing history, and the second follows.
   const outputs = [Duplex.from([]), Duplex.from(frames())];
   const exec = {
     start: () => Promise.resolve(outputs.shift()),

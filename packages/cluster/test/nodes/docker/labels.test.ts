@@ -1,4 +1,4 @@
-// What a cluster's labels say, and that a plan comes back from them.
+// Tests a cluster's Docker labels, and rebuilding its plan from them.
 import { describe, expect, it } from 'vitest';
 import { ClusterError } from '../../../src/model/errors.js';
 import {

@@ -1,5 +1,5 @@
-// What the links of containers say of a kernel that cannot do what is asked. What kernels do is in
-// runtime.contract.ts.
+// Tests how container links handle a kernel that lacks a feature. runtime.contract.ts tests them on
+// a real kernel.
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -35,7 +35,10 @@ it('a delay on a kernel without netem is refused with the reason, and no link is
   expect(scripts).toHaveLength(1);
 });
 
-/** Runs the script on this machine, with an ss(8) that tells of these connections before and after. */
+/**
+ * Returns links whose scripts run on the host with a fake ss(8). It lists one connection before the
+ * reset, and `connectionsAfter` afterwards.
+ */
 function nodeWhoseKernel(leaves: string): DockerLinks {
   const folder = temporaryFolder();
   const there = '0 0 10.0.0.1:2380 10.0.0.2:4000';
@@ -73,7 +76,7 @@ it('a reset is done where only new connections are left', async () => {
   await expect(links.reset({ from: 'n1', to: 'n2' })).resolves.toBeUndefined();
 });
 
-/** A kernel that matches no hardware addresses; `routes` is what its node has on eth0. */
+/** Fakes a kernel that cannot match MAC addresses. `routes` are the node's routes on eth0. */
 function withoutHardwareAddresses(routes: string): { readonly run: LinksOptions['run'] } {
   const folder = temporaryFolder();
   const programs = {

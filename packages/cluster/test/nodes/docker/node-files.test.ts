@@ -1,4 +1,4 @@
-// What a node is given before its first start.
+// Tests the files that a container node receives before its first start.
 import { describe, expect, it } from 'vitest';
 import { nodeFiles, unitFiles } from '../../../src/nodes/docker/container/node-files.js';
 import type { NodePlan } from '../../../src/model/plan/cluster-plan.js';

@@ -1,4 +1,4 @@
-// One node of the image that is here, without a cluster and without the runtime.
+// Starts a single container of the local node image, without a cluster or a runtime.
 import { randomUUID } from 'node:crypto';
 import type Docker from 'dockerode';
 import { execIn } from '../../../src/nodes/docker/inside/exec.js';
@@ -10,15 +10,15 @@ type Here = NonNullable<Awaited<ReturnType<typeof containersHere>>>;
 
 export type Node = {
   readonly container: Docker.Container;
-  /** stdout and stderr of a program inside; fails the test when it fails. */
+  /** Runs a command in the node and returns its stdout and stderr. Throws if the command fails. */
   readonly ask: (...words: readonly string[]) => Promise<string>;
-  /** Where sshd of the node is reached from this machine. */
+  /** The host port of the node's sshd. */
   readonly sshPort: number;
 } & AsyncDisposable;
 
 /**
- * A node with a cloud-config, started, by a script of the shell where `first` is one; nothing is left
- * of it when the scope ends.
+ * Starts a node with a cloud-config. `entrypointScript` replaces the image's entrypoint. Disposing
+ * of the node removes its container and volume.
  */
 export async function startNode(
   { engine, image }: Here,

@@ -1,5 +1,4 @@
-// The node image itself, without the runtime: what is in it, and how one node of it boots, reboots and
-// stops.
+// Tests the node image without the runtime: its contents, and how a node boots, reboots and stops.
 import { beforeAll, describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import { execIn } from '../../../src/nodes/docker/inside/exec.js';
@@ -9,12 +8,12 @@ import { startNode } from './node-here.js';
 const here = await containersHere();
 const minutes = 60_000;
 
-/** In the place of the engine's cgroups a read-only tree of v2, as an engine with v2 mounts it. */
+/** Replaces Docker's cgroup mounts with a read-only v2 tree, as on a cgroup v2 host, and then boots the node. */
 const onCgroupV2 =
   'umount /sys/fs/cgroup/* /sys/fs/cgroup; mount -t cgroup2 -o ro none /sys/fs/cgroup && ' +
   'exec /usr/lib/corral/node-init';
 
-/** An x86-64 program that asks for its id as x32 programs do, and ends with 7. (elf(5)) */
+/** An x86-64 program that makes an x32 getpid system call and exits with 7. (elf(5)) */
 const otherCalls =
   'f0VMRgIBAQAAAAAAAAAAAAIAPgABAAAAeABAAAAAAABAAAAAAAAAAAAAAAAAAAAAAAAAAEAAOAABAAAAAAAAAAEAAAAFAAAA' +
   'AAAAAAAAAAAAAEAAAAAAAAAAQAAAAAAAiwAAAAAAAACLAAAAAAAAAAAQAAAAAAAAuCcAAEAPBb8HAAAAuDwAAAAPBQ==';
@@ -29,7 +28,7 @@ async function runIn(
 
 describe.runIf(here !== undefined)('the node image', () => {
   let name = '';
-  /** What a shell of the image prints; nothing has booted. */
+  /** Runs a script in a container of the image that has not booted, and returns its output. */
   const shell = async (script: string): Promise<string> =>
     (await runIn(name, ['sh', '-c', script])).output.trim();
 
@@ -124,7 +123,7 @@ describe.runIf(here !== undefined)('a node', () => {
 
     await node.ask('etcdctl', 'set', '/kept', 'yes');
     const { State: before } = await node.container.inspect();
-    // The engine may cut the connection of this one as the node goes down.
+    // Ignore errors, because Docker may drop this exec's connection as the node goes down.
     await node.ask('systemctl', 'reboot').catch(() => undefined);
     await poll(
       async () => {
@@ -157,7 +156,8 @@ describe.runIf(here !== undefined)('a node', () => {
     await node.ask('hostnamectl', 'set-hostname', 'other');
     expect(await node.ask('cat', '/etc/hostname')).toBe('other\n');
     expect(await node.ask('systemctl', 'is-system-running', '--wait')).toBe('running\n');
-    // Programs of the 32-bit kind go their way, too. 126: another machine, which cannot run this one.
+    // x32 system calls must not kill the program. Exit code 126 means that the host is not x86-64
+    // and cannot run it.
     const ended = `echo ${otherCalls} | base64 -d >/tmp/other; chmod +x /tmp/other; /tmp/other; echo $?`;
     expect(['7', '126']).toContain((await node.ask('sh', '-c', ended)).split('\n').at(-2));
   });

@@ -1,4 +1,4 @@
-// What rules on links are as text for iptables-restore and tc.
+// Tests the iptables-restore and tc input that is generated for link rules.
 import { describe, expect, it } from 'vitest';
 import { filterTable, trafficScript } from '../../../src/nodes/docker/links/packet-filter.js';
 import { passRule } from '../../../src/model/runtime/runtime.js';
@@ -56,7 +56,7 @@ describe('the chains of a node', () => {
     expect(table.split('\n').filter((line) => line.startsWith('-A CORRAL-IN'))).toEqual([
       `${from} -j DROP`,
       `${from} -p tcp --syn -j REJECT --reject-with tcp-reset`,
-      // The sender has thrown for these.
+      // The sender has already applied the loss to these packets.
       '-A CORRAL-IN -m conntrack --ctdir ORIGINAL --ctorigdst 10.213.0.1/32 -j RETURN',
       '-A CORRAL-IN -m conntrack --ctdir REPLY --ctrepldst 10.213.0.1/32 -j RETURN',
       `${from} -m statistic --mode random --probability 0.250000 -j DROP`,

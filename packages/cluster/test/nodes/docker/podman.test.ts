@@ -1,4 +1,5 @@
-// Nodes as Podman takes them. Whether one boots there, only Podman can tell: Debian's 4.3 did.
+// Tests adapting a node's container options to Podman. It does not boot a node, which is known to
+// work with Debian's Podman 4.3.
 import { readFileSync } from 'node:fs';
 import type { Engine } from '@corral/images/engine';
 import { expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-// Which ports of a node are published, and where.
+// Tests which ports of a container node are published, and at which host ports.
 import { createServer } from 'node:net';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

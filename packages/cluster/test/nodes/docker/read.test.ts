@@ -1,4 +1,4 @@
-// What nodes print, read: their units and their journal.
+// Tests parsing a container node's unit list and journal.
 import { expect, it } from 'vitest';
 import { readEntries } from '../../../src/nodes/docker/inside/journal-source.js';
 import { mainPid, readUnapplied, readUnits } from '../../../src/nodes/docker/inside/units.js';

@@ -1,4 +1,4 @@
-// The recipes under examples/recipes, each in a node of its own, and what it did, seen from outside.
+// Boots each recipe in examples/recipes on its own node, and checks its effect.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
@@ -13,7 +13,7 @@ const here = await containersHere();
 const folder = join(import.meta.dirname, '../../../../../examples/recipes');
 
 type Recipe = {
-  /** Of its units; what `units` prints of them is looked at, too. */
+  /** The units to include in the unit list that `verify` receives. */
   readonly units?: readonly string[];
   readonly look: (node: Node, units: string) => Promise<void>;
 };
@@ -45,7 +45,8 @@ const recipes: Readonly<Record<string, Recipe>> = {
       const own = '-A INPUT -p tcp -m tcp --dport 22 -j ACCEPT';
       const before = (await ask('iptables', '-S')).split('\n');
       expect(before).toEqual(expect.arrayContaining(['-P INPUT DROP', own]));
-      // A cut of the runtime's holds, before all rules. One that was saved with them does not come back.
+      // The runtime's current cut must survive a restore and precede all other rules. A cut that
+      // was saved with the rules must not return.
       const cut = (peer: string): string =>
         filterTable([{ peer, out: { ...passRule, cut: true }, in: undefined }], '10.0.0.1');
       const saved = `iptables-restore -n <<'END'\n${cut('10.0.0.8')}END\n${hookScript}
@@ -88,7 +89,7 @@ const recipes: Readonly<Record<string, Recipe>> = {
   },
   'ssh.yaml': {
     look: async ({ ask }) => {
-      // A login that gets in by the cluster's own key, although the settings know nothing of it.
+      // The cluster's key must be accepted, although the recipe's sshd settings do not mention it.
       const login =
         'ssh-keygen -q -t ed25519 -N "" -f /tmp/key && cp /tmp/key.pub /etc/corral/authorized_keys && ' +
         'ssh -p 2222 -i /tmp/key -o StrictHostKeyChecking=no -o LogLevel=ERROR core@127.0.0.1 sudo id -u';
@@ -105,7 +106,8 @@ const recipes: Readonly<Record<string, Recipe>> = {
   'sysctl.yaml': {
     look: async ({ ask }) => {
       expect(await ask('cat', '/proc/sys/net/core/somaxconn')).toBe('1024\n');
-      // The journal asks /proc for the unit of such a line, in vain once the program has ended.
+      // Match by identifier and not by unit, because journald cannot look up the unit in /proc once
+      // the program has exited.
       await ask('journalctl', '--sync');
       const said = await ask('journalctl', '-q', '-o', 'cat', '-t', 'systemd-sysctl');
       expect(said).toContain("Couldn't write '262144' to 'vm/max_map_count'");
@@ -148,7 +150,7 @@ describe.runIf(here !== undefined)('a node', () => {
       });
 
       await look(node, await node.ask('/usr/lib/corral/wait-ready'));
-      // All of them boot at once.
+      // The timeout is long because all nodes boot concurrently.
     },
     180_000,
   );

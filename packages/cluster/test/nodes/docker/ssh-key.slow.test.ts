@@ -1,4 +1,4 @@
-// The key of a cluster, as OpenSSH itself reads it.
+// Tests the cluster's ssh key, including that OpenSSH can read it.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';

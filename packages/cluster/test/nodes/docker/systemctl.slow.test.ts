@@ -1,4 +1,4 @@
-// systemd itself as a manager of units, in a node.
+// Runs the unit manager contract tests against real systemd in a container node.
 import { systemctlUnitManager } from '@corral/units';
 import type { ProgramRunner } from '@corral/units';
 import { managerContractTests } from '@corral/units/testing';

@@ -1,4 +1,5 @@
-// `toolbox` of the node image, with a docker that runs on this machine what it is told to run inside.
+// Tests the node image's `toolbox` script, using a fake docker that runs the container's command on
+// the host.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';

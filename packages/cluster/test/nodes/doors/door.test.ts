@@ -1,4 +1,5 @@
-// A door over real sockets: what its clients see is what a network would do to them.
+// Tests a client proxy over real sockets. Its clients must see the same effects as from a faulty
+// network.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
@@ -17,12 +18,12 @@ const refused: DoorState = { ...open, there: { ...passRule, refuse: true } };
 type World = {
   readonly door: Door;
   readonly dial: () => Socket;
-  /** How many connections have reached the node. */
+  /** Returns the number of connections that have reached the node. */
   readonly arrived: () => number;
 };
 
 const noWitness: DoorSeams['watch'] = () => undefined;
-/** What the clients here say is no HTTP, and passes untouched. */
+/** The test clients do not send HTTP, so the fault proxy passes their bytes through unchanged. */
 const throughWitness: DoorSeams['watch'] = (member, url) =>
   new LinkWitness({
     clock: systemClock,
@@ -34,7 +35,7 @@ describe.each([
   ['without a witness', noWitness],
   ['with a witness', throughWitness],
 ])('%s a door', (_, watch) => {
-  /** A node that sends everything back, and its open door. */
+  /** Starts an echo server and an open client proxy in front of it. */
   async function echoBehindDoor(): Promise<World> {
     const sockets: Socket[] = [];
     const server = createServer({ allowHalfOpen: true }, (socket) => {
@@ -109,7 +110,7 @@ describe.each([
     const dialOn = (): void => {
       dial().on('error', () => undefined);
       dialsLeft -= 1;
-      // Before anything that the door does next.
+      // Use nextTick to connect before the proxy takes its next step.
       if (dialsLeft > 0) process.nextTick(dialOn);
     };
 

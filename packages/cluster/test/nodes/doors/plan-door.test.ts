@@ -1,4 +1,4 @@
-// Where doors stand, and which URLs lead there.
+// Tests the addresses and URLs of client proxies.
 import { expect, it } from 'vitest';
 import { doorUrls, planDoor } from '../../../src/nodes/doors/plan-door.js';
 import { planOf } from '../../support/plan.js';

@@ -1,10 +1,10 @@
-// A node that is asked to start, and to be something else before it has.
+// Tests starts of a node that overlap with other starts, a stop or a reboot.
 import { expect, it } from 'vitest';
 import { Starts } from '../../../src/nodes/handle/starts.js';
 import { MemoryNode } from '../../support/memory-runtime.js';
 import { planOf } from '../../support/plan.js';
 
-/** The first start ends when it is let go; `begun` counts all. */
+/** Returns a coordinator whose starts block until `release` is called. `startCount` counts the starts that ran. */
 function starting(): {
   readonly starts: Starts;
   readonly begin: () => Promise<void>;

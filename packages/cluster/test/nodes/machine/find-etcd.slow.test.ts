@@ -1,4 +1,4 @@
-// Which program named etcd is taken for a real one. Shell scripts stand in for them.
+// Tests which `etcd` on PATH is accepted as a real one, using shell scripts as fakes.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -10,7 +10,7 @@ import { temporaryFolder } from '../../support/folder.js';
 const spec = { name: 'e', central: 3, workers: 2, cloudConfigs: {}, ignoreUnknown: false };
 const asked = { ...spec, store: 'etcd', runtime: 'process' } as const;
 
-/** A folder for PATH in which etcd says this. */
+/** Creates a directory for PATH whose `etcd` runs `script`. */
 function folderWith(text: string): string {
   const folder = join(temporaryFolder(), 'bin');
   mkdirSync(folder);

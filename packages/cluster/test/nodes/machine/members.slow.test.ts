@@ -1,4 +1,4 @@
-// Real etcds as members: the machine's own, where it has one. Faults of nodes and links act on them.
+// Tests node and link faults on a cluster whose members run the host's real etcd, if it has one.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { reportNotTested } from '@corral/kit/testing';
@@ -15,7 +15,7 @@ const missing = await findEtcd({ ...spec, store }, process.env).then(
 );
 if (missing !== undefined) reportNotTested(`real etcds are no members here: ${missing}`);
 
-/** The answer of a node's store to a request of the v3 API. */
+/** Sends a v3 API request to a node's store, and returns the response body. */
 async function ask(cluster: Cluster, node: string, path: string, message: object): Promise<string> {
   const [url = ''] = (await cluster.resolve(node)).clientUrls;
   const answer = await fetch(`${url}/v3/${path}`, {

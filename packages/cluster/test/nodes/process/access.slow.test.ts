@@ -1,4 +1,4 @@
-// Programs, files and logs of a node that is a folder.
+// Tests access to a process node: commands, files and logs.
 import {
   appendFileSync,
   existsSync,

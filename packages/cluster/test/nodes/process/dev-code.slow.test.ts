@@ -1,5 +1,5 @@
-// Code from a working tree for what the keeper itself runs: the discovery service, and cloud-configs
-// when a node boots.
+// Tests development code for the components that the daemon runs itself: the discovery service, and
+// coreos-cloudinit when a node boots.
 import { readdirSync } from 'node:fs';
 import { systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';

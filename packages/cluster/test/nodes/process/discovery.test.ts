@@ -1,4 +1,4 @@
-// The cluster's own discovery service, as a boot that is called off leaves it.
+// Tests stopping a cluster's discovery service while it starts, as a canceled boot does.
 import { existsSync, rmSync } from 'node:fs';
 import { seededPrng, silentLogger, systemClock } from '@corral/kit';
 import { freePort } from '@corral/kit/testing';

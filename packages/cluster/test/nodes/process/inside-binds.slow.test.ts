@@ -1,4 +1,5 @@
-// The same promises where the kernel refuses overlay file systems: /usr is made of single mounts then.
+// Runs the sandbox contract tests without overlay file systems, where /usr consists of individual
+// bind mounts.
 import { describe, expect, it } from 'vitest';
 import { oneshot, startNode } from '../../support/process-node.js';
 import type { StartNode } from '../../support/process-node.js';
@@ -17,6 +18,7 @@ describe('without overlay file systems', () => {
   });
 
   describeInside('whoever runs the tests', startWithout);
-  // A single mount needs a file below it: who has no /usr/bin/etcdctl finds ours by its name.
+  // A bind mount needs an existing file, and the host may lack /usr/bin/etcdctl. So the script
+  // finds etcdctl through PATH.
   describeLife('whoever runs the tests', startWithout, 'etcdctl');
 });

@@ -1,4 +1,4 @@
-// What the supervisor, faults and a person can rely on when programs run inside of a node.
+// Contract tests for the lifecycle, users and programs of units that run in a node's sandbox.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -6,7 +6,7 @@ import { isAlive } from '@corral/kit';
 import { longSleep, mountsOf, oneshot, running, until } from '../../support/process-node.js';
 import type { StartNode } from '../../support/process-node.js';
 
-/** `etcdctl`: how a script reaches it whatever this machine has installed. */
+/** `etcdctl` is the command with which a script can run etcdctl, whatever the host has installed. */
 export function describeLife(
   who: string,
   startNode: StartNode,

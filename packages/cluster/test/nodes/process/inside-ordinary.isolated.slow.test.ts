@@ -1,4 +1,5 @@
-// The same as an ordinary user, where root runs the tests: this process gives up what it is, for good.
+// Runs the sandbox contract tests as an ordinary user if root runs the test suite. This process
+// drops its privileges permanently.
 import { spawn } from 'node:child_process';
 import { accessSync, chownSync, constants, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +17,7 @@ const isRoot = process.getuid?.() === 0;
 function becomeOrdinary(): string | undefined {
   const folder = mkdtempSync(join(tmpdir(), 'corral-ordinary-'));
   chownSync(folder, id, id);
-  // It lies in a folder of root's, who removes it when this process ends.
+  // The directory's parent belongs to root, so a root process removes it when this process exits.
   const cleaner = spawn('sh', ['-c', 'cat; rm -rf "$0"', folder], {
     stdio: ['pipe', 'ignore', 'inherit'],
     detached: true,

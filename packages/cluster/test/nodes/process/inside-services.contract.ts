@@ -1,4 +1,4 @@
-// Services inside of a node whose programs leave their parent, say how they are, or have limits.
+// Contract tests for sandboxed services that fork, send notifications or have resource limits.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,5 +1,5 @@
-// What every process node promises for the programs of its units, whoever runs Corral. Each test file
-// that uses it runs it as somebody else.
+// Contract tests for the isolation of a process node's units from the host. Several test files run
+// them, as different users.
 import { spawn } from 'node:child_process';
 import {
   chmodSync,
@@ -101,7 +101,7 @@ export function describeInside(who: string, startNode: StartNode): void {
         script: oneshot('/bin/sh -c "docker ps >/dev/null 2>&1 || exit 4"'),
         core: `User=core\n${oneshot('/bin/sh -c "loginctl"')}`,
         simple: 'ExecStart=/bin/sh -c "exec kexec"',
-        // Its own words, and a refusal that costs nothing.
+        // Neither an ignored rejection nor output that imitates one may appear in the reason.
         other: oneshot('-/usr/bin/loginctl', `/bin/sh -c "echo '${own}' >&2; exit 5"`),
       });
 

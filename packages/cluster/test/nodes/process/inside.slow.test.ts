@@ -1,4 +1,4 @@
-// Programs of units inside of a node, run by whoever runs the tests.
+// Runs the sandbox contract tests as the current user.
 import { describeLife } from './inside-life.contract.js';
 import { describeServices } from './inside-services.contract.js';
 import { describeInside } from './inside.contract.js';

@@ -1,11 +1,11 @@
-// A node that is a folder reboots by what its cloud-config says of updates.
+// Tests that locksmithd on a process node follows the cloud-config's reboot strategy.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { startNode } from '../../support/process-node.js';
 
 it('locksmithd asks for the lock in the store of its node, with the settings of the cloud-config', async () => {
-  // Another machine has the lock, so that this one stays up.
+  // Take the lock for another machine first, so that this node does not reboot.
   const ask = `[Unit]
 After=etcd2.service
 [Service]

@@ -1,4 +1,4 @@
-// A log file as lines: files that grow, appear, are cut short or replaced.
+// Tests reading log files that grow, appear late, are truncated or are replaced.
 import { appendFileSync, renameSync, truncateSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -69,7 +69,7 @@ describe('a tail of a large file', () => {
     return `${JSON.stringify({ time, msg: second })}\n`;
   };
   const secondOf = ({ text }: LogLine): number => (JSON.parse(text) as { msg: number }).msg;
-  /** 70,000 lines, one for each second, behind so many bytes of nothing. */
+  /** Creates a log of 70,000 lines, one per second, after a sparse region of `paddingBytes`. */
   const fileAfter = (bytes: number): string => {
     const file = path();
     writeFileSync(file, '');
@@ -78,7 +78,7 @@ describe('a tail of a large file', () => {
     appendFileSync(file, `\n${lines.join('')}`);
     return file;
   };
-  /** How much is read of the files that it opens. */
+  /** Returns an `openFile` function that counts the bytes read. */
   const counting = () => {
     const counted = { read: 0 };
     const openFile = async (file: string): Promise<LogFile> => {

@@ -1,4 +1,5 @@
-// Numbers of clusters: those of other homes have theirs, also while none of their nodes listens.
+// Tests that a cluster number stays locked across homes, even while none of the cluster's nodes is
+// listening.
 import { expect, it, onTestFinished } from 'vitest';
 import { claimNumber } from '../../../src/nodes/process/number-claim.js';
 import { ProcessProvider } from '../../../src/nodes/process/provider.js';
@@ -6,7 +7,7 @@ import { temporaryFolder } from '../../support/folder.js';
 
 const spec = { name: 'one', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
 
-/** The number that a command would take; the same home and name begin with the same one. */
+/** Chooses and locks a number as `corral up` would. The same home and name always try the same number first. */
 async function choose(
   home: string,
 ): Promise<{ readonly number: number; readonly end: () => void }> {
@@ -16,7 +17,7 @@ async function choose(
   return { number: plan.number, end: () => provider.release() };
 }
 
-/** Another cluster of this machine may have come and taken the number. */
+/** Whether the number is locked, for example because another cluster on this host has just taken it. */
 async function isTaken(number: number): Promise<boolean> {
   const claims = await Promise.all([claimNumber(number, 'maker'), claimNumber(number, 'keeper')]);
   for (const claim of claims) claim?.close();
@@ -53,6 +54,6 @@ it('on another system than Linux there is a number, too, for those who only look
   onTestFinished(() => void Object.defineProperty(process, 'platform', { value: platform }));
   Object.defineProperty(process, 'platform', { value: 'darwin' });
 
-  // Nothing can be claimed there.
+  // Other platforms have no locks, so the same number is chosen again.
   expect((await choose(home)).number).toBe(number);
 });

@@ -1,4 +1,5 @@
-// The stand-in for the public service, reached as etcd2 reaches it: CONNECT through a proxy, then TLS.
+// Tests the local replacement for the public discovery service. It connects as etcd2 does, with
+// CONNECT through the proxy and then TLS.
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:net';

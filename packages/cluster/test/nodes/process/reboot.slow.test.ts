@@ -1,4 +1,4 @@
-// A process node that its own programs reboot and turn off.
+// Tests a process node that its own programs reboot and power off.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -10,7 +10,7 @@ it('has another boot id after a reboot, and an empty /run, and is off until it i
       '/bin/sh -c "{ echo %b; cat /proc/sys/kernel/random/boot_id; ls /run/left; } >>/var/boots 2>&1"',
       '/bin/touch /run/left',
     ),
-    // The start that boots it waits for the second boot.
+    // This unit reboots the node once, so `startNode` waits for the second boot.
     again: oneshot(
       '/bin/sh -c "[ -e /var/again ] || { touch /var/again; shutdown -r now; sleep 60; }"',
     ),

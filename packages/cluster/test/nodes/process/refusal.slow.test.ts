@@ -1,4 +1,5 @@
-// A machine that gives no name spaces: why, what allows them, and what still runs.
+// Tests a host that does not allow namespaces: the explanation, the suggested fix, and which units
+// still run.
 import { spawnSync } from 'node:child_process';
 import {
   copyFileSync,
@@ -104,7 +105,7 @@ describe('a node without name spaces', () => {
           writeFileSync(join(root, 'opt', 'bin', 'script'), '#!/bin/sh\necho ran\n', {
             mode: 0o755,
           });
-          // The kernel looks for the interpreter on this machine, also where the node has one.
+          // The kernel resolves a script's interpreter on the host, even if the node has its own.
           mkdirSync(join(root, 'bin'));
           copyFileSync('/bin/true', join(root, 'bin', 'cat'));
           writeFileSync(join(root, 'opt', 'bin', 'theirs'), '#!/bin/cat\n', { mode: 0o755 });
@@ -138,7 +139,7 @@ describe('a node without name spaces', () => {
   });
 });
 
-/** Process 1 of the name spaces that a process is in, by its number on this machine. */
+/** Returns the host PID of process 1 in the PID namespace of `pid`. */
 function firstIn(pid: number): number {
   const spaces = readlinkSync(`/proc/${pid}/ns/pid`);
   const found = readdirSync('/proc').find((name) => {

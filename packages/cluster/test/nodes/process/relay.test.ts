@@ -1,4 +1,5 @@
-// Links over real sockets: bytes pass, stall, wait; nothing is lost or reordered.
+// Tests link relays over real sockets. Data may be stalled or delayed, but must not be lost or
+// reordered.
 import { EventEmitter, once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
@@ -13,14 +14,17 @@ const cutRule = { ...passRule, cut: true };
 
 let host = 10;
 
-/** An echo server behind a relay on an address of its own; a mute one says only what the test does. */
+/**
+ * Starts an echo server behind a relay with a unique address. With `isMute`, the server only sends
+ * what the test writes.
+ */
 async function echoBehindRelay({
   clock = systemClock,
   isMute = false,
 }: { readonly clock?: Clock; readonly isMute?: boolean } = {}): Promise<{
   readonly relay: LinkRelay;
   readonly targets: Socket[];
-  /** Resolves when the server has heard something on so many connections. */
+  /** Resolves once the server has received data on `count` connections. */
   readonly asked: (count: number) => Promise<void>;
   readonly dial: () => Promise<Client>;
 }> {
@@ -93,7 +97,7 @@ class Client {
   }
 }
 
-/** Two round trips on another connection: what was to pass on this one has passed by then. */
+/** Makes two round trips over a healthy link. By then, data that the link under test lets through has arrived. */
 async function settle(dial: () => Promise<Client>): Promise<void> {
   for (const word of ['one', 'two']) {
     const other = await dial();
@@ -234,7 +238,7 @@ describe('a link', () => {
     const client = await dial();
     const chunk = Buffer.alloc(1024 * 1024);
 
-    // More than the relay and the kernels on the way hold: at some point a write has to wait.
+    // Write more than the relay and the kernel buffers can hold, so that some writes must block.
     let waiting = 0;
     const written = new Set<Promise<void>>();
     for (let i = 0; i < 64; i += 1) {
@@ -268,7 +272,7 @@ describe('a link', () => {
     const both = asked(2);
     const probing = relay.probe();
     await both;
-    // The direct way is the shorter one, and is left with its first answer.
+    // The direct connection arrives first, and the probe closes it after its first response.
     const [direct, linked] = targets as [Socket, Socket];
     direct.write('an answer');
     await once(direct, 'end');

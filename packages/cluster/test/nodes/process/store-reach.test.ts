@@ -38,7 +38,7 @@ function reachOf(...urls: string[]): {
   return { reach: new StoreReach({ urls, clock, tell }), clock, told };
 }
 
-/** It has looked in vain, and waits to look again. */
+/** Waits until a check has failed and the timer for the next one is pending. */
 function hasLooked(clock: ManualClock): Promise<true> {
   return poll(() => (clock.pendingTimers === 1 ? true : undefined), waiting('a look'));
 }

@@ -1,4 +1,4 @@
-// A node that was there before finds that another program has taken its port meanwhile.
+// Tests starting an existing node after another program has taken its port.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';

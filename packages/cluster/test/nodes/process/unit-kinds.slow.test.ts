@@ -1,4 +1,5 @@
-// A timer, a path and a socket of a cloud-config on a node that is a folder: each starts its service there.
+// Tests that the timer, path and socket units of a cloud-config activate their services on a
+// process node.
 import { createSocket } from 'node:dgram';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +11,8 @@ it('the units of one cloud-config start others by time, by path and by traffic',
   const services = {
     tidy: oneshot('/bin/sh -c "echo tidied"'),
     import: oneshot('/bin/sh -c "cat /srv/in/*; rm /srv/in/*"'),
-    // A datagram can be read by any program; LISTEN_PID is its own number, as the node counts.
+    // Use a datagram socket, which a shell can read. LISTEN_PID must be the program's PID inside
+    // the sandbox.
     notes: 'ExecStart=/bin/sh -c \'test "$$LISTEN_PID" = "$$$$" && head -c 5 <&3\'',
   };
   const { node, root, said } = await startNode(

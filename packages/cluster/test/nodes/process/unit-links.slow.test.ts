@@ -1,4 +1,4 @@
-// Links that a unit made in its root, in places where the runtime itself writes or mounts.
+// Tests symlinks that a unit has created at paths where the runtime writes or mounts.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';

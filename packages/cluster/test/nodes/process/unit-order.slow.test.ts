@@ -1,5 +1,5 @@
-// The units of a cloud-config when a node of processes boots: their order, among each other and with the
-// store.
+// Tests the order in which a process node starts the cloud-config's units, relative to each other
+// and to the store.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -7,7 +7,7 @@ import type { NodeHandle } from '../../../src/model/runtime/runtime.js';
 import { alone } from '../../support/plan.js';
 import { startProcessRuntime } from '../../support/process-runtime.js';
 
-/** A member of its own with these units, which start in this order. */
+/** Boots a single-member node whose cloud-config starts `units` in the given order. */
 async function boot(units: Readonly<Record<string, string>>): Promise<NodeHandle> {
   const listed = Object.entries(units).map(
     ([unit, content]) =>

@@ -1,4 +1,4 @@
-// The units of a node that is a folder, as its own programs manage them.
+// Tests how a process node's own programs manage its units.
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { defaultControlSocketPath, localUnitManager } from '@corral/units';

@@ -14,7 +14,7 @@ export type Listener = {
 };
 
 /**
- * Hands on the JSON of each message of a stream of server-sent events. `pathOf` is asked at each connection: a browser
+ * Hands on the JSON of each message of a stream of server-sent events. `getPath` is asked at each connection: a browser
  * that connects again by itself would begin where it did at first. Gives what ends it.
  */
 export function follow(pathOf: () => string, listener: Listener): () => void {
@@ -71,7 +71,7 @@ async function reasonOfLoss(): Promise<Refused | undefined> {
   }
 }
 
-/** Begins whenever the tab is shown, and ends what `begin` gives whenever it is hidden. */
+/** Begins whenever the tab is shown, and ends what `start` gives whenever it is hidden. */
 export function whileSeen(begin: () => () => void): () => void {
   let end: (() => void) | undefined;
   const look = (): void => {

@@ -50,7 +50,7 @@ export function Button({ children, look = 'plain', ...props }: ButtonProps) {
   );
 }
 
-/** `first` until the element is drawn, and then what it has, also when that changes. */
+/** `initial` until the element is drawn, and then what it has, also when that changes. */
 export function useSize(
   element: RefObject<HTMLElement | null>,
   side: 'clientWidth' | 'clientHeight',

@@ -9,7 +9,7 @@ import type { Moment, Step } from '../orders/steps.js';
 
 export const testFileName = 'by-hand.test.ts';
 
-/** `end` is how the cluster stands after the last step. */
+/** `finalState` is how the cluster stands after the last step. */
 export function testFileOf(status: ClusterStatus, steps: readonly Step[], end: Moment): string {
   const cast = new Cast(status.nodes);
   const lines = steps.flatMap((step, index) => {

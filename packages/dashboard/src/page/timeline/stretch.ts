@@ -7,7 +7,7 @@ export type Stretch = { readonly from: number; readonly to: number };
 const shortestMs = 20;
 const longestMs = 30 * 24 * 3_600_000;
 
-/** `factor` below 1 shows less; what is at `around`, 0 to 1 from the left, stays where it is. */
+/** `factor` below 1 shows less; what is at `anchor`, 0 to 1 from the left, stays where it is. */
 export function zoomed({ from, to }: Stretch, factor: number, around = 0.5): Stretch {
   const length = Math.min(longestMs, Math.max(shortestMs, (to - from) * factor));
   const still = from + (to - from) * around;

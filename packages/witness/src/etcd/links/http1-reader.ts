@@ -37,7 +37,7 @@ export class Http1Reader {
   readonly #hasBody: (head: Head) => boolean;
   readonly #lengthWithout: number;
 
-  /** `hasBody` is asked for each head; `lengthWithout` is how long a body is whose head does not say so. */
+  /** `hasBody` is asked for each head; `defaultBodyLength` is how long a body is whose head does not say so. */
   constructor(hasBody: (head: Head) => boolean, lengthWithout: number) {
     this.#hasBody = hasBody;
     this.#lengthWithout = lengthWithout;

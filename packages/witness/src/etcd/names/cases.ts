@@ -118,7 +118,7 @@ function isReadOf(keys: readonly KeyRange[], { sort, keys: read = [] }: Seen): b
 
 type Named = {
   readonly requests: readonly { readonly seen: Seen; readonly parts: Parts }[];
-  /** The folder that the program has for itself; see `rootOf`. */
+  /** The folder that the program has for itself; see `findRootDir`. */
   readonly root: string;
 };
 

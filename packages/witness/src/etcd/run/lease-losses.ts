@@ -23,7 +23,7 @@ export class LeaseLosses {
     if (this.#revoked !== undefined) this.#late.add(entry);
   }
 
-  /** `expire` gives the leases that it revoked, and `held` goes to the store after that. */
+  /** `expire` gives the leases that it revoked, and `heldRequest` goes to the store after that. */
   async follow(expire: () => Promise<ReadonlySet<bigint>>, held: Entry): Promise<void> {
     const before = new Set(this.#attached);
     const revoked = await expire();

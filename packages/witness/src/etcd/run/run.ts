@@ -133,7 +133,7 @@ export class EtcdRun extends Run {
 
   #withoutLeader(entry: Entry, { need, asker }: EtcdRequest): Verdict | undefined {
     const verdict = this.#election.verdictOn(need, asker.connection.url);
-    // A search counts only requests that feel it; `lasting` marks those that follow.
+    // A search counts only requests that feel it; `getOngoingFault` marks those that follow.
     if (verdict === undefined && this.#isSearched) delete entry.failure;
     if (verdict?.error !== undefined) {
       void Promise.resolve(verdict.ready).then(() => this.settled(entry));

@@ -15,7 +15,7 @@ export type ApiServerAddress = {
   readonly port: number;
   /** Has signed the certificate of the server, and `front`. PEM. */
   readonly ca: string;
-  /** The server trusts it by `trustingFlags`. */
+  /** The server trusts it by `frontProxyFlags`. */
   readonly front: Certificate;
 };
 

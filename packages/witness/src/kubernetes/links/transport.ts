@@ -9,7 +9,7 @@ import { headersOf } from './headers.js';
 import { errorEventOf } from './statuses.js';
 import type { Status } from './statuses.js';
 
-/** A watch that the server has responded to. The client knows nothing of that before `begin`. */
+/** A watch that the server has responded to. The client knows nothing of that before `start`. */
 export interface OpenWatch<Event extends WatchEvent = WatchEvent> {
   readonly code: number;
   /** Throws where the server's connection breaks. */
@@ -20,7 +20,7 @@ export interface OpenWatch<Event extends WatchEvent = WatchEvent> {
   end(): void;
 }
 
-/** `gone` ends the request to the server. */
+/** `signal` ends the request to the server. */
 export interface Transport {
   /** Passes the request and its response on, without a look at them. */
   pass(body: Buffer, gone: AbortSignal): Promise<void>;

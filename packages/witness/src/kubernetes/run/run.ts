@@ -73,7 +73,7 @@ export class KubernetesRun extends Run {
     this.#portsDueAt = isNoted && failure === undefined ? 0 : Infinity;
   }
 
-  /** Comes before `ask`: finds out who sent the request, and may hold one of the test. */
+  /** Comes before `interceptRequest`: finds out who sent the request, and may hold one of the test. */
   async admit(question: Question): Promise<void> {
     if (this.isIdle) return;
     const { asked, connection, isDirect } = question;
@@ -115,7 +115,7 @@ export class KubernetesRun extends Run {
     return this.pass({ ...request, asker: question, client, facts });
   }
 
-  /** An event of the watch that `question` began is about to reach the operator. */
+  /** An event of the watch that `call` began is about to reach the operator. */
   tell(
     question: Question,
     { type, name, namespace }: WatchEvent,
@@ -131,7 +131,7 @@ export class KubernetesRun extends Run {
     return this.pass({ phrase, keys, sort: 'event', asker: question, client, facts });
   }
 
-  /** Events of that resource wait from now on, until `staleMs` after `answered` has settled. */
+  /** Events of that resource wait from now on, until `staleMs` after `pendingResponse` has settled. */
   makeStale(resource: string, answered: Promise<unknown>): void {
     const late = (): Promise<void> => this.clock.sleep(staleMs);
     this.#stale.set(resource, answered.then(late, late));

@@ -1,31 +1,36 @@
-// Finds what a node takes along to another image: all that it changed, but for what the image brings, what lives in
-// memory, and what is mounted. Pure.
+// Works out which files to migrate when a node switches to another image. These are all the files
+// that the node changed, except for those that the image provides, in-memory file systems, and
+// mounts. Does no I/O.
 import { posix } from 'node:path';
 
-/** As the engine lists them. (Engine API, /containers/{id}/changes) */
+/** A changed path in a container's file system. (Engine API, /containers/{id}/changes) */
 export type Change = { readonly Path: string; readonly Kind: number };
 
 const deleted = 2;
 
 const notCarried = ['/usr', '/run', '/tmp', '/proc', '/sys', '/dev', '/etc/resolv.conf'];
 
-/** The engine mounts files of its own over these where a container is at rest; the node has others below. */
+/** In a stopped container, Docker mounts its own files over these paths, which hides the node's versions. */
 export const covered = ['/etc/hosts', '/etc/hostname'];
 
-/** Names what the node deleted, each with a NUL behind it: an image it had long ago may come back. */
+/**
+ * A file that lists the paths that the node has deleted, each terminated by NUL. It is needed
+ * because the node may switch back to an earlier image.
+ */
 export const deletedList = '/etc/corral/deleted';
 
-/** By the path that the engine is asked for an archive of: the paths in there. */
+/** Maps the path of each archive to request from Docker to the paths to take from that archive. */
 export type Archives = ReadonlyMap<string, ReadonlySet<string>>;
 
 type Carried = {
   readonly deleted: readonly string[];
   /**
-   * The archives that go to each folder, in one call, since each takes the engine long. Folders below come first,
-   * so that nothing changes the times of a folder behind it.
+   * The archives to extract into each directory. Each directory takes one Docker call, because
+   * these calls are slow. Subdirectories come first, so that a directory's timestamps do not change
+   * after it has been restored.
    */
   readonly folders: readonly (readonly [string, Archives])[];
-  /** Those of `covered`. */
+  /** The entries of `shadowedPaths` that the node changed. */
   readonly covered: ReadonlySet<string>;
 };
 
@@ -49,7 +54,10 @@ export function carriedOf(changes: readonly Change[], mounts: readonly string[])
   };
 }
 
-/** As large as can be, since links within an archive stay links, but without a mounted volume inside. */
+/**
+ * Returns the highest ancestor of `path` below `/` that contains no mount, or else `path` itself.
+ * Large archives are preferred because links are preserved within an archive.
+ */
 function archiveOf(path: string, mounts: readonly string[]): string {
   const parent = posix.dirname(path);
   if (parent === '/') return path;

@@ -1,17 +1,17 @@
-// The archives that the engine takes files in and gives them in: files as one, and some entries of one.
-// (POSIX pax, "ustar Interchange Format")
+// Builds and filters the tar archives that the Docker API uses to copy files into and out of
+// containers. (POSIX pax, "ustar Interchange Format")
 import { ClusterError } from '@corral/kit';
 import { extract, pack } from '@corral/images/tar';
 
 export type PutFile = {
-  /** Absolute. */
+  /** An absolute path. */
   readonly path: string;
   readonly text: string;
   readonly mode?: number;
   readonly uid?: number;
 };
 
-/** For `putArchive` at /. */
+/** Builds an archive to extract at `/` with `putArchive`. */
 export async function tarOf(files: readonly PutFile[]): Promise<Buffer> {
   const archive = pack();
   for (const { path, text, mode = 0o644, uid = 0 } of files) {
@@ -23,7 +23,7 @@ export async function tarOf(files: readonly PutFile[]): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** The text of an archive of one file. */
+/** Returns the contents of an archive that holds a single file. */
 export async function fileIn(archive: NodeJS.ReadableStream): Promise<string> {
   const chunks: Buffer[] = [];
   for await (const entry of archive.pipe(extract())) {
@@ -34,19 +34,22 @@ export async function fileIn(archive: NodeJS.ReadableStream): Promise<string> {
 
 const block = 512;
 
-/** Their content says something of the entry that follows: pax, and GNU's long names. */
+/**
+ * The entry types whose contents describe the next entry: pax headers, and GNU long names and long
+ * link targets.
+ */
 const [paxHead, longName, longLink] = ['x', 'L', 'K'];
 
-/** Entries of any number of archives as one. */
+/** Turns entries, which may come from several archives, into one archive by appending the end marker. */
 export async function* archiveOf(entries: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
   yield* entries;
   yield Buffer.alloc(2 * block);
 }
 
 /**
- * Those entries whose path is in `wanted`, byte for byte as they are: owners, times, links and capabilities need no
- * words here, and hundreds of megabytes pass quickly. Folders have no slash at their end there. Reads no further than the last
- * of them.
+ * Yields the raw bytes of the entries whose path is in `paths`, and stops reading after the last
+ * one. Copying raw bytes preserves owners, times, links and capabilities without parsing them, and
+ * is fast even for hundreds of megabytes. Directories in `paths` have no trailing slash.
  */
 export async function* pickEntries(
   archive: AsyncIterable<Buffer>,
@@ -83,7 +86,7 @@ export async function* pickEntries(
   }
 }
 
-/** A stream as so many bytes at a time as are asked for. */
+/** Reads exact numbers of bytes from a stream. */
 class Source {
   readonly #stream: AsyncIterator<Buffer>;
   #rest: Buffer = Buffer.alloc(0);
@@ -129,14 +132,17 @@ function pathOf(head: Buffer): string {
   return prefix === '' ? name : `${prefix}/${name}`;
 }
 
-/** Octal digits, or a large number in binary, which GNU marks by the first bit. */
+/** Parses the size field. It is octal, or binary if the first bit is set (a GNU extension for large sizes). */
 function sizeOf(head: Buffer): number {
   const field = head.subarray(124, 136);
   if (((field[0] ?? 0) & 0x80) !== 0) return field.readUIntBE(6, 6);
   return Number.parseInt(textOf(field).trim(), 8) || 0;
 }
 
-/** Reads records like `20 path=some/where\n`, whose number is their length in bytes. */
+/**
+ * Parses pax records such as `20 path=some/where
+ * `, where the number is the record's length in bytes.
+ */
 function paxOf(bytes: Buffer): { path?: string | undefined; size?: string | undefined } {
   const records = new Map<string, string>();
   for (let at = 0; at < bytes.length;) {

@@ -1,5 +1,5 @@
-// Another image below a node that is down: a container of that image takes over what the node holds, and then
-// its name. Containers never change their image.
+// Switches a stopped node to another image. A container's image cannot change, so a new container
+// receives the node's files and then takes over the old container's name.
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { ClusterError } from '@corral/kit';
@@ -15,22 +15,22 @@ import type { ClusterKey } from '../engine/labels.js';
 import { removeContainer } from '../engine/removal.js';
 import { archiveOf, fileIn, pickEntries, tarOf } from '../archive/tar.js';
 
-/** A node, and where the engine has it. */
+/** Identifies a node's container on a Docker daemon. */
 export type ContainerPlace = {
   readonly engine: Engine;
   readonly key: ClusterKey;
   readonly node: string;
-  /** The name of its container. */
+  /** The container's name. */
   readonly name: string;
 };
 
 const remedies = ['corral image ls', 'corral image build node'] as const;
 
-/** Both names are taken for the time of a change only. */
+/** These two names are only in use during an image change. */
 const nextOf = (name: string): string => `${name}-next`;
 const formerOf = (name: string): string => `${name}-former`;
 
-/** Throws ClusterError E_IMAGE_MISSING or E_CONFIG. */
+/** Checks that `image` exists and is a node image. Throws ClusterError E_IMAGE_MISSING or E_CONFIG. */
 export async function requireNodeImage({ docker }: Engine, image: string): Promise<void> {
   const facts = await docker
     .getImage(image)
@@ -47,7 +47,10 @@ export async function requireNodeImage({ docker }: Engine, image: string): Promi
   throw new ClusterError('E_CONFIG', message, { remedies });
 }
 
-/** `create` makes a container of the new image that has not run. */
+/**
+ * Moves the node's files to a new container. `create` must create that container from the new image
+ * without starting it.
+ */
 export async function changeImage(
   place: ContainerPlace,
   create: (name: string) => Promise<Docker.Container>,
@@ -62,7 +65,8 @@ export async function changeImage(
     await removeContainer(engine, nextOf(name));
     throw error;
   }
-  // From here on the next one is whole: settleImage completes what is interrupted.
+  // The new container is now complete. If the remaining steps are interrupted, `recoverImageChange`
+  // finishes them.
   await former.rename({ name: formerOf(name) });
   await settleImage(place);
   if ((await engine.docker.getContainer(name).inspect()).Id === next.id) return;
@@ -75,14 +79,18 @@ export async function changeImage(
   );
 }
 
-/** Ends a change that was interrupted, at any step: the node has one container then. */
+/**
+ * Completes or rolls back an image change that was interrupted at some step, so that the node has
+ * one container again.
+ */
 export async function settleImage({ engine, key, node, name }: ContainerPlace): Promise<void> {
   const filters = { label: [...clusterFilter(key).label, `${nodeLabel}=${node}`] };
   const there = await engine.docker.listContainers({
     all: true,
     filters: JSON.stringify(filters),
   });
-  // By their ids: another program may do the same, and a name may be another container's by then.
+  // Use container IDs, because another process may be doing the same recovery, and a name may move
+  // to another container.
   const idOf = (wanted: string): string | undefined =>
     there.find(({ Names }) => Names.some((one) => one.replace(/^\//, '') === wanted))?.Id;
   const [present, next, former] = [name, nextOf(name), formerOf(name)].map(idOf);
@@ -97,7 +105,10 @@ export async function settleImage({ engine, key, node, name }: ContainerPlace): 
   }
 }
 
-/** Somebody has started it after `next` was made, which lacks what it has written since. */
+/**
+ * Whether the old container was started after the new one was created. If so, the new one lacks the
+ * latest writes.
+ */
 async function hasRunSince(docker: Docker, former: string, next: string): Promise<boolean> {
   const [{ State: state }, { Created: made }] = await Promise.all([
     docker.getContainer(former).inspect(),
@@ -108,7 +119,7 @@ async function hasRunSince(docker: Docker, former: string, next: string): Promis
 
 async function carry(former: Docker.Container, next: Docker.Container): Promise<void> {
   const { Mounts: mounts } = await former.inspect();
-  // Null where there is none.
+  // Docker returns null if there are no changes.
   const changes = ((await former.changes()) ?? []) as readonly Change[];
   const carried = carriedOf(
     changes,
@@ -146,9 +157,10 @@ async function deletedBefore(
 }
 
 /**
- * The engine can put files into a container at rest, and delete none: a script stands in for the container's
- * first process once. It goes before what is carried, which may lie where something was deleted. It runs also
- * where nothing was: a container that never ran counts as empty, and may be made anew.
+ * Deletes paths in a stopped container. Docker can only add files there, so this runs the container
+ * once with a script in place of its entrypoint.
+ * Call it before copying the migrated files, which may be at a deleted path. Call it even if
+ * `paths` is empty, because a container that never ran counts as empty and may be recreated.
  */
 async function deleteIn(container: Docker.Container, paths: readonly string[]): Promise<void> {
   const { Path: first } = await container.inspect();
@@ -178,7 +190,10 @@ async function deleteIn(container: Docker.Container, paths: readonly string[]): 
   await container.putArchive(Buffer.concat(own), { path: posix.dirname(first) });
 }
 
-/** The client does not notice that what it sends breaks off. */
+/**
+ * Extracts `entries` into the container. Aborts the request if the input fails, because dockerode
+ * does not notice that.
+ */
 async function put(
   container: Docker.Container,
   path: string,

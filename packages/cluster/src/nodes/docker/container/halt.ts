@@ -1,5 +1,6 @@
-// The orderly end of a node's container: systemd halts it, and gives each unit its time. An engine that is told to
-// stop a container kills it after a time of its own, and does not say so.
+// Shuts a node's container down gracefully through systemd, which gives each unit its stop timeout.
+// `docker stop` is not used, because it kills the container after its own timeout without reporting
+// that.
 import type Docker from 'dockerode';
 import { statusOf } from '@corral/images/engine';
 import type { Clock } from '@corral/kit';
@@ -10,10 +11,10 @@ import { killedUnitsCode, killedUnitsFile, stopSignal } from './node-container.j
 
 const againMs = 2_000;
 const killedCode = 137;
-/** One that has ended takes no signal. */
+/** The HTTP statuses with which Docker rejects a signal for a container that has already exited. */
 const endedCodes = [304, 404, 409];
 
-/** For a container that runs, and is not to start again. Rejects with what the engine says. */
+/** Halts a running container, whose restart policy must already be disabled. Rejects with Docker's error. */
 export async function halt(container: Docker.Container, clock: Clock): Promise<NodeEnd> {
   const over = new AbortController();
   const ended = container.wait({ condition: 'not-running' }) as Promise<{
@@ -22,7 +23,8 @@ export async function halt(container: Docker.Container, clock: Clock): Promise<N
   ended.catch(() => undefined);
   const order = async (): Promise<never> => {
     const deadline = clock.now() + endLimitMs;
-    // The shell that comes before systemd does not hear it; systemd takes it as often as it comes.
+    // Repeat the signal, because the shell that runs before systemd ignores it. systemd tolerates
+    // repeated signals.
     while (clock.now() < deadline) {
       await container.kill({ signal: stopSignal });
       await clock.sleep(againMs, { signal: over.signal });

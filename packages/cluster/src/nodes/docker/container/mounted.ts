@@ -1,17 +1,18 @@
-// The two folders of this machine that a container finds inside: code under test, and what it is given.
+// The two host directories that are mounted into a container: one for development code, and one for
+// its initial files.
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { tarOf } from '../archive/tar.js';
 import type { PutFile } from '../archive/tar.js';
 
-/** Where a container finds what lies in `dev`, and where it looks for what it is given. */
+/** The mount points of the two directories inside the container. */
 const inside = { dev: '/usr/lib/corral/dev', given: '/usr/lib/corral/given' };
 
 export class MountedFolders {
-  /** Code from a working tree. */
+  /** The directory for code that was built from a working tree. */
   readonly dev: string;
-  /** Holds `files.tar`, which a container takes at its first start: docker/node, take-given. */
+  /** Holds `files.tar`, which the container extracts at its first start (see `take-given` in docker/node). */
   readonly #given: string;
 
   constructor(folder: string) {
@@ -23,11 +24,14 @@ export class MountedFolders {
     return [readOnly(this.dev, inside.dev), readOnly(this.#given, inside.given)];
   }
 
-  /** The engine starts nothing whose mounts are gone, as when the cluster's folder was lost. */
+  /**
+   * Creates the directories. Docker does not start a container whose mount sources are missing, as
+   * after the loss of the cluster's directory.
+   */
   make(): void {
     for (const path of [this.dev, this.#given]) {
       mkdirSync(path, { recursive: true });
-      // Programs of a node, which are not ours, find what lies there.
+      // Programs on the node may run as other users, and must be able to read the directory.
       chmodSync(path, 0o755);
     }
   }

@@ -1,5 +1,5 @@
-// The container of a node, as the engine is asked for it: systemd as its first process, without
-// --privileged. Pure.
+// Builds the Docker options for a node's container, which runs systemd as its first process without
+// `--privileged`. Does no I/O.
 import type Docker from 'dockerode';
 import { hardwareAddress } from '../../../model/plan/addresses.js';
 import type { NodePlan } from '../../../model/plan/cluster-plan.js';
@@ -16,32 +16,39 @@ export type NodeContainer = {
   readonly key: ClusterKey;
   readonly node: NodePlan;
   readonly image: string;
-  /** The image was chosen for this node. */
+  /** Whether `image` was chosen explicitly for this node. */
   readonly isGiven?: boolean;
   readonly name: string;
-  /** For an engine inside. */
+  /** The name of the volume for the Docker daemon inside the node. */
   readonly volume: string;
   readonly folders: MountedFolders;
-  /** The machine's etcd, where that is the node's store. */
+  /** The host path of the etcd binary, if the node runs real etcd. */
   readonly etcd?: string | undefined;
-  /** The data with which it begins, where there are any. */
+  /** The host path of the store's initial data, if there is such data. */
   readonly data?: string | undefined;
 };
 
-/** systemd's own signal for an orderly halt. (systemd(1), SIGRTMIN+3) */
+/** The signal that makes systemd halt gracefully. (systemd(1), SIGRTMIN+3) */
 export const stopSignal = 'SIGRTMIN+3';
 
-/** docker/node ends with it where units were killed at a halt, and has their names there. (tell-killed) */
+/**
+ * The container's exit code if units had to be killed during the halt. Their names are in
+ * `killedUnitsFile`. (`tell-killed` in docker/node)
+ */
 export const killedUnitsCode = 144;
 export const killedUnitsFile = '/etc/corral/killed-units';
 
-/** Runs a program so that it does not keep systemd from its cgroups: docker/node has it. */
+/**
+ * A wrapper from docker/node that runs a command in a leaf cgroup. A process in the container's
+ * root cgroup would prevent systemd from enabling cgroup controllers.
+ */
 export const leaf = '/usr/lib/corral/leaf';
 
 /**
- * An engine inside needs calls that the default profile refuses. Swap would go past the node: its
- * capabilities allow it, and it counts for the whole machine. Programs of an architecture that is not
- * named are killed. (docker run --security-opt; seccomp_arch_add(3))
+ * The seccomp profile of a node. Docker inside the node needs system calls that the default profile
+ * denies. Swap calls are denied, because the node's capabilities allow them and swap affects the
+ * whole host. Programs of an unlisted architecture are killed. (docker run --security-opt;
+ * seccomp_arch_add(3))
  */
 export const systemCalls = {
   defaultAction: 'SCMP_ACT_ALLOW',
@@ -56,7 +63,7 @@ export const systemCalls = {
 export function nodeContainer(wanted: NodeContainer): Docker.ContainerCreateOptions {
   const { key, node, image, isGiven = false, name } = wanted;
   const ports = Object.entries(node.published ?? {});
-  // The types do not know the name space of cgroups.
+  // dockerode's types lack `CgroupnsMode`.
   const cgroups: Docker.HostConfig & { readonly CgroupnsMode: string } = {
     CgroupnsMode: 'private',
   };
@@ -66,7 +73,8 @@ export function nodeContainer(wanted: NodeContainer): Docker.ContainerCreateOpti
     Hostname: node.hostname,
     Labels: { ...nodeLabels(key, node), ...(isGiven && { [givenImageLabel]: image }) },
     StopSignal: stopSignal,
-    // For an engine that is stopped itself, and for `docker stop`: units have limits of their own.
+    // Applies to `docker stop` and to a shutdown of the Docker daemon. The units have their own
+    // stop timeouts.
     StopTimeout: endLimitMs / 1000,
     Env: ['container=docker', `container_uuid=${uuidOf(node.machineId)}`],
     ExposedPorts: Object.fromEntries(ports.map(([port]) => [`${port}/tcp`, {}])),
@@ -77,7 +85,8 @@ export function nodeContainer(wanted: NodeContainer): Docker.ContainerCreateOpti
       ...cgroups,
       Init: false,
       RestartPolicy: { Name: 'on-failure' },
-      // An engine adds noexec where it is not told otherwise; on CoreOS programs run from both.
+      // Docker mounts tmpfs with noexec by default, but CoreOS allows running programs from /run
+      // and /tmp.
       Tmpfs: {
         '/run': 'rw,exec,nosuid,nodev,mode=755,size=64m',
         '/run/lock': 'rw,nosuid,nodev,noexec,size=5m',
@@ -95,7 +104,7 @@ export function nodeContainer(wanted: NodeContainer): Docker.ContainerCreateOpti
       EndpointsConfig: {
         [engineName(key, undefined)]: {
           IPAMConfig: { IPv4Address: node.address },
-          // Faults on links go by it.
+          // The rules for link faults match on this MAC address.
           MacAddress: hardwareAddress(node.address),
           Aliases: [node.name, node.hostname],
         },
@@ -123,19 +132,22 @@ function mountsOf(wanted: NodeContainer): Docker.MountConfig {
   ];
 }
 
-/** 32 digits in the form that systemd reads a machine id from. (machine-id(5)) */
+/** Formats a 32-digit machine ID as a UUID, from which systemd reads it. (machine-id(5)) */
 function uuidOf(machineId: string): string {
   return machineId.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
 }
 
-/** SIGKILL leaves 137, whoever sent it. */
+/** Maps a container's state to a node state. Exit code 137 means SIGKILL, whoever sent it. */
 export function nodeStateOf(state: Docker.ContainerInspectInfo['State']): NodeState {
   if (state.Paused) return 'paused';
   if (state.Running && !state.Restarting) return 'running';
   return state.ExitCode === 137 ? 'killed' : 'stopped';
 }
 
-/** Its policy would start it again, and the engine has not. One that was turned off from inside has ended with 0. */
+/**
+ * Whether the container is down although its restart policy should have restarted it. A node that
+ * powered itself off exits with 0, and does not count.
+ */
 export function isLeftDown({
   State: state,
   HostConfig: host,

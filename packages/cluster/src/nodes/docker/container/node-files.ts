@@ -1,5 +1,6 @@
-// The files that a node is given before its first start: its cloud-config as the user wrote it, its addresses,
-// the cluster's CA, and what its units and logins find in their environment. Pure.
+// Generates the files that a node receives before its first start: the user's unmodified
+// cloud-config, its addresses, the cluster's CA, and the environment of its units and login shells.
+// Does no I/O.
 import { quoteUnitFileWord, withMarkerVariables } from '@corral/kit';
 import { planCloudConfig } from '@corral/cloudinit';
 import { userDataOf } from '../../../model/plan/cloud-config.js';
@@ -15,13 +16,13 @@ import type { PutFile } from '../archive/tar.js';
 
 export type NodeFilesOptions = {
   readonly node: NodePlan;
-  /** The command of its store's unit, where that is not our store. */
+  /** The command of the store's unit, if the node does not run Corral's store. */
   readonly command?: readonly string[];
-  /** Runs before that. */
+  /** A command that runs before the store starts. */
   readonly before?: string;
   /** The certificate of the cluster's CA (PEM). */
   readonly authority: string;
-  /** The public key that `corral ssh` logs in with, as authorized_keys has it. */
+  /** The public key that `corral ssh` logs in with, in authorized_keys format. */
   readonly publicKey: string;
 };
 
@@ -37,7 +38,7 @@ export function nodeFiles({
   const environment = nodeVariables(node);
   const { address } = node;
   return [
-    // CoreOS's own place for the user-data of an installed machine.
+    // The standard location of user data on an installed CoreOS machine.
     {
       path: '/var/lib/coreos-install/user_data',
       text: node.cloudConfig.text,
@@ -59,8 +60,9 @@ export function nodeFiles({
 }
 
 /**
- * The units of the cloud-config, for those who ask how they are. systemd forgets a oneshot that has
- * ended, unless another unit refers to it: ours does, by a relation that never does anything.
+ * Returns the files that let status queries report the cloud-config's units. systemd unloads a
+ * finished oneshot unit unless another unit refers to it. So `corral-node.service` refers to these
+ * units, through a dependency that has no effect.
  */
 function namedUnits(node: NodePlan): readonly PutFile[] {
   const data = userDataOf(node);
@@ -78,7 +80,10 @@ function namedUnits(node: NodePlan): readonly PutFile[] {
   ];
 }
 
-/** The engine starts with the subnet of flanneld, where the node is to have one, by whatever it is asked for. */
+/**
+ * Returns a drop-in that makes Docker pull in flanneld if the cloud-config starts or enables it.
+ * Docker then uses flannel's subnet, however it is activated.
+ */
 function engineDropIn(node: NodePlan): string {
   const data = userDataOf(node);
   const units = data.kind === 'cloud-config' ? data.config.units : [];
@@ -90,13 +95,13 @@ function engineDropIn(node: NodePlan): string {
 }
 
 /**
- * The unit files as coreos-cloudinit lays them at the first boot: systemd, which finds them when it
- * starts, need not read all units anew then.
+ * Returns the unit files that coreos-cloudinit writes at the first boot. If they already exist when
+ * systemd starts, it does not have to reload all units later.
  */
 export function unitFiles(node: NodePlan): readonly PutFile[] {
   const data = userDataOf(node);
   if (data.kind !== 'cloud-config') return [];
-  // The node itself tells what cannot be done.
+  // Ignore failures here. The node reports them when it applies the cloud-config.
   const steps = planCloudConfig(data.config, {}, { onFailure: () => undefined });
   return steps.flatMap((step): PutFile[] => {
     if (step.kind !== 'file' || step.owner !== '') return [];
@@ -107,11 +112,11 @@ export function unitFiles(node: NodePlan): readonly PutFile[] {
   });
 }
 
-/** The variables that every unit and every login of a node has. */
+/** Returns the environment variables of every unit and login shell on the node. */
 function nodeVariables(node: NodePlan): Readonly<Record<string, string>> {
   const [store] = nodeUrls(node).client;
   return {
-    // The bundle has the cluster's CA; Node alone does not read it.
+    // The system bundle includes the cluster's CA, but Node.js does not read it by default.
     SSL_CERT_FILE: bundle,
     NODE_EXTRA_CA_CERTS: bundle,
     ...(store === undefined
@@ -121,7 +126,7 @@ function nodeVariables(node: NodePlan): Readonly<Record<string, string>> {
   };
 }
 
-/** (systemd-system.conf(5), DefaultEnvironment=) */
+/** Formats the variables as the default environment of all units. (systemd-system.conf(5), DefaultEnvironment=) */
 function managerConfig(environment: Readonly<Record<string, string>>): string {
   const words = Object.entries(environment).map(([name, value]) =>
     quoteUnitFileWord(`${name}=${value}`),

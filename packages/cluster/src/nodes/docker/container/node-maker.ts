@@ -1,5 +1,5 @@
-// Makes the container of a node, and gives it what the cluster knows: at its first start through a folder, later
-// as files.
+// Creates a node's container and provides its configuration files. They arrive through a mounted
+// directory at the first start, and are copied into the container before later starts.
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { createContainer } from '@corral/images/engine';
@@ -29,7 +29,10 @@ export class NodeMaker {
     this.folders = new MountedFolders(join(folder, 'nodes', node.name));
   }
 
-  /** In place of one that never ran, which is no loss; from the image that was given to that. */
+  /**
+   * Creates the container, replacing `existing`, which never ran and so holds no data. Unless
+   * `image` is set, keeps the image that the node was pinned to.
+   */
   async makeAnew(facts: Docker.ContainerInspectInfo | undefined, image?: string): Promise<void> {
     const { engine, givenImage } = this.#options;
     const given = image ?? facts?.Config.Labels[givenImageLabel] ?? givenImage;
@@ -37,7 +40,7 @@ export class NodeMaker {
     await this.make(this.name, given);
   }
 
-  /** From the image of this very Corral, where none is given. */
+  /** Creates a container from `pinnedImage`, or by default from the image that matches this copy of Corral. */
   async make(name: string, givenImage: string | undefined): Promise<Docker.Container> {
     const { engine, key, network, node, plan, folder } = this.#options;
     const given = await this.#given();
@@ -61,7 +64,10 @@ export class NodeMaker {
     });
   }
 
-  /** Its cloud-config may have changed since its last start: it is applied at each boot. */
+  /**
+   * Copies the current configuration files into the container. The cloud-config is applied at each
+   * boot, and may have changed since the last one.
+   */
   async giveAgain(container: Docker.Container): Promise<void> {
     const { node } = this.#options;
     const dropIn = { path: storeDropInPath, text: storeDropIn(node, this.#command, this.#before) };

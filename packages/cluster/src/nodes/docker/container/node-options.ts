@@ -1,4 +1,4 @@
-// The parts of a node in a container, and those that it tells.
+// The dependencies and callbacks of a container node.
 import type { Engine } from '@corral/images/engine';
 import type { Clock, Logger } from '@corral/kit';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
@@ -9,22 +9,22 @@ export type DockerNodeOptions = {
   readonly key: ClusterKey;
   readonly plan: ClusterPlan;
   readonly node: NodePlan;
-  /** Those that the cluster has now. */
+  /** Returns the cluster's current nodes. */
   readonly nodes: () => readonly NodePlan[];
-  /** The cluster's folder; the engine's machine is this one. */
+  /** The cluster's directory. It can be mounted, because the Docker daemon runs on the same host. */
   readonly folder: string;
   readonly image: () => Promise<string>;
-  /** One that goes before it. */
+  /** An image that takes precedence over `image`. */
   readonly givenImage?: string | undefined;
-  /** Resolves when the cluster's network is there. */
+  /** Resolves once the cluster's network exists. */
   readonly network: () => Promise<void>;
   readonly authority: () => Promise<string>;
   readonly publicKey: () => Promise<string>;
-  /** Its container may be made; else it has to be there, since it has data. */
+  /** Whether the container may be created. If not, it must already exist, because it holds data. */
   readonly isNew: () => boolean;
-  /** It runs again: what is in force on its links has ended with its last life. */
+  /** Called after the node has started. The link rules of its previous boot are gone by then. */
   readonly onStarted: (node: NodePlan) => Promise<void>;
-  /** It was paused, and goes on. */
+  /** Called after a paused node has resumed. */
   readonly onContinued: (node: NodePlan) => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;

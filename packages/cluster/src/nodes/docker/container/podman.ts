@@ -1,4 +1,4 @@
-// The differences between Podman's API for Docker's clients and that of Docker.
+// Handles the differences between Podman's Docker-compatible API and Docker's.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
@@ -9,8 +9,8 @@ import { publicHost } from '../../../model/plan/discovery-url.js';
 import { systemCalls } from './node-container.js';
 
 /**
- * The container of a node as Podman takes it. It reads the rules for system calls from a file, gives a volume
- * no labels, and may have nobody who answers for names. `folder` is the cluster's.
+ * Adapts a node's container options to Podman, which reads the seccomp profile from a file, does
+ * not label the volumes that it creates implicitly, and may have no DNS server.
  */
 export async function forPodman(
   engine: Pick<Engine, 'docker'>,

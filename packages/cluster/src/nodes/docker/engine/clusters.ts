@@ -1,5 +1,5 @@
-// Everything that clusters have on the engine, by its labels: to find clusters again, and to remove
-// what one has, whoever made it.
+// Finds the Docker resources of clusters by their labels, in order to recover a cluster or to
+// remove its resources, whichever process created them.
 import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, systemClock } from '@corral/kit';
@@ -18,8 +18,8 @@ import { removeNetwork } from './network.js';
 import { removeContainer, removeVolume } from './removal.js';
 
 /**
- * The plans of all clusters of a home that the engine has a network and a node of; of those that cannot be
- * read the name.
+ * Returns the plans of the clusters in `home` that have a network and at least one node on the
+ * engine. If a plan cannot be read, returns only the cluster's name.
  */
 export async function plansOnEngine(
   { docker }: Engine,
@@ -42,7 +42,10 @@ export async function plansOnEngine(
   });
 }
 
-/** The clusters of a home that have anything on the engine, and those that can be found again. */
+/**
+ * Lists the clusters in `home` that have Docker resources (`all`), and those that have a network
+ * and a node (`recoverable`).
+ */
 export async function namesOnEngine(
   engine: Engine,
   home: string,
@@ -59,13 +62,13 @@ export async function namesOnEngine(
   };
 }
 
-/** True while a node of the cluster runs, whoever started it. */
+/** Whether one of the cluster's containers is running, paused or restarting, whoever started it. */
 export async function hasRunningNode(engine: Engine, key: ClusterKey): Promise<boolean> {
   const nodes = await listNodes(engine, key);
   return nodes.some(({ State: state }) => ['running', 'paused', 'restarting'].includes(state));
 }
 
-/** The image that all nodes of the cluster were given: another node starts from it, too. */
+/** Returns the image that all the cluster's nodes are pinned to, if there is one. An added node uses it too. */
 export async function commonImage(engine: Engine, key: ClusterKey): Promise<string | undefined> {
   const nodes = await listNodes(engine, key);
   const images = new Set(nodes.map(({ Labels: labels }) => labels[givenImageLabel]));
@@ -79,7 +82,7 @@ function listNodes({ docker }: Engine, key: ClusterKey): Promise<Docker.Containe
 
 const destroyMs = 15_000;
 
-/** All that a cluster has on the engine. */
+/** The Docker resources of a cluster. */
 export type Belongings = {
   readonly containers: readonly string[];
   readonly volumes: readonly string[];
@@ -112,14 +115,14 @@ async function listAll(
     docker.listVolumes({ filters }),
     docker.listNetworks({ filters }),
   ]);
-  // Null where there is none, whatever the types say.
+  // Docker returns null if there are no volumes, although the types do not allow it.
   const volumes = (found as Docker.VolumeInspectInfo[] | null) ?? [];
   return { containers, volumes, networks };
 }
 
 /**
- * Removes all that a cluster has, and looks again: what was being made while its maker died shows up
- * late. Throws ClusterError E_FAILED for what stays.
+ * Removes all Docker resources of a cluster. Repeats until none is left, because a resource can
+ * appear late if its creator died during the request. Throws ClusterError E_FAILED if some remain.
  */
 export async function destroyCluster(
   engine: Engine,
@@ -142,7 +145,7 @@ export async function destroyCluster(
     for (const kind of ['containers', 'volumes', 'networks'] as const) {
       removed[kind].push(...found[kind].filter((one) => !removed[kind].includes(one)));
     }
-    // A removal that was under way already is not waited for by the engine.
+    // Docker does not wait for a removal that was already in progress, so pause before checking again.
     await clock.sleep(20);
   }
   throw new ClusterError(

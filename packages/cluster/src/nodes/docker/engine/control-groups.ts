@@ -1,9 +1,10 @@
-// Whether an engine can hold nodes at all: one without root has control groups only by the grace of systemd.
+// Checks that a container engine provides cgroups, which nodes need. A rootless engine has them
+// only if systemd delegates them.
 import { withoutEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 
-/** The engine says this of itself; its client's types leave some of it out. */
+/** The fields of `docker info` that Corral uses. dockerode's types omit some of them. */
 export type EngineInfo = {
   readonly DockerRootDir: string;
   readonly CgroupDriver?: string;
@@ -14,7 +15,10 @@ export async function readInfo({ docker }: Pick<Engine, 'docker'>): Promise<Engi
   return (await docker.info()) as EngineInfo;
 }
 
-/** Throws ClusterError E_UNSUPPORTED_SYSTEM where systemd, the first program of a node, could not run. */
+/**
+ * Throws ClusterError E_UNSUPPORTED_SYSTEM if the engine has no cgroup driver, because systemd
+ * could not run in a node.
+ */
 export function checkControlGroups(address: string, { CgroupDriver: driver }: EngineInfo): void {
   if (driver !== 'none') return;
   throw new ClusterError(

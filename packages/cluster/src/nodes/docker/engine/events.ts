@@ -1,5 +1,6 @@
-// When a container of a cluster comes up without having been asked: after a reboot inside, or after a
-// restart of the engine. The engine tells it as a stream, which ends with the engine.
+// Watches Docker's event stream for containers that start or exit on their own, as after a reboot
+// inside a node or a restart of the Docker daemon. The stream ends when the daemon stops, and is
+// then reopened.
 import { Readable } from 'node:stream';
 import type { Clock } from '@corral/kit';
 import type { Engine } from '@corral/images/engine';
@@ -11,19 +12,22 @@ const againMs = 500;
 export type NodeEvents = {
   readonly onStart: (node: string) => void;
   readonly onEnd: (node: string) => void;
-  /** It ended because a program of its own rebooted it or turned it off. */
+  /** Called if the node exited because one of its programs rebooted it or powered it off. */
   readonly onOrder: (node: string) => void;
 };
 
 export type EngineEvents = NodeEvents & {
-  /** The engine answers again, after it was away. */
+  /** Called when the Docker daemon responds again after the connection was lost. */
   readonly onBack: () => void;
 };
 
-/** docker/node says so: systemd-reboot.service.d. systemd itself ends with 0 when it is turned off. */
+/**
+ * A node exits with 133 on a reboot (set by systemd-reboot.service.d in docker/node), and with 0
+ * when systemd powers off.
+ */
 const orderedCodes = ['133', '0'];
 
-/** Calls back with the name of each node that starts or is ended by itself, until it is closed. */
+/** Calls `handlers` with the name of each node that starts or exits, until the watcher is closed. */
 export function watchStarts(
   { docker }: Engine,
   key: ClusterKey,
@@ -33,7 +37,7 @@ export function watchStarts(
   const end = new AbortController();
   let close = (): void => undefined;
   const filters = { ...clusterFilter(key), type: ['container'], event: ['start', 'die'] };
-  // The engine tells again what it did since: between two streams nothing is missed.
+  // Docker replays the events since this time, so none is missed between two connections.
   let heardMs = clock.wallTime();
   const listen = async (): Promise<void> => {
     for (let wasAway = false; !end.signal.aborted; wasAway = true) {
@@ -42,12 +46,12 @@ export function watchStarts(
         const events = await docker.getEvents({ since, filters: JSON.stringify(filters) });
         const whole = Readable.from(events as AsyncIterable<unknown>);
         close = () => void whole.destroy();
-        // Closed while it was opened.
+        // The watcher may have been closed while the stream was being opened.
         end.signal.throwIfAborted();
         if (wasAway) tell.onBack();
         await readEvents(whole, tell).finally(() => (heardMs = clock.wallTime()));
       } catch {
-        // It is asked again: an engine that restarts is away for a while.
+        // Retry below. The Docker daemon is unreachable for a while when it restarts.
       }
       await clock.sleep(againMs, { signal: end.signal }).catch(() => undefined);
     }
@@ -62,7 +66,7 @@ export function watchStarts(
   };
 }
 
-/** Resolves when the stream ends. A piece may hold several lines, or a part of one. */
+/** Dispatches the events in `stream` until it ends. A chunk may hold several lines or part of one. */
 export async function readEvents(
   stream: AsyncIterable<unknown>,
   { onStart, onEnd, onOrder }: NodeEvents,

@@ -1,6 +1,6 @@
-// The labels of what a cluster has on the engine: they are the truth. A cluster whose state folder is
-// gone is found, and planned again, from them alone. Images have labels of other names, since a
-// container inherits those of its image.
+// The labels on a cluster's Docker resources, which are the source of truth. They are enough to
+// find a cluster and rebuild its plan after its state directory is lost. Images use different label
+// names, because a container inherits its image's labels.
 import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
 import { ClusterError, errorMessage } from '@corral/kit';
@@ -8,22 +8,28 @@ import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js'
 import type { ClusterState } from '../../../model/home/state.js';
 
 export const clusterLabel = 'io.corral.cluster';
-/** The state folder that the cluster belongs to: two homes may have clusters of one name. */
+/** The Corral home directory that the cluster belongs to. Clusters in different homes may have the same name. */
 const homeLabel = 'io.corral.home';
 export const nodeLabel = 'io.corral.node';
-/** The image that the node was given on purpose; without it that of Corral's own version will do. */
+/**
+ * The image that the node is pinned to. Without this label, the node uses the image that matches
+ * Corral's version.
+ */
 export const givenImageLabel = 'io.corral.node-image';
 const planLabel = 'io.corral.plan';
 const nodePlanLabel = 'io.corral.node-plan';
 /** The certificate of the cluster's CA. */
 export const authorityLabel = 'io.corral.ca';
-/** Inherited from the image: a container of an earlier release lacks it, and does not tell. */
+/**
+ * Marks a node that reports the result of its boot on stdout. It is inherited from the image, so
+ * containers of earlier releases lack it.
+ */
 export const tellsBootLabel = 'io.corral.tells-boot';
 
-/** Which cluster: its name, and the home whose it is. */
+/** Identifies a cluster by its Corral home directory and its name. */
 export type ClusterKey = { readonly home: string; readonly name: string };
 
-/** How the engine knows the cluster of a state folder. */
+/** Returns the key of the cluster with this state directory. */
 export function keyOf({ folder, name }: Pick<ClusterState, 'folder' | 'name'>): ClusterKey {
   return { home: dirname(dirname(folder)), name };
 }
@@ -34,7 +40,10 @@ export function clusterLabels({ home, name }: ClusterKey): Labels {
   return { [clusterLabel]: name, [homeLabel]: home };
 }
 
-/** For the network: everything of the plan but its nodes, which say themselves what they are. */
+/**
+ * Returns the labels of the cluster's network. They hold the plan without the nodes, whose plans
+ * are in their own labels.
+ */
 export function networkLabels(key: ClusterKey, plan: ClusterPlan): Labels {
   return { ...clusterLabels(key), [planLabel]: JSON.stringify({ ...plan, nodes: [] }) };
 }
@@ -47,24 +56,24 @@ export function nodeLabels(key: ClusterKey, node: NodePlan): Labels {
   };
 }
 
-/** The filter for everything of this cluster. */
+/** Returns the filter that matches all Docker resources of a cluster. */
 export function clusterFilter(key: ClusterKey): { readonly label: string[] } {
   return { label: Object.entries(clusterLabels(key)).map(([name, value]) => `${name}=${value}`) };
 }
 
-/** Everything of every cluster of a home. */
+/** Returns the filter that matches the Docker resources of all clusters in `home`. */
 export function homeFilter(home: string): { readonly label: string[] } {
   return { label: [clusterLabel, `${homeLabel}=${home}`] };
 }
 
-/** The plan again, from the labels of the network and of the nodes. Throws ClusterError E_CONFIG. */
+/** Rebuilds the cluster's plan from the labels of its network and its nodes. Throws ClusterError E_CONFIG. */
 export function planFromLabels(network: Labels, nodes: readonly Labels[]): ClusterPlan {
   try {
     const plan = JSON.parse(network[planLabel] ?? '') as ClusterPlan;
     const found = nodes
       .filter((labels) => labels[nodePlanLabel] !== undefined)
       .map((labels) => JSON.parse(labels[nodePlanLabel] ?? '') as NodePlan);
-    // A node that is just given another image has two containers.
+    // Deduplicate, because a node has two containers during an image change.
     const byNumber = new Map(found.map((node) => [node.number, node]));
     return { ...plan, nodes: [...byNumber.values()].sort((a, b) => a.number - b.number) };
   } catch (error) {
@@ -78,15 +87,14 @@ export function planFromLabels(network: Labels, nodes: readonly Labels[]): Clust
 }
 
 /**
- * The name of a thing of a cluster on the engine: that of the cluster, some digits of its home,
- * since two homes (two users, a test) may have clusters of one name, and the part.
+ * Returns the name of one of a cluster's Docker resources. It includes a hash of the home
+ * directory, because two homes (of two users, or of a test) may have clusters with the same name.
  */
 export function engineName({ home, name }: ClusterKey, part: string | undefined): string {
   const digits = createHash('sha256').update(home).digest('hex').slice(0, 6);
   return `corral-${name}-${digits}${part === undefined ? '' : `-${part}`}`;
 }
 
-/** These are the labels of what belongs to the cluster, whatever its name. */
 export function isOf(key: ClusterKey, labels: Labels | undefined): boolean {
   return labels?.[clusterLabel] === key.name && labels[homeLabel] === key.home;
 }

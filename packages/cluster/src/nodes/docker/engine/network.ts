@@ -1,4 +1,5 @@
-// The private network of a cluster: made with addresses of our choice, found again by its labels.
+// Creates and removes a cluster's private Docker network. Corral chooses its subnet, and finds it
+// by its labels.
 import { networkInterfaces } from 'node:os';
 import { ClusterError } from '@corral/kit';
 import { createNetwork, engineMessage, statusOf } from '@corral/images/engine';
@@ -8,7 +9,7 @@ import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import { clusterFilter, engineName, networkLabels } from './labels.js';
 import type { ClusterKey } from './labels.js';
 
-/** Makes it, unless it is there. Throws ClusterError E_FAILED. */
+/** Creates the cluster's network if it does not exist. Throws ClusterError E_FAILED. */
 export async function ensureNetwork(
   engine: Engine,
   key: ClusterKey,
@@ -25,7 +26,7 @@ export async function ensureNetwork(
       Labels: networkLabels(key, plan),
       IPAM: {
         Driver: 'default',
-        // Podman gives no address outside of the range, also where one is asked for.
+        // Omit the range on Podman, which does not assign addresses outside it even on request.
         Config: [
           { Subnet: subnet, Gateway: gateway, ...(!engine.isPodman && { IPRange: engineRange }) },
         ],
@@ -43,7 +44,7 @@ export async function ensureNetwork(
   }
 }
 
-/** Nothing happens when there is none; what is still in it is put out first. */
+/** Disconnects the remaining containers and removes the network. Does nothing if the network does not exist. */
 export async function removeNetwork({ docker }: Engine, name: string): Promise<void> {
   const network = docker.getNetwork(name);
   try {
@@ -68,7 +69,7 @@ export async function removeNetwork({ docker }: Engine, name: string): Promise<v
   }
 }
 
-/** The numbers of clusters whose network would meet one of the engine's, or of this machine. */
+/** Returns the cluster numbers whose subnet would overlap a Docker network or a network of the host. */
 export async function takenNumbers({ docker }: Engine): Promise<ReadonlySet<number>> {
   const networks = await docker.listNetworks();
   const subnets = networks.flatMap((one) =>
@@ -89,7 +90,7 @@ export async function takenNumbers({ docker }: Engine): Promise<ReadonlySet<numb
   return taken;
 }
 
-/** The range of an IPv4 network in CIDR form; nothing for any other text. */
+/** Returns the address range of an IPv4 CIDR as a one-element list, or an empty list for other input. */
 function rangeOf(cidr: string): readonly { readonly first: number; readonly last: number }[] {
   const match = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\/(\d+)$/.exec(cidr);
   if (match === null) return [];

@@ -1,9 +1,12 @@
-// Refusals of the engine in our words, and how containers and volumes go.
+// Converts Docker errors to ClusterErrors, and removes containers and volumes.
 import { engineMessage, statusOf } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, systemErrorCode } from '@corral/kit';
 
-/** An answer of the engine, in our words and with our ids. */
+/**
+ * Converts a Docker error to a ClusterError with a matching ID. `action` completes the message "n1
+ * cannot be ...".
+ */
 export function nodeError(node: string, what: string, error: unknown): ClusterError {
   const message = engineMessage(error);
   const cannot = `${node} cannot be ${what}: ${message}`;
@@ -35,18 +38,18 @@ export function nodeError(node: string, what: string, error: unknown): ClusterEr
   return new ClusterError('E_FAILED', cannot, options);
 }
 
-/** It was asked and gave no answer: it is not there, or went away meanwhile. */
+/** Whether the error code means that the Docker daemon is not running, or stopped during the request. */
 function isAway(code: string | undefined): boolean {
   return ['ECONNREFUSED', 'ECONNRESET', 'ENOENT', 'EPIPE'].includes(code ?? '');
 }
 
-/** Nothing happens when there is none. */
+/** Force-removes a container. Does nothing if it does not exist. */
 export async function removeContainer({ docker }: Engine, name: string): Promise<void> {
   await docker
     .getContainer(name)
     .remove({ force: true, v: true })
     .catch((error: unknown) => {
-      // 409: another removal is on its way.
+      // 409 means that another removal is already in progress.
       if (![404, 409].includes(statusOf(error) ?? 0)) throw nodeError(name, 'removed', error);
     });
 }

@@ -1,23 +1,26 @@
-// How a node's boot ended, as the node says it on its container's output (docker/node, start-store): a
-// program that is run inside to ask costs the engine as much as a start.
+// Reads the result of a node's boot from its container's stdout (see `start-store` in docker/node).
+// This avoids an exec, which costs Docker as much as a container start.
 import { PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
 import type { ExecResult } from './exec.js';
 
-/** A method that the client's types leave out. */
+/** Adds the `destroy` method, which dockerode's types omit. */
 type Stream = NodeJS.ReadWriteStream & { destroy(): void };
 
-/** The last line; before it are the units. */
+/** Matches the last line of the report, which holds the exit code. The lines before it list the units. */
 const ending = /^ready\t(\d+)\n/m;
 
 export type BootReport = {
-  /** Undefined when the container ended, or its output was closed, before the node had booted. */
+  /** Resolves to undefined if the container exits or its output is closed before the node has booted. */
   readonly told: Promise<ExecResult | undefined>;
   close(): void;
 };
 
-/** For a container that starts after this resolved, since it says so once. */
+/**
+ * Attaches to the container's output. Start the container only after this resolves, because the
+ * report is printed once.
+ */
 export async function listenToBoot(
   { docker }: Engine,
   container: Docker.Container,

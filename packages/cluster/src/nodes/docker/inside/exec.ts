@@ -1,5 +1,5 @@
-// A program inside a container, its whole output and its exit code: for what the runtime itself does
-// there. Programs of the user, with a terminal and streams, are access.ts's.
+// Runs a command in a container and collects its output and exit code, for the runtime's own use.
+// The user's commands, which need a terminal and streaming, go through access.ts.
 import { PassThrough } from 'node:stream';
 import { ClusterError } from '@corral/kit';
 import { engineMessage } from '@corral/images/engine';
@@ -13,7 +13,10 @@ export type ExecResult = {
 
 const outputMax = 1024 * 1024;
 
-/** Runs as root; a code other than 0 is a result. Throws ClusterError E_FAILED when it cannot run. */
+/**
+ * Runs a command as root. A nonzero exit code is returned, not thrown. Throws ClusterError E_FAILED
+ * if the command cannot be run.
+ */
 export async function execIn(
   { docker }: Engine,
   container: string,
@@ -45,7 +48,7 @@ export async function execIn(
   }
 }
 
-/** Keeps the output of a program, up to the limit. */
+/** Returns a stream that buffers a program's output, up to `bytesMax`. */
 export function collect(bytesMax = outputMax): { readonly stream: PassThrough; text(): string } {
   const stream = new PassThrough();
   const chunks: Buffer[] = [];

@@ -1,6 +1,6 @@
-// Files inside a container. One that runs has its own tar, which sees what is mounted inside (/run and
-// /tmp are memory there, and the engine's archives never see it); of one that does not run the engine
-// gives and takes archives.
+// Accesses the files in a container. A running container uses its own tar, because Docker's archive
+// API does not see mounts such as the tmpfs at /run and /tmp. A container that is not running uses
+// the archive API.
 import type { IncomingMessage } from 'node:http';
 import { posix } from 'node:path';
 import { PassThrough, pipeline } from 'node:stream';
@@ -16,7 +16,7 @@ import { collect } from './exec.js';
 import { execForUser } from './user-exec.js';
 
 const saidMax = 16_384;
-/** Go's os.FileMode, as the engine tells it. */
+/** The bits of Go's os.FileMode, in which Docker reports a file's type. */
 const [goDirectory, goSymlink] = [2 ** 31, 2 ** 27];
 const otherKinds = 2 ** 26 + 2 ** 25 + 2 ** 24 + 2 ** 21 + 2 ** 19;
 
@@ -79,7 +79,7 @@ export class DockerFiles implements FileSide {
     }
     let broken: Error | undefined;
     archive.once('error', (error) => (broken = error));
-    // Its end is not the archive's: an archive that breaks must end tar, too.
+    // Use a separate input stream, so that tar also sees EOF if the archive fails.
     const input = new PassThrough();
     archive.pipe(input);
     archive.once('error', () => input.end());
@@ -111,7 +111,7 @@ export class DockerFiles implements FileSide {
     const container = await this.#options.container();
     try {
       const head = (await container.infoArchive({ path })) as IncomingMessage;
-      // Unread it would hold its connection.
+      // Consume the response to release its connection.
       head.resume();
       const text = String(head.headers['x-docker-container-path-stat'] ?? '');
       const { mode, linkTarget } = JSON.parse(Buffer.from(text, 'base64').toString()) as {
@@ -129,7 +129,10 @@ export class DockerFiles implements FileSide {
     }
   }
 
-  /** The engine keeps the owners of an archive: they are taken out. */
+  /**
+   * Extracts through Docker's archive API. That preserves the archive's owners, so they are first
+   * changed to root.
+   */
   async #unpackAtRest(folder: string, archive: Readable): Promise<void> {
     const container = await this.#options.container();
     try {

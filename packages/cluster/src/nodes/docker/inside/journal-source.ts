@@ -1,5 +1,5 @@
-// The journal of a container as log lines. One that runs is asked inside; of one that does not run the
-// journal is read by a container of the same image that is there for it alone.
+// Reads a container's systemd journal as log lines. A running container runs journalctl itself.
+// Otherwise the journal is copied into a temporary container of the same image, and read there.
 import { PassThrough, Writable } from 'node:stream';
 import type Docker from 'dockerode';
 import { createContainer, engineMessage, statusOf } from '@corral/images/engine';
@@ -16,13 +16,17 @@ export type JournalOptions = {
   readonly isRunning: boolean;
   readonly container: () => Promise<Docker.Container>;
   readonly docker: () => Promise<Docker>;
-  /** Of the container that reads for one that does not run: whose it is, should it be left behind. */
+  /**
+   * The labels of the temporary container that reads a stopped node's journal. They identify its
+   * cluster if it is left behind.
+   */
   readonly labels: Readonly<Record<string, string>>;
 };
 
 /**
- * -a: journalctl leaves out long fields of JSON otherwise. Those that nobody reads are several times as long as the
- * lines. (journalctl(1), --output=json)
+ * The journalctl flags for JSON output. Without `-a`, long fields are omitted. `--output-fields`
+ * drops the unused fields, which are several times as long as the messages. (journalctl(1),
+ * --output=json)
  */
 const asJson = [
   '-q',
@@ -32,16 +36,16 @@ const asJson = [
   'json',
   '--output-fields=MESSAGE,_PID,SYSLOG_IDENTIFIER',
 ];
-/** Where only some lines count, so many are read first, and four times as many when that is not enough. */
+/** When a tail has a filter, this many lines are read first. The number is quadrupled until enough lines match. */
 const searchedLines = 1_000;
-/** journalctl waits while so many are unread. */
+/** Backpressure pauses journalctl while this many lines are unread. */
 const unreadMax = 10_000;
-/** Ends journalctl when whoever reads it is gone, however it went: its input ends then. */
+/** Runs journalctl, and kills it when stdin closes. That happens however the reader exits. */
 const whileRead = 'journalctl "$@" & journal=$!; cat >/dev/null; kill "$journal"';
 const retryMs = 500;
-/** Exit codes from here on are those of a program that could not be started, or was killed. */
+/** Exit codes from this value up mean that the program could not be started or was killed. */
 const notRun = 126;
-/** The engine calls a container running for a moment after its programs are dead. */
+/** Docker reports a container as running for a moment after its processes have died. */
 const [dyingMs, dyingPauseMs] = [2_000, 50];
 const journalFolder = '/var/log/journal';
 
@@ -68,7 +72,7 @@ export class Journal {
   ): Promise<readonly JournalEntry[]> {
     if (last === undefined) return this.#entries(words);
     const { count, fits } = last;
-    // One at least tells whoever follows where the journal ends.
+    // Read at least one entry, because a follower needs the cursor at the end of the journal.
     let read = Math.max(count, fits === undefined ? 1 : searchedLines);
     for (;;) {
       const entries = await this.#entries([...words, '-n', String(read)]);
@@ -83,7 +87,7 @@ export class Journal {
     return entries.map(({ text }) => text);
   }
 
-  /** Not its scopes and slices, which have no programs of their own. */
+  /** Lists the units in the journal, except for scopes and slices, which run no programs of their own. */
   async units(): Promise<readonly string[]> {
     const text = await this.#read(['-q', '--no-pager', '-F', '_SYSTEMD_UNIT']);
     return text.split('\n').filter((name) => /\.(?!scope$|slice$)[a-z]+$/.test(name));
@@ -104,7 +108,7 @@ export class Journal {
     }
   }
 
-  /** Undefined where the node has ended meanwhile, and journalctl with it. */
+  /** Runs journalctl in the node. Returns undefined if that fails because the node has stopped or been paused. */
   async #readInside(words: readonly string[]): Promise<string | undefined> {
     const container = await this.#options.container();
     const options = { environment: {}, folder: '/', tty: false };
@@ -129,7 +133,10 @@ export class Journal {
     }
   }
 
-  /** By way of a file: what a container says last may be lost when it ends at once. */
+  /**
+   * Runs journalctl in a temporary container. The output goes to a file, because the last output of
+   * a container that exits quickly can be lost.
+   */
   async #readAtRest(words: readonly string[]): Promise<string> {
     const docker = await this.#options.docker();
     const container = await this.#options.container();
@@ -166,7 +173,7 @@ function isAwake({ State: state }: Docker.ContainerInspectInfo): boolean {
   return state.Running && !state.Paused;
 }
 
-/** It was removed, or is not made yet. */
+/** Whether the container has been removed or not yet created. */
 function isGone(container: Docker.Container): Promise<boolean> {
   return container.inspect().then(
     () => false,
@@ -215,20 +222,23 @@ class WholeJournal implements LogSource {
   }
 }
 
-/** Goes on where it was when the node comes back, also as another container. */
+/** Follows a node's journal. When the node restarts, even as another container, it resumes from the last entry. */
 class FollowedJournal implements LogSource {
   readonly #options: JournalOptions;
   readonly #words: readonly string[];
   readonly #atRest: () => Promise<readonly JournalEntry[]>;
   #lines: JournalEntry[] = [];
-  /** The last call told all that there was. */
+  /**
+   * Whether the last call to `next` returned all buffered lines, so that the following call must
+   * return an empty batch.
+   */
   #isTold = false;
-  /** Lets journalctl go on; undefined while it does. */
+  /** Resumes journalctl's output. Set only while backpressure has paused it. */
   #onRoom: (() => void) | undefined;
   #cursor: string | undefined;
   #seen = false;
   #isClosed = false;
-  /** Ends the reading inside; undefined while nothing is read. */
+  /** The stdin of the running follow script. Ending it stops journalctl. Undefined while none is running. */
   #input: PassThrough | undefined;
   #nextTry = -Infinity;
 
@@ -288,7 +298,8 @@ class FollowedJournal implements LogSource {
 
   async #goOnWith(container: Docker.Container, isFirst: boolean): Promise<void> {
     if (!isAwake(await container.inspect())) {
-      // All that there is, once; its next life is waited for.
+      // The node is not running. Read its history on the first attempt only, and then wait for it
+      // to start.
       if (isFirst) this.#take(await this.#atRest());
       return;
     }
@@ -303,7 +314,7 @@ class FollowedJournal implements LogSource {
     const from = this.#cursor === undefined ? this.#words : this.#words.slice(0, 2);
     const after = this.#cursor === undefined ? ['-n', 'all'] : [`--after-cursor=${this.#cursor}`];
     const words = [...asJson, '-f', ...from, ...after];
-    // An entry is JSON: it cannot be cut.
+    // Do not limit the line length, because a truncated JSON entry cannot be parsed.
     const splitter = new LineSplitter(Infinity);
     const sink = new Writable({
       write: (data: Buffer, _encoding, done) => {
@@ -337,24 +348,25 @@ class FollowedJournal implements LogSource {
   }
 }
 
-/** (systemd.time(7): `@` and seconds) */
+/** Builds the `--since` flag from an ISO 8601 time. (systemd.time(7): `@` and seconds) */
 function sinceWords(since: string | undefined): readonly string[] {
   return since === undefined ? [] : [`--since=@${Math.floor(Date.parse(since) / 1000)}`];
 }
 
-/** A line of the journal as `corral logs` shows it, and the place where it is found again. */
+/** A journal entry as `corral logs` shows it, with the cursor that locates it in the journal. */
 type JournalEntry = LogLine & { readonly cursor: string };
 
 /**
- * What journalctl prints as JSON. (journalctl(1), -o json; systemd.journal-fields(7)) Lines of our own programs
- * are JSON and stay as they are; those of others get what they lack: when, and who said it.
+ * Parses journalctl's JSON output. (journalctl(1), -o json; systemd.journal-fields(7)) Corral's
+ * programs log JSON, which is left unchanged. Other messages are prefixed with their time and
+ * source.
  */
 export function readEntries(text: string, node: string): readonly JournalEntry[] {
   return text.split('\n').flatMap((line): JournalEntry[] => {
     if (line === '') return [];
     const entry = JSON.parse(line) as Readonly<Record<string, unknown>>;
     const message = messageOf(entry['MESSAGE']);
-    // Microseconds since 1970.
+    // The timestamp is in microseconds since the Unix epoch.
     const time = new Date(Math.floor(Number(entry['__REALTIME_TIMESTAMP']) / 1000)).toISOString();
     const pid = messageOf(entry['_PID']);
     const who = `${messageOf(entry['SYSLOG_IDENTIFIER'])}${pid === '' ? '' : `[${pid}]`}`;
@@ -363,12 +375,12 @@ export function readEntries(text: string, node: string): readonly JournalEntry[]
   });
 }
 
-/** An array of bytes where it is not UTF-8. */
+/** Decodes a journal field. journalctl prints a value that is not valid UTF-8 as an array of bytes. */
 function messageOf(message: unknown): string {
   if (typeof message === 'string') return message;
   if (!Array.isArray(message)) return '';
   const list: readonly unknown[] = message;
-  // The last one of a field that is there several times counts.
+  // An array of other values means that the field occurs several times. Use its last value.
   return list.every((one) => typeof one === 'number')
     ? Buffer.from(list).toString('utf8')
     : messageOf(list.at(-1));

@@ -1,12 +1,14 @@
-// The answer of `/usr/lib/corral/units` on a node, how it is read, and how long an answer counts.
+// Parses and caches the output of `/usr/lib/corral/units`, which lists the state of a node's units.
 import type { Clock } from '@corral/kit';
 import type { UnitFacts } from '../../../model/runtime/runtime.js';
 import type { ExecResult } from './exec.js';
 
 /**
- * Restarts the unit $0, also one that was restarted too often, and prints the units as they are then: who
- * asks for them later on a busy machine may be told those from before. One exec costs as much as a start.
- * With "kill" as $1 its main process gets no other signal: one that Restart= has started by then is left alone.
+ * A script that restarts the unit $0, even if it has hit its start limit, and then prints the
+ * units. A separate query could return the previous state on a busy host, and each exec costs as
+ * much as a container start.
+ * If $1 is "kill", the main process receives only SIGKILL, and a new process that Restart= has
+ * started by then keeps running.
  */
 export const restartScript = `systemctl reset-failed "$0" 2>/dev/null
 if [ "$1" = kill ]; then
@@ -20,12 +22,13 @@ fi || exit
 /usr/lib/corral/units
 exit 0`;
 
-/** Begins a line that is no unit. */
+/** The prefix of a line that reports a cloud-config failure instead of a unit. */
 const unapplied = '!\t';
 
 /**
- * Lines of NAME, ActiveState, SubState, Result, ConditionResult, MainPID, Type and StatusText, with tabs
- * between them, as systemctl(1) show gives them. Nodes of an older image have no status.
+ * Parses one unit per line. The tab-separated fields are NAME, ActiveState, SubState, Result,
+ * ConditionResult, MainPID, Type and StatusText, as printed by `systemctl show` (systemctl(1)).
+ * Older images omit StatusText.
  */
 export function readUnits(text: string): readonly UnitFacts[] {
   return text.split('\n').flatMap((line): UnitFacts[] => {
@@ -33,7 +36,7 @@ export function readUnits(text: string): readonly UnitFacts[] {
     const [name = '', state = '', sub = '', result = '', condition = '', , type, status = ''] =
       line.split('\t');
     if (name === '' || state === '') return [];
-    // Nobody ever asked for it: its conditions were never looked at.
+    // Skip a unit that was never started, which is why its conditions were never evaluated.
     if (state === 'inactive' && condition === '-') return [];
     if (state === 'failed') return [{ name, state, reason: `${sub}, ${result}` }];
     if (state === 'activating' && sub === 'auto-restart') {
@@ -46,19 +49,20 @@ export function readUnits(text: string): readonly UnitFacts[] {
       const reason = 'a condition of the unit is not met';
       return [{ name, state: 'skipped', reason }];
     }
-    // systemd knows no difference between done and stopped; a oneshot is rarely stopped.
+    // systemd does not distinguish a finished unit from a stopped one. A oneshot unit is rarely
+    // stopped, so assume that it finished.
     const isDone = state === 'inactive' && type === 'oneshot' && result === 'success';
     return [isDone ? { name, state, detail: 'done' } : { name, state }];
   });
 }
 
-/** The parts of the cloud-config that could not be applied at this boot. */
+/** Returns the parts of the cloud-config that could not be applied during this boot. */
 export function readUnapplied(text: string): readonly string[] {
   const lines = text.split('\n').filter((line) => line.startsWith(unapplied));
   return lines.map((line) => line.slice(unapplied.length));
 }
 
-/** The main process of a unit, as the node itself counts; null where it has none. */
+/** Returns the main PID of a unit in the node's PID namespace, or null if it has no main process. */
 export function mainPid(text: string, unit: string): number | null {
   const line = text.split('\n').find((one) => one.startsWith(`${unit}\t`));
   const pid = Number(line?.split('\t')[5] ?? 0);
@@ -69,8 +73,8 @@ const keptMs = 1_000;
 const lateMs = 2_000;
 
 /**
- * Keeps the last answer of a node about its units. To ask costs a process on either side, so that callers who ask
- * often are told the same.
+ * Caches a node's unit list. Each query starts a process on both the host and the node, so frequent
+ * callers share one result.
  */
 export class KnownUnits {
   readonly #clock: Clock;
@@ -83,23 +87,26 @@ export class KnownUnits {
     this.#ask = ask;
   }
 
-  /** Empty where nothing was read yet. */
+  /** The last unit list, or an empty string before the first one has been read. */
   get text(): string {
     return this.#text;
   }
 
-  /** The node said so by itself. */
+  /** Stores a unit list that the node printed as part of another command or its boot. */
   keep(text: string): void {
     this.#text = text;
     this.#last = { at: this.#clock.now(), read: Promise.resolve() };
   }
 
-  /** Something has changed: `refresh` asks anew. */
+  /** Makes the next `refresh` query the node again. */
   forget(): void {
     this.#last = undefined;
   }
 
-  /** A node that is paused meanwhile would answer when it goes on: then `text` stays what was known. */
+  /**
+   * Queries the node if the cache has expired. If the node does not respond in time, for example
+   * because it was just paused, `text` keeps its previous value.
+   */
   async refresh(): Promise<void> {
     if (this.#last === undefined || this.#clock.now() - this.#last.at > keptMs) {
       const read = this.#ask().then(
@@ -115,7 +122,7 @@ export class KnownUnits {
   }
 }
 
-/** Resolves when the work has ended, well or not, or when its time is over: then its signal is aborted. */
+/** Waits until `work` settles or `timeoutMs` passes, and then aborts the signal. Ignores a rejection of `work`. */
 export async function within(
   clock: Clock,
   ms: number,

@@ -1,5 +1,5 @@
-// Programs of the user inside a container, with the ends of the caller: a terminal that is resized,
-// streams that are as fast as their slower end, signals. What the runtime itself runs is in exec.ts.
+// Runs the user's commands in a container with the caller's standard streams, including terminal
+// resizing, backpressure and signal forwarding. The runtime's own commands use exec.ts.
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import type { Duplex, Readable, Writable } from 'node:stream';
@@ -13,16 +13,19 @@ export type UserExecOptions = {
   readonly tty: boolean;
 };
 
-/** Marks the processes of one exec: the engine can start them, but not send them a signal. */
+/**
+ * The environment variable that identifies the processes of one exec. Docker can start them, but
+ * has no API to signal them.
+ */
 const markVariable = 'CORRAL_EXEC';
-/** Keys that nobody presses: the usual ones are Ctrl-P and Ctrl-Q, which shells know, too. */
+/** A detach sequence that nobody will type. The default, Ctrl-P Ctrl-Q, conflicts with shell key bindings. */
 const detachKeys = 'ctrl-@,ctrl-^,ctrl-_,ctrl-@';
 const frameHead = 8;
 const stderrFrame = 2;
 
 /**
- * Runs a program as root; its exit code as the engine gives it (128 and the number of a signal that
- * ended it). Rejects with the engine's error when it cannot be started.
+ * Runs a program as root, and returns the exit code that Docker reports (128 plus the signal number
+ * if it was killed). Rejects with Docker's error if it cannot be started.
  */
 export async function execForUser(
   container: Docker.Container,
@@ -63,14 +66,17 @@ export async function execForUser(
   }
 }
 
-/** The three ends are one terminal. */
+/** Whether both stdin and stdout are terminals. */
 export function isTerminal({ stdin, stdout }: Ends): boolean {
   return [stdin, stdout].every((end) => (end as { readonly isTTY?: boolean } | undefined)?.isTTY);
 }
 
-/** Its input ends where ours ends; the output of the program goes on. */
+/**
+ * Pipes `stdin` to the program. EOF closes only the program's input, so its output continues.
+ * Returns a function that stops the piping.
+ */
 function feed(stdin: Readable, stream: Duplex): () => void {
-  // A program may end before it has read everything.
+  // Ignore write errors, because a program may exit before it has read all its input.
   stream.on('error', () => undefined);
   stdin.pipe(stream);
   return () => {
@@ -79,16 +85,20 @@ function feed(stdin: Readable, stream: Duplex): () => void {
   };
 }
 
-/** Keys go to the program as they are pressed, and it is told how large the terminal is. */
+/**
+ * Puts the terminal in raw mode and keeps the program informed of its size. Returns a function that
+ * undoes this.
+ */
 function takeTerminal(exec: Docker.Exec, { stdin, stdout }: Ends): () => void {
   const keys = stdin as Partial<{ setRawMode(raw: boolean): void }> | undefined;
   const screen = stdout as { readonly columns?: number; readonly rows?: number } & Writable;
   let isLeft = false;
-  // The engine answers a start before the program runs, and refuses to resize until then.
+  // Retry, because Docker responds to the start before the program runs, and rejects a resize until
+  // then.
   const tellSize = async (): Promise<void> => {
     for (let pauseMs = 5; !isLeft; pauseMs = Math.min(2 * pauseMs, 1_000)) {
       const { columns: w = 0, rows: h = 0 } = screen;
-      // Some terminals do not know.
+      // Some terminals do not report a size.
       if (w === 0 || h === 0) return;
       try {
         await exec.resize({ h, w });
@@ -114,8 +124,9 @@ async function passOn(stream: Readable, sink: Writable): Promise<void> {
 }
 
 /**
- * Frames of the engine: a byte for the stream, three of nothing, four for the length. (Engine API,
- * "Stream format" of attach)
+ * Splits Docker's multiplexed stream into stdout and stderr. Each frame header has one byte for the
+ * stream type, three unused bytes, and four bytes for the length. (Engine API, "Stream format" of
+ * attach)
  */
 async function demultiplex(
   stream: NodeJS.ReadableStream,
@@ -134,12 +145,12 @@ async function demultiplex(
   }
 }
 
-/** As fast as the sink takes it. */
+/** Writes `data`, and waits for 'drain' if the sink's buffer is full. */
 async function write(sink: Writable, data: Buffer): Promise<void> {
   if (!sink.write(data)) await once(sink, 'drain');
 }
 
-/** Its output may end a moment before the engine knows that it has ended. */
+/** Polls for the exit code, because the output may end just before Docker notices the exit. */
 async function exitCodeOf(exec: Docker.Exec): Promise<number> {
   return poll(
     async () => {
@@ -150,7 +161,7 @@ async function exitCodeOf(exec: Docker.Exec): Promise<number> {
   );
 }
 
-/** To everything that the program has started, as a terminal does it. */
+/** Sends a signal to the program and all the processes that it started, as a terminal does. */
 async function signalMarked(
   container: Docker.Container,
   mark: string,
@@ -166,6 +177,6 @@ async function signalMarked(
     const stream = await exec.start({ hijack: true, stdin: false });
     stream.resume();
   } catch {
-    // The container is gone, and the program with it.
+    // The container is gone, so the program has already exited.
   }
 }

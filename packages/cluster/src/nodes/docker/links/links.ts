@@ -1,5 +1,5 @@
-// The links between containers: rules on their packets, set inside each node's own network name space
-// and set again when a node comes back, since they end with it.
+// Injects faults into the links between containers, with packet rules in each node's network
+// namespace. The rules are lost when a node stops, so they are reapplied when it starts again.
 import { ClusterError } from '@corral/kit';
 import type { LinkName } from '@corral/trials';
 import { client } from '@corral/trials/faults';
@@ -15,18 +15,21 @@ import type { NodeRule } from './packet-filter.js';
 
 export type LinksOptions = {
   readonly plan: ClusterPlan;
-  /** Runs a script in a running node; undefined where the node does not run. */
+  /** Runs a script in a node. Returns undefined if the node is not running. */
   readonly run: (node: string, script: string) => Promise<ExecResult | undefined>;
 };
 
 const probeSeconds = 0.5;
-/** curl's exit codes. (curl(1)) */
+/** curl's exit code when it cannot connect. (curl(1)) */
 const curlRefused = 7;
 
 export class DockerLinks {
   readonly #options: LinksOptions;
   readonly #rules = new Map<string, LinkRule>();
-  /** One setting of a node at a time, and one that waits: it sets whatever holds when it begins. */
+  /**
+   * Rule updates run one at a time per node, with at most one more queued. The queued update
+   * applies the rules that are current when it starts.
+   */
   readonly #setting = new Map<string, Promise<void>>();
   readonly #waiting = new Map<string, Promise<void>>();
   #plan: ClusterPlan;
@@ -44,7 +47,7 @@ export class DockerLinks {
     }
   }
 
-  /** Throws ClusterError E_FAULT_UNAVAILABLE for what this kernel cannot do. */
+  /** Sets the rule of a link. Throws ClusterError E_FAULT_UNAVAILABLE if the kernel does not support it. */
   async setRule(link: LinkName, rule: LinkRule): Promise<void> {
     if (isDelayed(rule)) await this.#checkDelay(link);
     if (rule === passRule) this.#rules.delete(keyOf(link));
@@ -52,13 +55,16 @@ export class DockerLinks {
     await Promise.all([this.apply(link.from), this.apply(link.to)]);
   }
 
-  /** A door passes bytes on: the packets between it and the node are lost in the node. */
+  /**
+   * Sets the packet loss between clients and a node. The client proxy only relays bytes, so the
+   * node has to drop the packets.
+   */
   async setLossOfClients(link: LinkName, lossRatio: number): Promise<void> {
     if (lossRatio === (this.#rules.get(keyOf(link))?.lossRatio ?? 0)) return;
     await this.setRule(link, lossRatio === 0 ? passRule : { ...passRule, lossRatio });
   }
 
-  /** Sets everything that is in force at a node; for one that just started, too. */
+  /** Applies all current rules of a node, which may just have started. */
   apply(node: string): Promise<void> {
     const waiting = this.#waiting.get(node);
     if (waiting !== undefined) return waiting;
@@ -75,20 +81,20 @@ export class DockerLinks {
     return set;
   }
 
-  /** For a node that came up: its last life's rules ended with it. */
+  /** Reapplies the rules of a node that has restarted and lost them. Does nothing if it has no rules. */
   async applyAgain(node: string): Promise<void> {
     const touched = [...this.#rules.keys()].some((key) => key.split('>').includes(node));
     if (touched) await this.apply(node);
   }
 
-  /** Nothing is in force there that this one did not set: a former keeper's rules end. */
+  /** Removes the rules that a previous cluster daemon left in `nodes`, by applying only this object's rules. */
   async clear(nodes: readonly NodePlan[]): Promise<void> {
     await Promise.all(nodes.map(({ name }) => this.apply(name)));
   }
 
   /**
-   * Resets every connection between the two, whoever dialled. Throws ClusterError E_FAULT_UNAVAILABLE
-   * where the kernel leaves them as they are.
+   * Resets all connections between the two nodes, whichever side opened them. Throws ClusterError
+   * E_FAULT_UNAVAILABLE if the kernel cannot close them.
    */
   async reset({ from, to }: LinkName): Promise<void> {
     const flag = nameFlag(this.#plan.name);
@@ -116,7 +122,10 @@ export class DockerLinks {
     );
   }
 
-  /** Tells by a dial what a dial meets: to the store at the link's end, else to that at its beginning. */
+  /**
+   * Probes a link by connecting to the store at its destination. If that node is not a member,
+   * connects in the opposite direction.
+   */
   async probe({ from, to }: LinkName): Promise<LinkProbe> {
     const [near, far] = [this.#node(from), this.#node(to)];
     const own = storeOf(far);
@@ -137,7 +146,7 @@ export class DockerLinks {
     const node = this.#plan.nodes.find((one) => one.name === name);
     if (node === undefined) return;
     const rules = this.#rulesOf(node);
-    // Both are tried.
+    // Run both scripts, even if the first one fails.
     const script = `(${filterScript(rules, node.address)})
 filter=$?
 (${trafficScript(rules)})
@@ -163,7 +172,7 @@ exit $filter`;
     });
   }
 
-  /** Asked of the kernel itself, on a device of no use. */
+  /** Checks that the kernel supports netem, by briefly adding it to the loopback device. */
   async #checkDelay({ from, to }: LinkName): Promise<void> {
     const script =
       'tc qdisc add dev lo root netem delay 1ms 2>&1 && tc qdisc del dev lo root 2>/dev/null';
@@ -191,7 +200,10 @@ exit $filter`;
   }
 }
 
-/** A member's own store: a worker's proxy answers for others. */
+/**
+ * Returns the client URL of a central node. Workers have none here, because their proxy only
+ * forwards to other nodes.
+ */
 function storeOf(node: NodePlan): string | undefined {
   return node.role === 'central' ? nodeUrls(node).client[0] : undefined;
 }
@@ -200,17 +212,17 @@ function keyOf({ from, to }: LinkName): string {
   return `${from}>${to}`;
 }
 
-/** The exit code where connections are as they were. */
+/** The exit code of `resetScript` if some connections survived. */
 const connectionsStay = 3;
 
-/** A shell script: the addresses of the node's containers, as other nodes know them by flanneld. */
+/** A shell script that prints the flannel subnet, at which other nodes reach this node's containers. */
 const containersScript = "sed -n 's/^FLANNEL_SUBNET=//p' /run/flannel/subnet.env 2>/dev/null; true";
 
 /**
- * A shell script that ends connections of a node by its kernel. A kernel that cannot do so says nothing, and ss(8)
- * passes over it: what was there before must be gone. It ends those to the address and to the answer of
- * `containersScript` there, also those of the node's containers, which have name spaces of their own. New
- * connections have other ports, so those that come meanwhile do not count.
+ * Returns a shell script that makes the kernel close a node's connections to `address` and
+ * `peerSubnet`. It also covers the node's containers, which have their own network namespaces.
+ * ss(8) reports no error if the kernel cannot close connections, so the script checks that the
+ * previous ones are gone. New connections use other ports and do not affect that check.
  */
 function resetScript(address: string, containers: string): string {
   const subnet = /^[\d.]+\/\d+$/.test(containers) ? ` or dst ${containers}` : '';

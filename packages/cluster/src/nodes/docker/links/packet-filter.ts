@@ -1,33 +1,37 @@
-// The rules on a node's links, as its kernel has them: own chains of iptables for cuts and refusals,
-// classes of tc for rates and delays. Pure: rules in, text out; always the whole of a node's rules, so
-// that setting them again is harmless. (iptables-restore(8), tc-htb(8), tc-netem(8))
+// Translates a node's link rules into kernel configuration: iptables chains for cuts and refused
+// connections, and tc classes for rate limits and delays. Does no I/O. Each script sets all the
+// node's rules, so it is idempotent. (iptables-restore(8), tc-htb(8), tc-netem(8))
 //
-// Containers inside of nodes have addresses of their own, and nodes may route between them. The hardware
-// address tells whose link such a packet takes.
+// Containers inside nodes have their own IP addresses, and nodes may route between them. The MAC
+// address identifies the link that such a packet uses.
 import { hardwareAddress } from '../../../model/plan/addresses.js';
 import type { LinkRule } from '../../../model/runtime/runtime.js';
 
-/** A link of a node, seen from it. */
+/** The rules for both directions between a node and one peer, from the node's point of view. */
 export type NodeRule = {
-  /** The address at the other end. */
+  /** The peer's IP address. */
   readonly peer: string;
-  /** The rule for what the node sends there; undefined = nothing. */
+  /** The rule for packets sent to the peer, if there is one. */
   readonly out: LinkRule | undefined;
-  /** On what comes from there. */
+  /** The rule for packets received from the peer, if there is one. */
   readonly in: LinkRule | undefined;
-  /** The other end is this machine itself, which loses nothing of what it sends. */
+  /**
+   * Whether the peer is the host. The host drops no packets when sending, so the node must drop
+   * them on arrival.
+   */
   readonly isMachine?: boolean;
 };
 
 const device = 'eth0';
 const chain = 'CORRAL';
-/** Hardware addresses are known of what arrives alone. */
+/** The chain for rules that match MAC addresses, which iptables only knows for incoming packets. */
 const arrivals = 'CORRAL-IN';
 
 /**
- * For `iptables-restore --noflush`: the whole chains of the node with this address. A cut drops what is
- * sent where it is sent, so that a healed connection goes on at once, and where it arrives, so that it holds
- * although the sender's rules are gone. A refused dial is answered with a reset by the node that is dialled.
+ * Returns a node's complete chains as input for `iptables-restore --noflush`. A cut drops packets
+ * at the sender, so that a connection resumes at once after healing. It also drops them at the
+ * receiver, so that it holds if the sender loses its rules. To refuse a connection, the receiver
+ * responds with a TCP reset.
  */
 export function filterTable(rules: readonly NodeRule[], own: string): string {
   const peers = rules.filter(({ isMachine }) => isMachine !== true);
@@ -56,8 +60,9 @@ function rulesByAddress(rule: NodeRule): readonly string[] {
 }
 
 /**
- * For packets that a peer sends on for others, or to others than this node. Those to the address of the node itself
- * have met the sender's loss, also where they are for a container by now (NAT).
+ * Returns the rules for packets that a peer forwards for others, or that are addressed to something
+ * other than this node. Packets to the node's own address are exempt from loss, which the sender
+ * has already applied, even if NAT has redirected them to a container.
  */
 function routedRules(rules: readonly NodeRule[], own: string): readonly string[] {
   const from = ({ peer }: NodeRule): string =>
@@ -85,8 +90,9 @@ function routedRules(rules: readonly NodeRule[], own: string): readonly string[]
 }
 
 /**
- * A shell script that sets the chains, and fails unless the kernel has all of their rules then. Some kernels know
- * no hardware addresses: there the rest is enough while nodes route nothing for their containers.
+ * Returns a shell script that installs the chains, and fails unless the kernel then has all their
+ * rules. Some kernels cannot match MAC addresses. There the IP rules are enough, unless the node
+ * routes traffic for containers.
  */
 export function filterScript(rules: readonly NodeRule[], own: string): string {
   const set = (table: string): string => `iptables-restore -w -n <<'END'
@@ -102,7 +108,10 @@ ${hookScript}
 [ "$(iptables -w -S | grep -cE -- '^-A (${chain}|${arrivals}) ')" = $count ] || exit 2`;
 }
 
-/** A shell script that puts the chains first in the built-in ones, once. */
+/**
+ * A shell script that inserts jumps to Corral's chains at the top of the built-in chains, unless
+ * they already exist.
+ */
 export const hookScript = [
   ...['INPUT', 'OUTPUT', 'FORWARD'].map((name) => [name, chain] as const),
   ...['INPUT', 'FORWARD'].map((name) => [name, arrivals] as const),
@@ -113,10 +122,13 @@ export const hookScript = [
   )
   .join('\n');
 
-/** The class of all that is not slowed: as fast as it goes. */
+/** The rate of the traffic class that is not throttled. */
 const freeRate = '10gbit';
 
-/** A shell script that sets the whole of what is slowed on what a node sends; nothing = none. */
+/**
+ * Returns a shell script that replaces all traffic shaping of a node's outgoing packets. It removes
+ * the shaping if no rule needs it.
+ */
 export function trafficScript(rules: readonly NodeRule[]): string {
   const slowed = rules.filter(({ out }) => isSlowed(out));
   const clear = `tc qdisc del dev ${device} root 2>/dev/null`;
@@ -148,7 +160,7 @@ export function trafficScript(rules: readonly NodeRule[]): string {
   return lines.join('\n');
 }
 
-/** Each packet by a throw of its own. (iptables-extensions(8), statistic) */
+/** Matches each packet independently with probability `ratio`. (iptables-extensions(8), statistic) */
 function lossMatch(ratio: number): string {
   return `-m statistic --mode random --probability ${ratio.toFixed(6)}`;
 }

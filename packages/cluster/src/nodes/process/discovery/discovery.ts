@@ -1,5 +1,5 @@
-// The cluster's own discovery service, and the stand-in for the public one that its nodes reach
-// through a proxy, with a certificate of the cluster's own CA.
+// Runs a process cluster's discovery service, and a proxy through which its nodes reach it under
+// the public service's name, with a certificate from the cluster's CA.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as installed from '@corral/discovery-service';
@@ -30,7 +30,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
   #public: PublicDiscovery | undefined;
   #lives = 0;
   #starting: Promise<void> | undefined;
-  /** Kept over stops: nodes know it. */
+  /** Reused after a restart, because the nodes are already configured with this port. */
   #proxyPort = 0;
 
   constructor(options: ClusterDiscoveryOptions) {
@@ -41,20 +41,20 @@ export class ClusterDiscovery implements DiscoveryHandle {
     return join(this.#options.folder, 'dev');
   }
 
-  /** Nodes are told its port when they start. */
+  /** The service must start before the nodes, because they receive the proxy's port when they start. */
   readonly mayLag = false;
 
-  /** Undefined while it is stopped. */
+  /** The service's URL, or undefined while it is stopped. */
   get url(): string | undefined {
     return this.#service?.url;
   }
 
-  /** host:port that nodes use as discovery proxy. */
+  /** The host:port that nodes use as their discovery proxy. */
   get proxyAddress(): string {
     return `127.0.0.1:${this.#proxyPort}`;
   }
 
-  /** Tokens and registrations of an earlier run are still there. */
+  /** Starts the service. Tokens and registrations from earlier runs are preserved. */
   start(): Promise<void> {
     this.#starting = this.#start();
     return this.#starting;
@@ -75,8 +75,8 @@ export class ClusterDiscovery implements DiscoveryHandle {
       tokens: [token, ...publicTokens].map((name) => ({ name, size })),
       strict: false,
       clock,
-      // Each life has a session of its own: with the numbers of the last one, its requests would be
-      // taken for repetitions.
+      // Use new random numbers for each start, so that the service gets a new session. Otherwise
+      // its requests would be mistaken for retries from the previous run.
       prng: prng.fork(`discovery ${this.#lives++}`),
       logger: logger.child({ part: 'discovery' }),
       pid,
@@ -97,7 +97,10 @@ export class ClusterDiscovery implements DiscoveryHandle {
     }
   }
 
-  /** A start that is under way ends first: it would go on to write where all has been removed. */
+  /**
+   * Stops the service. First waits for a start in progress, which could otherwise write to a
+   * directory that has been removed.
+   */
   async stop(): Promise<void> {
     await this.#starting?.catch(() => undefined);
     const outer = this.#public;

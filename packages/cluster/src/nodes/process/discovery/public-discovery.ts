@@ -1,6 +1,6 @@
-// The public discovery service, played locally: nodes use this as their discovery proxy. Requests for
-// discovery.etcd.io end here, over TLS with a certificate of the cluster's own CA; other hosts are
-// passed on. So a cloud-config with the public address boots as it is.
+// An HTTP proxy that nodes use for discovery. It serves requests for discovery.etcd.io locally,
+// over TLS with a certificate from the cluster's CA, and forwards those for other hosts. A
+// cloud-config with the public discovery URL therefore boots unchanged.
 import { createServer, request as httpRequest } from 'node:http';
 import type { IncomingMessage, RequestListener, Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
@@ -15,7 +15,7 @@ export type PublicDiscovery = { readonly port: number; close(): Promise<void> };
 export async function startPublicDiscovery(options: {
   readonly certificate: Certificate;
   readonly handle: RequestListener;
-  /** 0 = any. */
+  /** The port to listen on, or 0 to pick a free one. */
   readonly port: number;
 }): Promise<PublicDiscovery> {
   const { certificate, handle } = options;
@@ -81,7 +81,7 @@ export async function startPublicDiscovery(options: {
   };
 }
 
-/** HOST:PORT of a CONNECT; undefined when it is none. */
+/** Parses the HOST:PORT of a CONNECT request. Returns undefined if it is invalid. */
 function parseTarget(text: string): { readonly host: string; readonly port: number } | undefined {
   const match = /^(?:\[([0-9A-Fa-f:.]+)\]|([^:[\]]+))(?::(\d{1,5}))?$/.exec(text);
   const host = match?.[1] ?? match?.[2];

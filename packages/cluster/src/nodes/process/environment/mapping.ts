@@ -1,7 +1,9 @@
-// The meaning of a node's environment on this machine. On values only; the user's files stay as they
-// are. A node's 0.0.0.0, localhost and 127.0.0.1 are its own loopback address, its absolute paths lie
-// below its root, and its programs are looked up there (in code from a working tree first), then
-// among ours, then on the machine.
+// Maps a node's addresses, paths and programs to the host. Only runtime values are mapped, and the
+// user's files stay unchanged.
+// - 0.0.0.0, localhost and 127.0.0.1 become the node's loopback address.
+// - Absolute paths are resolved under the node's root.
+// - Programs are looked up in the development code, the node's root, Corral's programs and the
+//   host, in that order.
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Hint } from '@corral/kit';
@@ -20,18 +22,21 @@ const urlVariables = new Set([
   'FLANNELD_ETCD_ENDPOINTS',
 ]);
 const pathVariables = /^(ETCD|DISC)_(\w+_)?DIR$|_FILE$/;
-/** Set by the runtime; a path of this machine, not of the node. */
+/** Variables that the runtime sets to a host path, so they must not be mapped. */
 const ownVariables = new Set(['SSL_CERT_FILE']);
 
-/** Where a node is on this machine. */
+/** A node's address and root directory on the host. */
 type Place = {
   readonly address: string;
   readonly root: string;
-  /** By which its clients are to dial its member. (plan/doors.ts) */
+  /** The address of the client proxy, which the member advertises to clients. (plan/doors.ts) */
   readonly door?: string | undefined;
 };
 
-/** `folder`: that in which the program is started. Throws UnitError where a link leads out of the node. */
+/**
+ * Maps the URLs and paths in a program's environment. `cwd` is its working directory. Throws
+ * UnitError if a symlink points outside the node.
+ */
 export function mapEnvironment(
   environment: Readonly<Record<string, string>>,
   { address, root, door }: Place,
@@ -47,7 +52,10 @@ export function mapEnvironment(
   return mapped;
 }
 
-/** Links to folders are followed by `pathHere`; what is in a folder our servers open by themselves. */
+/**
+ * Throws if `dir` contains a symlink that leaves the node. `toHostPath` resolves the links to the
+ * directory, but Corral's servers open its contents directly on the host.
+ */
 function checkFolder(root: string, folder: string): void {
   const found = findWayOut(root, folder);
   if (found === undefined) return;
@@ -60,8 +68,9 @@ function checkFolder(root: string, folder: string): void {
 }
 
 /**
- * The environment of programs of ours that run on this machine: the options that a unit gives them. All else, such
- * as NODE_OPTIONS, would act on the machine; there the node's own values count.
+ * Returns the environment for a Corral program that runs on the host. Only the etcd and discovery
+ * options come from the unit. Other variables come from `base`, because a unit's NODE_OPTIONS, for
+ * example, would affect the host.
  */
 export function ownEnvironment(
   environment: Readonly<Record<string, string>>,
@@ -75,7 +84,7 @@ export function ownEnvironment(
   ]);
 }
 
-/** Gives a node's URLs their meaning; all else stays. */
+/** Maps the local addresses in the URL variables to the node's address. Other variables are unchanged. */
 export function mapAddresses(
   environment: Readonly<Record<string, string>>,
   address: string,
@@ -89,15 +98,15 @@ export function mapAddresses(
 }
 
 /**
- * A member tells its clients its door, so that one that asks for the members does not get past the faults between
- * them. A certificate names the node itself: with https that is what it goes on to tell.
+ * Makes a member advertise its client proxy, so that a client that reads the member list cannot
+ * bypass client faults. https URLs are unchanged, because the certificate names the node itself.
  */
 export function tellDoor(
   environment: Readonly<Record<string, string>>,
   { address, door }: Pick<Place, 'address' | 'door'>,
 ): Record<string, string> {
   const name = 'ETCD_ADVERTISE_CLIENT_URLS';
-  // With discovery it may be left out: a member then tells where it listens.
+  // With discovery the variable is optional, and a member advertises its listen URLs by default.
   const isFound = (environment['ETCD_DISCOVERY'] ?? '') !== '';
   const told = environment[name] ?? (isFound ? environment['ETCD_LISTEN_CLIENT_URLS'] : undefined);
   if (door === undefined || told === undefined) return { ...environment };
@@ -105,8 +114,8 @@ export function tellDoor(
 }
 
 /**
- * The words of our own servers, which run on this machine: a flag means what the variable of its name
- * does.
+ * Maps the flags of one of Corral's servers, which run on the host. Each flag is mapped like the
+ * environment variable of the same name.
  */
 export function mapFlags(words: readonly string[], node: Place, folder = node.root): string[] {
   const mapValue = (flag: string, value: string): string => {
@@ -122,8 +131,9 @@ export function mapFlags(words: readonly string[], node: Place, folder = node.ro
 }
 
 /**
- * Says what a server of ours would take by default, so that it means the node, too: a folder for data whose
- * name may be a path or a link, and addresses of the store on localhost.
+ * Adds a server's default settings as explicit flags, so that they are mapped to the node too.
+ * These are the data directory, whose name may be a path or a symlink, and the store's localhost
+ * URLs.
  */
 export function withDefaults(
   words: readonly string[],
@@ -143,7 +153,7 @@ export function withDefaults(
   const clients = 'http://localhost:2379,http://localhost:4001';
   const peers = ['http://localhost:2380', 'http://localhost:7001'];
   const usual: string[] = [];
-  /** Those that depend on each other are left alone where one is told. */
+  /** Adds a group of defaults that depend on each other, unless one of them is already set. */
   const fill = (values: Readonly<Record<string, string>>): void => {
     if (Object.keys(values).some((flag) => told(flag) !== '')) return;
     for (const [flag, value] of Object.entries(values)) usual.push(`--${flag}`, value);
@@ -163,14 +173,18 @@ export function withDefaults(
 }
 
 /**
- * Where code from a working tree lies, which goes before everything else. It is run on this machine, and
- * so lies beside the node's own files, where no cloud-config and no unit can write.
+ * Returns the directory for code built from a working tree, which takes precedence over all other
+ * programs. That code runs on the host, so the directory is outside the node's root, where no
+ * cloud-config or unit can write.
  */
 export function devFolderOf(root: string): string {
   return join(dirname(root), 'dev');
 }
 
-/** Programs that lie where containers have such code: a cloud-config, a unit or an older Corral put them there. */
+/**
+ * Returns a warning for each program in the node's /usr/lib/corral/dev, which only container nodes
+ * use. A cloud-config, a unit or an older Corral may have put it there.
+ */
 export function codeNotRun(
   root: string,
   programs: OwnPrograms,
@@ -187,7 +201,10 @@ export function codeNotRun(
 
 const servers = new Set(['etcd2', 'discovery-service']);
 
-/** Our own servers hold the keeper's pipe, and so run on this machine; `etcd2 backup` is no server. */
+/**
+ * Whether the command is one of Corral's servers. They hold a pipe to the daemon, so they run on
+ * the host. `etcd2 backup` does not count.
+ */
 export function isServer(
   path: string,
   root: string,
@@ -197,7 +214,7 @@ export function isServer(
   return servers.has(basename(path)) && words[0] !== 'backup' && isOwn(path, root, programs);
 }
 
-/** Ours, and not replaced by a file of the node. */
+/** Whether `path` names one of Corral's programs that the node has not replaced with its own file. */
 export function isOwn(path: string, root: string, programs: OwnPrograms): boolean {
   return programs[basename(path)] !== undefined && !existsSync(resolveInRoot(root, path));
 }

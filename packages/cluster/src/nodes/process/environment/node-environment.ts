@@ -1,4 +1,4 @@
-// The environment of the programs of a node: units, and what `corral exec` runs.
+// The environment of a node's programs, for both its units and `corral exec`.
 import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { dialVariable, withMarkerVariables } from '@corral/kit';
@@ -7,10 +7,13 @@ import { lockVariables } from '../../../model/store-settings/fleet-and-locksmith
 import { nodeUrls } from '../../../model/store-settings/store-urls.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
 
-/** Marks every process of a node, so that leftovers can be found. */
+/** The environment variable that marks every process of a node, so that leftovers can be found. */
 export const markVariable = 'CORRAL_NODE';
 
-/** The socket through which programs manage the node's units; `root` is the node's. Units see it at `defaultControlSocketPath`. */
+/**
+ * Returns the host path of the socket through which programs manage the units of the node at
+ * `root`. Units see it at `defaultControlSocketPath`.
+ */
 export function controlSocketOf(root: string): string {
   return join(
     dirname(root),
@@ -21,7 +24,7 @@ export function controlSocketOf(root: string): string {
   );
 }
 
-/** Where the cluster's CA lies, which nodes trust. */
+/** Returns the path of the cluster's CA certificate, which the nodes trust. */
 export function authorityFileOf(clusterFolder: string): string {
   return join(clusterFolder, 'ca.pem');
 }
@@ -43,20 +46,20 @@ export function nodeEnvironment(options: {
   };
 }
 
-/** Where other nodes find its fleetd; the same as in containers. */
+/** The port at which other nodes reach a node's fleetd. Container nodes use the same one. */
 export const fleetReportsPort = 4002;
 const fleetSocket = '/run/fleet.sock';
 
 export const fleetDropInPath = '/usr/lib/systemd/system/fleet.service.d/10-corral.conf';
 
-/** The service has started once fleetctl can be used. */
+/** A drop-in under which fleet.service only counts as started once fleetctl can connect to its socket. */
 export const fleetDropIn = `[Service]
 Environment=FLEET_LISTEN=unix://${fleetSocket}
 Environment=FLEET_REPORTS_PORT=${fleetReportsPort}
 ExecStartPost=/bin/sh -c 'until [ -S ${fleetSocket} ] || ! kill -0 \${MAINPID}; do sleep 0.02; done'
 `;
 
-/** Leads what a person runs on the node, whose files are below `root`, to the node's own fleetd. */
+/** Returns the variables that point a user's fleetctl at the fleetd of the node whose files are under `root`. */
 export function fleetEnvironment(root: string): Readonly<Record<string, string>> {
   return { FLEETCTL_ENDPOINT: pathToFileURL(join(root, fleetSocket)).href };
 }

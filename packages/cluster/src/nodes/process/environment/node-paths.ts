@@ -1,12 +1,12 @@
-// Paths of a node for programs that run on this machine. These follow links as the machine does, where an
-// absolute one leads to the machine's own files.
+// Translates a node's paths for programs that run on the host. Such programs resolve an absolute
+// symlink against the host's root instead of the node's.
 import { lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { pathExists, resolveInRoot } from '@corral/units';
 
 /**
- * The path that a program in `folder` has to be told to open what `path` is on the node. A relative path that
- * leads there by itself stays as it is.
+ * Returns the host path with which a program in `cwd` opens the node's `path`. A relative path that
+ * already resolves to that file is returned unchanged.
  */
 export function pathHere(root: string, folder: string, path: string): string {
   const inside = path.startsWith('/') ? path : `/${relative(root, folder)}/${path}`;
@@ -14,13 +14,16 @@ export function pathHere(root: string, folder: string, path: string): string {
   return resolve(folder, path) === place ? path : place;
 }
 
-/** True for a link that this machine follows to another place than the node. */
+/** Whether the host resolves the symlink to a different file than the node would. */
 export function leadsOut(root: string, link: string): boolean {
   const target = resolveInRoot(root, `/${relative(root, link)}`);
   return resolveInRoot('/', link) !== resolveInRoot('/', target);
 }
 
-/** The first link at or below `place` that leads elsewhere than on the node, and where; else undefined. */
+/**
+ * Returns the first symlink at or under `hostPath` that the host resolves differently than the
+ * node, with its target.
+ */
 export function findWayOut(
   root: string,
   place: string,

@@ -1,5 +1,5 @@
-// /dev, /proc and /sys of a node, and the machine's folders that its programs are linked with. No
-// device that holds or moves anybody's data is there.
+// Builds the mounts for a node's /dev, /proc and /sys, and for the host directories that programs
+// need to run. No device that stores or transfers user data is exposed.
 import {
   existsSync,
   lstatSync,
@@ -15,13 +15,16 @@ import type { Mount } from '../../../model/home/mounts.js';
 import type { RootMounts } from './node-root.js';
 import { link, makeFolder, share, show, touch } from './places.js';
 
-/** Links to /usr on most machines. */
+/** On most hosts these are symlinks into /usr. */
 const systemFolders = ['bin', 'sbin', 'lib', 'lib32', 'lib64', 'libx32', 'nix', 'gnu'];
-/** The machine's own: they are written to, but nobody may change their owner or rights. */
+/**
+ * Host devices that the node may use. They are mounted read-only, which allows writing to them but
+ * not changing their owner or mode.
+ */
 const harmless = ['null', 'zero', 'full', 'random', 'urandom', 'tty'];
 const kinds = ['block', 'bus', 'class', 'dev', 'devices'];
 
-/** For units: processes and terminals of the node alone. */
+/** Returns the mounts for units, which see only the node's processes and terminals. */
 export function unitDevices(nodeFolder: string, hasManyIds: boolean): RootMounts {
   const root = join(nodeFolder, 'root');
   const folder = join(nodeFolder, 'inside');
@@ -31,8 +34,9 @@ export function unitDevices(nodeFolder: string, hasManyIds: boolean): RootMounts
   const own = layDevices(join(folder, 'dev'), ['pts', 'shm']);
   link('pts/ptmx', join(own, 'ptmx'));
   for (const name of kinds) mkdirSync(join(folder, 'sys', name), { recursive: true });
-  // Root of this machine may write kernel settings from any name space that shows them. Who has a
-  // single id needs the rest: other users are made by a mapping that is written there.
+  // Mount /proc read-only for the host's root, who could otherwise change kernel settings from any
+  // namespace. With a single UID it must be writable, because switching users writes an ID mapping
+  // there.
   const access = hasManyIds ? 'ro' : 'rw';
   const settings = ['sys', 'sysrq-trigger'].filter((name) => existsSync(`/proc/${name}`));
   const pts = 'newinstance,ptmxmode=0666,mode=0620,nosuid,noexec';
@@ -54,7 +58,10 @@ export function unitDevices(nodeFolder: string, hasManyIds: boolean): RootMounts
   };
 }
 
-/** For a person: processes and terminals are the machine's, its settings can be read. */
+/**
+ * Returns the mounts for a user's command, which sees the host's processes and terminals, and has
+ * read-only access to its kernel settings.
+ */
 export function personDevices(nodeFolder: string): RootMounts {
   const folder = join(nodeFolder, 'inside', 'terminal');
   const folders = ['pts', 'shm', 'mqueue'].filter((name) => existsSync(`/dev/${name}`));
@@ -83,7 +90,7 @@ function layDevices(folder: string, folders: readonly string[]): string {
   return folder;
 }
 
-/** As the machine has it: a link into /usr, or a folder. */
+/** Mirrors a top-level directory of the host, as a symlink into /usr or as a bind mount. */
 function laySystemFolder(root: string, name: string): readonly Mount[] {
   const from = `/${name}`;
   if (!pathExists(from)) return [];
@@ -95,12 +102,12 @@ function laySystemFolder(root: string, name: string): readonly Mount[] {
   return [show(from, makeFolder(root, from), true)];
 }
 
-/** The id of a boot: a process node has one of its own at each, as a machine has. */
+/** The boot ID file under /proc. Like a real machine, a process node gets a new ID at each boot. */
 const kernelFile = 'sys/kernel/random/boot_id';
 
 const fileOf = (nodeFolder: string): string => join(nodeFolder, 'inside', 'own', 'boot-id');
 
-/** Begins another boot; gives its id in the form of %b. (systemd.unit(5), SPECIFIERS) */
+/** Generates and stores a new boot ID, and returns it in the format of %b. (systemd.unit(5), SPECIFIERS) */
 export function newBootId(root: string): string {
   const id = randomUUID();
   const file = fileOf(dirname(root));
@@ -109,7 +116,7 @@ export function newBootId(root: string): string {
   return id.replaceAll('-', '');
 }
 
-/** Where programs read it; `proc` is the /proc that they see. */
+/** Returns the mount that puts the node's boot ID in `proc`, the /proc that its programs see. */
 function bootIdMount(nodeFolder: string, proc: string): Mount {
   touch(fileOf(nodeFolder));
   return show(fileOf(nodeFolder), join(proc, kernelFile));

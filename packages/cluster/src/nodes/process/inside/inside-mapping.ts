@@ -1,5 +1,5 @@
-// Which programs of a node run where: our own servers on this machine, all others inside of the node;
-// and what is left where this machine refuses name spaces.
+// Decides where a node's programs run. Corral's servers run on the host, and all others in the
+// node's sandbox. If the host does not allow namespaces, only a few programs may still run.
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { basename } from 'node:path';
 import { programNamesIn } from '@corral/kit';
@@ -10,16 +10,16 @@ import type { OwnPrograms } from '../../../model/programs/installation.js';
 import type { NodeHolder } from './node-holder.js';
 import { ownPlace } from './places.js';
 
-/** As systemd has it on CoreOS, with what the runtime lays there in front. */
+/** The PATH of systemd on CoreOS, with the runtime's programs first. */
 export const nodePath = `${ownPlace}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin`;
 
 export type InsideOptions = {
   readonly root: string;
   readonly programs: OwnPrograms;
   readonly holder: NodeHolder;
-  /** Values that mean this machine, and what takes their place inside. */
+  /** Environment variables whose host value (`from`) is replaced by another value (`to`) in the sandbox. */
   readonly translate: Readonly<Record<string, { readonly from: string; readonly to: string }>>;
-  /** What a node's URLs mean. */
+  /** Maps the URLs in an environment to the node's address. */
   mapUrls(environment: Readonly<Record<string, string>>): Record<string, string>;
 };
 
@@ -36,7 +36,8 @@ export function insideMapping(options: InsideOptions): ChrootMapping {
     runsInside: (path, words) => !staysOutside(path, words),
     problem,
     async refusal(lines: readonly ExecLine[]) {
-      // A first word that is a variable can turn out to be a command that is no server.
+      // If the first argument is a variable or specifier, it may expand to a subcommand that is not
+      // a server.
       const isSure = ({ path, words }: ExecLine): boolean =>
         isServer(path, root, programs, words) && !/^[$%]/.test(words[0] ?? '');
       const others = lines.filter((line) => !isSure(line));
@@ -55,9 +56,9 @@ export function insideMapping(options: InsideOptions): ChrootMapping {
 }
 
 /**
- * Without a root of its own only what belongs to the node is run: our clients, and programs of the node's
- * folder. No script there: its interpreter would be this machine's. What applies cloud-configs would apply
- * them to this machine.
+ * Whether a program may run without a sandbox. That is allowed for Corral's clients and for
+ * binaries under the node's root. Scripts are rejected, because they would use the host's
+ * interpreter. So is the program that applies cloud-configs, which would modify the host.
  */
 function mayRunOutside(
   path: string,
@@ -70,13 +71,16 @@ function mayRunOutside(
   return isBinary(place);
 }
 
-/** Commands of etcdctl that run programs, or read and write files. */
+/** The etcdctl commands that run programs, or read or write files. */
 const reaching = new Set(['exec-watch', 'backup', 'import']);
 
-/** A key of such a name is refused, too: that is better than a way out. */
+/**
+ * Whether the command is a client that cannot affect the host. It errs on the safe side, and also
+ * rejects a key that has the name of an unsafe command.
+ */
 function isClient(path: string, words: readonly string[]): boolean {
   const name = basename(path);
-  // systemctl and journalctl reach a node over its socket, and nothing else.
+  // systemctl and journalctl are safe, because they only talk to the node's control socket.
   return (
     programNamesIn('process nodes').includes(name) ||
     (name === 'etcdctl' && !words.some((word) => reaching.has(word)))

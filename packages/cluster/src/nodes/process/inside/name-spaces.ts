@@ -1,5 +1,6 @@
-// A process that keeps name spaces alive, and the command that enters them. util-linux does the work;
-// it needs no privileges. When the holder ends, the kernel ends everything in its process ids.
+// Starts a process that keeps a set of namespaces alive, and builds the command that enters them.
+// It uses util-linux and needs no privileges. When that process exits, the kernel kills everything
+// in its PID namespace.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, readdirSync, writeFileSync, existsSync } from 'node:fs';
@@ -9,29 +10,29 @@ import type { Hint } from '@corral/kit';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import { specOf, upCommand } from '../../../model/make-plan/up-command.js';
 
-/** Where our helpers are looked for: never first on the PATH of whoever runs Corral. */
+/** The PATH for helper programs. The user's PATH must not take precedence over the system's tools. */
 export const systemPath = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'].join(delimiter);
 
 export type HoldOptions = {
-  /** `unit`: own processes, too. `person`: only files and the host name. */
+  /** `unit` also isolates processes. `person` (for a user's command) isolates only the files and the host name. */
   readonly kind: 'unit' | 'person';
   /**
-   * A file for sh as root of the new name spaces. It says on fd 3 `given` when it has them, `ready` when
-   * it is done, and waits for the end of fd 0.
+   * A script file that sh runs as root in the new namespaces. It must write `given` to fd 3 once it
+   * has them, write `ready` when its setup is done, and then wait for EOF on stdin.
    */
   readonly script: string;
   readonly words: readonly string[];
-  /** For the holder itself; programs that enter bring their own. */
+  /** The environment of the namespace process. Programs that enter the namespaces have their own. */
   readonly environment: Readonly<Record<string, string>>;
 };
 
 export type Holder = {
-  /** On this machine; it is in all of the name spaces. */
+  /** The host PID of a process that is in all the namespaces. */
   readonly pid: number;
-  /** nsenter and its words; a command comes behind them. */
+  /** The nsenter command line. Append the command to run. */
   readonly enter: readonly string[];
   readonly isAlive: () => boolean;
-  /** SIGKILL to all that is inside. */
+  /** Sends SIGKILL to the namespace process, which also kills everything in its PID namespace. */
   readonly kill: () => void;
   readonly ended: Promise<void>;
 };
@@ -41,17 +42,21 @@ const flags = {
   person: ['--mount', '--uts'],
 } as const;
 
-/** This machine gives no name spaces: the reason, and its cure. */
+/** Thrown if the host does not allow namespaces. The message gives the reason and the fix. */
 export class NoNameSpaces extends ClusterError {
   constructor(cause: unknown) {
     super('E_FAILED', whyRefused(errorMessage(cause)), { cause });
   }
 }
 
-/** Rejects with NoNameSpaces, or with what the script fails at later. */
+/**
+ * Creates the namespaces and runs the script in them. Rejects with `NoNameSpaces` if they are not
+ * allowed, or with the script's error if it fails later.
+ */
 export async function hold(options: HoldOptions): Promise<Holder> {
   const { kind, script, words, environment } = options;
-  // The ids are mapped between the two: only then is there a root that may make the rest.
+  // Wait for the ID mapping between the two unshare calls. Only then is the shell root, which may
+  // create the other namespaces.
   const begin = `echo mapped >&3; read -r go; exec unshare ${flags[kind].join(' ')} sh "$@"`;
   const child = spawn('unshare', ['--user', 'sh', '-c', begin, 'sh', script, ...words], {
     env: { ...environment, PATH: systemPath },
@@ -79,7 +84,7 @@ export async function hold(options: HoldOptions): Promise<Holder> {
     isAlive: () => child.exitCode === null && child.signalCode === null,
     kill() {
       signal(pid, 'SIGKILL');
-      // It ends when all inside have ended, unless somebody has stopped it.
+      // unshare exits after the processes in the namespaces, but not while it is stopped, so resume it.
       signal(first, 'SIGCONT');
     },
     ended,
@@ -91,7 +96,7 @@ function entered(kind: HoldOptions['kind']): readonly string[] {
   return kind === 'unit' ? [...names, '--ipc', '--pid', '--no-fork'] : [...names, '--wd'];
 }
 
-/** Maps the ids when the user name space is there; resolves when the script is done. */
+/** Writes the ID mappings once the user namespace exists, and resolves when the script reports `ready`. */
 function readyToEnter(child: ChildProcess, said: { text: string }): Promise<void> {
   const { stdin, stderr, stdio } = child;
   let problem = '';
@@ -119,7 +124,10 @@ function readyToEnter(child: ChildProcess, said: { text: string }): Promise<void
   });
 }
 
-/** Root keeps all its ids; anybody else has one, and is root with it. (user_namespaces(7)) */
+/**
+ * Writes the ID mappings. Root keeps all its IDs. Any other user has a single ID, which is mapped
+ * to root. (user_namespaces(7))
+ */
 function mapIds(pid: number): void {
   const own = (file: string): string =>
     readFileSync(`/proc/self/${file}`, 'utf8').replace(/^ *(\d+) +\d+ +(\d+)$/gm, '$1 $1 $2');
@@ -133,14 +141,17 @@ function mapIds(pid: number): void {
   writeFileSync(`/proc/${pid}/gid_map`, `0 ${process.getegid?.() ?? 0} 1\n`);
 }
 
-/** Root, also that of a container; not the root of a name space that holds a single user. */
+/**
+ * Whether this process is root with a full range of UIDs, as on a host or in a container. False for
+ * root in a single-user namespace.
+ */
 export function hasManyIds(): boolean {
   if (process.geteuid?.() !== 0) return false;
   const lines = readFileSync('/proc/self/uid_map', 'utf8').trim().split('\n');
   return lines.some((line) => Number(line.trim().split(/\s+/)[2]) > 65_000);
 }
 
-/** The first child of a process. (proc(5); without CONFIG_PROC_CHILDREN all have to be looked at) */
+/** Returns the first child of a process. Without CONFIG_PROC_CHILDREN it has to scan all processes. (proc(5)) */
 export function childOf(pid: number): number | undefined {
   try {
     const [first] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ');
@@ -164,16 +175,16 @@ function signal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch {
-    // It is gone.
+    // The process has already exited.
   }
 }
 
-/** Says what `hold` waits for, and no more. */
+/** A minimal script that prints the messages that `createNamespaces` waits for. */
 const script = 'echo given >&3; mount -t proc proc /proc; echo ready >&3; exec cat >/dev/null';
 
 /**
- * A real etcd sees the names and files of its node only in name spaces: without them it cannot be a member. Throws
- * ClusterError E_UNSUPPORTED_SYSTEM with what allows them.
+ * Checks that namespaces are available. A real etcd needs them to see its node's host names and
+ * files. Throws ClusterError E_UNSUPPORTED_SYSTEM with a hint on how to allow them.
  */
 export async function requireNameSpaces(plan: ClusterPlan): Promise<void> {
   try {
@@ -190,10 +201,10 @@ export async function requireNameSpaces(plan: ClusterPlan): Promise<void> {
   }
 }
 
-/** Undefined for a file that is not there. */
+/** Reads a file, or returns undefined if it does not exist. */
 type ReadSetting = (path: string) => string | undefined;
 
-/** Settings of kernels that refuse name spaces. */
+/** The kernel settings that can block namespaces. */
 const refusingSettings = [
   {
     file: '/proc/sys/kernel/apparmor_restrict_unprivileged_userns',
@@ -219,8 +230,8 @@ const refusingSettings = [
 ] as const;
 
 /**
- * Why a kernel, a policy or a container refuses name spaces, and what allows them. `problem` is what the attempt said.
- * One line: the reason, then the cure.
+ * Explains in one line why the kernel, a security policy or a container denies namespaces, and how
+ * to allow them. `errorText` is the output of the failed attempt.
  */
 export function whyRefused(
   problem: string,

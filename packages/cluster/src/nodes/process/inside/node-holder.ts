@@ -1,4 +1,5 @@
-// The name spaces of one node: made when its first program needs them, gone when the node goes down.
+// The sandbox (namespaces and root file system) of one node. It is created when the first program
+// needs it, and destroyed when the node stops.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
@@ -11,9 +12,9 @@ import type { RootPlan } from './node-root.js';
 import { refusedCalls, takeRefusal } from './refused-calls.js';
 
 /**
- * Process 1 of the node. It makes the root and leaves that of the machine behind, reaps what nobody
- * waits for, gives the node another name when it is told to, and ends when the keeper does. As root it
- * forbids further name spaces, in which a program could get back what it was not given.
+ * The script that runs as PID 1 of the node. It builds the root file system and detaches the
+ * host's, reaps orphans, changes the host name on request, and exits when the daemon does. As root
+ * it also forbids nested namespaces, in which a program could regain dropped privileges.
  */
 const script = `set -e
 for tool in nsenter setpriv setsid; do
@@ -56,15 +57,18 @@ done
 
 export type NodeHolderOptions = {
   readonly plan: () => RootPlan;
-  /** Marks the holder, so that leftovers can be found. */
+  /** Marks the sandbox's processes, so that leftovers can be found. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Shared by all nodes of a keeper: what the kernel refuses one it gives to none. */
+  /** Shared by all nodes of a daemon, because a kernel that denies namespaces to one node denies them to all. */
   readonly refusals: Refusals;
-  /** False: as where the kernel refuses overlay file systems, which is found out otherwise. */
+  /**
+   * False forces the fallback for kernels without overlay file systems, which is otherwise detected
+   * automatically.
+   */
   readonly overlays?: boolean | undefined;
 };
 
-/** Why this machine gives no name spaces, once that is known. */
+/** Remembers why the host does not allow namespaces, once an attempt has failed. */
 export class Refusals {
   reason: string | undefined;
 }
@@ -73,25 +77,25 @@ export class NodeHolder {
   readonly #options: NodeHolderOptions;
   #starting: Promise<Holder | undefined> | undefined;
   #holder: Holder | undefined;
-  /** Why the root of this node cannot be made. */
+  /** The reason why this node's root file system could not be created. */
   #ownProblem: string | undefined;
 
   constructor(options: NodeHolderOptions) {
     this.#options = options;
   }
 
-  /** Undefined while there is none. */
+  /** The namespace process, or undefined if none is running. */
   get current(): Holder | undefined {
     return this.#holder?.isAlive() === true ? this.#holder : undefined;
   }
 
-  /** Why programs cannot run inside of the node, as far as that is known. */
+  /** The reason why programs cannot run in the sandbox, if one is known. */
   get problem(): string | undefined {
     if (this.current !== undefined) return undefined;
     return this.#options.refusals.reason ?? this.#ownProblem;
   }
 
-  /** Makes the name spaces where there are none; afterwards there are some, or a problem. */
+  /** Creates the sandbox if it does not exist. If that fails, `problem` says why. */
   async prepare(): Promise<void> {
     if (this.current !== undefined || this.#options.refusals.reason !== undefined) return;
     this.#starting ??= this.#start().finally(() => {
@@ -100,12 +104,12 @@ export class NodeHolder {
     await this.#starting;
   }
 
-  /** Why a stand-in refused what a unit's program asked of it, since the last call. */
+  /** Returns and clears the reason why a shim rejected a call during this invocation of a unit. */
   takeRefusal(invocation: string): string | undefined {
     return takeRefusal(this.#options.plan().nodeFolder, invocation);
   }
 
-  /** SIGKILL to everything inside; the next program makes it anew. */
+  /** Kills all processes in the sandbox. The next program creates a new one. */
   async end(): Promise<void> {
     const holder = this.#holder ?? (await this.#starting);
     this.#holder = undefined;

@@ -1,6 +1,6 @@
-// The root file system that programs of a node see: the node's own folder, the machine's /usr below it
-// (read-only), and the few files and devices without which programs do not run. What is written here is
-// written by this machine, so every path that a unit could have replaced is resolved below the root.
+// Builds the root file system that a node's programs see. It consists of the node's directory, the
+// host's /usr (read-only), and the few files and devices that programs need. This code writes as a
+// host process, so it resolves every path that a unit could have replaced within the node's root.
 import {
   chmodSync,
   copyFileSync,
@@ -22,29 +22,29 @@ import { link, makeFolder, ownPlace, show, touch } from './places.js';
 import { insidePrograms, writeChanged, writePrograms } from './programs.js';
 
 export type RootPlan = {
-  /** Holds `root`, the node's own files, and `inside`, what the runtime lays beside them. */
+  /** Contains `root` (the node's files) and `inside` (the runtime's files for the sandbox). */
   readonly nodeFolder: string;
   readonly hostname: string;
   readonly address: string;
-  /** The lines of the hosts file of the node. */
+  /** The entries of the node's /etc/hosts. */
   readonly hosts: readonly Host[];
-  /** The machine's etcd, where that is the node's store. */
+  /** The host path of the etcd binary, if the node runs real etcd. */
   readonly etcd?: string | undefined;
   readonly programs: OwnPrograms;
   readonly nodeBinary: string;
-  /** The cluster's certificate authority. */
+  /** The path of the cluster's CA certificate. */
   readonly authorityFile: string;
 };
 
 export type RootMounts = {
-  /** Without these there is no root. */
+  /** Mounts that must succeed for the root file system to work. */
   readonly needed: readonly Mount[];
-  /** What a machine may lack. */
+  /** Mounts that may fail, because some hosts do not support them. */
   readonly wanted: readonly Mount[];
 };
 
 const ownFolders = '/usr /var/log /tmp /home /opt/bin /root /srv /run /mnt /media'.split(' ');
-/** Files of the machine's /etc that its programs read; the node's own go before them. */
+/** Files in the host's /etc that the host's programs read. The node's own versions take precedence. */
 const systemFiles = (
   'ld.so.cache ld.so.conf ld.so.conf.d alternatives services protocols mime.types ssl/certs ' +
   'ssl/openssl.cnf pki ca-certificates crypto-policies terminfo inputrc bash.bashrc profile ' +
@@ -53,8 +53,9 @@ const systemFiles = (
 const ownMark = '# Written by Corral; without this line the file stays as it is.\n';
 
 /**
- * Makes and refreshes what is not mounted; gives what is. `view` is a folder for programs besides those of
- * the node's units: another installation of Corral may ask for it, and has its code at other places.
+ * Creates or updates the node's unmounted files, and returns the mounts for the rest.
+ * `programsSubdir` selects a separate directory of programs for callers other than the node's
+ * units. Such a caller may be another installation of Corral, whose code is at other paths.
  */
 export function prepareRoot(plan: RootPlan, view = '.'): RootMounts {
   const root = join(plan.nodeFolder, 'root');
@@ -94,13 +95,16 @@ function writeFiles(root: string, plan: RootPlan): void {
   link('../run', resolveInRoot(root, '/var/run', { followLast: false }));
 }
 
-/** Programs that run already read it again. */
+/** Writes the node's /etc/hosts. Running programs pick up the change. */
 export function writeHosts(root: string, hosts: readonly Host[]): void {
   const names = hosts.map(({ name, address }) => `${address} ${name}\n`).join('');
   writeOwn(root, '/etc/hosts', `127.0.0.1 localhost\n::1 localhost\n${names}`);
 }
 
-/** A file that somebody else wrote is theirs. */
+/**
+ * Writes a file with `generatedHeader`. An existing file without that header belongs to the user,
+ * and is not overwritten.
+ */
 export function writeOwn(root: string, path: string, text: string): void {
   const place = resolveInRoot(root, path);
   mkdirSync(dirname(place), { recursive: true });
@@ -108,14 +112,14 @@ export function writeOwn(root: string, path: string, text: string): void {
   writeChanged(place, ownMark + text);
 }
 
-/** A file or folder of the machine's /etc, where the node has none. */
+/** Returns a mount for a file or directory of the host's /etc, unless the node has its own. */
 function borrow(root: string, path: string): readonly Mount[] {
   const from = `/etc/${path}`;
   if (!existsSync(from)) return [];
   const to = resolveInRoot(root, from);
   const isFolder = statSync(from).isDirectory();
   if (pathExists(to) && !isEmpty(to)) {
-    // Certificates of the node's own come on top of those that all trust.
+    // If the node has its own certificates, copy in the host's CA bundle so that both are trusted.
     const bundle = 'ca-certificates.crt';
     const [known, own] = [join(from, bundle), join(to, bundle)];
     if (path === 'ssl/certs' && existsSync(known) && !pathExists(own)) copyFileSync(known, own);
@@ -132,7 +136,10 @@ function isEmpty(path: string): boolean {
   return stat.isFile() && stat.size === 0;
 }
 
-/** /usr/sbin is a link on some machines; a folder over it would hide all that is there. */
+/**
+ * Writes the programs to usr/bin, and links them from usr/sbin. The links are skipped if the host's
+ * /usr/sbin is a symlink, because an overlay directory would hide its contents.
+ */
 function layPrograms(folder: string, programs: Readonly<Record<string, string>>): void {
   writePrograms(join(folder, 'usr', 'bin'), programs);
   if (!pathExists('/usr/sbin') || lstatSync('/usr/sbin').isSymbolicLink()) return;
@@ -142,7 +149,7 @@ function layPrograms(folder: string, programs: Readonly<Record<string, string>>)
   }
 }
 
-/** /usr with our programs in it, for a kernel without overlays. */
+/** Returns the bind mounts that provide /usr with Corral's programs, for a kernel without overlay file systems. */
 export function systemMounts(nodeFolder: string): readonly Mount[] {
   const [own, root] = [join(nodeFolder, 'inside'), join(nodeFolder, 'root')];
   const programs = ['/usr/bin', '/usr/sbin']
@@ -156,8 +163,8 @@ export function systemMounts(nodeFolder: string): readonly Mount[] {
 }
 
 /**
- * Our own programs, the node binary that runs them, and the modules that they import: no more of the
- * folder that they are installed in.
+ * Returns the mounts for Corral's programs, the Node.js binary, and the modules that they import.
+ * The rest of the installation directory is not exposed.
  */
 function layCode(
   { programs, nodeBinary }: RootPlan,
@@ -167,7 +174,7 @@ function layCode(
   const code: Record<string, string> = {};
   const shown = new Map<string, string>();
   for (const [name, file] of Object.entries(programs)) {
-    // Without modules above it a program is one file that needs no other.
+    // A program without a node_modules directory above it is a self-contained bundle.
     const modules = modulesAbove(file);
     const base = modules ?? dirname(dirname(file));
     const [first = ''] = relative(base, file).split(sep);
@@ -189,7 +196,7 @@ function layCode(
   };
 }
 
-/** It may lie anywhere on the machine. */
+/** Mounts the etcd binary at a fixed path, because it can be anywhere on the host. */
 function layEtcd({ etcd }: RootPlan, folder: string, root: string): readonly Mount[] {
   if (etcd === undefined) return [];
   touch(join(folder, 'own', relative(ownPlace, etcdInside.process)));

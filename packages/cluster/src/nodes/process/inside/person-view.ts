@@ -1,5 +1,5 @@
-// The view of a person's program on a node: the node's folders in place of those of the machine, and in
-// between what is the person's own: the home, the working folder, and whatever PATH leads to.
+// The sandbox for a user's command on a node. The node's directories replace the host's, but the
+// user's home, working directory and PATH entries stay visible.
 import { accessSync, constants, existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { resolveInRoot } from '@corral/units';
@@ -13,13 +13,16 @@ import { prepareRoot } from './node-root.js';
 import { makeFolder, share } from './places.js';
 import type { RootPlan } from './node-root.js';
 
-/** Folders that a node has of its own; all others are the machine's, as is its list of processes. */
+/** The directories that the node replaces. All others come from the host, as does the process list. */
 const covered = ['/etc', '/var', '/run', '/opt', '/srv', '/home', '/root', '/tmp'];
 
-/** Its programs, below the node's folder `inside`. */
+/** The directory of the session's programs, under the node's `inside` directory. */
 const view = 'person';
 
-/** The overlay comes last: it has a node of its own, where the machine's is taken from. */
+/**
+ * Sets up the mounts. The /usr overlay comes last, because it has its own `node` command, which
+ * would hide the host binary that an earlier mount uses as its source.
+ */
 const script = `set -e
 mount --make-rprivate /
 echo given >&3
@@ -36,13 +39,13 @@ exec cat >/dev/null
 
 export type Person = {
   readonly environment: Environment;
-  /** Folders of this machine that the program needs whatever the person does. */
+  /** Host directories that the program always needs, whatever the user's environment is. */
   readonly folders: readonly string[];
 };
 
 /**
- * True for a program that the view shows. What is the machine's alone, or nowhere, is run as if there
- * was no node.
+ * Whether `program` can be found in the session's sandbox. A program that is only on the host, or
+ * missing, is run without the sandbox.
  */
 export function isInView(program: string, nodeFolder: string, person: Person): boolean {
   const root = join(nodeFolder, 'root');
@@ -57,7 +60,7 @@ export function isInView(program: string, nodeFolder: string, person: Person): b
   return path.some((folder) => isThere(join(folder, program)));
 }
 
-/** Rejects where this machine gives no name spaces. */
+/** Creates the namespaces for a user's command. Rejects if the host does not allow namespaces. */
 export async function showNode(plan: RootPlan, person: Person): Promise<Holder> {
   const root = join(plan.nodeFolder, 'root');
   const prepared = prepareRoot(plan, view);
@@ -67,7 +70,8 @@ export async function showNode(plan: RootPlan, person: Person): Promise<Holder> 
   for (const folder of own.filter((one) => !covered.includes(one))) {
     mounts.push(share(folder, makeFolder(root, folder)));
   }
-  // The folder that leads to the node itself comes last: what is below it is mounted by then.
+  // Mount the directory that contains the node's root last, because it hides the sources of the
+  // other mounts.
   const tops = covered.filter((folder) => existsSync(folder) && !own.includes(folder));
   const last = tops.filter((folder) => isBelow(root, folder));
   for (const folder of [...tops.filter((one) => !last.includes(one)), ...last]) {
@@ -86,20 +90,21 @@ export async function showNode(plan: RootPlan, person: Person): Promise<Holder> 
   }
 }
 
-/** Without those that lie in another one of them. */
+/** Returns the user's directories that must stay visible, omitting those inside another one. */
 function ownFolders({ environment, folders }: Person): readonly string[] {
   const { HOME = '', PWD = '', PATH = '' } = environment;
   const programs = PATH.split(':')
-    // A node has its own programs there.
+    // The node has its own programs in /opt/bin.
     .filter((folder) => folder !== '/opt/bin')
-    // An installation at one place has more than its programs there.
+    // Keep the parent of a bin directory, because an installation needs more than its executables.
     .map((folder) => (/^[.]?bin$/.test(basename(folder)) ? dirname(folder) : folder));
   const isFolder = (path: string): boolean =>
     isAbsolute(path) && existsSync(path) && statSync(path).isDirectory();
   const found = [HOME, PWD, ...folders, ...programs]
     .filter(isFolder)
     .map((path) => resolve(path))
-    // Among the folders that a node has itself only root's home can be the person's.
+    // Keep only paths inside a replaced directory. The one exception is /root itself, if it is the
+    // user's home.
     .filter((path) => (path === HOME && path === '/root') || isBelowAny(path));
   const all = [...new Set(found)];
   return all.filter((path) => !all.some((other) => other !== path && isBelow(path, other)));

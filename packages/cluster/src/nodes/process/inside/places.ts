@@ -1,13 +1,13 @@
-// Folders, files and links that mounts are laid on.
+// Helpers that create mount points and describe bind mounts.
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { pathExists, resolveInRoot } from '@corral/units';
 import type { Mount } from '../../../model/home/mounts.js';
 
-/** Where the runtime's own things lie inside of a node; units cannot change them. */
+/** The path of the runtime's files inside a node. Units cannot change them. */
 export const ownPlace = '/run/corral';
 
-/** A folder of a node, wherever its units' links lead. */
+/** Creates a directory in a node and returns its host path. Symlinks are resolved within `root`. */
 export function makeFolder(root: string, path: string): string {
   const place = resolveInRoot(root, path);
   mkdirSync(place, { recursive: true });
@@ -23,12 +23,12 @@ export function link(target: string, path: string): void {
   if (!pathExists(path)) symlinkSync(target, path);
 }
 
-/** The same files to read at another place; `deep` with what is mounted below them. */
+/** A read-only bind mount. With `recursive` it includes the mounts under `from`. */
 export function show(from: string, to: string, deep = false): Mount {
   return { kind: 'bind', from, to, readOnly: true, deep };
 }
 
-/** The same files at another place, with all that is mounted below them. */
+/** A writable bind mount that includes the mounts under `from`. */
 export function share(from: string, to: string): Mount {
   return { kind: 'bind', from, to, readOnly: false, deep: true };
 }

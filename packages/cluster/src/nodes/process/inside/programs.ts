@@ -1,5 +1,6 @@
-// Programs that a node's scripts find at their CoreOS paths: ours, small ones that change the node
-// alone, and those that would need a machine, which say so.
+// The programs that a node's scripts find at their CoreOS paths. They are Corral's own programs,
+// small shims that affect only the node, and shims that fail with a message because they need a
+// real machine.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shellQuote } from '@corral/kit';
@@ -8,7 +9,7 @@ import type { OwnPrograms } from '../../../model/programs/installation.js';
 import { ownPlace } from './places.js';
 import { refuse } from './refused-calls.js';
 
-/** Why a program is refused, by its name. */
+/** The unsupported programs, grouped by the reason. */
 const refused: Readonly<Record<string, readonly string[]>> = {
   'no systemd': [
     'loginctl',
@@ -84,8 +85,8 @@ esac
 `;
 
 /**
- * systemd-notify(1) for units of a node: scripts say with it how they are. That of the machine may be missing,
- * or speak for a systemd that is not there.
+ * A systemd-notify(1) shim with which a unit's scripts report their status. The host's version may
+ * be missing, or may expect a running systemd.
  */
 const systemdNotify = `#!/usr/bin/perl
 use Socket;
@@ -111,7 +112,7 @@ socket(my $socket, PF_UNIX, SOCK_DGRAM, 0) or die "systemd-notify: $!\\n";
 send($socket, join("\\n", @notes), 0, pack_sockaddr_un($path)) or die "systemd-notify: $path: $!\\n";
 `;
 
-/** Container nodes have it, too; on the machine it may be in somebody's home. */
+/** Provides `nodeShim`, as container nodes do. On the host it may be in a user's home directory. */
 const node = `#!/bin/sh\nexec ${ownPlace}/node "$@"\n`;
 
 function refusal(name: string, why: string): string {
@@ -119,7 +120,10 @@ function refusal(name: string, why: string): string {
   return `#!/bin/sh\n${refuse}\nrefuse '${text}'\n`;
 }
 
-/** Code from a working tree goes before the installed one, as for units. */
+/**
+ * Returns a wrapper for one of Corral's programs. As for units, code from a working tree takes
+ * precedence over the installed code.
+ */
 function ownProgram(name: string, file: string): string {
   return `#!/bin/sh
 code=${ownPlace}/dev/${name}.mjs
@@ -128,7 +132,7 @@ exec ${ownPlace}/node "$code" "$@"
 `;
 }
 
-/** By name, with where our own programs lie as seen from inside. */
+/** Returns the sandbox's scripts by name. `builtins` holds the paths of Corral's programs inside the sandbox. */
 export function insidePrograms(own: OwnPrograms): Readonly<Record<string, string>> {
   const programs: Record<string, string> = {
     hostname,
@@ -141,12 +145,12 @@ export function insidePrograms(own: OwnPrograms): Readonly<Record<string, string
   for (const [why, names] of Object.entries(refused)) {
     for (const name of names) programs[name] = refusal(name, why);
   }
-  // Last: what Corral has is refused no more.
+  // Add these last, so that a program that Corral provides replaces its "unsupported" shim.
   for (const [name, file] of Object.entries(own)) programs[name] = ownProgram(name, file);
   return programs;
 }
 
-/** A file that somebody reads just now is left alone where nothing changes. */
+/** Writes a file only if its contents differ, so that concurrent readers are not disturbed needlessly. */
 export function writeChanged(
   path: string,
   text: string,
@@ -163,8 +167,8 @@ export function writePrograms(folder: string, programs: Readonly<Record<string, 
 }
 
 /**
- * Programs that reboot a node or turn it off: other words for what systemctl does. (halt(8), shutdown(8)) By name;
- * `systemctl` is where that of the node lies.
+ * Returns the scripts, by name, that reboot or power off a node by calling systemctl. (halt(8),
+ * shutdown(8)) `systemctl` is the path of the node's systemctl.
  */
 export function powerPrograms(systemctl: string): Readonly<Record<string, string>> {
   const file = shellQuote(systemctl);
@@ -176,7 +180,10 @@ export function powerPrograms(systemctl: string): Readonly<Record<string, string
   };
 }
 
-/** The options change how a machine prepares for it, which a node does not. */
+/**
+ * Returns a script that runs `command`. It ignores the options that control how a machine prepares
+ * for shutdown, because they do not apply to a node.
+ */
 function atOnce(command: string): string {
   return `#!/bin/sh
 for word; do
@@ -189,7 +196,10 @@ exec ${command}
 `;
 }
 
-/** Behind the time comes what users are told. */
+/**
+ * Returns the `shutdown` script. It ignores the arguments after the time, which are the message for
+ * logged-in users.
+ */
 function shutdown(systemctl: string): string {
   return `#!/bin/sh
 verb=poweroff

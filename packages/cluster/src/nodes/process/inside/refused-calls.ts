@@ -1,5 +1,5 @@
-// The notes that stand-ins for other programs leave for the supervisor: why they refused, by the start of the unit
-// that called them. Whatever else a program prints is never taken for that.
+// Lets a shim tell the supervisor why it rejected a call, through a file that is named after the
+// calling unit's invocation ID. This way no other output of a program is mistaken for a rejection.
 import {
   chmodSync,
   closeSync,
@@ -17,14 +17,20 @@ import { makeFolder, ownPlace, share } from './places.js';
 const name = 'refused';
 const bytesMax = 400;
 
-/** For sh: says why, leaves it where it can be found, and fails. A person's call is no unit's. */
+/**
+ * A shell function that prints a reason, records it for the supervisor, and exits with 1. A user's
+ * call has no invocation ID, so it is not recorded.
+ */
 export const refuse = `refuse() {
   echo "$1" >&2
   { echo "$1" >"${ownPlace}/${name}/$INVOCATION_ID"; } 2>/dev/null
   exit 1
 }`;
 
-/** Every user of the node may write there; nobody but the supervisor lists it. */
+/**
+ * Creates the directory for rejections and returns its mount. Every user of the node may write to
+ * it, but only the supervisor may list it.
+ */
 export function refusedCalls(nodeFolder: string): Mount {
   const folder = join(nodeFolder, 'inside', name);
   rmSync(folder, { recursive: true, force: true });
@@ -34,7 +40,10 @@ export function refusedCalls(nodeFolder: string): Mount {
   return share(folder, join(makeFolder(join(nodeFolder, 'root'), ownPlace), name));
 }
 
-/** The line that was left since the last call. A unit can have put anything there, also a link. */
+/**
+ * Reads and removes the rejection of an invocation. The file is untrusted, because a unit can put
+ * anything there, including a symlink.
+ */
 export function takeRefusal(nodeFolder: string, invocation: string): string | undefined {
   if (invocation === '') return undefined;
   const path = join(nodeFolder, 'inside', name, invocation);

@@ -1,6 +1,6 @@
-// Processes of a node's units. Our own servers run on this machine, every other program inside of the
-// node. There the started process only enters and waits; signals go to the program, which has a session
-// of its own, and its end is the end of both.
+// Starts and signals the processes of a node's units. Corral's servers run on the host, and all
+// other programs in the sandbox. There the spawned process only enters the namespaces and waits.
+// Signals go to the program itself, which has its own session, and both exit together.
 import { basename } from 'node:path';
 import type { Duplex } from 'node:stream';
 import {
@@ -23,22 +23,22 @@ import { childOf, hasManyIds, systemPath } from './name-spaces.js';
 import type { NodeHolder } from './node-holder.js';
 import { ownPlace } from './places.js';
 
-/**
- * The capabilities that a container of Docker has by default: nothing that reaches beyond its own files and
- * processes.
- */
+/** Docker's default capabilities, which only affect the node's own files and processes. */
 const capabilities = (
   'chown dac_override fowner fsetid kill setgid setuid setpcap net_bind_service net_raw sys_chroot ' +
   'mknod audit_write setfcap'
 ).split(' ');
 
-/** Says its number, gets what it is to run, and says so when that cannot be. */
+/**
+ * The first shell command in the sandbox. It reports its PID on `pipe`, and then reads and
+ * evaluates the script that starts the program or reports why it cannot.
+ */
 const entry = (pipe: number): string =>
   `echo "pid $$" >&${pipe}; script=$(cat <&${pipe}); eval "$script"`;
 
 type Inside = {
   program: NamespacedPid | undefined;
-  /** Signals that came before there was a program. */
+  /** Signals that arrived before the program's PID was known. */
   readonly early: NodeJS.Signals[];
 };
 
@@ -47,7 +47,7 @@ export class UnitProcesses implements ProcessManager {
   readonly #environment: Readonly<Record<string, string>>;
   readonly #inside = new Map<number, Inside>();
 
-  /** `environment` is that of the process that waits; it marks it as the node's. */
+  /** `environment` is for the waiting wrapper process, and marks it as belonging to the node. */
   constructor(holder: NodeHolder, environment: Readonly<Record<string, string>>) {
     this.#holder = holder;
     this.#environment = environment;
@@ -58,7 +58,7 @@ export class UnitProcesses implements ProcessManager {
     if (account === undefined) return hostProcessManager.start(request);
     const holder = this.#holder.current;
     if (holder === undefined) {
-      // Somebody ended them; the next start finds new ones.
+      // The sandbox was killed. Recreate it for the next start.
       void this.#holder.prepare();
       const problem = 'the namespaces of the node no longer exist';
       return {
@@ -161,7 +161,7 @@ export class UnitProcesses implements ProcessManager {
   }
 }
 
-/** The command that makes the next one run as somebody. */
+/** Returns the command prefix that runs a program as the given account. */
 function identity({ name, uid, gid }: Account): readonly string[] {
   const bounds = ['-all', ...capabilities.map((one) => `+${one}`)].join(',');
   const bounded = ['setpriv', `--bounding-set=${bounds}`];
@@ -169,12 +169,15 @@ function identity({ name, uid, gid }: Account): readonly string[] {
     const groups = name === String(uid) ? '--clear-groups' : '--init-groups';
     return [...bounded, `--reuid=${uid}`, `--regid=${gid}`, groups];
   }
-  // There is one id, and it can have another number.
+  // Only one ID is mapped. A nested user namespace can give it another number.
   if (uid === 0 && gid === 0) return bounded;
   return ['sh', '-c', renumber, String(uid), String(gid)];
 }
 
-/** systemd's exit code for a user that it cannot become. */
+/**
+ * Runs a command in a user namespace with the given IDs. If it cannot, exits with 217, as systemd
+ * does when it cannot switch users.
+ */
 const renumber = `if unshare --help | grep -q -e --map-user; then
   gid=$1
   shift
@@ -183,15 +186,18 @@ fi
 echo 'User= needs root or a newer util-linux: this unshare has no --map-user' >&2
 exit 217`;
 
-/** Some shells let nobody change these. */
+/** Variables that are read-only in some shells. */
 const shellOwn = new Set(['UID', 'EUID', 'PPID', 'SHELLOPTS', 'BASHOPTS']);
 
-/** The sockets of a program come before it. */
+/** Returns the file descriptor of the control pipe, which follows those of the program's sockets. */
 function pipeOf({ sockets = [] }: ProcessRequest): number {
   return 3 + sockets.length;
 }
 
-/** The script that sh evaluates to become the program. Nothing of it is seen in a list of processes. */
+/**
+ * Returns the script that sh evaluates to exec the program. It is sent over a pipe, so it does not
+ * appear in the process list.
+ */
 function commandScript(request: ProcessRequest, setup = ''): string {
   const { file, words, argv0, environment, workingDirectory } = request;
   const pipe = pipeOf(request);
@@ -207,7 +213,8 @@ function commandScript(request: ProcessRequest, setup = ''): string {
       shellOwn.has(name) ? [`${name}=${quote(value)}`] : [],
     ),
   ];
-  // A kernel without overlays shows our programs, and what stands in for others, in their own place alone.
+  // Without overlay file systems, Corral's programs and shims may exist only in the runtime's own
+  // bin directory.
   const own = /^\/(usr\/)?s?bin\//.test(file) ? `${ownPlace}/bin/${basename(file)}` : file;
   const renamed = `bash -c 'exec -a "$0" "$@"' ${quote(argv0 ?? '')}`;
   return `fail() { echo "problem $1" >&${pipe}; exit "$2"; }

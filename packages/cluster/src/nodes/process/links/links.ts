@@ -1,5 +1,5 @@
-// All directed links of a cluster: relays for what each node dials at each other, and the rules that are
-// in force on the bytes from one node to another.
+// The directed links of a process cluster. It keeps a relay for each service that one node connects
+// to on another, and the rules for the bytes in each direction.
 import type { Clock, Prng } from '@corral/kit';
 import type { LinkName } from '@corral/trials';
 import { linkAddress } from '../../../model/plan/addresses.js';
@@ -10,7 +10,7 @@ import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import { fleetReportsPort } from '../environment/node-environment.js';
 import { LinkRelay } from './relay.js';
 
-/** Servers of a node that others dial. Each has relays of its own, since one can be up without the other. */
+/** The services that nodes connect to. Each has its own relays, because one can be up while the other is down. */
 export type Dialled = 'store' | 'fleet';
 const dialled = ['store', 'fleet'] as const satisfies readonly Dialled[];
 
@@ -19,7 +19,7 @@ export class Links {
   readonly #prng: Prng;
   readonly #relays = new Map<string, LinkRelay>();
   readonly #rules = new Map<string, LinkRule>();
-  /** Servers that are up, as `endOf` writes them: dials to them are taken. */
+  /** The services that are up and accept connections, keyed by `endpointKey`. */
   readonly #up = new Set<string>();
   #plan: ClusterPlan;
 
@@ -30,14 +30,14 @@ export class Links {
     this.#create();
   }
 
-  /** Nodes came or went: every ordered pair of nodes has its relays. */
+  /** Updates the relays after nodes were added or removed. */
   async setPlan(plan: ClusterPlan): Promise<void> {
     this.#plan = plan;
     await Promise.all(this.#create().map((link) => this.#apply(link)));
     await Promise.all([...this.#up].map((end) => this.#open(end)));
   }
 
-  /** The store or the fleetd of a node serves, or is gone: dials to it are taken or refused. */
+  /** Makes the relays to a node's store or fleetd accept connections while it is up, and refuse them otherwise. */
   async setUp(node: string, what: Dialled, up: boolean): Promise<void> {
     const end = endOf(node, what);
     if (up) {
@@ -49,7 +49,7 @@ export class Links {
     for (const relay of this.#towards(end)) relay.shut();
   }
 
-  /** Sets the rule for the bytes from `from` to `to`, whoever dialled. */
+  /** Sets the rule for the bytes that flow from `from` to `to`, whichever side opened the connection. */
   async setRule(link: LinkName, rule: LinkRule): Promise<void> {
     if (rule === passRule) this.#rules.delete(nameOf(link));
     else this.#rules.set(nameOf(link), rule);
@@ -57,13 +57,16 @@ export class Links {
     await this.#apply({ from: link.to, to: link.from });
   }
 
-  /** Resets every connection between the two, whoever dialled. */
+  /** Resets all connections between the two nodes, whichever side opened them. */
   reset({ from, to }: LinkName): void {
     const both = [...this.#of({ from, to }), ...this.#of({ from: to, to: from })];
     for (const relay of both) relay.reset();
   }
 
-  /** The answer that a dial meets; over the other node's dials where nobody listens at the link's own end. */
+  /**
+   * Probes a link by connecting to the store at its destination. If there is no relay to that
+   * store, connects in the opposite direction.
+   */
   async probe({ from, to }: LinkName): Promise<LinkProbe> {
     const own = this.#relays.get(keyOf({ from, to }, 'store'));
     const relay = own ?? this.#relays.get(keyOf({ from: to, to: from }, 'store'));
@@ -74,7 +77,7 @@ export class Links {
     for (const relay of this.#relays.values()) relay.close();
   }
 
-  /** Makes the relays that are missing, and gives their links; ends those of nodes that are gone. */
+  /** Creates the missing relays and closes those of removed nodes. Returns the links of the new relays. */
   #create(): LinkName[] {
     const made: LinkName[] = [];
     const wanted = new Set<string>();
@@ -97,7 +100,7 @@ export class Links {
     return made;
   }
 
-  /** Nobody dials the store of a worker. */
+  /** Lists each source, target and service that needs a relay. No node connects to a worker's store. */
   #pairs(): (readonly [source: NodePlan, target: NodePlan, what: Dialled])[] {
     const { nodes } = this.#plan;
     return nodes.flatMap((target) =>

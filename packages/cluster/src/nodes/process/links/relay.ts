@@ -1,6 +1,6 @@
-// One directed pair of nodes: what node S dials for node D arrives here, at 127.C.S.D, and goes on to
-// 127.C.0.D. The relay knows both ends, so this pair can be cut, delayed, throttled, reset or refused
-// alone. A cut stalls bytes and holds closes back; it never swallows anything, so the stream is whole
+// The relay for one ordered pair of nodes. Node S connects to 127.C.S.D to reach node D, and the
+// relay forwards to 127.C.0.D. This allows each pair to be cut, delayed, throttled, reset or
+// refused separately. A cut delays data and closes without dropping them, so the stream is intact
 // after healing.
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
@@ -10,9 +10,12 @@ import { passRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import { RelayedPair } from '../../relay/relayed-pair.js';
 
-/** A store on the same machine answers in a few milliseconds. */
+/** The minimum wait for a probe's response. A store on the same host responds within a few milliseconds. */
 const silentMs = 150;
-/** A busy one takes longer, and the way over a link some times as long; one that is paused never answers. */
+/**
+ * A busy store is slower, so a probe through the relay may take this many times as long as a direct
+ * request. A paused store never responds, which `directTimeoutMs` covers.
+ */
 const linkFactor = 3;
 const directMs = 1_000;
 const versionRequest = 'GET /version HTTP/1.1\r\nHost: probe\r\nConnection: close\r\n\r\n';
@@ -28,36 +31,35 @@ export type RelayOptions = {
 export class LinkRelay {
   readonly #options: RelayOptions;
   readonly #pairs = new Set<RelayedPair>();
-  /** Accepted during a cut: silence, until healing resets them. */
+  /** Connections that were accepted during a cut. They receive nothing, and are reset when the cut heals. */
   readonly #silent = new Set<Socket>();
   #servers: Server[] = [];
   #forward: LinkRule = passRule;
   #backward: LinkRule = passRule;
-  /** The target serves. */
   #up = false;
 
   constructor(options: RelayOptions) {
     this.#options = options;
   }
 
-  /** It relays exactly these ports. */
+  /** Whether this relay forwards exactly these ports. */
   serves(ports: readonly number[]): boolean {
     return this.#options.ports.join() === ports.join();
   }
 
-  /** The target serves: dials are taken, unless they are to be refused. */
+  /** Marks the target as up. Connections are then accepted, unless a rule refuses them. */
   async open(): Promise<void> {
     this.#up = true;
     await this.#listen();
   }
 
-  /** The target is gone: dials are refused, as they would be without a relay. */
+  /** Marks the target as down. Connections are then refused, as they would be without a relay. */
   shut(): void {
     this.#up = false;
     this.#close();
   }
 
-  /** Sets the rules for the bytes of the dialling node, and for those of the dialled one. */
+  /** Sets the rules for the bytes from the connecting node (`forward`) and from the target (`backward`). */
   async setRules(forward: LinkRule, backward: LinkRule): Promise<void> {
     this.#forward = forward;
     this.#backward = backward;
@@ -70,7 +72,7 @@ export class LinkRelay {
     else if (this.#up) await this.#listen();
   }
 
-  /** Both ends of every connection see a reset. */
+  /** Resets both sides of every connection. */
   reset(): void {
     for (const pair of this.#pairs) pair.reset();
     for (const socket of this.#silent) resetConnection(socket);
@@ -78,8 +80,8 @@ export class LinkRelay {
   }
 
   /**
-   * Asks the store at the far end for its version, the way a node's own dial goes. It is asked directly
-   * besides: on a busy machine a store is silent for longer than a cut takes to be seen.
+   * Requests the target store's version through the relay, as a node would. A direct request
+   * calibrates the timeout, because on a busy host a slow store would otherwise look like a cut.
    */
   probe(): Promise<LinkProbe> {
     const { listenHost, targetHost, ports, clock } = this.#options;
@@ -92,7 +94,8 @@ export class LinkRelay {
         for (const socket of sockets) socket.destroy();
         resolve(result);
       };
-      // The relay runs in this process: while that stands still, nothing can pass.
+      // Use a pause-aware timer, because the relay runs in this process and forwards nothing while
+      // the process is paused.
       const silentAfter = (ms: number): Timer => setPauseAwareTimer(clock, ms, () => end('silent'));
       let timer = silentAfter(directMs);
       const onDirect = (): void => {
@@ -118,7 +121,7 @@ export class LinkRelay {
     for (const socket of this.#silent) socket.destroy();
   }
 
-  /** A handshake needs both directions. */
+  /** A cut in either direction blocks new connections, because a handshake needs both. */
   get #isCut(): boolean {
     return this.#forward.cut || this.#backward.cut;
   }
@@ -136,7 +139,8 @@ export class LinkRelay {
         (server, i) =>
           new Promise<void>((resolve, reject) => {
             server.once('error', reject);
-            // A relay that is shut before it listens does not come up, and nobody waits for it.
+            // If the relay is closed before it listens, the listen callback never fires, so resolve
+            // here.
             server.once('close', resolve);
             server.listen({ host: listenHost, port: ports[i] ?? 0 }, resolve);
           }),
@@ -157,7 +161,7 @@ export class LinkRelay {
       { allowHalfOpen: true, pauseOnConnect: true, noDelay: true },
       (accepted) => {
         if (this.#isCut) {
-          // As a stopped process: the connection is there, and nothing ever comes.
+          // Behave like a stopped process, which leaves the connection open but never responds.
           this.#silent.add(accepted);
           accepted.on('error', () => undefined);
           accepted.on('close', () => this.#silent.delete(accepted));

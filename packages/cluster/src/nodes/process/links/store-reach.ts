@@ -1,5 +1,6 @@
-// From when on others reach the store of a node: as soon as it listens. It is ready only once it has the data of the
-// others, and they have to reach it for that. Dials before that are refused, as they would be without links.
+// Decides when other nodes can reach a node's store, which is as soon as it listens. Waiting for
+// readiness would deadlock, because the store only becomes ready after the others have connected
+// and sent their data. Earlier connections are refused, as they would be without relays.
 import { connect } from 'node:net';
 import { unbracketHost } from '@corral/kit';
 import type { Clock } from '@corral/kit';
@@ -22,7 +23,10 @@ export class StoreReach {
     this.#options = options;
   }
 
-  /** Resolves when it is told what follows from the state alone. */
+  /**
+   * Handles a new state of the store's unit. Resolves once `onChange` has handled that state,
+   * without waiting for the store to listen.
+   */
   follow(state: UnitState['state']): Promise<void> {
     this.#changes += 1;
     const told = this.#options.tell(state === 'active');
@@ -42,7 +46,11 @@ export class StoreReach {
   }
 }
 
-/** A look at the system's table takes milliseconds, and a server of TLS complains in its log about silent dials. */
+/**
+ * Whether a server listens at `url`. It connects, because reading /proc takes milliseconds. For
+ * https it reads /proc anyway, because a TLS server logs an error for a connection that sends
+ * nothing.
+ */
 function isListenedOn(url: string): boolean | Promise<boolean> {
   const { protocol, hostname, port } = new URL(url);
   const [host, number] = [unbracketHost(hostname), Number(port)];
