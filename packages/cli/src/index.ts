@@ -1,4 +1,4 @@
-// The command line as a library: for tests and for programs that embed it.
+// Exports the CLI as a library, for tests and for programs that embed it.
 export { runCommand } from './program.js';
 export { stateHome } from './context/context.js';
 export type { Context, Streams } from './context/context.js';

@@ -1,5 +1,5 @@
-// The bin starts this: the bundle where there is a new one, else the compiled files themselves. Both are
-// the same program; the bundle starts sooner.
+// The entry point that `bin/corral` starts. It runs the bundle if that is up to date, and the
+// compiled files otherwise. Both are the same program, but the bundle starts faster.
 import { runBundle } from '@corral/kit/bundled';
 import { requireNode } from '@corral/kit/needed-node';
 

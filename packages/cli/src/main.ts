@@ -1,4 +1,4 @@
-// The corral process: streams, terminal, exit code.
+// Connects the CLI to the Node process: its streams, terminal, signals and exit code.
 import { errorMessage, readRawArgs } from '@corral/kit';
 import { stateHome } from './context/context.js';
 import { Endings } from './context/endings.js';
@@ -6,11 +6,12 @@ import { runCommand } from './program.js';
 import { describeTerminal, isCi } from './context/terminal.js';
 
 const { env, stdin, stdout, stderr } = process;
-// Node leaves isTTY and columns undefined where there is no terminal, whatever its types say.
+// Node leaves `isTTY` and `columns` undefined on a stream that is not a terminal, although its
+// types say otherwise.
 type MaybeTerminal = { readonly isTTY?: boolean; readonly columns?: number };
 const [input, output, errors]: readonly MaybeTerminal[] = [stdin, stdout, stderr];
 
-// bin/corral knows whether this was started so that it outlives its terminal.
+// `bin/corral` sets this variable if it was started with SIGHUP ignored, as by nohup.
 const ignoresHangUp = env['CORRAL_HANGUP'] === 'ignored';
 delete env['CORRAL_HANGUP'];
 const endings = new Endings({ process, ignoresHangUp });
@@ -18,7 +19,7 @@ const endings = new Endings({ process, ignoresHangUp });
 async function ask(question: string, { isSecret = false } = {}): Promise<string> {
   const { createInterface } = await import('node:readline/promises');
   const { Writable } = await import('node:stream');
-  // A terminal shows what is typed only where readline writes it.
+  // readline echoes the input to its output stream, so a muted stream hides a secret.
   const muted = new Writable({ write: (_chunk, _encoding, done) => done() });
   const how = isSecret ? { output: muted, terminal: true } : { output: stderr };
   const reader = createInterface({ input: stdin, ...how });
@@ -31,7 +32,7 @@ async function ask(question: string, { isSecret = false } = {}): Promise<string>
   }
 }
 
-/** Ends the process where the command line is not what it was. */
+/** Returns the arguments, or exits with code 2 if their original bytes cannot be recovered. */
 function givenWords(): readonly string[] {
   try {
     return readRawArgs();

@@ -1,5 +1,6 @@
-// The command tree, and where errors end. Only the words are here: each command loads what it needs
-// when it runs, so that help and mistakes are answered at once.
+// Builds the command tree, runs a command line and reports its errors. Only the command definitions
+// are imported here. Each implementation is loaded on demand, so that help and usage errors appear
+// quickly.
 import { ClusterError, systemErrorCode } from '@corral/kit';
 import { Command, CommanderError } from 'commander';
 import { show, tell } from './context/context.js';
@@ -24,7 +25,7 @@ import { about, overview } from './tree/overview.js';
 import { gatherSshOptions } from './words/ssh-words.js';
 import { commandNamed, sortWords } from './words/typed-words.js';
 
-/** Runs one command line; gives the exit code. */
+/** Runs one command line and returns the exit code. */
 export async function runCommand(given: readonly string[], context: Context): Promise<number> {
   let exitCode = 0;
   let complaint = '';
@@ -33,13 +34,13 @@ export async function runCommand(given: readonly string[], context: Context): Pr
     .description(about)
     .enablePositionalOptions()
     .helpCommand(false)
-    // near.ts knows better.
+    // near.ts makes better suggestions than commander.
     .showSuggestionAfterError(false)
     .exitOverride()
     .configureOutput({
       writeOut: (text) => show(context, text),
       writeErr: (text) => tell(context, text),
-      // The message is printed with its id, or as JSON, below.
+      // Capture the message. `handleError` prints it later, with an error ID or as JSON.
       outputError: (text) => (complaint += text),
       getOutHelpWidth: () => width,
       getErrHelpWidth: () => width,
@@ -79,7 +80,7 @@ export async function runCommand(given: readonly string[], context: Context): Pr
   }
 }
 
-/** The command that the words lead to, and its words without options: `check run`. */
+/** Returns the subcommand that `args` select, and its path, such as `check run`. */
 function commandOf(
   program: Command,
   words: readonly string[],
@@ -92,7 +93,7 @@ function commandOf(
     command = next;
     path.push(next.name());
   }
-  // What cannot be explained is not explained by how to ask.
+  // An empty path keeps an error of `corral help` from suggesting `corral help help`.
   return { command, path: path[0] === 'help' ? '' : path.join(' ') };
 }
 
@@ -102,7 +103,10 @@ async function withMeant(error: unknown, path: string, given: readonly string[])
   return withMeantCluster(error, path, given);
 }
 
-/** The machine's fault where it keeps Corral from its folders, else ours. */
+/**
+ * Converts a system error about one of Corral's directories into a user-facing error. Other system
+ * errors stay unchanged, and are reported as bugs.
+ */
 async function withCause(error: unknown, { home }: Context): Promise<unknown> {
   if (systemErrorCode(error) === undefined || error instanceof CommanderError) return error;
   const { asUnfitFolder } = await import('@corral/cluster');
@@ -128,7 +132,10 @@ async function fail(
   return exitCodeOf(known);
 }
 
-/** For mistakes that are found before a command is known; words for other programs do not count. */
+/**
+ * Extracts `-o` and `-v` from the raw arguments, for errors that occur before the options are
+ * parsed. Arguments meant for another program are ignored.
+ */
 function styleOf(words: readonly string[]): ErrorStyle {
   const end = words.findIndex((word) => ['--', 'etcdctl', 'fleetctl'].includes(word));
   const own = end === -1 ? words : words.slice(0, end);

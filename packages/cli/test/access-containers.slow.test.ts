@@ -1,4 +1,4 @@
-// exec, shell, ssh, cp, logs and env on a node that is a container, as the built program does it.
+// Tests `exec`, `shell`, `ssh`, `cp`, `logs` and `env` of the built CLI against a container node.
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
@@ -131,7 +131,7 @@ describe.runIf(isHere)('a node that is a container', () => {
     const [own] = /(?<=^export ETCDCTL_ENDPOINTS=)[^,]+(?=,)/.exec(ran.stdout) ?? [];
     expect(ran.stdout).toContain(`export CORRAL_URL=${own}\n`);
     expect(ran.stdout).toMatch(/\nunset DOCKER_HOST CORRAL_NODE_ENGINE CORRAL_OUTER_ENGINE\n$/);
-    // Its cloud-config asks for none.
+    // There is no warning, because the worker's cloud-config does not mention Docker.
     expect(ran.stderr).toBe('');
   });
 

@@ -1,5 +1,5 @@
-// exec, shell, ssh, cp, env of a node: on one small cluster of plain processes. What the access itself
-// promises is tested in @corral/cluster.
+// Tests `exec`, `shell`, `ssh`, `cp`, `env` and `etcdctl` on a small cluster of process nodes.
+// `NodeAccess` itself is tested in @corral/cluster.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

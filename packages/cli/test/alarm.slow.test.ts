@@ -1,4 +1,4 @@
-// A store that is full refuses all v3 writes: no command may call it healthy.
+// A full store rejects all v3 writes, so no command may report it as healthy.
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';

@@ -1,5 +1,5 @@
-// The files of examples/architectures, as people boot them. That the presets are the same, cluster tests;
-// that of production is booted by examples/production.
+// Boots the files in examples/architectures as a user would. The cluster package tests that they
+// match the presets, and examples/production boots the production architecture.
 import { join } from 'node:path';
 import type { ClusterStatus } from '@corral/cluster';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
@@ -18,7 +18,7 @@ afterEach(async () => {
   await corral('down', '--all');
 });
 
-/** One central node, and a worker where there is a file for it. */
+/** Boots one central node, and a worker if `files` has one. */
 async function boot(
   files: { readonly central: string; readonly worker?: string },
   ...more: readonly string[]
@@ -52,7 +52,8 @@ it.each([
     await fetch(proxy ?? '', { method: 'PUT', body: new URLSearchParams({ value: 'there' }) });
     expect(await (await fetch(member ?? '')).json()).toMatchObject({ node: { value: 'there' } });
     const fleet = nodes[1]?.units.find((unit) => unit.name === 'fleet.service');
-    // Some machines refuse the name spaces that it needs there, and say so.
+    // Some hosts do not allow the namespaces that fleet needs. The unit is then skipped with that
+    // reason.
     expect(fleet?.state === 'skipped' ? fleet.reason : fleet?.state).toMatch(/^active$|namespace/);
   },
 );

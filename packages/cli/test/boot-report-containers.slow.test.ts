@@ -1,5 +1,5 @@
-// What `corral up` says of a container whose cloud-config could only be applied in part, and that the
-// remedy of its errors works in the state that raised them.
+// Tests what `corral up` reports for a container node whose cloud-config is only partly applied,
+// and that the suggested remedy works in that state.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
@@ -58,7 +58,8 @@ it.runIf(isHere)('a boot in part is told, and a cluster is made anew as advised'
   const status = await corral('status', '-n', name, '-o', 'json');
   const forget = ['journalctl', '--rotate', '--vacuum-time=1us'];
   await corral('exec', 'n1', '-n', name, '--', ...forget);
-  // The journal makes room for new lines. A node's units are looked at once a second at most.
+  // Simulates journal rotation. Wait for the change, because a node's units are polled at most once
+  // a second.
   await vi.waitFor(async () => {
     const later = await corral('status', '-n', name, '-o', 'json');
     expect((JSON.parse(later.stdout) as Status).nodes[0]?.warnings).toEqual([

@@ -1,4 +1,5 @@
-// Arguments that are no UTF-8 reach the programs that corral runs. The shell writes them, since Node cannot pass them on.
+// Tests that arguments with invalid UTF-8 reach the programs that Corral runs. A shell supplies the
+// bytes, because Node cannot pass them.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { asProcess, inProcess, launcher, newHome } from './run.js';
 

@@ -1,5 +1,5 @@
-// check run on a cluster of its own, on one that is there, and on one where somebody takes away what was
-// acknowledged; check report on what they left.
+// Tests `corral check run` on a fresh cluster, an existing one, and one from which an acknowledged
+// key is deleted. Also tests `corral check report` on the results.
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
@@ -12,7 +12,7 @@ vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 const home = newHome(afterAll);
 const corral = (...words: readonly string[]): Promise<Ran> => inProcess(words, { home });
 const trouble = '"trouble":"waited for health","troubleId":"E_TIMEOUT"';
-/** Few requests: each costs all members work, and these are enough for a verdict. */
+/** Limits the request rate to reduce the load on the members. This rate is enough for a verdict. */
 const check = (...words: readonly string[]): Promise<Ran> =>
   corral('check', 'run', '--rate', '50', '--seed', '5', ...words);
 
@@ -21,7 +21,7 @@ afterAll(async () => {
 });
 
 describe('a check where no cluster is', () => {
-  // With the v3 API watches and locks are checked, too.
+  // The v3 API also enables the watch and lock workloads.
   it('boots one, breaks it, passes, leaves the proof and nothing else', async () => {
     const words = ['--api', 'v3', '--faults', 'kill', '--time', '1s'];
     const { code, stdout, stderr } = await check(...words);

@@ -1,4 +1,4 @@
-// cloud-config serve: the page is there until Ctrl-C, and a browser is told of it.
+// Tests `corral cloud-config serve`.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { inProcess, newHome } from './run.js';
 import type { Ran } from './run.js';
 
-/** Ctrl-C comes as soon as it says that it checks, and `whileServing` is done. */
+/** Starts the validator, runs `whileServing` once it is ready, and then interrupts it. */
 async function serve(
   words: readonly string[],
   { PATH = '/nowhere', meanwhile = () => Promise.resolve() } = {},

@@ -1,4 +1,4 @@
-// cloud-config check as a process, with a real pipe as its stdin.
+// Tests `corral cloud-config check` as a subprocess whose stdin is a real pipe.
 import { expect, it, onTestFinished } from 'vitest';
 import { asProcess, launcher, newHome } from './run.js';
 

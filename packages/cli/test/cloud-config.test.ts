@@ -1,4 +1,5 @@
-// cloud-config check, plan, render and diff, as people and scripts see them. No cluster is there.
+// Tests the output and exit codes of `corral cloud-config check`, `plan`, `render` and `diff`,
+// without a cluster.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -23,7 +24,7 @@ coreos:
         CPUQuota=5%
 `;
 
-/** Files by name, in a folder of their own. */
+/** Writes `files` to a temporary directory, and returns a function that runs `corral cloud-config` there. */
 function world(files: Readonly<Record<string, string>>) {
   const home = newHome(onTestFinished);
   for (const [name, text] of Object.entries(files)) writeFileSync(join(home, name), text);

@@ -1,4 +1,5 @@
-// What up says of a cloud-config that it boots: of its units, and of what has changed in it since.
+// Tests what `corral up` reports about a cloud-config: skipped units, and changes to the file since
+// the boot.
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -24,7 +25,7 @@ afterAll(async () => {
 it('names units that were skipped, and offers the way when the file has changed', async () => {
   const words = ['up', 'c', '--central', '1', '--workers', '0', '--cloud-config'];
   const up = (): Promise<Ran> => corral(...words, `central=${file}`);
-  // As some editors save it.
+  // Use a byte order mark and CRLF, as some editors do.
   writeFileSync(file, `\ufeff${text.replaceAll('\n', '\r\n')}`);
   const first = await up();
   const log = await corral('logs', 'n1', '--unit', 'docker', '-n', 'c');
@@ -50,7 +51,7 @@ it('names units that were skipped, and offers the way when the file has changed'
   expect(first.stdout).toMatch(/^ {2}n1 {2}docker\.service {2}skipped: .+$/m);
   expect(log.stderr).toMatch(/no log of docker on n1 \(skipped: .+\); units with logs: /);
   expect(again.stdout).toMatch(/^Unchanged/);
-  // A reboot is with the file that the node has.
+  // A reboot uses the node's existing copy of the file.
   expect(rebooted.stdout, rebooted.stderr).toMatch(/^ reboot: n1\n/);
   expect([before.stdout, after.stdout].join('')).toMatch(
     /^([0-9a-f-]{36})\n(?!\1)[0-9a-f-]{36}\n$/,

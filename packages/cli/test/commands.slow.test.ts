@@ -1,5 +1,6 @@
-// One small cluster, every command on it. The built program boots it and works with it; the rest runs in
-// this process, since a start of Node and all that it reads takes longer than most commands.
+// Runs every command against one small cluster. The built CLI boots it. Most other commands run in
+// this process, because starting Node and loading the code takes longer than the commands
+// themselves.
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -45,7 +46,7 @@ describe('up', () => {
   it('tells each step on stderr, one line each without a terminal, and the result on stdout', () => {
     expect(up.code, up.stderr).toBe(0);
     const line = /^\d{4}-\d\d-\d\dT[\d:.]+Z (ok \w+(?: \w+)?) {2,}\S.* {2}\d+\.\d s$/;
-    // On a busy machine some say between them that they are still at it.
+    // Ignore the heartbeat lines that slow steps print on a busy machine.
     const steps = up.stderr.split('\n').flatMap((text) => line.exec(text)?.[1] ?? []);
     expect(steps).toEqual([
       'ok preflight',
@@ -270,7 +271,7 @@ describe('breaking and mending', () => {
   });
 
   it('without a quorum membership cannot change, and healing brings it back', async () => {
-    // The test before may have killed one already.
+    // The previous test may already have killed a node.
     const { leader, nodes } = await json('status');
     const others = nodes.filter((node) => node.role === 'central' && node.name !== leader);
     for (const { name, state } of others) {
@@ -294,7 +295,7 @@ describe('breaking and mending', () => {
       ({ name }) => `${name} killed \\d+ s ago by fault #\\d+ \\(fix: corral fault heal \\d+\\)`,
     );
     expect([written.code, written.stdout]).not.toEqual([0, '']);
-    // etcdctl's own words, then one line of ours.
+    // Expect etcdctl's own error, followed by one line from Corral.
     expect(written.stderr).toMatch(
       new RegExp(`^[^]+\ncorral: "default" has no quorum: ${first}, ${second}\n$`),
     );
@@ -501,7 +502,7 @@ describe('the end', () => {
     expect((await corral('ls')).stdout).toMatch(/^NAME.*\n$/);
   });
 
-  // The cases of remedies/ leave one with --keep-on-failure.
+  // The cases in remedies/ cover `--keep-on-failure`.
   it('a boot that cannot end says why and undoes itself', async () => {
     const file = join(home, 'broken.yaml');
     writeFileSync(

@@ -1,5 +1,6 @@
-// The cluster of a bare `corral up` reports etcd 3.6, so it has to be as safe. It is tested as users reach it: through
-// its printed addresses, and through `corral etcdctl`. The tests share one cluster, and each leaves it healthy.
+// The cluster of a plain `corral up` reports itself as etcd 3.6, so it must be equally safe. These
+// tests access it as users do, through its printed addresses and `corral etcdctl`. They share one
+// cluster, and each leaves it healthy.
 import type { ClusterStatus } from '@corral/cluster';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { inProcess, newHome } from './run.js';
@@ -8,7 +9,7 @@ import type { Ran } from './run.js';
 const home = newHome(afterAll);
 const name = `safe-${process.pid}`;
 const nobody = 'http://127.0.0.1:9';
-/** The addresses that `corral env` prints, and that of a worker. */
+/** The client URLs that `corral env` prints. */
 let urls: readonly string[] = [];
 let worker = '';
 
@@ -36,7 +37,7 @@ async function followers() {
   return { first: first!, second: second!, url: leader!.doorUrls![0]! };
 }
 
-/** The status code and the body, in one line. */
+/** Sends a request and returns the status code and the body as one string. */
 async function send(url: string, method: string, body?: object, user?: string): Promise<string> {
   const response = await fetch(url, {
     method,
@@ -92,10 +93,10 @@ describe('the default cluster', () => {
           `etcdctl member add m${n} ${api === v2 ? '' : '--peer-urls='}${nobody}${api.ETCDCTL_API}${n}`,
           api,
         );
-      // Members may have connected within the last five seconds.
+      // Retry, because etcd rejects the change if a member connected within the last five seconds.
       await expect.poll(async () => (await add(1)).stderr).toBe('');
 
-      // Five members need three that have started, and six need four.
+      // Three started members are a quorum of five, but not of six.
       const [second, third] = [await add(2), await add(3)];
       const lines = (await succeed('etcdctl member list', api)).trim().split('\n');
 
@@ -218,7 +219,7 @@ describe('the default cluster', () => {
     const added = await succeed(`etcdctl -u root:pw member add ghost ${nobody}6`, v2);
     await succeed(`etcdctl -u root:pw member remove ${/ID ([0-9a-f]+)/.exec(added)![1]!}`, v2);
 
-    // A learner has no vote, and status has to know that without a password.
+    // `corral status` must recognize a non-voting learner without credentials.
     const learner = `member add pupil --learner --peer-urls=${nobody}7`;
     await succeed(`etcdctl --user root:pw ${learner}`, v3);
     await expect
@@ -227,7 +228,7 @@ describe('the default cluster', () => {
     const [pupil] = (await status()).otherMembers!;
     await succeed(`etcdctl --user root:pw member remove ${pupil!.id}`, v3);
 
-    // With v2 authentication on as well, the root of one API does not get past the other.
+    // With authentication enabled in both APIs, neither root password satisfies the other API.
     await send(`${url}/v2/auth/users/root`, 'PUT', { user: 'root', password: 'other' });
     expect(await send(`${url}/v2/auth/enable`, 'PUT')).toMatch(/^200/);
     for (const user of ['root:pw', 'root:other']) {

@@ -1,6 +1,6 @@
-// corral dev on one small cluster: what it says, what it refuses, watching, and the way back. Sources
-// are a small tree of their own, whose programs are the real ones with another version. Where nothing has
-// to start anew, the program is etcdctl: a node starts the store again for each change of it.
+// Tests `corral dev` on a small cluster: its output, errors, `--watch` and `--reset`. It builds
+// from a copy of the sources in which only the version string differs. Tests that need no restart
+// deploy etcdctl, because each change to the store restarts it.
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageNames } from '@corral/kit';
@@ -8,14 +8,14 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { asProcess, inProcess, newHome } from './run.js';
 import type { Ran } from './run.js';
 
-// A look at types is ten seconds of work, and others work on this machine, too.
+// A type check takes about ten seconds, and longer on a shared machine.
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 120_000 });
 
 const repository = join(import.meta.dirname, '..', '..', '..');
 const home = newHome(afterAll);
 const tree = join(newHome(afterAll), 'tree');
 const corral = (...words: readonly string[]): Promise<Ran> => inProcess(words, { home });
-/** Those of the stores, by node. */
+/** The client URL of each node, by name. */
 const urls = new Map<string, string>();
 
 function copyTree(): void {
@@ -31,16 +31,16 @@ function copyTree(): void {
   symlinkSync(join(repository, 'node_modules'), join(tree, 'node_modules'));
 }
 
-/** The file with the version of a program of the tree. */
+/** The source file that contains each program's version. */
 const versionFiles = {
   'kv-raft': 'packages/kv-raft/src/config/version.ts',
   etcdctl: 'packages/etcd-client/src/etcdctl/help.ts',
 };
 
-/** The versions in those files that clients of a new cluster are told. */
+/** The version in each of those files, which a new cluster reports to clients. */
 const claimed = { 'kv-raft': '3.6.14', etcdctl: '2.3.8' };
 
-/** The program of the tree says this version, whatever else its file says. */
+/** Changes a program's version in the copied tree, and appends `extraCode` to the file. */
 function setVersion(program: keyof typeof versionFiles, version: string, more = ''): void {
   const file = versionFiles[program];
   const original = readFileSync(join(repository, file), 'utf8');
@@ -199,7 +199,7 @@ describe('corral dev', () => {
 
   it('--timeout ends the roll with the node under way, and says which was slow; exit code 6', async () => {
     const before = await versionOf('n1');
-    // It waits without work for the processor.
+    // Delays the start without using the CPU.
     const slow = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2500);\n';
     setVersion('kv-raft', '3.5.57', slow);
 
@@ -215,7 +215,7 @@ describe('corral dev', () => {
     expect([code, stdout], stderr).toEqual([6, '']);
     expect(stderr).toMatch(/E_TIMEOUT \(6\) {2}corral dev timed out after 1500ms; /);
     expect(stderr).toMatch(/The node in progress was either updated or rolled back; the remaining/);
-    // A proxy that has just started knows of no member yet.
+    // Poll, because a proxy that has just started does not know any members yet.
     await expect.poll(() => versionOf('w1'), { timeout: 20_000 }).toMatch(/^3\.5\./);
     expect(await versionOf('n1')).toBe(before);
   });
@@ -304,7 +304,8 @@ describe('corral dev', () => {
 
 describe('corral dev --watch', () => {
   it('rolls at each change, keeps the code when a build fails, and ends with Ctrl-C', async () => {
-    // Types take longer than all of this: no change waits for those of the one before.
+    // A type check takes longer than this whole test, so a change must not wait for the previous
+    // one's check.
     const words = ['dev', 'etcdctl', 'n1', '--watch', '--from', tree];
     const failed: string[] = [];
     let live = 0;

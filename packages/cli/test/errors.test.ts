@@ -1,4 +1,4 @@
-// What is said when something is wrong, and with which exit code; nothing is made in any of them.
+// Tests error messages and exit codes. None of these commands creates a cluster.
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';

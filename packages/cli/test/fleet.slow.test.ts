@@ -1,4 +1,4 @@
-// A cluster with fleet as a user has it: units from files of the working folder, and where they run.
+// Tests fleet as a user would: starts units from local files, and checks where they run.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -8,7 +8,7 @@ import type { Ran } from './run.js';
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 120_000 });
 
 const home = newHome(afterAll);
-/** Those of the user's own machine must not count. */
+/** Corral must ignore the fleetctl settings in the user's environment. */
 const environment = {
   FLEETCTL_ENDPOINT: `unix://${home}/none.sock`,
   FLEETCTL_TUNNEL: '127.0.0.1',

@@ -1,4 +1,5 @@
-// help: every error id at length, near ones for a wrong one, commands; all without a cluster.
+// Tests `corral help` for error IDs and commands, and the suggestions for mistyped topics. No
+// cluster is needed.
 import { exitCodes } from '@corral/cluster';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { explanations } from '../src/commands/help/explanations.js';

@@ -1,5 +1,5 @@
-// image build, load, ls and rm: the words, what is refused before an engine is asked, and what is
-// printed of its answers. The engine here is a server of the test.
+// Tests `corral image build`, `load`, `ls` and `rm` against a fake Docker daemon: argument
+// validation, errors and output.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
@@ -16,7 +16,10 @@ const run = (
   environment: Record<string, string> = nowhere,
 ): Promise<Ran> => inProcess(words, { home: newHome(onTestFinished), environment });
 
-/** Answers by path; the address for DOCKER_HOST. */
+/**
+ * Starts a fake Docker daemon that serves `responses` by path. Returns its `DOCKER_HOST` and the
+ * requests that it receives.
+ */
 async function engineWith(answers: Readonly<Record<string, unknown>>): Promise<{
   readonly environment: Record<string, string>;
   readonly asked: readonly string[];
@@ -140,7 +143,7 @@ it('up makes a missing node image, if there is room for it and the cloud-configs
   const folder = newHome(onTestFinished);
   const file = join(folder, 'central.yaml');
   writeFileSync(file, '#cloud-config\nhostnam: a\n');
-  // Found, whatever this machine has, and never run.
+  // A fake mmdebstrap, so that the test does not depend on the host's tools. It is never run.
   writeFileSync(join(folder, 'mmdebstrap'), '', { mode: 0o755 });
   environment['PATH'] = `${folder}:${process.env['PATH'] ?? ''}`;
   const words = ['up', '--runtime', 'docker'];

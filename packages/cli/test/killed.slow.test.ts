@@ -1,4 +1,5 @@
-// Whatever is killed in the middle: no process, port, file or folder stays, or gc finds it.
+// Kills commands and daemons midway, and checks that no process, port, file or directory is left
+// behind, or that `corral gc` removes it.
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -9,17 +10,20 @@ import { garbageText } from '../src/commands/down.js';
 import { asProcess, inProcess, launcher, newHome } from './run.js';
 import type { Ran } from './run.js';
 
-// Most boot and end a cluster, as several processes, perhaps on a loaded machine.
+// Most tests boot and remove a cluster of several processes, possibly on a loaded machine.
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 const small = ['--central', '1', '--workers', '1'];
-/** What nobody kills runs in this process, which is quicker. */
+/** Commands that the test does not kill run in this process, which is faster. */
 const corralIn =
   (home: string) =>
   (...words: readonly string[]): Promise<Ran> =>
     inProcess(words, { home });
 
-/** Pids of all processes that belong to clusters of `home`: nodes by their mark, keepers by their words. */
+/**
+ * Returns the PIDs of all processes of the clusters in `home`. Nodes are identified by
+ * `CORRAL_NODE`, and daemons by their command line.
+ */
 function processesOf(home: string): number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
@@ -52,7 +56,10 @@ function keeperPid(home: string): number {
   throw new Error('there is no keeper');
 }
 
-/** Two programs of a unit, one of them in a session of its own, with a mark of this process. */
+/**
+ * A unit with two processes, one of them in its own session. Their arguments contain this test's
+ * PID, so that they can be counted.
+ */
 const configWithSleepers = `#cloud-config
 coreos:
   etcd2:
@@ -138,7 +145,7 @@ describe('killed in the middle', () => {
         { clock: systemClock, what: 'an end of either kind', timeoutMs: 20_000 },
       );
       if (end === 'whole') {
-        // The signal came when the keeper had proven the cluster: then it is there, and stays.
+        // The signal arrived after the daemon had verified the cluster, so the cluster stays up.
         const { code } = await corralIn(home)('wait', 'ready');
         expect(code).toBe(0);
         return;
@@ -173,7 +180,7 @@ describe('one cluster', () => {
   const corral = corralIn(home);
   const file = join(home, 'units.yaml');
   const up = ['up', ...small, '--cloud-config', `central=${file}`];
-  /** Boots it, starts it or leaves it alone: as the test before has left it. */
+  /** Boots or starts the cluster if necessary, depending on what the previous test left. */
   const isUp = async (): Promise<void> => {
     const { code, stderr } = await corral(...up);
     expect(code, stderr).toBe(0);
@@ -269,7 +276,7 @@ describe('one cluster', () => {
   it('ends by itself when its folder is removed, and its name is free', async () => {
     await isUp();
 
-    // In one step: what still runs may make new files while others are removed.
+    // Use an atomic rename, because running processes could create new files during a recursive delete.
     renameSync(join(home, 'clusters'), join(home, 'removed'));
     await nothingRuns(home);
     const again = await corral(...up);

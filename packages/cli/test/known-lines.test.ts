@@ -1,4 +1,4 @@
-// The last lines of logs that come in pieces.
+// Tests `--tail` on logs that are read in chunks.
 import { expect, it } from 'vitest';
 import { showKnown } from '../src/commands/logs/known-lines.js';
 

@@ -1,4 +1,4 @@
-// The events between the lines of `corral logs`.
+// Tests the events that `corral logs` prints between log lines.
 import type { Cluster, ClusterEvent } from '@corral/cluster';
 import { expect, it } from 'vitest';
 import { LogEvents } from '../src/commands/logs/log-events.js';

@@ -1,4 +1,5 @@
-// Whatever a cloud-config asks for and a node does not have is part of what `up` says first.
+// Tests that the first line of the result of `corral up` counts the parts of a cloud-config that
+// failed.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';

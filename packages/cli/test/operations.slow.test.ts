@@ -1,5 +1,5 @@
-// One small cluster: forms of output, which cluster is meant, dry runs, consent, time-outs, following
-// logs, Ctrl-C. In this process where that is enough, since that is quicker.
+// Tests output formats, cluster selection, dry runs, confirmation, timeouts, following logs and
+// Ctrl-C on one small cluster. Commands run in this process where possible, which is faster.
 import {
   appendFileSync,
   existsSync,
@@ -321,7 +321,7 @@ describe('time and interruption', () => {
       follow('pipe', false),
       follow('asked', false, '--events', '--grep', 'no line'),
     ];
-    // They have begun to follow.
+    // Wait until the commands have started following.
     await vi.waitFor(() => {
       expect(shown.screen).toMatch(/^-- .*n1 became leader/m);
       expect(shown.asked).toContain('n1 became leader');
@@ -342,7 +342,8 @@ describe('time and interruption', () => {
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line.replace(/^-- {2}/, '')) as { readonly msg: string });
-    // Nodes that still start when somebody looks are told to run later.
+    // Ignore "is running again", which is reported later for nodes that were still starting when
+    // they were first polled.
     const told = events.map(({ msg }) => msg.replace(/\d+$/, 'N'));
     expect(told.filter((msg) => !msg.endsWith(' is running again'))).toEqual([
       'n1 became leader, term N',

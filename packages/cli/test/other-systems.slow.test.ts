@@ -1,5 +1,5 @@
-// Containers made from a machine that is no Linux: there is no /proc, no ldd, and of the loopback network
-// the one usual address.
+// Tests container nodes on a simulated non-Linux host, which has no /proc, no ldd, and 127.0.0.1 as
+// its only loopback address.
 import { chooseRuntime } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
@@ -10,7 +10,7 @@ const { runtime, why } = await chooseRuntime(process.env);
 const reason = runtime === 'docker' ? (process.getuid?.() === 0 ? '' : 'this needs root') : why;
 if (reason !== '') reportNotTested(`a machine without /proc is not imitated here: ${reason}`);
 
-/** In the mounts of its own everything that comes after lives, the keeper too. */
+/** Hides /proc and ldd in a private mount namespace, which all child processes inherit, including the daemon. */
 const bare = [
   'mount -t tmpfs none /proc',
   'for tool in /usr/bin/ldd /bin/ldd; do mount --bind /dev/null "$tool"; done',

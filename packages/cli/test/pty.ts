@@ -1,5 +1,5 @@
-// A terminal of its own for the built program, by script(1) of util-linux; closing it is what happens
-// to a program when its window is closed.
+// Runs the built CLI in a pseudo-terminal, using script(1) from util-linux. Closing it simulates
+// closing a terminal window.
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,14 +12,14 @@ export const hasTerminals = String(spawnSync('script', ['--version']).stdout).in
 );
 
 export type InTerminal = {
-  /** Resolves with all that was shown, once it matches. */
+  /** Waits until the output matches `pattern`, and returns all of it. */
   readonly shows: (pattern: RegExp) => Promise<string>;
   readonly close: () => void;
-  /** What a shell says of the end: 128 and the number of the signal. */
+  /** Returns the exit status as a shell reports it, which is 128 plus the signal number after a signal. */
   readonly ended: () => Promise<number>;
 };
 
-/** The shell around it outlives the terminal, and sends no hang-up: writing fails, and nothing else. */
+/** The wrapping shell outlives the terminal and sends no SIGHUP, so the CLI sees only failing writes. */
 export function inTerminal(
   words: readonly string[],
   options: { readonly home: string; readonly onEnd: (undo: () => void) => void },

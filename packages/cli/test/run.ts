@@ -1,4 +1,4 @@
-// Runs the command in this process with streams that are kept, or as a process of its own.
+// Test helpers that run the CLI, in this process or as a subprocess, and capture its output.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +16,7 @@ export type Ran = {
   readonly stderr: string;
 };
 
-/** No terminal, but a locale that has symbols. */
+/** Not a TTY, but with a UTF-8 locale. */
 export const plainTerminal: Terminal = {
   live: false,
   screen: false,
@@ -25,14 +25,14 @@ export const plainTerminal: Terminal = {
   width: 80,
 };
 
-/** Whether nodes can be containers here; where not, that is told. */
+/** Reports whether container nodes are available. If not, records that they were not tested. */
 export async function hasEngine(): Promise<boolean> {
   const { runtime, why } = await chooseRuntime(process.env);
   if (runtime !== 'docker') reportNotTested(`containers are not tested here: ${why}`);
   return runtime === 'docker';
 }
 
-/** A folder for clusters that goes away with the test, or with its file: `newHome(afterAll)`. */
+/** Creates a temporary `CORRAL_HOME`. Pass `onTestFinished` or `afterAll` to choose when it is removed. */
 export function newHome(onEnd: (undo: () => void) => void): string {
   const home = mkdtempSync(join(tmpdir(), 'corral-cli-'));
   onEnd(() => rmSync(home, { recursive: true, force: true }));
@@ -43,7 +43,7 @@ export async function inProcess(
   words: readonly string[],
   options: {
     readonly home: string;
-    /** The working folder; default `home`. */
+    /** The working directory. Defaults to `home`. */
     readonly folder?: string;
     readonly environment?: Record<string, string>;
     readonly terminal?: Partial<Terminal>;
@@ -51,9 +51,9 @@ export async function inProcess(
     readonly signal?: AbortSignal;
     readonly stdin?: Buffer;
     readonly onLeave?: (leave: Leave | undefined) => void;
-    /** Sees results as they come. */
+    /** Called with each chunk that Corral prints to stdout. */
     readonly onStdout?: (text: string) => void;
-    /** Sees progress as it comes. */
+    /** Called with each chunk that Corral prints to stderr. */
     readonly onStderr?: (text: string) => void;
   },
 ): Promise<Ran> {
@@ -98,10 +98,13 @@ export async function inProcess(
 }
 
 const bin = join(import.meta.dirname, '../bin/corral.js');
-/** What the word `corral` runs. */
+/** The shell script that is installed as `corral`. */
 export const launcher = join(import.meta.dirname, '../bin/corral');
 
-/** What the built program sees: nothing that the one who tests has set for clusters of his own. */
+/**
+ * Returns the environment for a subprocess, without the variables that the developer may have set
+ * for their own clusters.
+ */
 export function environmentOf(home: string): NodeJS.ProcessEnv {
   const foreign = /^(npm_|CORRAL_|GITHUB_ACTIONS$|FORCE_COLOR$)/;
   const inherited = Object.entries(process.env).filter(([name]) => !foreign.test(name));
@@ -114,12 +117,15 @@ export function environmentOf(home: string): NodeJS.ProcessEnv {
   };
 }
 
-/** The built program, or another command line that ends with its words. `onOutput` sees stderr and stdout as they come, and may signal the process. */
+/**
+ * Runs the built CLI, or `options.command` if given, with `args` appended. `onOutput` receives
+ * stdout and stderr as they arrive, and can signal the process.
+ */
 export function asProcess(
   words: readonly string[],
   options: {
     readonly home: string;
-    /** The working folder; default `home`. */
+    /** The working directory. Defaults to `home`. */
     readonly folder?: string;
     readonly environment?: Record<string, string>;
     readonly by?: readonly string[];

@@ -1,4 +1,4 @@
-// What a command that took too long says of the node that it waited for.
+// Tests how a timeout error describes the node that the command was waiting for.
 import { expect, it } from 'vitest';
 import { notReady } from '../src/options/bounded.js';
 

@@ -1,4 +1,4 @@
-// Logs of a cluster whose files are there, and of which nothing runs.
+// Tests `corral logs` and cluster selection on stopped clusters, which exist only as files.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -23,7 +23,7 @@ beforeAll(() => {
   writeFileSync(join(folder, 'nodes/n1/log/etcd2.service.log'), lines.join(''));
 });
 
-/** `logs` with these words, ended as soon as it waits for more. */
+/** Runs `corral logs` with `args`, and interrupts it as soon as it starts waiting for more lines. */
 async function logs(words: string, screen = false) {
   const end = new AbortController();
   const { code, stdout, stderr } = await inProcess(

@@ -1,4 +1,5 @@
-// `corral run`: a cluster around a command, from its first variable to the story of its failure.
+// Tests `corral run`: the command's environment, planned faults, and the timeline that is printed
+// after a failure.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -26,7 +27,7 @@ describe('corral run', () => {
     const { code, stdout, stderr } = await corral(...small, '--', 'sh', '-c', script);
 
     expect(code).toBe(7);
-    // The output is on the screen already, and nothing has happened to the cluster.
+    // There is no timeline, because the cluster had no events and the output is already on the screen.
     expect(stderr).toMatch(
       /^to err\n\ncorral: the command exited with 7 after \d\.\d s\nReproduce: corral run .*\n$/,
     );
@@ -37,7 +38,7 @@ describe('corral run', () => {
   describe('a command that fails after a fault', () => {
     let ran: Ran;
     beforeAll(async () => {
-      // It ends when the store is gone, which only the fault brings about.
+      // The script exits when the store becomes unreachable, which only the fault causes.
       const script =
         'while curl -sfo /dev/null "$CORRAL_URL/v2/keys/"; do echo "has it"; sleep 0.05; done; echo "lost it"; exit 3';
       const fault = ['--fault', 'kill n1 @900ms'];
@@ -121,7 +122,7 @@ describe('corral run', () => {
   });
 
   it('counts no run that ended before its fault', async () => {
-    // The first two runs end at once, the others when the cluster tells of a fault.
+    // The first two runs exit immediately. Later runs wait until the cluster reports a fault.
     const script =
       'echo >>runs; [ "$(wc -l <runs)" -lt 3 ] || until curl -s "$CORRAL_API_URL/status" | grep -q since; do :; done';
     const options = ['--repeat', '3', '--fault', 'kill n1 @1s'];
@@ -152,7 +153,8 @@ describe('corral run', () => {
   });
 
   it("lets the machine's etcdctl take the addresses by a flag, and without one", async () => {
-    // As that of etcd 3.6, it refuses a flag beside its variable, and warns of ETCDCTL_API.
+    // Like etcdctl 3.6, this fake rejects a flag whose variable is also set, and warns about
+    // `ETCDCTL_API`.
     const real =
       '#!/bin/sh\ncase "$1:${ETCDCTL_ENDPOINTS:+set}" in --endpoints*:set | put:) exit 1 ;; esac\n' +
       '[ -z "$ETCDCTL_API" ] || echo "unrecognized environment variable" >&2';

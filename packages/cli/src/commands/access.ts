@@ -1,11 +1,12 @@
-// exec, shell, ssh: programs on a node, with our terminal and their own exit codes.
+// Implements `corral exec`, `shell` and `ssh`, which run a program on a node. The program uses
+// Corral's terminal, and its exit code is passed through.
 import type { Cluster, NodeAccess } from '@corral/cluster';
 import type { Context } from '../context/context.js';
 import { besideProxies } from '../context/proxies.js';
 import type { CommonOptions } from '../options/forms.js';
 import { findNode, openCluster } from '../options/options.js';
 
-/** The exit code is the program's own. */
+/** Runs a command on a node and returns its exit code. */
 export async function runExec(
   target: string,
   words: readonly string[],
@@ -25,12 +26,12 @@ export async function runShell(
   return access.shell(context.ends);
 }
 
-/** Words for ssh itself, in the order in which they were given. */
+/** `sshOption` holds the arguments for ssh itself, in their original order. */
 export type SshFlags = CommonOptions & { readonly sshOption?: readonly string[] };
 
 /**
- * By the machine's own ssh: the cluster's key is added to what the user has, and the node's key is
- * kept apart from those of real machines. (ssh(1), ssh_config(5))
+ * Runs the host's ssh client. The cluster's key is offered in addition to the user's keys, and the
+ * node's host key is stored apart from those of real machines. See ssh(1) and ssh_config(5).
  */
 export async function runSsh(
   target: string,
@@ -44,17 +45,17 @@ export async function runSsh(
     `UserKnownHostsFile=${quoted(knownHostsFile)}`,
     'StrictHostKeyChecking=accept-new',
     `HostKeyAlias=${alias}`,
-    // The names are no secret, and a person may want to find one.
+    // The host names are not secret, and a user may want to look one up.
     'HashKnownHosts=no',
-    // Silence about a key that is new; errors are told.
+    // Suppress the warning about a new host key, but still print errors.
     'LogLevel=ERROR',
   ];
   const identity = identityFile === undefined ? [] : ['-i', identityFile];
   const options = [...identity, ...settings.flatMap((one) => ['-o', one])];
   const place = ['-p', String(port), '-l', user, host];
   const command = words.length === 0 ? [] : ['--', ...words];
-  // Of what is said twice ssh takes the first: the user's.
   context.signal.throwIfAborted();
+  // ssh uses the first value of a repeated option, so the user's options come first.
   const line = ['ssh', ...(flags.sshOption ?? []), ...options, ...place, ...command];
   return cluster.runHere(line, context.ends, context.environment);
 }
@@ -66,13 +67,13 @@ async function openNode(
 ): Promise<{ readonly cluster: Cluster; readonly access: NodeAccess }> {
   const cluster = await openCluster(undefined, flags, context, 'ambiguous');
   const node = await findNode(cluster, target);
-  // Signals are the program's only once it runs.
+  // Signals are forwarded only after the program has started, so check for an earlier Ctrl-C.
   context.signal.throwIfAborted();
   const environment = besideProxies(context.environment, cluster.plan);
   return { cluster, access: cluster.access(node, environment) };
 }
 
-/** A file name within ssh's options, where a space would separate two. */
+/** Quotes a path for an ssh option, where a space would separate two paths. */
 function quoted(path: string): string {
   return `"${path.replaceAll('%', '%%').replaceAll('"', '\\"')}"`;
 }

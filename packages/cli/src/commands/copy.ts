@@ -1,4 +1,5 @@
-// cp: files and folders between nodes and this machine; `-` is a tar archive on stdin or stdout.
+// Implements `corral cp`, which copies files and directories between nodes and the host. `-` stands
+// for a tar archive on stdin or stdout.
 import { resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { copyFiles, filesBelow, packFiles, unpackFiles } from '@corral/cluster';
@@ -28,7 +29,7 @@ export async function runCopy(
   const placeOf = (named: Named): Promise<Place> => findPlace(named, cluster, context);
   if (target === '-') {
     const archive = await packFiles(await placeOf(from));
-    // What reads us may have seen enough; stdout itself is not ours to end.
+    // Leave stdout open: it belongs to the process, and its reader may already have closed it.
     await pipeline(archive, context.ends.stdout, { end: false });
     return;
   }
@@ -42,7 +43,10 @@ export async function runCopy(
   if (flags.quiet !== true) tell(context, `copied ${source} to ${target}\n`);
 }
 
-/** `NODE:PATH`; what begins with a slash or a dot, or has a slash before the colon, is of this machine. */
+/**
+ * Parses `NODE:PATH`. Text that starts with a slash or a dot, or has a slash before the colon, is a
+ * path on the host.
+ */
 export function readPlace(text: string): Named {
   const match = /^([^/.:][^/:]*):(.*)$/s.exec(text);
   if (match === null) return { node: undefined, path: text };
@@ -53,7 +57,7 @@ export function readPlace(text: string): Named {
 
 async function findPlace(named: Named, cluster: Cluster, context: Context): Promise<Place> {
   if (named.node === undefined) {
-    // What the end says of a folder (`/`, `/.`) would be lost.
+    // `resolve` drops a trailing `/` or `/.`, which affects how a directory is copied.
     const end = /\/\.?$/.exec(named.path)?.[0] ?? '';
     const path = resolve(context.folder, named.path);
     return { side: filesBelow('/', ''), path: `${path === '/' ? '' : path}${end}` };

@@ -1,4 +1,5 @@
-// dev: a component from the working tree into running nodes, once or at each change, and back.
+// Implements `corral dev`, which builds a component from the working tree and rolls it out to
+// running nodes, once or after every change. `--reset` restores the installed code.
 import type { Cluster, RollReport } from '@corral/cluster';
 import {
   Coalescer,
@@ -27,12 +28,12 @@ export type DevFlags = CommonOptions & {
   readonly watch?: boolean;
   readonly reset?: boolean;
   readonly from?: string;
-  /** By default with `watch` alone, where nobody waits for it. */
+  /** Whether to run the type checker. Defaults to true only with `watch`, where it runs in the background. */
   readonly check?: boolean;
   readonly timeout?: string;
 };
 
-/** Editors write a file in several steps. */
+/** Changes are debounced, because editors write a file in several steps. */
 const quietMs = 20;
 const problemsShown = 10;
 
@@ -73,7 +74,7 @@ export async function runDev(
   }
 }
 
-/** Roles are looked up once: which node leads changes with every roll. */
+/** Resolves the targets to node names up front, because the leader changes with every rollout. */
 async function namesOf(
   cluster: Cluster,
   component: Component | undefined,
@@ -133,7 +134,7 @@ class Session {
     this.#options = options;
   }
 
-  /** Builds and puts it into the nodes; where types are looked at beside, they are told at the end. */
+  /** Builds the component and rolls it out. If a type check runs concurrently, its result is reported last. */
   once(): Promise<void> {
     return withinTime(this.#options, (signal) => this.#once(signal));
   }
@@ -157,7 +158,7 @@ class Session {
       });
       const total = Math.round(performance.now() - begun);
       if (form === 'table') show(context, summary(report, total, built));
-      // The next change does not wait for the types of this one.
+      // In watch mode, the next change does not wait for this type check.
       const telling = types === undefined ? undefined : tellTypes(types, flags, context, signal);
       const typed = flags.watch === true ? undefined : await telling;
       await this.#print({ ...report, built, total, typed });
@@ -188,7 +189,10 @@ class Session {
   }
 }
 
-/** What is bounded is one roll: with --watch that of each change. Throws ClusterError E_TIMEOUT. */
+/**
+ * Applies `--timeout` to one rollout. With `--watch`, it applies to each rollout separately. Throws
+ * ClusterError E_TIMEOUT.
+ */
 function withinTime(
   options: Pick<SessionOptions, 'cluster' | 'flags' | 'context'>,
   work: (signal: AbortSignal) => Promise<void>,
@@ -211,7 +215,10 @@ function told({ hash, text, modules }: BuiltCode): string {
   return `${hash} · ${modules} modules, ${Math.round(text.length / 1024)} KiB`;
 }
 
-/** The check may take longer than the roll; of one that a later one overtook nothing is told. */
+/**
+ * Waits for the type check, which may outlast the rollout, and prints its result. Prints nothing if
+ * a later check canceled this one.
+ */
 async function tellTypes(
   check: Promise<TypeReport>,
   flags: DevFlags,
@@ -220,7 +227,7 @@ async function tellTypes(
 ): Promise<TypeReport> {
   const progress = progressOf(flags, context, 'types');
   const begun = performance.now();
-  // While changes are watched for, the line belongs to what is under way.
+  // In watch mode, leave the progress line to the current build or rollout.
   if (flags.watch !== true) progress.on({ kind: 'step', name: 'types', state: 'started' });
   const typed = await Promise.race([check, interrupted(signal)]);
   if (typed.state !== 'canceled') {
@@ -307,12 +314,12 @@ async function reset(
   if (done.length === 0) show(context, 'nothing to reset: all nodes run the installed code\n');
 }
 
-/** Where nodes are named, what is on none of them is not meant. */
+/** Returns a filter that excludes the components that do not run on a node, if any nodes are named. */
 function isOnNodes(targets: readonly string[]): (component: Component) => boolean {
   return ({ renewal }) => renewal.by !== 'cluster' || targets.length === 0;
 }
 
-/** Running nodes that have code of one of these components. */
+/** Returns the running nodes that have development code for any of `candidates`. */
 async function nodesWith(cluster: Cluster, some: readonly Component[]): Promise<readonly string[]> {
   const { nodes } = await cluster.status({ units: false });
   const has = ({ dev }: { readonly dev: Readonly<Record<string, unknown>> }): boolean =>

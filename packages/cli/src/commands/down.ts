@@ -1,4 +1,4 @@
-// down, stop and gc: what ends processes, and what removes data.
+// Implements `corral down`, `stop` and `gc`, the commands that stop processes and remove data.
 import { Cluster, collectGarbage, recoverClusters } from '@corral/cluster';
 import type { ClusterPlan, Garbage } from '@corral/cluster';
 import { ClusterError, shellQuote } from '@corral/kit';
@@ -26,7 +26,7 @@ type Removed = {
   readonly bytes: number;
 };
 
-/** With --all and JSON an array of what is an object for one cluster. */
+/** Removes one cluster or all of them. With `--all`, the JSON output is an array with one object per cluster. */
 export async function runDown(
   name: string | undefined,
   flags: DownFlags,
@@ -64,7 +64,10 @@ export async function runDown(
   await printObject(context, form, result);
 }
 
-/** Throws ClusterError E_UNKNOWN_CLUSTER, unless that is no error. */
+/**
+ * Opens the cluster. If it does not exist, returns an empty list with `--if-exists`, and throws
+ * ClusterError E_UNKNOWN_CLUSTER otherwise.
+ */
 async function openIfThere(
   name: string | undefined,
   flags: DownFlags,
@@ -109,7 +112,7 @@ async function downOne(cluster: Cluster, flags: DownFlags, context: Context): Pr
   return { name: cluster.name, removed: !dryRun, nodes: nodes.length, bytes };
 }
 
-/** None where the plan is damaged: what is there is removed all the same. */
+/** Returns no nodes if the plan is corrupt, so that such a cluster can still be removed. */
 function nodesOf(cluster: Cluster): ClusterPlan['nodes'] {
   try {
     return cluster.plan.nodes;
@@ -148,7 +151,7 @@ export async function runGc(
   show(context, garbageText(found, dryRun));
 }
 
-/** For people: what was found, and what goes away by itself. */
+/** Summarizes the garbage that was found, and names the clusters that are already shutting down by themselves. */
 export function garbageText(found: Garbage, dryRun: boolean): string {
   const would = dryRun ? 'would kill' : 'killed';
   const folders =

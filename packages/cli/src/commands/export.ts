@@ -1,5 +1,6 @@
-// export: a cluster as files for engines on other machines. The text goes to stdout, so that it can be
-// redirected; what the files lack goes to stderr.
+// Implements `corral export`, which writes a cluster as deployment files for other machines. The
+// file goes to stdout, so that it can be redirected. Features that the export omits are listed on
+// stderr.
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
@@ -39,7 +40,7 @@ export async function runExport(
   const cluster = await openCluster(name, flags, context);
   const exported = await cluster.exported({ store });
   const folder = flags.out === undefined ? undefined : resolve(context.folder, flags.out);
-  // Before the data are written: what is refused leaves nothing behind.
+  // Generate the files before writing any data, so that a rejected export leaves nothing behind.
   const plain = write(exported);
   if (folder === undefined && form === 'table' && plain.files.length > 1) {
     throw new UsageError(
@@ -72,7 +73,7 @@ export async function runExport(
   if (flags.quiet !== true) tellOmissions(omissions, context);
 }
 
-/** Says with which command a store starts with them. */
+/** Exports only the data, and prints the command that starts a store from it. */
 async function exportDataAlone(flags: ExportFlags, context: Context): Promise<void> {
   const { data, out } = flags;
   if (data === undefined || out !== undefined) {
@@ -101,8 +102,8 @@ async function exportDataAlone(flags: ExportFlags, context: Context): Promise<vo
 }
 
 /**
- * Writes the data, too. The file names their folder by the way there from its own, `outDir`. Nobody knows where a
- * shell puts what goes to stdout: that names the absolute path.
+ * Writes the data to `dir` and returns the export with a reference to it. The reference is relative
+ * to `outDir`. Without `outDir` it is absolute, because the shell may redirect stdout anywhere.
  */
 async function withData(
   cluster: Cluster,
@@ -126,7 +127,7 @@ function wayFrom(beside: string, folder: string): string {
   return way.startsWith('..') ? way : `./${way}`;
 }
 
-/** The user may have changed a file that is there. */
+/** Refuses to overwrite a file, because the user may have edited it. */
 function refuseWritten(folder: string, files: readonly ExportedFile[]): void {
   const there = files.map(({ name }) => join(folder, name)).find((path) => existsSync(path));
   if (there !== undefined) throw cannotWrite(folder, `${there} already exists`);

@@ -1,4 +1,5 @@
-// fault: break things and mend them. The words of the command line are in tree/fault.ts.
+// Implements `corral fault`, which injects, heals and lists faults. The commands are defined in
+// tree/fault.ts.
 import { age, linksOfMembers, nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus, FaultOptions } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
@@ -32,9 +33,9 @@ export type FaultFlags = CommonOptions & {
   readonly rate?: string;
   readonly loss?: string;
   readonly all?: boolean;
-  /** False: it returns when the fault is in force, whatever the cluster makes of it. */
+  /** If false, the command returns as soon as the fault is active, without waiting for the cluster to settle. */
   readonly wait?: boolean;
-  /** It only refuses what cannot be, as `corral run` asks before its command starts. */
+  /** Validate the fault without injecting it. `corral run` uses this before it starts its command. */
   readonly check?: boolean;
 };
 
@@ -61,13 +62,16 @@ export async function breakNode(
   });
 }
 
-/** Throws UsageError for a wrong --for, which is the last word to be read. */
+/**
+ * Reports whether `--check` was given. First validates `--for`, the only option not parsed by now,
+ * and throws UsageError if it is invalid.
+ */
 function isCheck(flags: FaultFlags): boolean {
   healAfter(flags.for);
   return flags.check === true;
 }
 
-/** Undefined is never; a fault that would be over at once is a mistake. */
+/** Parses `--for`. Returns 0, which means never, if the option is absent. An explicit zero is a usage error. */
 function healAfter(text: string | undefined): number {
   const forMs = duration('--for', text);
   if (text === undefined || forMs > 0) return forMs;
@@ -76,7 +80,10 @@ function healAfter(text: string | undefined): number {
   );
 }
 
-/** What no runtime here can imitate is refused by the cluster, with the reason. */
+/**
+ * Requests a clock or disk fault. No runtime can simulate these, so the cluster rejects the request
+ * and explains why.
+ */
 export async function breakMachine(
   kind: 'clock' | 'disk',
   on: string,
@@ -93,7 +100,7 @@ export async function partition(
   context: Context,
 ): Promise<void> {
   const [first = ''] = words;
-  // A link, as other faults take it.
+  // Also accept a single `FROM:TO` link, like the other link faults.
   if (words.length === 1 && first.includes(':')) return breakLink('cut', first, flags, context);
   const cluster = await openCluster(undefined, flags, context);
   const [a, b] = await readGroups(cluster, words);
@@ -101,7 +108,8 @@ export async function partition(
   const { leader } = await cluster.status();
   const links = linksBetween(a, b, { oneWay });
   const central = cluster.plan.nodes.filter((one) => one.role === 'central');
-  // A leader that a majority cannot reach steps down when it has heard from too few for a while.
+  // A leader that is cut off from the majority steps down after it has gone without a quorum for a
+  // while.
   const beyond = [a, b].find((group) => leader !== null && !group.includes(leader)) ?? [];
   const cutOff = leader !== null && [...a, ...b].includes(leader) ? beyond : [];
   const reached = central.filter((one) => !cutOff.includes(one.name)).length;
@@ -115,7 +123,10 @@ export async function partition(
   tellBypass(cluster, links, context);
 }
 
-/** Members of process nodes tell their clients the addresses that can be broken. (plan/doors.ts) */
+/**
+ * Warns that a client link fault misses the addresses that container nodes advertise. Process nodes
+ * need no warning, because they advertise their client proxy's addresses (plan/doors.ts).
+ */
 function tellBypass(cluster: Cluster, links: readonly LinkName[], context: Context): void {
   const isOfClients = links.some(({ from, to }) => from === client || to === client);
   if (!isOfClients || cluster.plan.runtime !== 'docker') return;
@@ -150,7 +161,7 @@ export async function loseLeader(flags: FaultFlags, context: Context): Promise<v
   await report(cluster, status, what, flags, context);
 }
 
-/** Breaks what travels from one node to another. */
+/** Injects a fault into the traffic from one node to another. */
 export async function breakLink(
   kind: LinkFaultKind,
   text: string,
@@ -179,7 +190,8 @@ export async function breakLink(
     tellBypass(cluster, links, context);
     return;
   }
-  // One that the runtime lacks goes on, to be refused with the reason.
+  // A fault that the runtime does not support falls through to `inject`, which rejects it and
+  // explains why.
   if (isCheck(flags) && whyNot(spec, cluster.plan.runtime) === undefined) return;
   await cluster.inject(spec, { forMs: healAfter(flags.for) });
   const what = kind === 'drop' ? `drops ${given} of its packets` : `slowed: ${given}`;
@@ -187,7 +199,7 @@ export async function breakLink(
   tellBypass(cluster, links, context);
 }
 
-/** Throws UsageError. */
+/** Parses the option for a fault parameter, such as `--delay` or `--loss`. Throws UsageError. */
 function readMeasure(name: keyof typeof measures, flags: FaultFlags): number | undefined {
   const { flag, value } = measures[name];
   const [option, text] = [`--${flag}`, flags[flag]];
@@ -209,7 +221,7 @@ export async function heal(
     throw new UsageError('specify what to heal: a node, a fault ID, or --all');
   }
   const cluster = await openCluster(undefined, flags, context);
-  // The fault of that number may be yet to come.
+  // With `--check`, accept any fault ID, because that fault may not have been injected yet.
   if (flags.check === true && /^#?\d+$/.test(target ?? '')) return;
   const what = await healTarget(cluster, target);
   if (flags.check === true) return;
@@ -222,7 +234,10 @@ export async function heal(
   await report(cluster, status, done, flags, context);
 }
 
-/** Undefined for everything. Throws UsageError for a fault that is not in force. */
+/**
+ * Resolves a node or a fault ID. Undefined stands for all faults. Throws UsageError if no active
+ * fault has the ID.
+ */
 async function healTarget(
   cluster: Cluster,
   target: string | undefined,
@@ -238,11 +253,11 @@ async function healTarget(
 
 type Strike = {
   readonly inject: (options: FaultOptions) => Promise<FaultRecord | undefined>;
-  /** Leads no more when the cluster has settled. */
+  /** A node that should no longer be the leader once the cluster has settled. */
   readonly lost?: string | undefined;
 };
 
-/** Breaks something, and says what the cluster has made of it. */
+/** Injects a fault and prints the resulting cluster status. */
 async function strike(
   cluster: Cluster,
   flags: FaultFlags,
@@ -258,8 +273,8 @@ async function strike(
 }
 
 /**
- * Breaks something and gives what the cluster has made of it, while it is broken; `healedNote` says so where the
- * fault was over before that.
+ * Injects a fault and returns the cluster's status while the fault is active. `healedNote` is
+ * non-empty if the fault expired before the status was read.
  */
 async function injected(
   cluster: Cluster,
@@ -285,7 +300,7 @@ async function injected(
   return { status, ended };
 }
 
-/** Faults are tried and elections awaited, which takes seconds: something moves meanwhile. */
+/** Shows a spinner during `work`, because verifying a fault and waiting for an election take seconds. */
 function settled(
   flags: FaultFlags,
   context: Context,
@@ -327,7 +342,10 @@ export async function runFaultList(
   show(context, `${table([head, ...rows])}\n`);
 }
 
-/** `n1:n3`, by names or roles; `clientEndpoint` alone means its links to all nodes, and so does a node. */
+/**
+ * Parses `FROM:TO`, where each end is a node name, a role or `clientEndpoint`. `FROM` alone means
+ * its links to all other nodes.
+ */
 async function readLinks(cluster: Cluster, text: string): Promise<readonly LinkName[]> {
   const [first = '', second, extra] = text.split(':');
   if (extra !== undefined || first === '' || second === '') {
@@ -343,7 +361,7 @@ async function readLinks(cluster: Cluster, text: string): Promise<readonly LinkN
   throw new UsageError(`${text}: the two ends of a link must be different`);
 }
 
-/** `n1,n2 / n3`; `n1,n2` alone is cut off from everybody else. */
+/** Parses two groups, such as `n1,n2 / n3`. If only one group is given, the second consists of all other nodes. */
 async function readGroups(
   cluster: Cluster,
   words: readonly string[],

@@ -1,5 +1,5 @@
-// fleetctl against the cluster: unit files are those of this machine, units are asked for in the store, and
-// what only a machine of fleet can tell is run on its node.
+// Implements `corral fleetctl`. Unit files are read on the host, units are queried from the store,
+// and commands that need a fleet machine run on the corresponding node.
 import { nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus, NodeAccess } from '@corral/cluster';
 import { fleetKeyPrefix, withoutFleetctl } from '@corral/cluster/fleet';
@@ -17,10 +17,10 @@ import { findNode, openCluster } from '../options/options.js';
 import { centralUrls, explainFailure, requireRunning } from './etcdctl/etcdctl.js';
 import { viewOf } from '../view/report.js';
 
-/** Flags that would lead to another fleet. */
+/** fleetctl flags that would select a different fleet. */
 const elsewhere = ['endpoint', 'driver', 'tunnel', 'etcd-key-prefix', 'experimental-api'];
 
-/** fleetctl's own output and exit codes. */
+/** Runs fleetctl against the cluster, and passes its output and exit code through. */
 export async function runFleetctl(
   words: readonly string[],
   flags: CommonOptions,
@@ -64,18 +64,21 @@ export async function runFleetctl(
   return code;
 }
 
-/** Programs of this machine know nothing of the cluster. */
+/** Stops fleetctl from running programs on the host, where they cannot reach the cluster. */
 function refuse([name = '']: readonly string[]): never {
   throw new Error(`corral fleetctl does not run ${name} on this machine`);
 }
 
-/** Words behind `ssh NODE` are another program's. */
+/**
+ * Returns the first of `connectionFlags` that is set. Uses fleetctl's parser, because arguments
+ * after `ssh NODE` belong to another program.
+ */
 function foreignFlag(words: readonly string[]): string | undefined {
   try {
     const { flags } = readCommandLine(words, {});
     return elsewhere.find((name) => flags.given(name) !== undefined);
   } catch {
-    // fleetctl tells of it.
+    // fleetctl reports the parse error itself.
     return undefined;
   }
 }
@@ -84,14 +87,17 @@ async function helpOf(words: readonly string[]): Promise<string | undefined> {
   try {
     return await helpOrVersionText(readCommandLine(words, {}));
   } catch {
-    // fleetctl tells of the mistake.
+    // fleetctl reports the parse error itself.
     return undefined;
   }
 }
 
-/** Throws ClusterError E_NODE_LACKS. A node whose fleetd has just begun is not in the store yet. */
+/**
+ * Throws ClusterError E_NODE_LACKS if no node runs fleet. Also checks the units, because a fleetd
+ * that has just started has not registered in the store yet.
+ */
 async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<void> {
-  // fleetctl tells of a store that does not answer.
+  // If the store does not respond, let fleetctl report that.
   const found = await cluster
     .fleet()
     .status()
@@ -111,7 +117,7 @@ async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<
   });
 }
 
-/** Programs for the machine of a unit go to its node, whatever that is made of. */
+/** Returns a runner that executes commands for a fleet machine on its node, with either runtime. */
 function reachOf(cluster: Cluster, context: Context): MachineRunner {
   const access = async (machineId: string): Promise<NodeAccess> => {
     const node = cluster.plan.nodes.find((one) => one.machineId === machineId);

@@ -1,4 +1,5 @@
-// image build, load, ls and rm: images on the engine that `docker` would use. No cluster is needed.
+// Implements `corral image build`, `load`, `ls` and `rm`. They use the same Docker daemon as the
+// `docker` command, and need no cluster.
 import { createReadStream, fstatSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import {
@@ -30,7 +31,7 @@ export type BuildFlags = CommonOptions & {
 
 export type RemoveFlags = CommonOptions & { readonly all?: boolean };
 
-/** With -v each line of the tools, on stderr. */
+/** Builds images. With `-v`, the output of the build tools goes to stderr. */
 export async function runImageBuild(
   words: readonly string[],
   flags: BuildFlags,
@@ -141,7 +142,10 @@ function targetOf(word: string): ImageTarget {
   );
 }
 
-/** Found out before the engine is asked, so that the message is about the file. */
+/**
+ * Opens the archive. Call this before contacting the Docker daemon, so that a bad path is reported
+ * as a file error.
+ */
 async function openArchive(file: string): Promise<Readable> {
   const archive = createReadStream(file === '-' ? '/dev/stdin' : file);
   try {

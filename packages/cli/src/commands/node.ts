@@ -1,4 +1,4 @@
-// node: add, remove, look at, start and stop nodes.
+// Implements `corral node`, which lists, inspects, adds, removes, starts and stops nodes.
 import type { Hint } from '@corral/kit';
 import { explainMissing, nameFlag, urlsForClients } from '@corral/cluster';
 import type { Cluster, NodePlan, NodeStatus } from '@corral/cluster';
@@ -33,7 +33,7 @@ export async function runNodeList(
   } else show(context, renderNodes(status, context, form === 'wide'));
 }
 
-/** The status of one node, and what only the plan and the disk know. */
+/** Prints a node's status, together with details from the plan and its disk usage. */
 export async function runInspect(
   target: string,
   flags: CommonOptions,

@@ -1,4 +1,4 @@
-// open: the cluster in a browser.
+// Implements `corral open`, which opens the cluster's dashboard in a browser.
 import { ClusterError } from '@corral/kit';
 import { openInBrowser } from '../context/browser.js';
 import type { Context } from '../context/context.js';
@@ -6,14 +6,14 @@ import { show, tell } from '../context/context.js';
 import type { CommonOptions } from '../options/forms.js';
 import { openCluster } from '../options/options.js';
 
-/** Prints the address; at a terminal a browser opens it, too. Throws ClusterError. */
+/** Prints the dashboard's URL and, on a terminal, also opens it in a browser. Throws ClusterError. */
 export async function runOpen(
   name: string | undefined,
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
   const cluster = await openCluster(name, flags, context);
-  // Nodes that run without a keeper get one, and it serves the page.
+  // If the nodes are running without a daemon, `status` starts one, which then serves the dashboard.
   const { state } = await cluster.status({ units: false });
   const url = cluster.pageUrl;
   if (state === 'stopped') {
@@ -35,7 +35,7 @@ export async function runOpen(
     );
   }
   show(context, `${url}\n`);
-  // A script wants the address alone.
+  // Do not open a browser for a script, which only wants the URL.
   const file = context.terminal.screen ? cluster.pageFile() : undefined;
   if (file !== undefined && (await openInBrowser(file, context.environment))) return;
   if (flags.quiet !== true) tell(context, 'no browser was opened; open this URL manually\n');

@@ -1,5 +1,5 @@
-// reset: a cluster for the next test, without the time that a boot takes; and what `up` says of a cluster that
-// is not as new.
+// Implements `corral reset`, which cleans a cluster for the next test faster than a new boot. Also
+// provides the note that `corral up` prints for a cluster that is not clean.
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { describeData, nameFlag } from '@corral/cluster';
 import type { Hint } from '@corral/kit';
@@ -30,7 +30,7 @@ export async function runReset(
   show(context, `reset ${cluster.name} in ${seconds} s: ${nodes} up, no faults, ${keys}\n`);
 }
 
-/** '' for a cluster that is as new. */
+/** Returns a note that lists stopped nodes, faults and keys, or an empty string if the cluster is clean. */
 export async function leftInside(cluster: Cluster, { nodes }: ClusterStatus): Promise<string> {
   const { v2Keys, v3Keys, refusal } = await cluster.contents();
   const broken = nodes.filter(({ state, faults }) => state !== 'running' || faults.length > 0);

@@ -1,4 +1,4 @@
-// status and ls: how clusters are.
+// Implements `corral status` and `corral ls`.
 import { Cluster, age, recoverClusters } from '@corral/cluster';
 import type { ClusterStatus } from '@corral/cluster';
 import { errorMessage, systemClock } from '@corral/kit';
@@ -19,11 +19,11 @@ import type { StatusView } from '../render/status.js';
 export type StatusFlags = CommonOptions & { readonly watch?: boolean };
 
 const watchPauseMs = 500;
-/** Columns that a narrow screen leaves out, first to last. */
+/** The columns to drop on a narrow terminal, in the order in which they are dropped. */
 const spareColumns = ['AGE', 'RUNTIME', 'DISK', 'LEADER'];
 const home = '\u001b[H\u001b[2J';
 
-/** With --watch until Ctrl-C (exit code 130), or until the cluster is gone. */
+/** Prints the status. With `--watch`, repeats until Ctrl-C (exit code 130) or until the cluster is removed. */
 export async function runStatus(
   name: string | undefined,
   flags: StatusFlags,
@@ -41,7 +41,8 @@ export async function runStatus(
   while (!context.signal.aborted) {
     const now = Cluster.attach(context.home, cluster.name);
     const view = await withFleet(now, await standing.look(now));
-    // Ages grow all the time: on a terminal they are shown, elsewhere they are no change.
+    // Ages change constantly, so they do not count as a change. Only a terminal is redrawn to
+    // update them.
     const shown = JSON.stringify([view.status, view.faults, view.fleet]);
     if (context.terminal.screen && (form === 'table' || form === 'wide')) {
       context.streams.stdout(home);
@@ -55,13 +56,13 @@ export async function runStatus(
   exit(130);
 }
 
-/** With fleet's units where a node runs fleet. */
+/** Adds fleet's units to the view if any node runs fleet. */
 async function withFleet(cluster: Cluster, view: StatusView): Promise<StatusView> {
   const isThere = view.status.nodes.some(({ units }) =>
     units.some(({ name, state }) => name === 'fleet.service' && state === 'active'),
   );
   if (!isThere) return view;
-  // The registry would be asked in vain until the client gives up.
+  // Without a quorum, a query of fleet's registry would only time out.
   if (view.status.state === 'no-quorum') return { ...view, fleet: null };
   const fleet = await cluster
     .fleet()
@@ -95,7 +96,7 @@ export async function runList(flags: CommonOptions, context: Context): Promise<v
   const listed = await Promise.all(
     names.map((name) =>
       listOne(Cluster.attach(context.home, name)).catch((error: unknown) => {
-        // One that is damaged must not hide the others.
+        // A corrupt cluster must not prevent the others from being listed.
         tell(context, `${name}: ${errorMessage(error)}\n`);
         return undefined;
       }),

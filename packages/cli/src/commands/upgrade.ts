@@ -1,4 +1,5 @@
-// upgrade: another system for every node, one after the other, and what that will do.
+// Implements `corral upgrade`, which reboots the nodes into a new system one at a time, or shows
+// the plan for doing so.
 import { nameFlag } from '@corral/cluster';
 import type { Cluster, PlannedNode, UpgradePlan, UpgradeReport } from '@corral/cluster';
 import { shellQuote } from '@corral/kit';

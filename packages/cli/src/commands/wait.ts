@@ -1,4 +1,5 @@
-// wait: returns when a condition holds; says how things stand when it does not in time.
+// Implements `corral wait`, which waits for a condition and describes the cluster's state if it
+// times out.
 import {
   couldBeQuicker,
   describeAlarms,
@@ -30,7 +31,7 @@ const conditions: Readonly<Record<string, Condition>> = {
   converged: (status) => slowOf(status).length === 0 && new Set(appliedOf(status)).size === 1,
 };
 
-/** Throws ClusterError E_TIMEOUT with the state as it is then. */
+/** Throws ClusterError E_TIMEOUT, with the cluster's current state, if the condition is not met in time. */
 export async function runWait(
   word: string | undefined,
   given: WaitFlags,
@@ -85,7 +86,10 @@ function conditionOf(condition: string, cluster: Cluster): Condition {
 
 type WantedUnit = { readonly name: string; readonly state: string };
 
-/** `unit/web@1=running`: a unit of fleet. Throws UsageError for a state that no unit has. */
+/**
+ * Parses a condition on a fleet unit, such as `unit/web@1=running`. Throws UsageError for an
+ * unknown unit state.
+ */
 function unitIn(condition: string): WantedUnit | undefined {
   const [, name, state = ''] = /^unit\/([^=]+)=(.*)$/.exec(condition) ?? [];
   if (name === undefined) return undefined;
@@ -103,7 +107,7 @@ async function isUnitIn(cluster: Cluster, { name, state }: WantedUnit): Promise<
   return unit !== undefined && isInState(unit, state);
 }
 
-/** Also why it is nowhere. */
+/** Describes where a unit runs, or why it is not scheduled. */
 async function placeOf(cluster: Cluster, name: string): Promise<string> {
   try {
     return whereIs(await cluster.fleet().status(), name);
@@ -112,7 +116,7 @@ async function placeOf(cluster: Cluster, name: string): Promise<string> {
   }
 }
 
-/** "degraded, leader n1, applied n1:41 n3:41, n2 killed 12 s ago by fault #2". */
+/** Example: "degraded, leader n1, applied n1:41 n3:41, n2 killed 12 s ago by fault #2". */
 async function describeState(cluster: Cluster): Promise<string> {
   const view = await viewOf(cluster);
   const { status } = view;

@@ -1,4 +1,4 @@
-// A page in the user's browser.
+// Opens a page in the user's browser.
 import { spawn } from 'node:child_process';
 import { platform } from 'node:os';
 import { isAbsolute } from 'node:path';
@@ -6,7 +6,7 @@ import { findTool } from '@corral/kit';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** False where nothing does. How the browser fares is not waited for. */
+/** Returns false if no browser could be started. Does not wait for the browser to load the page. */
 export async function openInBrowser(page: string, environment: Environment): Promise<boolean> {
   const opener = findOpener(environment);
   if (opener === undefined) return false;
@@ -19,10 +19,11 @@ export async function openInBrowser(page: string, environment: Environment): Pro
   return isStarted;
 }
 
-/** $BROWSER first, as other commands do it. */
+/** Finds a program that opens URLs. Like other tools, it prefers `$BROWSER`. */
 function findOpener(environment: Environment): string | undefined {
   const { BROWSER = '', DISPLAY = '', WAYLAND_DISPLAY = '' } = environment;
-  // Without a desktop xdg-open is often there, and shows nothing; Debian has it as `open`, too.
+  // xdg-open is often installed without a desktop, where it shows nothing. Debian also installs it
+  // as `open`.
   const hasDesktop = DISPLAY !== '' || WAYLAND_DISPLAY !== '' || platform() === 'darwin';
   const names = [BROWSER, ...(hasDesktop ? ['xdg-open', 'open'] : []), 'wslview'];
   return names

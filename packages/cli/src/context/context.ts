@@ -1,4 +1,5 @@
-// What every command gets: streams, environment, where state lives. Commands never touch process.
+// The context that every command receives: streams, environment and state directory. Commands use
+// it instead of the global `process`.
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,30 +15,37 @@ export type Streams = {
   readonly stderr: (text: string) => void;
 };
 
+/**
+ * The messages for Ctrl-C. `undoing` describes the cleanup that the first Ctrl-C starts. `hint`
+ * says how to continue after a second one.
+ */
 export type Leave = { readonly undoing: string; readonly hint: Hint };
 
 export type Context = {
   readonly streams: Streams;
   readonly terminal: Terminal;
-  /** For programs that are run by us, and for what is copied: bytes. */
+  /** The raw stdio streams, for child processes and for binary data such as archives. */
   readonly ends: Ends;
-  /** Where relative paths of this machine begin. */
+  /** The working directory, against which relative paths on the host are resolved. */
   readonly folder: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly home: string;
-  /** Aborts at the first Ctrl-C. */
+  /** Aborted by the first Ctrl-C. */
   readonly signal: AbortSignal;
-  /** Asks the person at the keyboard; absent where there is none. */
+  /** Prompts the user. Undefined if the session is not interactive. */
   readonly ask?:
     | ((question: string, how?: { readonly isSecret?: boolean }) => Promise<string>)
     | undefined;
-  /** Others see the words of a command line in lists of processes: from now on no more. */
+  /** Removes the command's arguments from the process list, where other users can read them. */
   readonly hideWords?: (() => void) | undefined;
-  /** Ctrl-C says `undoing`, in a sentence; a second one leaves at once, and says how to go on. Undefined: nothing is left to undo. */
+  /**
+   * Sets the messages for Ctrl-C. The first Ctrl-C prints `undoing`, and a second one prints `hint`
+   * and exits immediately. Pass undefined when nothing is left to undo.
+   */
   readonly onLeave: (leave: Leave | undefined) => void;
 };
 
-/** $CORRAL_HOME, else the XDG state folder. */
+/** Returns Corral's state directory: `$CORRAL_HOME`, or else `corral` in the XDG state directory. */
 export function stateHome(environment: Readonly<Record<string, string | undefined>>): string {
   const own = environment['CORRAL_HOME'];
   if (own !== undefined && own !== '') return own;
@@ -47,32 +55,38 @@ export function stateHome(environment: Readonly<Record<string, string | undefine
   return join(base, 'corral');
 }
 
-/** Words for people, on stdout: the result. Data go to `streams.stdout` as they are. */
+/** Prints a human-readable result to stdout. Machine-readable data goes directly to `streams.stdout` instead. */
 export function show(context: Context, text: string): void {
   context.streams.stdout(readable(context, text));
 }
 
-/** Words for people, on stderr: progress, hints, warnings, errors. */
+/** Prints human-readable progress, hints, warnings and errors to stderr. */
 export function tell(context: Context, text: string): void {
   context.streams.stderr(readable(context, text));
 }
 
-/** Commands in a text as they can be given here: `npx corral up` where npm has found `corral`. */
+/**
+ * Rewrites `corral up` in a message as `npx corral up` if Corral was started through npm, so that
+ * the user can paste the command.
+ */
 export function pasteable({ environment }: Context, text: string): string {
   const script = environment['npm_lifecycle_script'] ?? '';
   if (!/(^|[\s'"])corral($|[\s'"])/.test(script)) return text;
   const npx = npxBefore(environment);
-  // A text may pass twice.
+  // Skip commands that already have the prefix, because a text may pass through here twice.
   return text
     .split(`${npx}corral`)
     .map((part) => part.replace(/(?<![\w./@:=-]|npx )corral(?= [a-z])/g, () => `${npx}corral`))
     .join(`${npx}corral`);
 }
 
-/** Where npx finds no `corral` it fetches the package of that name, which is another project's. */
+/**
+ * Returns an npx prefix that is safe to suggest. If npx finds no local `corral`, it downloads an
+ * unrelated package of that name.
+ */
 function npxBefore(environment: Context['environment']): string {
   const { npm_config_local_prefix: project, npm_config_package: named } = environment;
-  // npm puts an empty line between the values of a list.
+  // npm separates the values of a list with an empty line.
   if (named) return `npx -p ${named.split('\n\n').map(shellQuote).join(' -p ')} `;
   const has = (path: string): boolean => project !== undefined && existsSync(join(project, path));
   if (!has('node_modules/.bin/corral')) return '';
@@ -84,15 +98,21 @@ function readable(context: Context, text: string): string {
   return context.terminal.unicode ? said : toAscii(said);
 }
 
-/** Stands around the control codes of our own. Nobody can write it into the name of a unit or a file. */
+/**
+ * Delimits Corral's own control codes. It is random, so that it cannot be forged in the name of a
+ * unit or a file.
+ */
 const mark = randomUUID();
 
-/** A control code for a text that is shown or told. */
+/** Marks a control code as trusted, so that `printOut` and `printErr` do not escape it. */
 export function controlCode(code: string): string {
   return `${mark}${code}${mark}`;
 }
 
-/** As a terminal may get it: names and messages come from files of others, whose control codes are escaped. */
+/**
+ * Escapes control characters other than newlines and Corral's own codes, because names and messages
+ * may come from untrusted files.
+ */
 export function printable(text: string): string {
   const parts = text.split(mark);
   return parts
@@ -105,7 +125,7 @@ type Colours = Pick<ReturnType<typeof pc.createColors>, ColourName>;
 type ColourName = (typeof colourNames)[number];
 const colourNames = ['bold', 'dim', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan'] as const;
 
-/** For texts that are shown or told. */
+/** Returns color functions for text that is passed to `printOut` or `printErr`. */
 export function colours({ terminal }: Context, stream: 'stdout' | 'stderr'): Colours {
   const painter = pc.createColors(terminal.colour[stream]);
   const paint = (name: ColourName): Paint => {

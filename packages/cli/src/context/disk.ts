@@ -1,11 +1,11 @@
-// How much of the disk a folder takes.
+// Measures the disk usage of a directory.
 import { lstat, readdir, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { mountPoints } from '@corral/cluster';
 
 /**
- * In bytes, as `du` counts, without what is mounted in it: on a node that is the whole machine. What
- * vanishes meanwhile counts nothing.
+ * Returns the disk usage in bytes, counted like `du`. Skips mount points, which on a node expose
+ * the whole host. Files that vanish during the scan count as zero.
  */
 export async function folderBytes(folder: string, mounted = mountPoints()): Promise<number> {
   return bytesBelow(await realpath(folder).catch(() => folder), mounted);

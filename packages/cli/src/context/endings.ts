@@ -1,8 +1,8 @@
-// Ends of this process from outside: Ctrl-C and other signals, a terminal that is closed, a reader
-// that has seen enough. The first of them calls the work off, which undoes what it made or broke.
+// Handles external interruptions: Ctrl-C and other signals, a closed terminal, and a closed pipe.
+// The first one aborts the command, which then removes what it created and heals its faults.
 import { closeSync, readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
-// Not all of kit, which `corral --help` would read, too.
+// Import only this module, so that `corral --help` does not load all of kit.
 import { systemErrorCode } from '@corral/kit/errors';
 
 import type { Leave } from './context.js';
@@ -10,12 +10,15 @@ import type { Leave } from './context.js';
 type SignalListener = (signal: NodeJS.Signals) => void;
 type Terminal = { readonly isTTY?: boolean };
 
-/** `no reader` of results, `no listener` to progress: pipes whose other end was closed. */
+/**
+ * `no reader` means that the stdout pipe was closed, and `no listener` that another pipe, normally
+ * stderr, was closed.
+ */
 type Cause = 'SIGTERM' | 'SIGHUP' | 'no reader' | 'no listener';
 
 export type EndingsOptions = {
   readonly process: NodeJS.Process;
-  /** It was started so that it outlives its terminal, as by nohup. */
+  /** True if the process was started to outlive its terminal, as with nohup. */
   readonly ignoresHangUp: boolean;
 };
 
@@ -23,9 +26,9 @@ export class Endings {
   readonly #process: NodeJS.Process;
   readonly #ignoresHangUp: boolean;
   readonly #interrupted = new AbortController();
-  /** Programs that have the terminal now: signals are theirs. */
+  /** One listener for each child process that currently owns the terminal. Signals are forwarded to them. */
   readonly #foreign = new Set<SignalListener>();
-  /** The cause of the end, where it was not Ctrl-C. */
+  /** The cause of the interruption. Undefined for Ctrl-C. */
   #cause: Cause | undefined;
   #toLeave: Leave | undefined;
   #repeatsOfNpm: number;
@@ -48,12 +51,15 @@ export class Endings {
     return this.#interrupted.signal;
   }
 
-  /** Ctrl-C says what it undoes; a second one leaves at once, and says how to go on. */
+  /**
+   * Sets the messages for the first Ctrl-C, which starts the cleanup, and for the second, which
+   * exits immediately.
+   */
   readonly onLeave = (leave: Leave | undefined): void => {
     this.#toLeave = leave;
   };
 
-  /** Hands signals on to a program that has the terminal, until the result is called. */
+  /** Forwards signals to a child process that owns the terminal, until the returned function is called. */
   readonly onForeign = (listener: SignalListener): (() => void) => {
     if (this.#foreign.size === 0) this.#process.on('SIGQUIT', this.#handOn);
     this.#foreign.add(listener);
@@ -63,7 +69,10 @@ export class Endings {
     };
   };
 
-  /** Ends as what called the work off would have ended it. */
+  /**
+   * Sets the exit code. After an interruption, exits in the way that its cause would have, for
+   * example by raising SIGTERM again.
+   */
   finish(exitCode: number): void {
     const cause = this.#cause;
     this.#process.exitCode = exitCode;
@@ -71,7 +80,7 @@ export class Endings {
       this.#process.removeAllListeners(cause);
       this.#process.kill(this.#process.pid, cause);
     } else if (exitCode === 130 && cause === 'no reader') this.#process.exitCode = 0;
-    // As a shell says it of SIGPIPE.
+    // 141 is the status that a shell reports for SIGPIPE.
     else if (exitCode === 130 && cause === 'no listener') this.#process.exitCode = 141;
   }
 
@@ -83,18 +92,19 @@ export class Endings {
     if (signal === 'SIGHUP' && this.#ignoresHangUp) return;
     if (this.#foreign.size > 0) this.#handOn(signal);
     else if (!this.signal.aborted) this.#callOff(signal === 'SIGINT' ? undefined : signal);
-    // The shell and the system tell of one closed terminal each; nobody is there to be impatient.
+    // Both the shell and the kernel send SIGHUP for a closed terminal, so a second one is not a
+    // request to exit immediately.
     else if (signal === 'SIGHUP') return;
     else if (this.#repeatsOfNpm > 0) this.#repeatsOfNpm -= 1;
     else this.#leave();
   }
 
-  /** A terminal that is gone counts as a hang-up, which need not come: it is for the shell. */
+  /** Treats a lost terminal as SIGHUP, because the real signal goes to the shell and may never arrive here. */
   #onLost(stream: Terminal, error: Error): void {
     if (!['EIO', 'EPIPE'].includes(systemErrorCode(error) ?? '')) throw error;
     if (stream.isTTY === true) this.#onSignal('SIGHUP');
     else if (this.#foreign.size > 0) this.#handOn('SIGPIPE');
-    // `corral logs | head`: who has the results has what was asked for.
+    // As in `corral logs | head`, a reader that closes stdout has all the output it wanted.
     else this.#callOff(stream === this.#process.stdout ? 'no reader' : 'no listener');
   }
 
@@ -117,7 +127,7 @@ export class Endings {
   }
 }
 
-/** npm sends Ctrl-C on to its child, which has it from the terminal already. */
+/** Detects npm as the parent. npm forwards Ctrl-C to its child, which has already received it from the terminal. */
 function isChildOfNpm(ppid: number): boolean {
   try {
     return readFileSync(`/proc/${ppid}/cmdline`, 'latin1').startsWith('npm ');
@@ -127,8 +137,8 @@ function isChildOfNpm(ppid: number): boolean {
 }
 
 /**
- * Node gives terminals back the mode that they had when it began, and aborts where one is gone. What is
- * closed it leaves alone. (nodejs/node#51519)
+ * Closes lost terminals on exit. Node restores the original mode of each terminal when it exits,
+ * and aborts if one is gone, but it skips closed descriptors (nodejs/node#51519).
  */
 function releaseDeadTerminals(process: NodeJS.Process): void {
   const terminals = [0, 1, 2].filter((fd) => isatty(fd));

@@ -1,22 +1,23 @@
-// Variables that send programs to a proxy outside, which does not reach the nodes of a cluster.
+// Handles HTTP proxy variables. An external proxy cannot reach a cluster's nodes, so their
+// addresses must be listed in `no_proxy`.
 import type { ClusterPlan } from '@corral/cluster';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 const proxies = ['http_proxy', 'https_proxy', 'all_proxy', 'grpc_proxy'];
-/** Programs for gRPC take their own first, where it is set. */
+/** gRPC clients prefer `no_grpc_proxy` if it is set. */
 const exceptions = ['no_proxy', 'NO_PROXY', 'no_grpc_proxy'] as const;
-/** As plans give them to nodes; never 127.0.0.1. */
+/** Matches the addresses that cluster plans assign to nodes, but not 127.0.0.1. */
 const nodeAddress = /^127\.[1-9]\d*\.0\.\d+$/;
 
-/** The variable that names a proxy. */
+/** Returns the name of the first proxy variable that is set. */
 export function proxyIn(given: Environment): string | undefined {
   return [...proxies, ...proxies.map((name) => name.toUpperCase())].find(
     (name) => (given[name] ?? '') !== '',
   );
 }
 
-/** The same environment, where programs go to the nodes and to `urls` without a proxy. */
+/** Returns `environment` with the nodes and `urls` added to `no_proxy`, if a proxy is set. */
 export function besideProxies(
   given: Environment,
   plan: Pick<ClusterPlan, 'nodes'>,
@@ -30,7 +31,7 @@ export function besideProxies(
     ...plan.nodes.map(({ address }) => address),
   ];
   const widened = exceptionsIn(given).map(([name, before]) => {
-    // Only alone it means all.
+    // `*` matches all hosts only if it is the sole entry, so do not append to it.
     if (before.trim() === '*') return [name, before] as const;
     const all = [...before.split(','), ...hosts].filter((one) => one !== '');
     return [name, [...new Set(all)].join(',')] as const;
@@ -38,7 +39,7 @@ export function besideProxies(
   return { ...given, ...Object.fromEntries(widened) };
 }
 
-/** The variables that have to be set for that, by name. */
+/** Returns the variables that `withNoProxy` would change, as name-value pairs. */
 export function newExceptions(
   given: Environment,
   plan: Pick<ClusterPlan, 'nodes'>,
@@ -51,7 +52,10 @@ export function newExceptions(
   });
 }
 
-/** The same without nodes of any cluster, by name. */
+/**
+ * Returns the `no_proxy` variables that list nodes of any cluster, as name-value pairs with those
+ * addresses removed.
+ */
 export function formerExceptions(given: Environment): readonly (readonly [string, string])[] {
   return exceptions.flatMap((name) => {
     const now = (given[name] ?? '').split(',');
@@ -60,7 +64,7 @@ export function formerExceptions(given: Environment): readonly (readonly [string
   });
 }
 
-/** Programs read either spelling of the first, so both say the same. */
+/** Gives `no_proxy` and `NO_PROXY` the same value, because programs may read either. */
 function exceptionsIn(given: Environment): readonly (readonly [string, string])[] {
   const common = given['no_proxy'] ?? given['NO_PROXY'] ?? '';
   const own = given['no_grpc_proxy'] ?? '';

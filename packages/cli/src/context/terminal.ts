@@ -1,16 +1,16 @@
-// What the terminal can show, by the environment and by what the streams are: colour, symbols, redrawn
-// lines, width. Decided once, in one place.
+// Detects the terminal's capabilities from the environment and the streams: color, Unicode, line
+// redrawing and width. They are determined once, at startup.
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export type Terminal = {
-  /** stderr is watched by a person: lines may be redrawn. */
+  /** True if stderr is an interactive terminal, so lines can be redrawn. */
   readonly live: boolean;
-  /** stdout is a terminal: long lines are cut, times are relative. */
+  /** True if stdout is an interactive terminal, so long lines are truncated and times are relative. */
   readonly screen: boolean;
   readonly colour: { readonly stdout: boolean; readonly stderr: boolean };
-  /** The locale is UTF-8; ASCII otherwise. */
+  /** True if the locale is UTF-8. Otherwise output is limited to ASCII. */
   readonly unicode: boolean;
-  /** Columns; 80 without a terminal. */
+  /** The number of columns, or 80 without a terminal. */
   readonly width: number;
 };
 
@@ -33,12 +33,12 @@ export function describeTerminal(
   };
 }
 
-/** CI systems set CI; "false" and nothing at all mean that this is none. */
+/** CI systems set the variable `CI`. The values "false", "0" and "" count as unset. */
 export function isCi(environment: Environment): boolean {
   return !['', 'false', '0'].includes(environment['CI'] ?? '');
 }
 
-/** ASCII for terminals whose locale knows nothing else. */
+/** Replaces Corral's Unicode symbols with ASCII, for terminals without UTF-8. */
 export function toAscii(text: string): string {
   return text.replace(/[✓✗…·→⠋⠙⠸⠴⠦⠇]/g, (symbol) => ascii[symbol] ?? '.');
 }
@@ -51,14 +51,17 @@ const ascii: Readonly<Record<string, string>> = {
   '→': '->',
 };
 
-/** FORCE_COLOR wins over NO_COLOR, as in Node; undefined where nothing is said. */
+/** As in Node, `FORCE_COLOR` overrides `NO_COLOR`. Returns undefined if neither is set. */
 function wantsColour(environment: Environment): boolean | undefined {
   const force = environment['FORCE_COLOR'];
   if (force !== undefined) return !['0', 'false'].includes(force);
   return (environment['NO_COLOR'] ?? '') === '' ? undefined : false;
 }
 
-/** POSIX: LC_ALL, else LC_CTYPE, else LANG; none of them is the C locale. */
+/**
+ * As POSIX specifies, the first of `LC_ALL`, `LC_CTYPE` and `LANG` that is set applies. With none
+ * set, the locale is C.
+ */
 function isUtf8(environment: Environment): boolean {
   const chosen = ['LC_ALL', 'LC_CTYPE', 'LANG'].map((name) => environment[name] ?? '');
   return /utf-?8/i.test(chosen.find((value) => value !== '') ?? '');

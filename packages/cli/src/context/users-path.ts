@@ -1,15 +1,18 @@
-// The PATH of the user's own shell. npx and `npm run` put folders in front of it that have Corral's own `etcd`
-// and `etcdctl`: a script of the user means those of the machine.
+// Restores the PATH of the user's shell. npx and `npm run` prepend directories that contain
+// Corral's `etcd` and `etcdctl`, but a user's script expects the ones installed on the host.
 import { delimiter } from 'node:path';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** `node_modules/.bin` here, above and in the cache of npx, and npm's own node-gyp. */
+/**
+ * Matches the directories that npm prepends: `node_modules/.bin` of the project, its ancestors and
+ * the npx cache, and npm's `node-gyp-bin`.
+ */
 const ofNpm = /(^|[\\/])(node_modules[\\/]\.bin|node-gyp-bin)[\\/]?$/;
 
 export function withUsersPath(environment: Environment): Environment {
   const { PATH, npm_config_user_agent: startedBy } = environment;
-  // Without npm such a folder is there because the user wants it.
+  // If npm did not start Corral, the user added any such directory on purpose.
   if (PATH === undefined || startedBy === undefined) return environment;
   const folders = PATH.split(delimiter).filter((folder) => !ofNpm.test(folder));
   return { ...environment, PATH: folders.join(delimiter) };

@@ -1,11 +1,11 @@
-// The version of the package, as its manifest says.
+// Reads Corral's version from package.json.
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** In a clone that of the package `cli`. */
+/** The root of the installed package. In a clone, this is `packages/cli`. */
 export const packageFolder = folderOfPackage(import.meta.dirname);
 
-/** Bundled code lies in other depths than this file. */
+/** Searches upward, because the bundle is at a different depth than this file. */
 function folderOfPackage(folder: string): string {
   return existsSync(join(folder, 'package.json')) ? folder : folderOfPackage(dirname(folder));
 }

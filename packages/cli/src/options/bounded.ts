@@ -1,5 +1,5 @@
-// --timeout bounds a whole command: when it is over, the work is called off, and the error says which
-// node is slow, with the end of its log. Ctrl-C calls the work off, too.
+// Applies `--timeout` to a whole command. On timeout the work is aborted, and the error names the
+// slow node and includes the end of its log. Ctrl-C also aborts the work.
 import { storeUnit } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
 import { ClusterError, systemClock } from '@corral/kit';
@@ -11,23 +11,26 @@ const lookMs = 2_000;
 
 export type Bounds = {
   readonly context: Context;
-  /** What the user gave; undefined is no limit. */
+  /** The value of `--timeout`. Undefined means no limit. */
   readonly timeout: string | undefined;
-  /** For the message: `corral up`. */
+  /** The command to name in the error message, such as `corral up`. */
   readonly what: string;
-  /** What becomes of what was begun, in words. */
+  /** A sentence that tells the user what happens to the unfinished work. */
   readonly undoing: string;
-  /** The cluster, once it is there. */
+  /** Returns the cluster, or undefined if it does not exist yet. */
   readonly cluster: () => Cluster | undefined;
 };
 
-/** Throws ClusterError E_TIMEOUT when the time is over and the work is undone. */
+/**
+ * Runs `work` with a signal that aborts on timeout or Ctrl-C. On timeout, throws ClusterError
+ * E_TIMEOUT after `work` has cleaned up.
+ */
 export async function bounded<T>(
   bounds: Bounds,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const result = await withinTime(bounds, work);
-  // The work is done and stays, whatever ends the command now.
+  // The work is complete, so a later Ctrl-C has nothing to undo.
   bounds.context.onLeave(undefined);
   return result;
 }
@@ -78,7 +81,8 @@ async function findSlow(
   if (cluster === undefined) return undefined;
   const { nodes, leader } = await cluster.status();
   const late = nodes.filter((node) => !serves(node));
-  // Whoever was broken on purpose is not what this command waits for.
+  // Prefer a node without faults, because the command does not wait for a node that was broken on
+  // purpose.
   const slow = late.find((node) => node.faults.length === 0) ?? late[0] ?? nodes.at(-1);
   if (slow === undefined) return undefined;
   const why = whyLate(slow, leader);
@@ -95,7 +99,7 @@ function whyLate(node: NodeStatus, leader: string | null): string {
     : `${node.name} serves requests, but the test write has not been confirmed yet`;
 }
 
-/** The unit knows best what it waits for. */
+/** Prefers the reason that the store's unit reports, because the unit knows what it is waiting for. */
 export function notReady({
   name,
   state,

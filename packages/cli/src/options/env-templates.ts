@@ -1,4 +1,5 @@
-// The values of `--env NAME=TEMPLATE`: a project's own variables for the address of etcd.
+// Parses `--env NAME=TEMPLATE`, which passes etcd's address in a variable that the user's project
+// already reads.
 import { shellQuote } from '@corral/kit';
 import { UsageError } from '../render/error.js';
 
@@ -7,10 +8,10 @@ export type EnvTemplate = { readonly name: string; readonly template: string };
 const placeholders = ['urls', 'url', 'host', 'port'] as const;
 type Placeholder = (typeof placeholders)[number];
 
-/** Other braces, such as those of JSON, are text. */
+/** Other uses of braces, as in JSON, are literal text. */
 const placeholderPattern = /\{([A-Za-z_][\w-]*)\}/g;
 
-/** Throws UsageError. */
+/** Throws UsageError for an invalid name or an unknown placeholder. */
 export function readEnvTemplates(list: readonly string[] = []): readonly EnvTemplate[] {
   return list.map((text) => {
     const refusal = (why: string): Error => new UsageError(`--env ${shellQuote(text)}: ${why}`);
@@ -35,18 +36,27 @@ export function hasAddress({ template }: EnvTemplate): boolean {
   return placeholdersIn(template).length > 0;
 }
 
-/** Such templates need a port that leads to a living member. */
+/**
+ * Reports whether a template uses `{url}`, `{host}` or `{port}`, which need one port that forwards
+ * to a live member.
+ */
 export function needSingleAddress(templates: readonly EnvTemplate[]): boolean {
   return templates.some(({ template }) => placeholdersIn(template).some((one) => one !== 'urls'));
 }
 
-/** The tests would connect to that host at a port of their own choice, where somebody else may listen. */
+/**
+ * Detects `{host}` without `{port}`. The tests would then use their own default port, on which
+ * another program may listen.
+ */
 export function lacksPort(templates: readonly EnvTemplate[]): boolean {
   const used = templates.flatMap(({ template }) => placeholdersIn(template));
   return used.includes('host') && !used.includes('port');
 }
 
-/** `urls` are comma-separated. `port` is that of the single address, which has their scheme. */
+/**
+ * Expands the templates. `urls` is comma-separated. `port` belongs to the single address, which
+ * uses the same scheme as `urls`.
+ */
 export function fillTemplates(
   templates: readonly EnvTemplate[],
   urls: string,

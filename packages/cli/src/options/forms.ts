@@ -1,4 +1,5 @@
-// The forms of results, and the options that every command has. No cluster is needed for them.
+// Defines the output formats and the options that all commands share. Does not import the cluster
+// package.
 import { UsageError } from '../render/error.js';
 
 export type CommonOptions = {
@@ -8,13 +9,13 @@ export type CommonOptions = {
   readonly verbose?: boolean;
 };
 
-/** Forms of what lists things; of what does something only the first and the last two. */
+/** The formats of commands that list things. Other commands support only `resultFormats`. */
 export const listForms = ['table', 'wide', 'name', 'json', 'yaml'] as const;
 export const resultForms = ['table', 'json', 'yaml'] as const;
 export type ListForm = (typeof listForms)[number];
 export type ResultForm = (typeof resultForms)[number];
 
-/** Throws UsageError that names the known forms. */
+/** Parses `-o`. Throws a UsageError that lists the supported formats. */
 export function outputForm(flags: CommonOptions): ResultForm;
 export function outputForm<Form extends string>(flags: CommonOptions, forms: readonly Form[]): Form;
 export function outputForm(

@@ -1,4 +1,5 @@
-// Values that several commands read from their options, and which cluster a command is about.
+// Parses the option values that several commands share, and selects the cluster that a command
+// applies to.
 import { Cluster, failovers, recoverClusters } from '@corral/cluster';
 import type { ClusterSpec, NodeStatus } from '@corral/cluster';
 import { ClusterError, parseDuration, systemClock } from '@corral/kit';
@@ -11,7 +12,7 @@ import type { CommonOptions } from './forms.js';
 
 const fromVariable = 'CORRAL_NAME';
 
-/** Argument, option, CORRAL_NAME, "default". */
+/** Returns the first that is set of the argument, `--name` and `CORRAL_NAME`, or else "default". */
 export function clusterName(
   argument: string | undefined,
   options: CommonOptions,
@@ -22,9 +23,11 @@ export function clusterName(
 }
 
 /**
- * Argument, option, CORRAL_NAME, the only cluster there is, the only one that runs, "default". What
- * was not said in so many words is told on stderr; programs that are run by us, whose stderr is
- * theirs, ask for that with `telling: 'ambiguous'` only where another cluster could be meant.
+ * Opens the selected cluster. In order of precedence, that is the argument, `--name`,
+ * `CORRAL_NAME`, the only cluster, the only running cluster, or "default".
+ * A choice that was not made on the command line is announced on stderr. Commands that pass another
+ * program's stderr through use `announce: 'ambiguous'`, which announces it only if there are
+ * several clusters.
  */
 export async function openCluster(
   argument: string | undefined,
@@ -34,7 +37,7 @@ export async function openCluster(
 ): Promise<Cluster> {
   const given = explicitName(argument, options);
   if (given !== undefined) {
-    // What has lost its folder may still be on the engine.
+    // A cluster whose state directory was lost may still exist in Docker.
     if (!Cluster.list(context.home).includes(given)) {
       await recoverClusters(context.home, context.environment);
     }
@@ -60,15 +63,18 @@ export async function openCluster(
   return cluster;
 }
 
-/** The options with the cluster that an argument names. Throws UsageError where both name one. */
+/**
+ * Returns `options` with `name` set from the positional argument. Throws UsageError if the two name
+ * different clusters.
+ */
 export function named<T extends CommonOptions>(argument: string | undefined, options: T): T {
   const name = explicitName(argument, options);
   return name === undefined ? options : { ...options, name };
 }
 
 /**
- * `logs second`, `env second`: a word that could be a node's, but names a cluster, stands for --name.
- * Gives the other words, and the options with it.
+ * Treats an argument that names a cluster and no node as `--name`, as in `logs second` or
+ * `env second`. Returns the remaining arguments and the updated options.
  */
 export function clusterAmong<T extends CommonOptions>(
   words: readonly string[],
@@ -83,22 +89,22 @@ export function clusterAmong<T extends CommonOptions>(
   return { rest: words.filter((word) => word !== found), options: { ...options, name: found } };
 }
 
-/** By the beginning of its name, as nodes may be named. */
+/** Matches by prefix, because node names may be abbreviated. */
 function hasNode(home: string, cluster: string, word: string): boolean {
   try {
     return Cluster.attach(home, cluster).plan.nodes.some(({ name }) => name.startsWith(word));
   } catch {
-    // Damaged, or gone meanwhile.
+    // The cluster is corrupt or has just been removed.
     return false;
   }
 }
 
-/** `n1 n2`, or `n1,n2` as for a partition. */
+/** Accepts both `n1 n2` and `n1,n2`, the syntax of a partition. */
 export function severalNodes(words: readonly string[]): readonly string[] {
   return words.flatMap((word) => word.split(',')).filter((word) => word !== '');
 }
 
-/** Progress as the options want it. */
+/** Creates a progress reporter that honors `--quiet`. */
 export function progressOf(
   options: CommonOptions,
   context: Context,
@@ -114,7 +120,7 @@ export function progressOf(
   });
 }
 
-/** Throws UsageError naming the option. */
+/** Parses a duration into milliseconds, or returns 0 if it is absent. Throws a UsageError that names the option. */
 export function duration(option: string, text: string | undefined): number {
   if (text === undefined) return 0;
   const value = parseDuration(text);
@@ -122,7 +128,10 @@ export function duration(option: string, text: string | undefined): number {
   throw new UsageError(`${option} ${text}: expected a duration such as 250ms, 5s or 2m`);
 }
 
-/** tc's words for rates: 1mbit, 64kbit; in bytes per second. Throws UsageError naming the option. */
+/**
+ * Parses a rate in tc's syntax, such as 1mbit or 64kbit, into bytes per second. Throws a UsageError
+ * that names the option.
+ */
 export function rate(option: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const match = /^(\d+(?:\.\d+)?)(k|m|g)?bit$/.exec(text);
@@ -132,7 +141,7 @@ export function rate(option: string, text: string | undefined): number | undefin
   throw new UsageError(`${option} ${text}: expected a rate such as 64kbit or 1mbit`);
 }
 
-/** A node that something is done to: its units, which cost a program in each container, are not asked. */
+/** Resolves a node name or role. Does not query the units, which would run a program in each container. */
 export function findNode(cluster: Cluster, target: string): Promise<NodeStatus> {
   return cluster.resolve(target, { units: false });
 }
@@ -157,7 +166,7 @@ async function chooseName(
   if (only !== undefined && second === undefined) return { name: only, why: 'the only one' };
   const running: string[] = [];
   for (const name of names) {
-    // Of one whose engine does not answer nobody knows.
+    // If a cluster's Docker daemon does not respond, its state is unknown. Count it as stopped.
     const isRunning = await Cluster.attach(context.home, name)
       .isRunning()
       .catch(() => false);
@@ -169,30 +178,29 @@ async function chooseName(
   return { name: 'default', why: `one of ${names.length}; use -n to select another` };
 }
 
-/** Which store `--store` asks for. */
 export function storeOf(text: string | undefined): ClusterSpec['store'] {
   return text === undefined ? undefined : oneOf('--store', text, ['corral', 'etcd'] as const);
 }
 
-/** Throws UsageError. */
+/** Parses `--failover`. Throws UsageError. */
 export function failoverNamed(text: string | undefined): ClusterSpec['failover'] {
   return text === undefined ? undefined : oneOf('--failover', text, failovers);
 }
 
-/** Throws UsageError. */
+/** Returns `text` if it is one of `choices`, and throws UsageError otherwise. */
 export function oneOf<T extends string>(option: string, text: string, known: readonly T[]): T {
   const found = known.find((one) => one === text);
   if (found !== undefined) return found;
   throw new UsageError(`${option} ${text}: expected one of: ${known.join(', ')}`);
 }
 
-/** Throws UsageError. */
+/** Parses a non-negative integer. Throws UsageError. */
 export function whole(option: string, text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text);
   throw new UsageError(`${option} ${text}: expected a whole number`);
 }
 
-/** Those of `--set`. Throws UsageError. */
+/** Parses the `--set NAME=VALUE` options. Throws UsageError. */
 export function readSettings(list: readonly string[] = []): ClusterSpec['set'] {
   return Object.fromEntries(
     list.map((one) => {

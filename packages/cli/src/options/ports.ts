@@ -1,7 +1,7 @@
-// The values of `--port`.
+// Parses `--port`.
 import { UsageError } from '../render/error.js';
 
-/** Undefined when none is given. Throws UsageError. */
+/** Returns the distinct ports, or undefined if the option was not given. Throws UsageError. */
 export function readPorts(list: readonly string[] | undefined): readonly number[] | undefined {
   return list && [...new Set(list.map(readPort))];
 }

@@ -1,10 +1,11 @@
-// Where nodes of a new cluster run: option, CORRAL_RUNTIME, or what can be had here.
+// Selects the runtime of a new cluster from `--runtime`, then `CORRAL_RUNTIME`, then what is
+// available on the host.
 import { chooseRuntime } from '@corral/cluster';
 import type { RuntimeKind } from '@corral/cluster';
 import type { Context } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 
-/** With the reason, where it was not said. Throws UsageError. */
+/** Returns the runtime, with the reason for it if it was chosen automatically. Throws UsageError. */
 export async function chosenRuntime(
   option: string | undefined,
   context: Context,
@@ -13,7 +14,7 @@ export async function chosenRuntime(
   return asked === 'auto' ? chooseRuntime(context.environment) : { runtime: asked, why: '' };
 }
 
-/** Throws UsageError. */
+/** Reads `--runtime` or `CORRAL_RUNTIME`. Throws UsageError for an unknown runtime. */
 export function askedRuntime(option: string | undefined, context: Context): 'auto' | RuntimeKind {
   const given = option ?? context.environment['CORRAL_RUNTIME'] ?? '';
   if (given === '' || given === 'auto') return 'auto';

@@ -1,16 +1,20 @@
-// The documentation names examples as if they were in the user's project. They are in the package.
+// Explains a missing example file. The documentation uses paths such as `examples/...` as if they
+// were in the user's project, but the files are in the installed package.
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { ClusterError, shellQuote } from '@corral/kit';
 import { packageFolder } from '../context/version.js';
 
-/** Throws ClusterError E_CLOUD_CONFIG, with the cure, for an example that is not in `cwd` yet. */
+/**
+ * If `file` is a shipped example that is missing from `cwd`, throws ClusterError E_CLOUD_CONFIG
+ * with the command that copies it.
+ */
 export function offerExample(file: string, folder = '.'): void {
   const isMissing = file.startsWith('examples/') && !existsSync(resolve(folder, file));
-  // A shell hands on a pattern that matches nothing.
+  // A shell passes a glob through unchanged if it matches nothing.
   const shipped = file.includes('*') ? dirname(file) : file;
   if (!isMissing || !existsSync(join(packageFolder, shipped))) return;
-  // Examples that somebody has copied and changed stay as they are.
+  // Do not overwrite examples that the user has already copied and may have edited.
   const copy = existsSync(resolve(folder, 'examples')) ? 'cp -rn' : 'cp -r';
   throw new ClusterError(
     'E_CLOUD_CONFIG',

@@ -1,11 +1,11 @@
-// The credentials of commands that need root while authentication is on.
+// Reads the root credentials that some commands need when authentication is enabled.
 import type { Context } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import type { CommonOptions } from './forms.js';
 
 export type UserFlags = CommonOptions & { readonly user?: string };
 
-/** NAME:PASSWORD, from the flag or from etcdctl's variables. */
+/** Returns NAME:PASSWORD from `--user` or from etcdctl's environment variables. */
 export function userOf({ user: flag }: UserFlags, { environment }: Context): string | undefined {
   const { ETCDCTL_USER: variable, ETCDCTL_PASSWORD: password = '' } = environment;
   const user = flag ?? variable ?? '';

@@ -1,4 +1,5 @@
-// The one place where flags choose a protocol. Its code is loaded only then.
+// Selects the protocol, etcd or Kubernetes, from the flags and loads its code on demand. This is
+// the only place that makes this choice.
 import type { ProtocolName } from '@corral/witness';
 import type { BootFlags } from '../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../temporary-cluster/protocol.js';

@@ -1,11 +1,11 @@
-// An error for people (id, what happened, what to do) or for programs, and the exit code.
+// Prints an error as text (ID, message and remedies), JSON or YAML, and maps it to an exit code.
 import { ClusterError, CodedError, errorMessage, exitCodes, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { colours, pasteable, printable, tell } from '../context/context.js';
 import { printObject } from './objects.js';
 
-/** A mistake on the command line. */
+/** An invalid command line. */
 export class UsageError extends CodedError<'E_USAGE'> {
   constructor(message: string, details: Readonly<Record<string, unknown>> = {}) {
     super('E_USAGE', message, { details });
@@ -15,11 +15,11 @@ export class UsageError extends CodedError<'E_USAGE'> {
 export type ErrorStyle = {
   readonly form?: string | undefined;
   readonly verbose?: boolean;
-  /** The command's words, `check run`, for who used it wrongly; empty for none. */
+  /** The command path, such as `check run`, whose help is suggested after a usage error. Empty if there is none. */
   readonly help?: string;
 };
 
-/** One table: exitCodes of the cluster package. Errors without an id are bugs. */
+/** Looks the error up in the shared `exitCodes` table. An error without an ID is a bug, and gives 10. */
 export function exitCodeOf(error: unknown): number {
   if (!(error instanceof CodedError)) return 10;
   const known: Readonly<Record<string, number>> = exitCodes;
@@ -64,10 +64,10 @@ type Finding = {
   readonly hint?: string;
 };
 
-/** Each is shown with its whole line, so a long line with many findings would give quadratic output. */
+/** Each finding is shown with its whole line, so a long line with many findings would produce quadratic output. */
 const findingsShown = 20;
 
-/** Programs colour what they log. */
+/** Matches the color codes that programs write to their logs. */
 const paint = /\u001b\[[\d;]*m/g;
 
 function tellDetails(details: Readonly<Record<string, unknown>>, context: Context): void {
@@ -91,7 +91,7 @@ function tellDetails(details: Readonly<Record<string, unknown>>, context: Contex
     const source = lines[line - 1];
     if (source === undefined || line < 1) continue;
     const margin = ' '.repeat(String(line).length);
-    // The first one is what the error says.
+    // The error message already contains the first finding's text.
     const words = i === 0 ? '' : ` ${hint === undefined ? message : `${message}; ${hint}`}`;
     const shown = `  ${line} | ${source}\n  ${margin} | ${' '.repeat(column - 1)}^${words}\n`;
     context.streams.stderr(printable(`  ${file}\n${shown}`));

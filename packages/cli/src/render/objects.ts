@@ -1,15 +1,15 @@
-// Results for programs: one JSON object on one line, or the same as YAML.
+// Prints machine-readable results: one line of JSON, or YAML.
 import { escapeControls } from '@corral/kit';
 import type { Context } from '../context/context.js';
 
-/** The YAML library is loaded here and nowhere else. */
+/** The YAML library is loaded on demand. */
 export async function printObject(
   { streams }: Pick<Context, 'streams'>,
   form: 'json' | 'yaml',
   value: unknown,
 ): Promise<void> {
   if (form === 'json') {
-    // JSON.stringify leaves some of what a terminal would act on.
+    // `JSON.stringify` does not escape all the control characters that a terminal acts on.
     streams.stdout(`${escapeControls(JSON.stringify(value))}\n`);
     return;
   }

@@ -1,6 +1,7 @@
-// Progress for people, always on stderr. On a terminal the step under way is one line that is redrawn
-// with the seconds it takes, and replaced when it ends. Elsewhere each finished step is one line with
-// the time first, and a step that takes long says so every five seconds, so that nothing looks hung.
+// Reports progress on stderr. On a terminal, the current step is a single line that is redrawn with
+// the elapsed time and replaced when the step ends. Otherwise each finished step prints one
+// timestamped line, and a slow step prints a heartbeat every five seconds so that it does not look
+// hung.
 import type { Progress } from '@corral/cluster';
 import type { Clock, Timer } from '@corral/kit';
 import type { Context } from '../context/context.js';
@@ -15,11 +16,11 @@ const eraseLine = controlCode('\r\u001b[K');
 export type ProgressOptions = {
   readonly context: Context;
   readonly clock: Clock;
-  /** Only warnings are said. */
+  /** If true, only warnings are printed. */
   readonly quiet: boolean;
-  /** Of the fold, where a CI system can fold. */
+  /** The title of the collapsible log group in GitHub Actions. */
   readonly title: string;
-  /** The fate of the step under way after Ctrl-C; default: undoing. */
+  /** The label for the current step after Ctrl-C. Defaults to "undoing". */
   readonly calledOff?: 'undoing' | 'finishing' | undefined;
 };
 
@@ -33,7 +34,7 @@ export class ProgressReporter {
     this.#options = options;
   }
 
-  /** For `onProgress` of the cluster library. */
+  /** Pass this as `onProgress` to the cluster library. */
   readonly on = (progress: Progress): void => {
     if (progress.kind === 'warning') {
       this.#line(`  ${this.#colours.yellow('warning')}  ${progress.text}`);
@@ -45,7 +46,7 @@ export class ProgressReporter {
     }
   };
 
-  /** Shows that work goes on while it does; says nothing once it is over. */
+  /** Shows a step while `work` is pending, and prints no line when it ends. */
   async during<T>(name: string, work: Promise<T>): Promise<T> {
     this.#begin(name);
     try {
@@ -56,7 +57,7 @@ export class ProgressReporter {
     }
   }
 
-  /** A step that is still under way has failed, unless the user ended it. */
+  /** Reports a step that is still running as failed, or as interrupted after Ctrl-C. */
   close(): void {
     const step = this.#step;
     this.#stop();
@@ -136,7 +137,7 @@ export class ProgressReporter {
     this.#line(` ${mark} ${padded} ${cut(text, Math.max(10, room))}  ${c.dim(took)}`);
   }
 
-  /** Warnings may come in the middle of a step: its line is drawn anew below. */
+  /** A warning can arrive during a step, so the step's line is redrawn below it. */
   #line(text: string): void {
     const { context, quiet } = this.#options;
     if (!this.#live) this.#fold();

@@ -1,5 +1,5 @@
-// The status on one screen: the verdict first, then a row a node, then who is missing and which
-// faults are in force, each with the command that mends it.
+// Renders the cluster status: a health summary, one row per node, and then the missing nodes and
+// active faults with the commands that fix them.
 import type { Hint } from '@corral/kit';
 import {
   age,
@@ -26,15 +26,15 @@ import { colours } from '../context/context.js';
 import { cut, spared, table, widthOf } from './table.js';
 import { unitProblems } from './unit-problems.js';
 
-/** Columns that a narrow screen leaves out, first to last; `-o wide` shows all. */
+/** The columns to drop on a narrow terminal, in the order in which they are dropped. `-o wide` shows all. */
 const spareColumns = ['LAG', 'COMMIT', 'STORE', 'TERM', 'APPLIED'];
-/** "cut:n1>n2 cut:n2>n1": what follows is in the list of faults below. */
+/** The width of "cut:n1>n2 cut:n2>n1". The rest may be truncated, because the fault list below the table has it. */
 const faultsMin = 19;
 
-/** What a screen shows: the cluster, its faults, and when. */
+/** The data for one status screen: the cluster's status, its faults and the current time. */
 export type StatusView = QuorumView & {
   readonly status: ClusterStatus;
-  /** Where fleet runs, and somebody wants to know; null while no store tells. */
+  /** Present only if fleet runs and the command queried it. Null while the store is unavailable. */
   readonly fleet?: FleetStatus | null;
 };
 
@@ -63,24 +63,24 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
   return `${parts.join('\n')}\n`;
 }
 
-/** Named where it is not Corral's own. */
+/** Names the store only if it is real etcd. */
 function storeOf({ etcd }: ClusterStatus): string {
   return etcd === undefined ? '' : ` · etcd ${etcd.version}`;
 }
 
-/** The nodes alone, as `node ls` shows them. */
+/** Renders only the node table, for `corral node ls`. */
 export function renderNodes(status: ClusterStatus, context: Context, wide = false): string {
   return `${nodeTable(nodeRows(status, wide), context, wide)}\n`;
 }
 
-/** "kill n2", "cut n1:n2 n2:n1": what a fault does, and where. */
+/** Formats what a fault applies to, such as "n2" or "n1:n2 n2:n1". */
 export function whereOf({ spec }: FaultRecord): string {
   if ('node' in spec) return spec.node;
   if (!('links' in spec)) return wholeFaultOf(spec.kind).where;
   return spec.links.map(({ from, to }) => `${from}:${to}`).join(' ');
 }
 
-/** When a fault ends: "in 8 s", or not by itself. */
+/** Formats when a fault ends: "in 8 s", or "when healed". */
 export function endOf({ until }: FaultRecord, wallTime: number): string {
   if (until === null) return 'when healed';
   return `in ${Math.max(0, Math.ceil((Date.parse(until) - wallTime) / 1000))} s`;
@@ -93,7 +93,7 @@ function verdictLine(view: StatusView, context: Context): string {
   return colour[view.status.state](`${title}  ${words}`);
 }
 
-/** Members that somebody has added by hand. */
+/** Lists the members that were added by hand and are not nodes of this cluster. */
 function otherLines({ otherMembers = [] }: ClusterStatus): readonly string[] {
   const count = otherMembers.length;
   if (count === 0) return [];
@@ -137,7 +137,7 @@ function missingLines(view: StatusView, { terminal }: Context): readonly string[
   if (missing.length === 0) return [];
   const rows = missing.map(({ node, why, remedy }) => [`  ${node}`, why, `fix: ${remedy}`]);
   if (!terminal.screen || widthOf(rows) <= terminal.width) return ['missing', ...lines(rows)];
-  // A command that is to be copied is never cut.
+  // Put each fix on its own line, because a truncated command could not be copied.
   return ['missing', ...rows.flatMap(([node, why, fix]) => [`${node}  ${why}`, `    ${fix}`])];
 }
 
@@ -153,7 +153,7 @@ function faultLines({ faults, wallTime }: StatusView, { terminal }: Context): re
   const rows = rowsWith(Infinity);
   const tooMuch = terminal.screen ? Math.max(0, widthOf(rows) - terminal.width) : 0;
   if (tooMuch === 0) return ['active faults', ...lines(rows)];
-  // Of many links the first ones tell enough: `fault ls` names all.
+  // Truncate long link lists. `corral fault ls` shows them in full.
   const longest = Math.max(...faults.map((fault) => whereOf(fault).length));
   return ['active faults', ...lines(rowsWith(longest - tooMuch))];
 }
@@ -226,8 +226,9 @@ function wideCellsOf(node: NodeStatus, isMixed: boolean): readonly string[] {
 }
 
 /**
- * "etcd2 0123456789ab": programs that run code from a working tree; "installed 0123456789ab" where a build of Corral has
- * come between the starts of nodes, which therefore run different code.
+ * Lists the programs that run code from a working tree, as in "etcd2 0123456789ab". Shows
+ * "installed 0123456789ab" if the nodes run different code because Corral was rebuilt between their
+ * starts.
  */
 function devCellOf({ dev, code }: NodeStatus, isMixed: boolean): string {
   const words = Object.entries(dev).map(([program, hash]) => `${program} ${hash}`);
@@ -235,10 +236,10 @@ function devCellOf({ dev, code }: NodeStatus, isMixed: boolean): string {
   return words.join(', ') || installed;
 }
 
-/** More are a list of their own. */
+/** Longer lists need `-o wide`. */
 const shownMax = 20;
 
-/** fleet's units. Those that are only stored are left out, as are all where there are none. */
+/** Lists fleet's units, except the inactive ones. Returns no lines if none remain. */
 function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[] {
   if (fleet === null)
     return ['fleet', '  the store is unavailable, so units cannot be listed or scheduled'];
@@ -251,7 +252,7 @@ function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[]
   return ['fleet', ...rows, ...(left === 0 ? [] : [`  and ${left} more; use -o wide to show all`])];
 }
 
-/** "running on w1", "running on n1 w1, failed on w2", "nowhere: ...". */
+/** Examples: "running on w1", "running on n1 w1, failed on w2", "not scheduled: ...". */
 function placeOf({ places, why }: FleetUnit): string {
   if (places.length === 0) return `not scheduled: ${why ?? 'it has not been started'}`;
   const nodes = new Map<string, string[]>();

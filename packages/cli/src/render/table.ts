@@ -1,7 +1,7 @@
-// Columns of text, padded to their widest cell; the last one is not. Lines that are wrapped or cut.
+// Text layout helpers: tables, wrapping, truncation and byte sizes.
 export { pluralize } from '@corral/kit';
 
-/** With `width` longer lines are cut and end in "…". */
+/** Pads each column except the last to its widest cell. Lines longer than `width` are truncated and end in "…". */
 export function table(rows: readonly (readonly string[])[], width = Infinity): string {
   const widths: number[] = [];
   for (const row of rows) {
@@ -19,8 +19,8 @@ export function table(rows: readonly (readonly string[])[], width = Infinity): s
 }
 
 /**
- * The rows without as many of the columns in `optional`, by their heads and the first ones first, as it
- * takes to fit into `width`. Of the last column `lastColumnMin` characters are enough: the rest may be cut.
+ * Drops the columns whose headers are in `optional`, in that order, until the table fits `width`.
+ * The last column needs only `lastColumnMin` characters, because the rest can be truncated.
  */
 export function spared(
   rows: readonly (readonly string[])[],
@@ -45,12 +45,11 @@ export function widthOf(rows: readonly (readonly string[])[]): number {
   );
 }
 
-/** At most `width` characters. */
 export function cut(line: string, width: number): string {
   return line.length <= width ? line : `${line.slice(0, Math.max(0, width - 1))}…`;
 }
 
-/** Words in lines of at most `width`, each after `indent`. */
+/** Wraps `text` at `width` characters, and starts each line with `indent`. */
 export function wrap(text: string, width: number, indent = ''): string {
   const lines: string[] = [];
   let line = indent;
@@ -64,7 +63,7 @@ export function wrap(text: string, width: number, indent = ''): string {
   return [...lines, line].join('\n');
 }
 
-/** "18 MiB": whole numbers below ten with one digit behind the point. */
+/** Formats a size such as "18 MiB". Values below ten get one decimal, except for plain bytes. */
 export function size(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   let value = bytes;

@@ -1,13 +1,13 @@
-// Units that failed or were skipped, and what the cloud-config of a node has to be told for: with the
-// reason, once for all nodes that share it.
+// Lists failed and skipped units and cloud-config warnings, each with its reason. A problem that
+// several nodes share is listed once.
 import type { ClusterStatus } from '@corral/cluster';
 
 type Unit = ClusterStatus['nodes'][number]['units'][number];
 
-/** On their way, or where they were sent: nothing holds them up. */
+/** Reasons that mean the unit is in transition or was stopped on request, so nothing is blocking it. */
 const moves: readonly (string | undefined)[] = ['starting', 'stopping', 'stopped'];
 
-/** Unless told otherwise also what their files say and what does not count. */
+/** By default, also lists each unit's warnings, such as settings in its file that are ignored. */
 export function unitProblems(
   { nodes, notes = [] }: Pick<ClusterStatus, 'nodes' | 'notes'>,
   show = { warnings: true },
@@ -17,7 +17,7 @@ export function unitProblems(
     found.set(text, [...(found.get(text) ?? []), node]);
   };
   for (const { name, state, units, warnings = [] } of nodes) {
-    // On a node that is down nothing runs: that is said once, in its row.
+    // No unit runs on a node that is down, and its row in the table already says so.
     if (state !== 'running') continue;
     for (const unit of units) {
       if (unit.state !== 'active') add(name, `${unit.name}  ${stateText(unit)}`);

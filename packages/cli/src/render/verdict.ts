@@ -1,4 +1,5 @@
-// The verdict of a check: one word and a sentence, then the figures behind them.
+// Renders the verdict of `corral check`: PASS, FAIL or UNDECIDED with a reason, followed by the
+// statistics.
 import { exitCodes } from '@corral/kit';
 import { reasonOf } from '@corral/cluster/check';
 import type { Judgement } from '@corral/cluster/check';
@@ -6,24 +7,24 @@ import type { Context } from '../context/context.js';
 import { colours } from '../context/context.js';
 import { pluralize } from './table.js';
 
-/** What is known of a run beside its history; `check run` writes it into the file. */
+/** Information about a run other than its history. `corral check run` stores it in the history file. */
 export type CheckFacts = {
   readonly workload?: string;
   readonly seed?: number;
-  /** "kill 3, pause 2" */
+  /** For example "kill 3, pause 2". */
   readonly faults?: string;
   readonly tookMs?: number;
-  /** From the end of the last fault until all members held the same. */
+  /** The time from the end of the last fault until all members had the same data. */
   readonly equalAfterMs?: number;
-  /** Why they did not. */
+  /** The error message if the members did not recover or converge. */
   readonly trouble?: string;
   readonly troubleId?: string;
   readonly repeat?: string;
-  /** That was judged. */
+  /** Identifies the code that was tested. */
   readonly code?: string;
 };
 
-/** A cluster that did not recover has not passed, whatever the answers were. */
+/** A cluster that did not recover fails the check, even if all its responses were correct. */
 export function exitCodeOf(
   { verdict }: Judgement,
   { trouble, troubleId = '' }: CheckFacts,
@@ -34,10 +35,10 @@ export function exitCodeOf(
   return verdict === 'passed' ? 0 : undecided;
 }
 
-/** Nothing is proven. */
+/** The exit code for a check that proved neither success nor failure. */
 const undecided = 1;
 
-/** As `-o json` prints it. */
+/** Returns the object that `-o json` prints. */
 export function verdictObject(
   judgement: Judgement,
   facts: CheckFacts,
@@ -81,7 +82,7 @@ export function renderVerdict(
   const answers = { linearizable: 'yes', violation: 'no', unknown: 'undecided' };
   const during = gap?.fault === undefined ? '' : `, during ${gap.fault.text}`;
   const { equalAfterMs, trouble, faults, tookMs, repeat } = facts;
-  // The headline may tell of the trouble already.
+  // Do not repeat the error if the headline already shows it.
   const why = trouble === reason ? '' : `: ${trouble ?? ''}`;
   const unequal = trouble && `${word === 'UNDECIDED' ? 'unknown' : 'no'}${why}`;
   const equal = equalAfterMs === undefined ? unequal : `after ${equalAfterMs} ms`;
@@ -116,7 +117,10 @@ function describeLocks(locks: NonNullable<Judgement['locks']>): string {
   return `yes: ${pluralize(locks.holds, 'acquisition')}`;
 }
 
-/** A wrong answer first; then why the cluster did not recover, which explains what was not proven. */
+/**
+ * A violation takes precedence. Otherwise a failed recovery does, because it explains why the check
+ * was inconclusive.
+ */
 function whyOf(judgement: Judgement, { trouble }: CheckFacts): string | undefined {
   const reason = reasonOf(judgement);
   return judgement.verdict === 'violation' ? reason : (trouble ?? reason);

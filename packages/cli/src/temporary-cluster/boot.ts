@@ -1,4 +1,5 @@
-// The cluster of a command: made for it, and gone afterwards.
+// Boots the temporary cluster of `corral run` and `corral try`, which exists only while the command
+// runs.
 import { randomBytes } from 'node:crypto';
 import { Cluster } from '@corral/cluster';
 import { ClusterError, findTool, shellQuote } from '@corral/kit';
@@ -22,14 +23,14 @@ export type BootFlags = CommonOptions & {
   readonly set?: readonly string[];
   readonly port?: readonly string[];
   readonly env?: readonly string[];
-  /** The command speaks TLS with the store. */
+  /** The test command connects to the store over TLS. */
   readonly tls?: boolean;
-  /** The command speaks with an API server of Kubernetes. */
+  /** The test command is a client of a Kubernetes API server. */
   readonly kubernetes?: boolean;
   readonly controllers?: boolean;
 };
 
-/** Those that say which cluster the command had. */
+/** Formats the flags that define the cluster, for a reproduce command. */
 export function optionsOf(flags: BootFlags): readonly string[] {
   const names = ['central', 'workers', 'store', 'failover', 'runtime'] as const;
   const given = names.filter((name) => flags[name] !== undefined);
@@ -45,7 +46,7 @@ export function optionsOf(flags: BootFlags): readonly string[] {
   ];
 }
 
-/** Throws UsageError for flags that make no sense together. */
+/** Throws UsageError for flags that conflict. */
 export function checkBootFlags({ tls, kubernetes, controllers, port, env }: BootFlags): void {
   const isAddressGiven = [readPorts(port) ?? [], readEnvTemplates(env)].flat().length > 0;
   if (isAddressGiven && kubernetes === true) {
@@ -63,7 +64,7 @@ export function checkBootFlags({ tls, kubernetes, controllers, port, env }: Boot
   }
 }
 
-/** The client URLs of the members themselves, where no fault of clients is in the way. */
+/** Returns the members' own client URLs, which bypass faults on the `client` link. */
 export async function membersOf(cluster: Cluster): Promise<readonly string[]> {
   const { nodes } = await cluster.status({ units: false });
   return nodes
@@ -71,13 +72,16 @@ export async function membersOf(cluster: Cluster): Promise<readonly string[]> {
     .flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
 }
 
-/** Nobody waits for a boot to learn that a word is wrong. Throws ClusterError E_PROGRAM_MISSING. */
+/**
+ * Throws ClusterError E_PROGRAM_MISSING. Call this before the boot, so that a mistyped command is
+ * reported without delay.
+ */
 export function requireProgram([file = '']: readonly string[], { environment }: Context): void {
   if (file.includes('/') || findTool(file, withUsersPath(environment), []) !== undefined) return;
   throw new ClusterError('E_PROGRAM_MISSING', `command not found: ${file}`);
 }
 
-/** `commandName` is the command of corral, and begins the cluster's name. Its keeper serves `ports`. */
+/** Boots a cluster whose name starts with `commandName`. Its daemon listens on `ports`. */
 export async function bootTemporaryCluster(
   what: 'run' | 'try',
   flags: BootFlags,

@@ -1,4 +1,4 @@
-// Runs the command under test, with a time limit, and keeps the end of its output.
+// Runs the test command with a timeout, and records the end of its output.
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, statSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -10,21 +10,24 @@ import { RecordedOutput } from './recorded-output.js';
 
 export type CommandRun = Pick<Attempt, 'from' | 'code' | 'isHung' | 'lengthMs' | 'output'>;
 
-/** The end of the output says which tests failed; an operator logs much behind that. */
+/** The end of the output names the failed tests, but an operator may log many lines after that. */
 const linesMax = 2_000;
-/** A command may end with 0 when it is told to end. */
+/** Reported for a command that timed out, but exited with 0 on SIGTERM. */
 const endedByUs = 128 + constants.signals.SIGTERM;
-/** Time to end in order, for one that took too long or was called off. */
+/** The time between SIGTERM and SIGKILL after a timeout or an abort. */
 const graceMs = 2_000;
 const sizeCheckMs = 100;
 
-/** All that it has started ends with it. Throws ClusterError E_PROGRAM_MISSING or E_PROGRAM_UNFIT. */
+/**
+ * Kills the command's process group when the command exits. Throws ClusterError E_PROGRAM_MISSING
+ * or E_PROGRAM_UNFIT.
+ */
 export async function runCommandUnderTest(
   command: readonly string[],
   options: {
     readonly cwd: string;
     readonly env: Readonly<Record<string, string | undefined>>;
-    /** Receives stdout, which is then not in `output`. */
+    /** If set, stdout goes to this file instead of `output`. */
     readonly stdoutFile?: string | undefined;
     readonly inspector?: Inspector | undefined;
     readonly limitMs: number;
@@ -39,12 +42,12 @@ export async function runCommandUnderTest(
   );
   const from = systemClock.wallTime();
   const begun = systemClock.now();
-  // With a group of its own, which is ended as a whole.
   const [file = '', ...words] = toSpawnableArgs(command);
   const stdout = stdoutFile === undefined ? 'pipe' : openSync(stdoutFile, 'w');
   const child = spawn(file, words, {
     cwd,
     env: { ...env },
+    // Start a new process group, so that it can be killed as a whole.
     detached: true,
     stdio: ['ignore', stdout, 'pipe'],
   });
@@ -57,7 +60,7 @@ export async function runCommandUnderTest(
     try {
       process.kill(-child.pid, by);
     } catch {
-      // It has ended.
+      // The process group has already exited.
     }
   };
   const stop = (): void => {
@@ -69,7 +72,7 @@ export async function runCommandUnderTest(
     late.isHung = true;
     stop();
   });
-  // A listing that never ends would fill the disk.
+  // A command that lists tests endlessly would fill the disk.
   const sizeCheck =
     stdoutFile === undefined
       ? undefined
@@ -82,11 +85,11 @@ export async function runCommandUnderTest(
           end('SIGKILL');
         });
   signal.addEventListener('abort', stop, { once: true });
-  // It may have been called off while the store was emptied.
+  // The signal may have been aborted while the store was being reset.
   if (signal.aborted) stop();
   const code = await new Promise<number>((resolve, reject) => {
     child.once('error', (error) => reject(programError(file, 'on this machine', error)));
-    // Its own children may hold its output open, also those with a group of their own.
+    // The command's children may keep its output pipes open, even from another process group.
     child.once('exit', () => {
       inspector?.detach();
       end('SIGKILL');

@@ -1,4 +1,4 @@
-// The variables by which programs find the cluster that is around them.
+// Builds the environment variables through which the test command finds its temporary cluster.
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { withMarkerVariables } from '@corral/kit';
@@ -7,14 +7,14 @@ import type { Environment } from '../context/proxies.js';
 import { withEtcdctlInFront } from './etcdctl-in-front.js';
 import { goFlagsIn } from './go-flags.js';
 
-/** What a protocol adds to the variables of every cluster. */
+/** A protocol's changes to the standard environment. */
 export type Additions = {
-  /** In place of those of the members. */
+  /** URLs to use instead of the members' endpoints. */
   readonly urls?: readonly string[];
-  /** The cluster's own, where they are known: asking for them costs a status. */
+  /** The cluster's endpoints, if already known. Passing them saves a status query. */
   readonly endpoints?: readonly string[];
   readonly variables: Environment;
-  /** The last step, for values that depend on other variables. */
+  /** Applied last, for values that depend on other variables. */
   readonly complete?: (environment: Environment) => Environment;
 };
 
@@ -31,7 +31,7 @@ export async function environmentIn(
     ...withEtcdctlInFront(given, join(cluster.folder, 'in-front')),
     ETCD_ENDPOINTS: asked.join(','),
     ...withMarkerVariables({ ETCDCTL_ENDPOINTS: asked.join(',') }),
-    // Tests that were written for `corral try` ask for it.
+    // Tests that were written for `corral try` read this variable.
     CORRAL_DIRECT_ENDPOINTS: asked.join(','),
     ETCDCTL_API: '3',
     CORRAL_URL: asked[0],

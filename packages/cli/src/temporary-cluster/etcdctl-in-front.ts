@@ -1,6 +1,7 @@
-// etcd's own etcdctl refuses a flag beside its variable. A script that gives it ETCD_ENDPOINTS by a flag does not know
-// that Corral has set the variable, too. So a script in front of it takes back what Corral has set, where a flag says it.
-// It also chooses a member for `snapshot save`, which refuses several endpoints.
+// Puts a wrapper script in front of etcdctl. The real etcdctl rejects a flag if the corresponding
+// variable is also set, and a script that passes `ETCD_ENDPOINTS` as a flag does not know that
+// Corral has set the variable. So the wrapper unsets each of Corral's variables whose flag is
+// given. It also picks one member for `snapshot save`, which rejects multiple endpoints.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
@@ -9,7 +10,10 @@ import type { Environment } from '../context/proxies.js';
 
 const flags = ['endpoints', 'cacert', 'cert', 'key'];
 
-/** A PATH with that script first, in `dir`; nothing where the PATH has no etcdctl. */
+/**
+ * Writes the wrapper to `dir` and returns a PATH that starts with it. Returns no variables if
+ * etcdctl is not on PATH.
+ */
 export function withEtcdctlInFront(given: Environment, folder: string): { PATH?: string } {
   const real = findTool('etcdctl', given, []);
   if (real === undefined) return {};
@@ -21,7 +25,10 @@ export function withEtcdctlInFront(given: Environment, folder: string): { PATH?:
   return { PATH: `${folder}${delimiter}${given['PATH'] ?? ''}` };
 }
 
-/** From 3.6 on it has one API, and warns at each command of the variable that older ones need. */
+/**
+ * Detects etcdctl 3.6 or later, which has only one API and warns about `ETCDCTL_API` on every
+ * command. Older versions need the variable.
+ */
 function warnsOfApi(real: string, { PATH }: Environment): boolean {
   const options = { env: { PATH, ETCDCTL_API: '3' }, encoding: 'utf8', timeout: 5_000 } as const;
   const { error, stderr } = spawnSync(real, ['version'], options);
@@ -38,7 +45,10 @@ function scriptFor(real: string, dropsApi: boolean): string {
   return `#!/bin/sh\nfor word; do case $word in\n  --) break ;;\n${cases.join('')}esac; done\n${api}${memberChoice(etcdctl)}exec ${etcdctl} "$@"\n`;
 }
 
-/** Prefers a member with a quorum, then any that responds. A refusal for lack of a password is a response. */
+/**
+ * Returns shell code that prefers a member with a quorum, and then any member that responds. An
+ * authentication error counts as a response.
+ */
 function memberChoice(etcdctl: string): string {
   return `case "$ETCDCTL_ENDPOINTS" in *,*) [ "$ETCDCTL_ENDPOINTS" = "$CORRAL_ETCDCTL_ENDPOINTS" ] &&
   case " $* " in *' snapshot save '*)

@@ -1,17 +1,18 @@
-// GOFLAGS for the command. `go test` repeats a cached result while its variables are the same, unless it has -count.
+// Adds `-count=1` to GOFLAGS. Without it, `go test` prints a cached result as long as the
+// environment variables are unchanged.
 import { join } from 'node:path';
 import { readLimitedSync } from '@corral/kit';
 import type { Environment } from '../context/proxies.js';
 
 const fileBytesMax = 1024 * 1024;
 
-/** The variable hides what `go env -w` has stored, so it has to repeat that. */
+/** Setting GOFLAGS hides the flags stored by `go env -w`, so the result includes them. */
 export function goFlagsIn(given: Environment): string {
   const flags = given['GOFLAGS'] || storedFlags(given);
   return /(^|\s)--?(test\.)?count=/.test(flags) ? flags : `${flags} -count=1`.trim();
 }
 
-/** Read from Go's file: `go env` may download a toolchain, and `go` may not be on PATH. */
+/** Reads Go's file directly, because `go env` may download a toolchain and `go` may not be on PATH. */
 function storedFlags({ GOENV, HOME = '', XDG_CONFIG_HOME }: Environment): string {
   if (GOENV === 'off') return '';
   const configuration =

@@ -1,4 +1,4 @@
-// What `corral run` and `corral try` need from the protocol that a command speaks.
+// The interface that each protocol, etcd or Kubernetes, implements for `corral run` and `corral try`.
 import type { Cluster } from '@corral/cluster';
 import type { Protocol } from '@corral/search';
 import type { Failure } from '@corral/witness';
@@ -8,26 +8,26 @@ import type { OpenStage, StageOptions } from './stage.js';
 import type { Surroundings } from './surroundings.js';
 
 export type SearchFlags = BootFlags & {
-  /** A part of the name of the operator's clients. */
+  /** Selects the operator by a substring of its clients' names. */
   readonly operator?: string;
   readonly jobs?: string;
 };
 
 export type RunSetting = {
-  /** Ports of localhost that the cluster itself has to serve. */
+  /** The localhost ports on which the cluster itself must listen. */
   readonly ports?: readonly number[] | undefined;
   readonly surround: (cluster: Cluster) => Promise<Surroundings>;
 };
 
 export type SearchSetting = {
   readonly protocol: Protocol;
-  /** Each call boots a cluster. */
+  /** Each call boots a new cluster. */
   readonly openStage: () => Promise<OpenStage>;
-  /** The flags allow no more stages than this. */
+  /** The maximum number of parallel test environments that the flags allow. */
   readonly jobsMax?: number;
 };
 
-/** Both methods run before any cluster boots, and throw UsageError or ClusterError for flags that cannot work. */
+/** Both methods run before any cluster boots, and throw UsageError or ClusterError if the flags cannot work. */
 export interface CommandProtocol {
   forRun(flags: BootFlags, context: Context): Promise<RunSetting>;
   forSearch(

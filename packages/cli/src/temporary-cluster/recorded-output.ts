@@ -1,4 +1,4 @@
-// The output of a command: its last lines are kept with their times, and all goes on to where it would go.
+// Records the last lines of a command's output with timestamps, while passing all of it through.
 import { Writable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { stripVTControlCharacters } from 'node:util';
@@ -6,7 +6,7 @@ import type { Ends } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Said } from '@corral/search';
 
-/** One that never ends its lines fills no memory. */
+/** Lines are truncated, so that output without newlines cannot exhaust memory. */
 const lengthMax = 2_000;
 
 type Filter = (line: string) => boolean;
@@ -18,7 +18,10 @@ export class RecordedOutput {
   readonly #linesMax: number;
   #lines: Said[] = [];
 
-  /** Without `stdio` it is only kept. `stdoutFilter` sees each line of stdout as it comes. */
+  /**
+   * Without `stdio`, the output is only recorded. `stdoutFilter` is called for each line of stdout
+   * as it arrives.
+   */
   constructor(ends?: Ends, linesMax = 40, keepsOfStdout = everything) {
     this.#linesMax = linesMax;
     const [stdout, stderr] = [
@@ -33,7 +36,7 @@ export class RecordedOutput {
     return this.#lines;
   }
 
-  /** Takes lines without an end, too. */
+  /** Flushes any unterminated last lines. */
   finish(): void {
     this.ends.stdout.end();
     this.ends.stderr.end();
@@ -61,7 +64,7 @@ export class RecordedOutput {
   }
 
   #keep({ at, text: written }: Said, keeps: Filter): void {
-    // As it is on a screen in the end: a bar of progress is written again and again on one line.
+    // Keep only what would remain on a screen, because a progress bar rewrites one line many times.
     const text = stripVTControlCharacters(written).trimEnd().replace(/^.*\r/s, '');
     if (text === '' || !keeps(text)) return;
     this.#lines.push({ at, text });

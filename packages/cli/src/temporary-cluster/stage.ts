@@ -1,4 +1,5 @@
-// Each stage of `corral try` has a cluster of its own, and runs the command there.
+// The common part of the test environments of `corral try`. Each has its own cluster, against which
+// it runs the test command.
 import { delimiter, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import type { Invocation, RunOptions, Stage } from '@corral/search';
@@ -14,14 +15,14 @@ const firstLimitMs = 600_000;
 
 export type StageOptions = {
   readonly boot: () => Promise<Cluster>;
-  /** Programs with that word in their command line may be killed. */
+  /** Processes whose command line contains this text may be killed. */
   readonly kill: string | undefined;
   readonly command: readonly string[];
   readonly context: Context;
 };
 
 export interface OpenStage extends Stage {
-  /** Nothing of it is left. */
+  /** Removes the cluster and all other resources. */
   close(): Promise<void>;
 }
 
@@ -35,11 +36,11 @@ export async function runUnderTest(
   }: RunOptions,
   around: Additions & {
     readonly cluster: Cluster;
-    /** Just before the command starts: the witness counts its times from there. */
+    /** Called right before the command starts. The fault proxy measures its times from this call. */
     readonly begin: () => Promise<void> | void;
   },
 ): Promise<CommandRun> {
-  // By CORRAL_TRY, tests that ask for a failure know that the search chooses what fails.
+  // `CORRAL_TRY` tells tests that request a fault that the search chooses the faults instead.
   const given = { ...withUsersPath(context.environment), PYTHONUNBUFFERED: '1', CORRAL_TRY: '1' };
   const usual = await environmentIn(around.cluster, given, around);
   const env = environmentOf(invocation, usual);
@@ -59,7 +60,7 @@ function environmentOf({ env, prepend = {} }: Invocation, usual: Environment): E
   const all = { ...usual, ...env };
   for (const [name, first] of Object.entries(prepend)) {
     const rest = all[name] ?? '';
-    // An empty entry would stand for the current directory.
+    // An empty entry would mean the current directory.
     all[name] = rest === '' ? first : `${first}${delimiter}${rest}`;
   }
   return all;

@@ -1,16 +1,20 @@
-// Surroundings stand between the command of `corral run` and its cluster.
+// A harness holds what `corral run` places between the test command and its cluster, such as
+// proxies and shims.
 import type { ClusterError } from '@corral/kit';
 import type { Additions } from './environment.js';
 
-/** Whether the command has used the cluster; `own-etcd`: it has not, but has started a server itself. */
+/** Whether the command has used the cluster. `own-etcd` means that it has not, but has started its own server. */
 export type Reach = 'reached' | 'unreached' | 'own-etcd';
 
 export interface Surroundings extends Additions {
-  /** Absent where the command needs no address of the cluster. */
+  /** Undefined if the command does not need an address of the cluster. */
   readonly reach?: () => Promise<Reach>;
-  /** In place of `checkUsage` where no fault can block a connection: the error for a command that has sent no request. */
+  /**
+   * Returns an error if the command has sent no request. Used instead of `checkUsage` when no fault
+   * can block a connection.
+   */
   readonly bypassed?: () => ClusterError | undefined;
-  /** Before the next run: all is as after the start. */
+  /** Restores the initial state before the next run. */
   reset(): Promise<unknown>;
   close(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-// The words of exec, shell, ssh and cp; what they do is in commands/.
+// Defines `corral exec`, `shell`, `ssh` and `cp`. The implementations are in commands/.
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { SshFlags } from '../commands/access.js';

@@ -1,4 +1,4 @@
-// The words of `corral check`; what they do is in commands/check/.
+// Defines `corral check`. The implementation is in commands/check/.
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { CheckFlags } from '../commands/check/target.js';
@@ -62,7 +62,6 @@ export function addCheck(program: Command, context: Context, exit: (code: number
   );
 }
 
-/** What clients do, and what breaks meanwhile. */
 function addWork(run: Command): Command {
   return run
     .option(
@@ -97,7 +96,6 @@ function addFresh(run: Command): Command {
     .option('--failover <mode>', 'failover mode of a fresh cluster: etcd or quick');
 }
 
-/** For a cluster that is not of Corral. */
 function addEndpoints(run: Command): Command {
   return run
     .option(

@@ -1,4 +1,5 @@
-// The words of `corral cloud-config`; what they do is in commands/cloud-config/. No cluster is needed.
+// Defines `corral cloud-config`, which needs no cluster. The implementation is in
+// commands/cloud-config/.
 import type { Command } from 'commander';
 import type { CheckFlags } from '../commands/cloud-config/check.js';
 import type { DiffFlags } from '../commands/cloud-config/diff.js';

@@ -1,4 +1,4 @@
-// The words of `corral dev`; what it does is in commands/dev.ts.
+// Defines `corral dev`. The implementation is in commands/dev.ts.
 import { componentLabels } from '@corral/kit/own-programs';
 import type { Command } from 'commander';
 import type { DevFlags } from '../commands/dev.js';

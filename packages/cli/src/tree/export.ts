@@ -1,4 +1,4 @@
-// The words of `corral export`; what it does is in commands/export.ts.
+// Defines `corral export`. The implementation is in commands/export.ts.
 import type { Command } from 'commander';
 import type { ExportFlags } from '../commands/export.js';
 import type { Context } from '../context/context.js';

@@ -1,4 +1,4 @@
-// The words of `corral fault`; what they do is in commands/fault.ts.
+// Defines `corral fault`. The implementation is in commands/fault.ts.
 import {
   linkFaultKinds,
   linkFaults,
@@ -56,12 +56,12 @@ function addNodeFaults(fault: Command, context: Context): void {
   }
 }
 
-/** What cuts many links at once. */
+/** Adds the faults that cut many links at once. */
 function addPartitions(fault: Command, context: Context): void {
   timed(
     fault
       .command('partition')
-      // As `status` calls it.
+      // `corral status` shows a partition as "cut".
       .alias('cut')
       .description(linkFaults.cut.help)
       .argument(
@@ -92,7 +92,7 @@ function addLinkFaults(fault: Command, context: Context): void {
     for (const { flag, value, help: text, usual } of names.map((name) => measures[name])) {
       command.option(`--${flag} <${value}>`, text, usual);
     }
-    // A reset is over at once.
+    // A reset is instantaneous, so it takes no `--for`.
     (kind === 'reset' ? checked(command) : timed(command)).action(
       async (link: string, flags: FaultFlags) =>
         (await load()).breakLink(kind, link, flags, context),
@@ -100,7 +100,10 @@ function addLinkFaults(fault: Command, context: Context): void {
   }
 }
 
-/** No help names them: the cluster refuses them with the reason, since all nodes share the machine's. */
+/**
+ * Adds hidden `clock` and `disk` commands. All nodes share the host's clock and disk, so the
+ * cluster rejects these faults and explains why.
+ */
 function addRefused(fault: Command, context: Context): void {
   for (const kind of ['clock', 'disk'] as const) {
     timed(fault.command(kind, { hidden: true }).argument('<target>')).action(

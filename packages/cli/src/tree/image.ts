@@ -1,4 +1,4 @@
-// The words of image build, load, ls and rm; what they do is in commands/image.ts.
+// Defines `corral image build`, `load`, `ls` and `rm`. The implementation is in commands/image.ts.
 import { componentImages } from '@corral/kit/own-programs';
 import type { Command } from 'commander';
 import type { BuildFlags, RemoveFlags } from '../commands/image.js';

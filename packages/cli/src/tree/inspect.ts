@@ -1,4 +1,5 @@
-// The words of logs, env, wait, etcdctl, fleetctl, version and help; what they do is in commands/.
+// Defines `corral logs`, `env`, `wait`, `etcdctl`, `fleetctl`, `version` and `help`. The
+// implementations are in commands/.
 import type { Command } from 'commander';
 import type { CommonOptions } from '../options/forms.js';
 import type { LogFlags } from '../commands/logs/logs.js';

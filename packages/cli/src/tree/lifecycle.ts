@@ -1,4 +1,5 @@
-// The words of up, down, start, stop, reset, status, ls and gc; what they do is in commands/.
+// Defines `corral up`, `down`, `start`, `stop`, `reset`, `status`, `open`, `ls` and `gc`. The
+// implementations are in commands/.
 import type { Command } from 'commander';
 import type { DownFlags } from '../commands/down.js';
 import type { StatusFlags } from '../commands/status.js';

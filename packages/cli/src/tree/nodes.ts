@@ -1,4 +1,4 @@
-// The words of `corral node`; what they do is in commands/node.ts.
+// Defines `corral node`. The implementation is in commands/node.ts.
 import type { Command } from 'commander';
 import type { AddFlags, RemoveFlags } from '../commands/node.js';
 import type { CommonOptions } from '../options/forms.js';

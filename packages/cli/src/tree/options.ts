@@ -1,8 +1,8 @@
-// Options that several commands share. Nothing of a cluster is loaded here: `corral --help` reads all
-// of these files, and none of what the commands need.
+// Defines the options that several commands share. `corral --help` loads every file in this
+// directory, so none may import the cluster package or a command's implementation.
 import type { Command } from 'commander';
 
-/** Describes an argument that names one node. */
+/** The help text for an argument that names one node. */
 export const nodeHelp = 'a node name (n1, w2) or a role (leader, follower, worker, any)';
 
 export function addName(command: Command): Command {
@@ -15,22 +15,22 @@ export function addTalk(command: Command): Command {
     .option('-v, --verbose', 'print more details');
 }
 
-/** Of commands that do something. */
+/** Adds `-o` to a command that performs an action. */
 export function addOutput(command: Command): Command {
   return command.option('-o, --output <format>', 'output format: table, json or yaml');
 }
 
-/** What lists the things of a noun. */
+/** Adds the `ls` subcommand to a command group. */
 export function addList(group: Command, description: string): Command {
   return group.command('ls').alias('list').description(description);
 }
 
-/** Of commands that list things. */
+/** Adds `-o` to a command that prints a list. */
 export function addListOutput(command: Command): Command {
   return command.option('-o, --output <format>', 'output format: table, wide, name, json or yaml');
 }
 
-/** Of commands that destroy something. */
+/** Adds the options of destructive commands. */
 export function addConsent(command: Command): Command {
   return command
     .option('--dry-run', 'show what would be done, without changing anything')
@@ -38,12 +38,12 @@ export function addConsent(command: Command): Command {
     .option('--no-input', 'never prompt, as when there is no terminal');
 }
 
-/** The values of an option that may be given several times. */
+/** Accumulates the values of a repeatable option. */
 export function collect(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, value];
 }
 
-/** For commands that boot a cluster. */
+/** Adds the store options of commands that boot a cluster. */
 export function addStore(command: Command): Command {
   return command
     .option(
@@ -59,7 +59,7 @@ export function addStore(command: Command): Command {
     );
 }
 
-/** `run` and `try` have these two alike. */
+/** `run` and `try` share this option and `controllersOption`. */
 export const kubernetesOption = [
   '--kubernetes',
   'run a Kubernetes API server on the cluster; tests reach it through KUBECONFIG or envtest',
@@ -69,7 +69,7 @@ export const controllersOption = [
   'with --kubernetes: also run the built-in controllers and the scheduler, with simulated nodes that accept every pod',
 ] as const;
 
-/** Of `up`, `run` and `try`. */
+/** Shared by `up`, `run` and `try`. */
 export const portOption = [
   '--port <number>',
   'also listen on this localhost port, and forward each connection to a live member; repeatable',

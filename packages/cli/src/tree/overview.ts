@@ -1,4 +1,4 @@
-// The text of `corral --help` before and after the list of commands.
+// The text that `corral --help` prints before and after the list of commands.
 
 export const about =
   'Run a local CoreOS-style etcd cluster, and use fault injection to test your etcd application or ' +

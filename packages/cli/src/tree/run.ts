@@ -1,4 +1,4 @@
-// The words of `corral run`; what it does is in commands/run/.
+// Defines `corral run`. The implementation is in commands/run/.
 import type { Command } from 'commander';
 import type { RunFlags, Corral } from '../commands/run/run.js';
 import type { Context } from '../context/context.js';

@@ -1,4 +1,4 @@
-// The words of `corral try`; what it does is in commands/try/.
+// Defines `corral try`. The implementation is in commands/try/.
 import type { Command } from 'commander';
 import type { TryFlags } from '../commands/try/wishes.js';
 import type { Context } from '../context/context.js';

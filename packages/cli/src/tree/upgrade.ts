@@ -1,4 +1,4 @@
-// The words of `corral upgrade`; what it does is in commands/upgrade.ts.
+// Defines `corral upgrade`. The implementation is in commands/upgrade.ts.
 import type { Command } from 'commander';
 import type { UpgradeFlags } from '../commands/upgrade.js';
 import type { Context } from '../context/context.js';

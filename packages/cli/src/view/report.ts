@@ -1,4 +1,4 @@
-// What is said after something was done to a cluster: what it was, who leads now, and the status.
+// Prints the result of an action on a cluster: what was done, the current leader and the status.
 import { isSettled, nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
@@ -11,10 +11,16 @@ import type { StatusView } from '../render/status.js';
 import { outputForm } from '../options/forms.js';
 import type { CommonOptions } from '../options/forms.js';
 
-/** Election time-outs are 1 to 2 s; a leader that is cut off steps down after as long. */
+/**
+ * Long enough for an election: election timeouts are 1 to 2 s, and an isolated leader takes as long
+ * to step down.
+ */
 export const settleMs = 5_000;
 
-/** Names the leader after the loss of `lostNode`, and since when; it may be `lostNode`, which came back. */
+/**
+ * Names the leader after a fault on `lostNode`, and how long it took to observe. The leader may be
+ * `lostNode` again, if it came back.
+ */
 export function succession(status: ClusterStatus, begun: number, lost: string | undefined): string {
   const leader = status.nodes.find((node) => node.name === status.leader);
   if (leader === undefined) return ' · no leader observed';
@@ -23,7 +29,7 @@ export function succession(status: ClusterStatus, begun: number, lost: string | 
   return ` · ${leader.name} is the leader, term ${leader.raft?.term ?? 0}, observed after ${ms} ms`;
 }
 
-/** The status with what people want beside it. */
+/** Returns the cluster's status together with its active faults and the current time. */
 export async function viewOf(cluster: Cluster, known?: ClusterStatus): Promise<StatusView> {
   const [status, faults] = await Promise.all([known ?? cluster.status(), cluster.faults()]);
   return { status, faults, wallTime: systemClock.wallTime() };

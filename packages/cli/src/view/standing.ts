@@ -1,5 +1,5 @@
-// How a cluster stands, for a command that shows it again and again: as its keeper tells it, which looks at
-// the nodes once for all. Where nobody tells, the cluster is asked.
+// Tracks a cluster's status for commands that display it repeatedly. It subscribes to the daemon,
+// which polls the nodes once for all subscribers, and falls back to querying the cluster directly.
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { StatusView } from '../render/status.js';
@@ -7,7 +7,7 @@ import { viewOf } from './report.js';
 
 export class Standing {
   readonly #signal: AbortSignal;
-  /** Undefined while nobody tells it. */
+  /** The daemon's last update. Undefined while there is no subscription. */
   #told: Pick<StatusView, 'status' | 'faults'> | undefined;
   #isFollowing = false;
 
@@ -22,8 +22,8 @@ export class Standing {
   }
 
   /**
-   * Resolves when something was told, or nothing will be: a cluster that is stopped has no keeper, and one
-   * that an older version has started has no news.
+   * Resolves at the first update, or when none will come: a stopped cluster has no daemon, and a
+   * daemon of an older version sends no updates.
    */
   #follow(cluster: Cluster): Promise<void> {
     this.#isFollowing = true;

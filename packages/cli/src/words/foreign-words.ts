@@ -1,11 +1,13 @@
-// Where the words of another program begin on a command line: `exec NODE -n NAME -- CMD ARGS`.
+// Finds where another program's arguments start on a command line, as in
+// `exec NODE -n NAME -- CMD ARGS`.
 import type { Command } from 'commander';
 
 /**
- * The words with a `--` before those that belong to the program which the command runs, for a command
- * whose last argument is `<command...>` or `[command...]`. Its own options may stand anywhere before
- * that. Where there is a `--`, it decides; else the first word that is neither an option nor one of
- * the arguments before. Words of all other commands stay as they are.
+ * Inserts `--` before the arguments that belong to the program that a command runs. This applies
+ * only to commands whose last argument is `<command...>` or `[command...]`. Corral's options may
+ * appear anywhere before that point.
+ * An existing `--` is kept. Otherwise the program starts at the first argument that is neither an
+ * option nor one of the command's earlier positionals.
  */
 export function delimitForeignWords(program: Command, words: readonly string[]): readonly string[] {
   const command = program.commands.find((one) => one.name() === words[0]);
@@ -23,7 +25,7 @@ export function delimitForeignWords(program: Command, words: readonly string[]):
   return words;
 }
 
-/** `-n NAME`, `--name NAME`; not `-nNAME`, `--name=NAME`, nor a flag. */
+/** True for `-n NAME` and `--name NAME`. False for `-nNAME`, `--name=NAME` and boolean flags. */
 function takesNextWord(command: Command, word: string): boolean {
   const option = command.options.find((one) => one.short === word || one.long === word);
   return option?.required === true;

@@ -1,11 +1,12 @@
-// Remedies where a command names a cluster that is not there, but a node or nearly a cluster.
+// Suggests corrected commands when an unknown cluster name is really a node name, or is close to
+// the name of a cluster.
 import { uncheckedRemedy } from '@corral/kit';
 import type { ClusterError, Remedy } from '@corral/kit';
 import { nameFlag } from '@corral/cluster';
 import type { MeantCluster } from '@corral/cluster';
 import { lineOf } from './other-words.js';
 
-/** The commands on nodes that do what these do to clusters. */
+/** Maps each cluster command to the equivalent `corral node` subcommand. */
 const ofNodes: Readonly<Record<string, 'inspect' | 'rm' | 'start' | 'stop'>> = {
   start: 'start',
   stop: 'stop',
@@ -13,21 +14,22 @@ const ofNodes: Readonly<Record<string, 'inspect' | 'rm' | 'start' | 'stop'>> = {
   down: 'rm',
 };
 
-/** The command that was `args`, as it was probably meant, comes first. */
+/** Prepends remedies that show the command line as it was probably intended. */
 export function withMeantCluster(
   error: ClusterError,
   command: string,
   given: readonly string[],
 ): ClusterError {
   const { name, known = [], near = [], nodeOf = [] } = error.details as Partial<MeantCluster>;
-  // Behind the option it is a cluster, whatever else is called so.
+  // Prefer the occurrence after `-n`, which is certainly the cluster name, even if other arguments
+  // are identical.
   const named = given.findIndex(
     (word, i) => word === name && /^(-n|--name)$/.test(given[i - 1] ?? ''),
   );
   const at = named === -1 ? given.findIndex((word) => word === name) : named;
   const verb = ofNodes[command];
   const isNode = nodeOf.length > 0 && verb !== undefined;
-  // A remedy is pasted: none removes what nobody has named.
+  // Users paste remedies, so never suggest removing a cluster that they did not name.
   const clusters = command === 'down' ? [] : [...nodeOf, ...near];
   const meant = isNode
     ? nodeOf.map((cluster): Remedy => `corral node ${verb} ${name ?? ''}${nameFlag(cluster)}`)
@@ -36,7 +38,7 @@ export function withMeantCluster(
   return error.withRemedies([...remedies, ...error.remedies]);
 }
 
-/** For a command that names no cluster, where there are some, and none is the default one. */
+/** Suggests `-n` for a command that names no cluster, when clusters exist but none is the default. */
 function withName(
   command: string,
   given: readonly string[],

@@ -1,4 +1,4 @@
-// What was probably meant: known words near to a wrong one.
+// Suggests known commands and options that resemble a mistyped one.
 import { editDistance } from '@corral/kit';
 import type { Command } from 'commander';
 import type { Context } from '../context/context.js';
@@ -8,14 +8,15 @@ import { commandNamed } from './typed-words.js';
 const foundMax = 3;
 
 /**
- * At most three known words: those that the word begins, the shortest first; where there are none, those
- * that few typing mistakes lead to, the nearest first. Dashes of options do not count.
+ * Returns up to three candidates that start with `input`, shortest first. If there are none,
+ * returns those within a few typos, closest first. Leading dashes are ignored.
  */
 export function near(word: string, known: readonly string[]): readonly string[] {
   const wrong = bare(word);
   const begun = known.filter((one) => wrong !== '' && bare(one).startsWith(wrong));
   if (begun.length > 0) return begun.sort((a, b) => a.length - b.length).slice(0, foundMax);
-  // In a short word every letter counts, and hardly anybody mistypes the first one.
+  // Allow fewer typos in short words. The filter below also assumes that the first letter is rarely
+  // mistyped.
   const limit = Math.max(1, Math.floor(wrong.length / 3));
   return known
     .filter((one) => wrong.slice(0, 2).includes(bare(one).slice(0, 1)))
@@ -26,15 +27,16 @@ export function near(word: string, known: readonly string[]): readonly string[] 
     .map(({ one }) => one);
 }
 
-/** "Did you mean start or stop?"; undefined where nothing is near. */
+/** Returns a hint such as "Did you mean start or stop?", or undefined if nothing is similar. */
 export function didYouMean(word: string, known: readonly string[]): string | undefined {
   const found = near(word, known);
   return found.length === 0 ? undefined : `Did you mean ${found.join(' or ')}?`;
 }
 
 /**
- * For what commander says of an unknown command or option: the same with what does it here, or is near to
- * it. A command that lacks its noun is given whole, with the `args` behind it: `fault kill leader`.
+ * Appends a suggestion to commander's message about an unknown command or option: Corral's
+ * equivalent, or a similar name. A subcommand typed without its group is suggested in full with its
+ * arguments, as in `fault kill leader`.
  */
 export async function withSuggestion(
   complaint: string,
@@ -42,7 +44,7 @@ export async function withSuggestion(
   words: readonly string[],
   context: Context,
 ): Promise<string> {
-  // `etcdctl ls` lists keys.
+  // `corral ls /key` was probably meant as `etcdctl ls`, which lists keys.
   if (/^too many arguments for 'ls'/.test(complaint) && command.parent?.parent === null) {
     const here = await commandHere(words, context);
     return here === undefined ? complaint : `${complaint} ${here}`;
@@ -62,7 +64,7 @@ async function commandMeant(
   words: readonly string[],
   context: Context,
 ): Promise<string | undefined> {
-  // `check` alone is about clusters.
+  // `corral check` tests clusters. With a file name, the user probably meant `cloud-config check`.
   if (command.name() === 'check' && /\.(ya?ml|txt)$/.test(wrong)) {
     return `Did you mean: corral cloud-config ${lineOf(words)}`;
   }
@@ -80,7 +82,7 @@ async function commandMeant(
   return didYouMean(wrong, names);
 }
 
-/** Some words are only answered. */
+/** Hidden commands exist only to explain an error, and must not be suggested. */
 function isShown(command: Command, group: Command): boolean {
   return group.createHelp().visibleCommands(group).includes(command);
 }
@@ -93,7 +95,10 @@ function bare(word: string): string {
   return word.replace(/^--?/, '');
 }
 
-/** Of a long word also from the beginning alone: it may be mistyped and cut short. */
+/**
+ * For longer input, also compares with the candidate's prefix, because the input may be both
+ * mistyped and abbreviated.
+ */
 function farness(wrong: string, right: string): number {
   const whole = editDistance(wrong, right);
   if (wrong.length < 4) return whole;

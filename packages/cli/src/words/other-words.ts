@@ -1,10 +1,11 @@
-// Words that people bring from etcdctl, kubectl, docker and kind, and what does the same here.
+// Maps commands and options that users know from etcdctl, kubectl, docker and kind to their Corral
+// equivalents.
 import { shellQuote } from '@corral/kit';
 import type { Context } from '../context/context.js';
 
 /**
- * The first row that fits counts. A star stands for the words behind, of which the first must be no option;
- * without one they have no meaning here.
+ * The first matching row wins. A `*` stands for the remaining arguments, the first of which must
+ * not be an option. A row without `*` ignores the remaining arguments.
  */
 const commands: readonly (readonly [other: string, here: string])[] = [
   ['create', 'up'],
@@ -42,7 +43,7 @@ const commands: readonly (readonly [other: string, here: string])[] = [
   ['lint', 'cloud-config check'],
 ];
 
-/** Where the word behind is the name of a cluster. */
+/** Equivalents that apply if the next argument is a cluster name. */
 const ofClusters: ReadonlyMap<string, string> = new Map([
   ['delete', 'down *'],
   ['destroy', 'down *'],
@@ -57,21 +58,21 @@ const ofClusters: ReadonlyMap<string, string> = new Map([
 const ofEtcdctl =
   /^(cluster-health$|(del|endpoint|get|member|mk|mkdir|put|role|set|update|user|watch) |ls \/)/;
 
-/** By command and option. */
+/** Keyed by "COMMAND OPTION". */
 const options: Readonly<Record<string, string>> = {
   'up --nodes': '--central or --workers',
   'up --servers': '--central',
   'up --agents': '--workers',
 };
 
-/** Options of other tools for what Corral always does. */
+/** Options of other tools for behavior that Corral always has. */
 const needless: Readonly<Record<string, readonly string[]>> = {
   exec: ['-i', '-t', '-it', '-ti'],
   shell: ['-i', '-t', '-it', '-ti'],
   up: ['-d', '--detach', '--wait'],
 };
 
-/** "Did you mean up?", or a whole line, for words that are no command here. */
+/** Returns a hint for an unknown command, either "Did you mean up?" or a full command line. */
 export async function commandHere(
   given: readonly string[],
   context: Context,
@@ -93,7 +94,7 @@ export async function commandHere(
   return `Did you mean: corral ${here.replace('*', () => lineOf(rest))}`;
 }
 
-/** For an option that `command` does not have. */
+/** Returns a hint for an option that `command` does not have. */
 export function optionHere(
   command: string,
   option: string,
@@ -103,7 +104,7 @@ export function optionHere(
   if (other !== undefined) return `Did you mean ${other}?`;
   const unwanted = needless[command] ?? [];
   if (!unwanted.includes(option)) return undefined;
-  // Behind it are the words of another program.
+  // Arguments after `--` belong to another program, and must be kept.
   const end = words.indexOf('--');
   const kept = words.filter((word, i) => !unwanted.includes(word) || (end !== -1 && i > end));
   return `Did you mean: corral ${lineOf(kept)}`;
@@ -113,7 +114,10 @@ export function lineOf(words: readonly string[]): string {
   return words.map(shellQuote).join(' ');
 }
 
-/** Takes out Corral's own options, which may stand anywhere, with their values. */
+/**
+ * Separates Corral's `-n` and `-o` options and their values, which may appear anywhere, from the
+ * other arguments.
+ */
 function withoutOwn(given: readonly string[]): {
   readonly own: readonly string[];
   readonly words: readonly string[];
@@ -141,7 +145,7 @@ async function clusters({ home }: Context): Promise<readonly string[]> {
   try {
     return Cluster.list(home);
   } catch {
-    // A hint is no reason to fail.
+    // A failure to compute a hint must not hide the real error.
     return [];
   }
 }

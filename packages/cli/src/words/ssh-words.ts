@@ -1,16 +1,17 @@
-// ssh's own options on the command line of `corral ssh`. (ssh(1))
+// Separates the options of ssh(1) from Corral's on the command line of `corral ssh`.
 
-/** The hidden option that carries them; each of its values is one word for ssh. */
+/** The hidden option that carries ssh's arguments, one per value. */
 export const sshOption = '--ssh-option';
 
 const withValue = 'BbcDEeFIiJLlmOopQRSWw';
 const flags = '46AaCfGgKkMNnqsTtVvXxYy';
-/** -n chooses the cluster; -q and -v are for both. */
+/** `-n` selects the cluster. `-q` and `-v` apply to both Corral and ssh. */
 const [name, forBoth] = ['-n', ['-q', '-v']];
 
 /**
- * The words of `ssh [OPTION...] NODE [OPTION...] [--] [COMMAND...]` with those that are ssh's behind the
- * hidden option each. A word that neither knows stays, to be refused. Other commands stay as they are.
+ * Rewrites `ssh [OPTION...] NODE [OPTION...] [--] [COMMAND...]` so that each of ssh's arguments is
+ * a value of the hidden option. Unknown options are left for commander to reject. Other commands
+ * are returned unchanged.
  */
 export function gatherSshOptions(words: readonly string[]): readonly string[] {
   if (words[0] !== 'ssh') return words;
@@ -37,7 +38,10 @@ export function gatherSshOptions(words: readonly string[]): readonly string[] {
   return gathered;
 }
 
-/** 0 where it is no option of ssh, 2 where the next word is its value: `-L 80:a:80`, `-fNL 80:a:80`. */
+/**
+ * Returns how many arguments an ssh option spans: 0 if `arg` is not one, and 2 if its value
+ * follows, as in `-L 80:a:80` or `-fNL 80:a:80`.
+ */
 function wordsOfSsh(word: string): 0 | 1 | 2 {
   if (word.startsWith('--') || word.startsWith(name)) return 0;
   for (const [i, letter] of Array.from(word.slice(1)).entries()) {

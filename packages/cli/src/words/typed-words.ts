@@ -1,14 +1,14 @@
-// Command lines as people type them, put into the order that the command tree knows.
+// Normalizes a command line into the order and spelling that the command tree expects.
 import type { Command } from 'commander';
 
-/** The command of that name, or of another name that it has. */
+/** Finds a subcommand by its name or an alias. */
 export function commandNamed(group: Command, word: string): Command | undefined {
   return group.commands.find((one) => one.name() === word || one.aliases().includes(word));
 }
 
 /**
- * `-n second status` is `status -n second`, `nodes` is `node ls`, and `-v` alone asks for the version, as
- * `--version` does. Other words stay as they are.
+ * Rewrites `-n second status` to `status -n second`, `nodes` to `node ls`, and `--version` or a
+ * lone `-v` to `version`. Other command lines are unchanged.
  */
 export function sortWords(program: Command, words: readonly string[]): readonly string[] {
   const [first = '', second = ''] = words;
@@ -28,7 +28,7 @@ export function sortWords(program: Command, words: readonly string[]): readonly 
   return [group.name(), ...(isWhole ? [] : [list.name()]), ...words.slice(1)];
 }
 
-/** How many words stand before the command; none where help is asked for. */
+/** Counts the option arguments before the command. Returns 0 if they request help. */
 function leadingOptions(program: Command, words: readonly string[]): number {
   const withValue = new Set(
     program.commands
@@ -44,7 +44,7 @@ function leadingOptions(program: Command, words: readonly string[]): number {
   return i;
 }
 
-/** How many of the words lead to a command: two for `check run`. */
+/** Counts the leading arguments that name a command, such as two for `check run`. */
 function depthOf(program: Command, words: readonly string[]): number {
   let command: Command | undefined = program;
   for (const [i, word] of words.entries()) {

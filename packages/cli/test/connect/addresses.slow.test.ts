@@ -1,4 +1,4 @@
-// `--port` and `--env`: suites that look for etcd at an address of their own.
+// Tests `--port` and `--env`, for test suites that expect etcd at a specific address.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';

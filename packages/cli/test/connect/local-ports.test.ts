@@ -1,4 +1,4 @@
-// The ports that a search holds, and gives up for a suite's own etcd.
+// Tests the ports that `corral try` holds, and releases for a test suite's own etcd.
 import { Listener, localhostAddresses } from '@corral/kit';
 import { freePort } from '@corral/witness';
 import type { Witness } from '@corral/witness';

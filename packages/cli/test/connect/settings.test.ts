@@ -1,4 +1,4 @@
-// The shim reads every configuration file that etcd reads. Otherwise that etcd would run without faults.
+// The shim must read every config file that etcd accepts. Otherwise that etcd would run without faults.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-// Suites that start `etcd` from PATH themselves.
+// Tests the `etcd` shim, for test suites that start etcd from PATH themselves.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isAlive } from '@corral/kit';

@@ -1,4 +1,4 @@
-// What a search learns from the etcd stage about single runs.
+// Tests what `EtcdTestEnvironment` reports to the search about each run.
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort } from '@corral/witness';

@@ -1,4 +1,4 @@
-// Small suites for `corral run` and `corral try`, and what their tests share.
+// Helpers that write small test suites for `corral run` and `corral try`.
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -35,14 +35,14 @@ const until = async (action) => {
 const put = (url, key) => post(url, 'kv/put', { key: btoa(key) });
 `;
 
-/** The command of a program that has the helpers above. */
+/** Writes a script that consists of `suitePrelude` and `code`, and returns the command that runs it. */
 export function suite(directory: string, name: string, code: string): readonly string[] {
   const file = join(directory, `${name}.mjs`);
   writeFileSync(file, helpers + code);
   return [process.execPath, file];
 }
 
-/** Holds a port until the test ends, and counts who connects. */
+/** Listens on a free port until the test ends, and counts the connections. */
 export async function occupied(host: string): Promise<{ port: number; connections: number }> {
   const held = { port: await freePort(), connections: 0 };
   const server = createServer((socket) => {

@@ -1,4 +1,4 @@
-// A browser is opened where one can be seen.
+// Tests that a browser is opened only where the user can see it.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,4 @@
-// Whatever ends a command from outside, what it made or broke is undone first.
+// Tests that an interrupted command removes what it created and heals its faults before it exits.
 import { spawn } from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
@@ -16,9 +16,9 @@ const hungUp = 129;
 
 const undo: (() => void)[] = [];
 const home = newHome((one) => undo.push(one));
-/** Few requests: it is not their answers that matter. */
+/** A low request rate is enough, because these tests are not about the responses. */
 const check = ['check', 'run', '--time', '60s', '--rate', '20', '--faults'];
-/** What nothing ends from outside runs in this process, which is quicker. */
+/** Commands that the test does not interrupt run in this process, which is faster. */
 const corral = (...words: readonly string[]): Promise<Ran> => inProcess(words, { home });
 
 afterAll(async () => {
@@ -123,7 +123,7 @@ describe('a second signal', () => {
   it('is the same Ctrl-C where npm sends it on', async () => {
     const npm = spawn('sleep', ['600'], { argv0: 'npm exec corral up', stdio: 'ignore' });
     onTestFinished(() => void npm.kill('SIGKILL'));
-    // The system tells the words of a process a moment after it has begun.
+    // /proc shows a process's command line only shortly after the process has started.
     await expect.poll(() => readFileSync(`/proc/${npm.pid}/cmdline`, 'utf8')).toMatch(/^npm /);
     const { fake, left } = endingsOf(npm.pid);
     fake.emit('SIGINT');

@@ -1,4 +1,4 @@
-// `corral` on npm is another project's package: no hint may make npx fetch it.
+// The `corral` package on npm belongs to another project, so no hint may cause npx to download it.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -25,6 +25,6 @@ it.each([
   const said = pasteable(context, 'fix: corral ls');
 
   expect(said).toBe(`fix: ${command} ls`);
-  // Errors pass twice.
+  // Error messages are rewritten twice, so the function must be idempotent.
   expect(pasteable(context, said)).toBe(said);
 });

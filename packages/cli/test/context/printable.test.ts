@@ -1,4 +1,4 @@
-// Names come from files of others. A terminal would act on the control codes in them.
+// Names may come from untrusted files, and a terminal would act on any control codes in them.
 import { ClusterError } from '@corral/kit';
 import { expect, it } from 'vitest';
 import type { Context } from '../../src/context/context.js';

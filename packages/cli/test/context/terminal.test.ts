@@ -1,4 +1,4 @@
-// What is taken of the environment: colour, symbols, redrawn lines, width.
+// Tests the detection of color, Unicode, line redrawing and width.
 import { describe, expect, it } from 'vitest';
 import { describeTerminal, isCi, toAscii } from '../../src/context/terminal.js';
 

@@ -1,4 +1,4 @@
-// Commands of the user find the programs that their own shell finds, also below npx.
+// Tests that the user's commands find the same programs as in the user's shell, even under npx.
 import { expect, it } from 'vitest';
 import { withUsersPath } from '../../src/context/users-path.js';
 

@@ -1,4 +1,4 @@
-// Errors and hints on containers, each with a command that it recommends.
+// Test cases for the remedies that errors and hints suggest for container nodes.
 import { listCases } from './known.js';
 
 const worker = [
@@ -23,7 +23,7 @@ export const boot =
   `${write(worker)} && ` +
   'corral up box --runtime docker --central 1 --workers 1 --cloud-config worker=$CORRAL_HOME/worker.yaml';
 
-/** `box` has a central node and a worker, and is so again after each case. */
+/** The cluster `box` has one central node and one worker. Each case restores that state. */
 export function containerCases() {
   const ready = 'corral wait --for ready --timeout 30s -n box';
   const slow = 'corral fault slow n1:w1 --delay 5ms -n box';
@@ -159,7 +159,7 @@ const endsAtOnce = [
   '',
 ].join('\\n');
 
-/** A network and a node whose labels say nothing. */
+/** Creates a network and a container whose labels name a cluster, but contain no plan. */
 const broken = [
   'labels="--label io.corral.cluster=torn --label io.corral.home=$CORRAL_HOME"',
   'docker network create $labels torn-$$',

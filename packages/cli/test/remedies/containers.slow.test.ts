@@ -1,4 +1,5 @@
-// Each command that an error on containers recommends mends the state that raised the error.
+// Tests that each command that an error suggests for container nodes fixes the state that caused
+// the error.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { hasEngine, newHome } from '../run.js';
 import { boot, containerCases } from './container-cases.js';

@@ -1,52 +1,62 @@
-// What a case is: an error or a hint in a state in which it recommends a command, and the command is tried.
+// Defines a remedy test case: a state in which an error or hint suggests a command, which the test
+// then runs.
 import type { CommandTemplate } from '@corral/kit';
 
-/** `Tested` are the commands of a list of cases, which the compiler compares with the table of remedies. */
+/**
+ * `Tested` collects the remedies of a list of cases, so that the compiler can compare them with the
+ * table of all remedies.
+ */
 export type Case<Tried extends CommandTemplate = CommandTemplate> = {
-  /** The command that is recommended, as the table has it: `corral node start *`. */
+  /** The suggested command as it appears in the table, such as `corral node start *`. */
   readonly advice: Tried;
-  /** How it is printed, where another line fits, too. */
+  /** A more specific template for the printed command, if `remedy` also matches another line. */
   readonly line?: string;
-  /** Command lines that lead to the state. */
+  /** Command lines that create the state. */
   readonly state?: readonly string[];
-  /** The command line whose output gives the command. */
+  /** The command line whose output suggests the remedy. */
   readonly raise: string;
-  /** It is said when a person answers no, or when Ctrl-C leaves a command that has said what matches. */
+  /**
+   * How the user provokes the hint: by replying "no" to a prompt, or by pressing Ctrl-C once the
+   * output matches.
+   */
   readonly by?: 'no' | RegExp;
-  /** Ctrl-C ends its process at once: it would wait for what the remedy removes. */
+  /**
+   * Runs `trigger` as a subprocess, so that Ctrl-C can end it immediately. It would otherwise wait
+   * for something that the remedy removes.
+   */
   readonly isProcess?: boolean;
-  /** Why the error does not come on every machine. */
+  /** Why the error does not occur on some hosts. The case is skipped if `trigger` succeeds. */
   readonly unless?: string;
   readonly environment?: Readonly<Record<string, string>>;
-  /** A line that the shell has taken before what raises the error, and before the remedy. */
+  /** A shell command that runs before `trigger` and before the remedy, in the same shell. */
   readonly shell?: string;
-  /** For words in capitals, which a person replaces. */
+  /** Values for the uppercase placeholders that a user would replace. */
   readonly fill?: Readonly<Record<string, string>>;
-  /** Happens while the command waits. */
+  /** A command line that runs while the remedy is waiting. */
   readonly meanwhile?: string;
-  /** The output of a command that mends nothing by itself. */
+  /** The expected output of a remedy that does not fix anything by itself. */
   readonly shows?: RegExp;
-  /** The command only says what it would do: others boot such a cluster. */
+  /** Runs the remedy with `--dry-run`, because other tests already boot such a cluster. */
   readonly isDry?: boolean;
-  /** A line that succeeds afterwards; by default the one that raised the error. */
+  /** A command line that must succeed after the remedy. Defaults to `trigger`. */
   readonly then?: string;
-  /** Other commands that the same output gives; they mend nothing, and are given first. */
+  /** Other commands that the same output suggests. They fix nothing, and run first. */
   readonly beside?: readonly Pick<Case<Tried>, 'advice' | 'shows'>[];
-  /** Other cases in the same state that mend nothing; they are tried first. */
+  /** Other cases in the same state that fix nothing. They run first. */
   readonly before?: readonly Case<Tried>[];
-  /** Other errors and hints that recommend this very line in this state. */
+  /** Other commands whose error or hint must suggest the same command line in this state. */
   readonly same?: readonly Pick<Case, 'raise' | 'by'>[];
   readonly after?: readonly string[];
 };
 
-/** Keeps which commands the cases try, for the compiler. */
+/** Returns `cases` unchanged, but preserves the literal types of their remedies. */
 export function listCases<Tried extends CommandTemplate>(
   cases: readonly Case<Tried>[],
 ): readonly Case<Tried>[] {
   return cases;
 }
 
-/** An expression for what is printed; a star or a % takes what is filled in, also nothing. */
+/** Converts a command template to a regular expression in which `*` and `%` match any text, even an empty one. */
 export function patternOf(advice: string): string {
   return advice
     .split(/[*%]/)

@@ -1,5 +1,5 @@
-// Commands that are recommended and that no test can give in the state in which they are, with the reason. The
-// compiler refuses one that a case tries, and misses each that has neither.
+// Lists the remedies that no test case runs, each with the reason. The compiler rejects an entry
+// that has a test case, and requires one for every remedy without a case.
 import type { CommandTemplate } from '@corral/kit';
 import type { containerCases } from './container-cases.js';
 import type { processCases } from './process-cases.js';

@@ -1,4 +1,4 @@
-// Errors and hints on process nodes, each with a command that it recommends.
+// Test cases for the remedies that errors and hints suggest for process nodes.
 import { listCases } from './known.js';
 
 const store = [
@@ -9,9 +9,9 @@ const store = [
   '    advertise-client-urls: http://$private_ipv4:2379',
   '',
 ].join('\\n');
-/** Its store cannot start without them. */
+/** Settings that prevent the store from starting, because these files do not exist. */
 const refused = '    peer-cert-file: /none\\n    peer-key-file: /none\\n';
-/** As clusters of older versions are that were booted without the v3 API. */
+/** Simulates a cluster that an older version booted without the v3 API. */
 const withoutV3 = [
   '  units:',
   '    - name: etcd2.service',
@@ -21,15 +21,16 @@ const withoutV3 = [
   '',
 ].join('\\n');
 
-/** Only containers run what lies there. */
+/** Only container nodes run code from this directory. */
 const codeOfNode = '$CORRAL_HOME/clusters/two/nodes/n1/root/usr/lib/corral/dev';
 
 const fileOf = (folder: string): string => `${folder}/central.yaml`;
 const write = (path: string, more = ''): string => `printf '${store}${more}' > '${path}'`;
 
 /**
- * `one` has three central nodes and a worker, `two` has one central node with a file of its own: a command
- * without a name means none of them. Each case leaves both as they were.
+ * Boots two clusters, so that a command without a name selects neither. `one` has three central
+ * nodes and a worker, and `two` has one central node with a custom cloud-config. Each case leaves
+ * both as it found them.
  */
 export function bootLines(folder: string): readonly string[] {
   const file = fileOf(folder);
@@ -38,7 +39,7 @@ export function bootLines(folder: string): readonly string[] {
   return ['corral up one --workers 1', boot];
 }
 
-/** Files go to `dir`. */
+/** The cases write their files to `dir`. */
 export function processCases(folder: string, repository: string) {
   const file = fileOf(folder);
   const given = `--cloud-config central=${file}`;
@@ -47,7 +48,7 @@ export function processCases(folder: string, repository: string) {
   const killed = ['corral fault kill n1 -n one', 'corral fault kill n2 -n one'];
   const check = 'corral check run --time 1s --rate 20 --faults none';
   return listCases([
-    // one is as it was booted
+    // Cases on the clusters as they were booted.
     {
       advice: 'corral ls',
       raise: 'corral status -n nowhere',
@@ -159,9 +160,9 @@ export function processCases(folder: string, repository: string) {
       isDry: true,
       shows: /^would boot /m,
     },
-    // what `corral help` says of errors
+    // Commands that `corral help` suggests for an error.
     ...explained(repository),
-    // nodes are missing
+    // Cases with missing nodes.
     {
       advice: 'corral node start *',
       state: killed.slice(0, 1),
@@ -214,7 +215,7 @@ export function processCases(folder: string, repository: string) {
       raise: 'corral dev etcdctl w1 -n one',
       after: ['corral dev --reset -n one'],
     },
-    // stores are held up
+    // Cases with a frozen store process.
     {
       advice: 'corral wait --for ready%',
       state: [signal('STOP')],
@@ -228,7 +229,7 @@ export function processCases(folder: string, repository: string) {
       meanwhile: `${signal('CONT')} && corral fault heal --all -n one`,
       then: 'corral etcdctl -n one set /a b',
     },
-    // two is stopped
+    // Cases in which `two` is stopped.
     {
       advice: 'corral start *',
       state: ['corral stop two'],
@@ -253,7 +254,7 @@ export function processCases(folder: string, repository: string) {
       ],
       then: 'corral exec n1 -n two -- true',
     },
-    // another cluster is asked for
+    // Cases in which `corral up` requests a different configuration.
     {
       advice: 'corral node add*',
       raise: 'corral up one --workers 3',
@@ -341,12 +342,13 @@ export function processCases(folder: string, repository: string) {
       raise: 'corral etcdctl -n two ls color',
       shows: /^color\n/,
     },
-    // two gets more nodes, which would start anew with it in the cases above
+    // This case adds nodes to `two`. It comes last, because the cases above would restart those
+    // nodes too.
     {
       advice: 'for i in $(seq *); do * || break; done',
       raise: 'corral check run --time 1s --rate 20 --faults pause -n two',
     },
-    // clusters that do not come up, or are damaged
+    // Cases with a cluster that fails to boot or is corrupt.
     {
       advice: 'corral up *',
       line: 'corral up * --keep-on-failure',
@@ -393,7 +395,7 @@ export function processCases(folder: string, repository: string) {
       then: 'corral wait --for ready -n one',
     },
     { advice: 'corral node ls%', raise: 'corral node add -n one', by: /^/, shows: /^w1 /m },
-    // a working tree whose store does not start
+    // A working tree whose store fails to start.
     {
       advice: 'corral logs *',
       state: [brokenTree(`${folder}/tree`, repository)],
@@ -401,7 +403,7 @@ export function processCases(folder: string, repository: string) {
       beside: [{ advice: 'corral status -o wide%', shows: /./ }],
       shows: /./,
     },
-    // a small disk
+    // A disk with too little free space.
     {
       advice: 'corral up *',
       beside: [{ advice: 'corral gc', shows: /^killed \d+ process/m }],
@@ -426,13 +428,13 @@ function brokenTree(tree: string, repository: string): string {
   ].join(' && ');
 }
 
-/** To the store of n1 itself, which no fault knows of. */
+/** Signals the store process of n1 directly, so that Corral records no fault. */
 function signal(name: 'STOP' | 'CONT'): string {
   const json = 'corral node inspect n1 -n one -o json';
   return `kill -${name} $(${json} | grep -o '"pid":[0-9]*' | cut -d: -f2)`;
 }
 
-/** Commands that errors themselves do not give. */
+/** Cases for commands that only `corral help ID` suggests, not the errors themselves. */
 function explained(repository: string) {
   const program = '/tmp/program';
   const fill = { NODE: 'n1', FILE: program, COMPONENT: 'etcdctl', DIR: repository };

@@ -1,4 +1,5 @@
-// Each command that an error on process nodes recommends mends the state that raised the error.
+// Tests that each command that an error suggests for process nodes fixes the state that caused the
+// error.
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';

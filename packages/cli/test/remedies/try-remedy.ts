@@ -1,4 +1,5 @@
-// A command that an error recommends is taken out of what was printed, and given in that very state.
+// Extracts the command that an error suggests from its output, and runs it in the state that caused
+// the error.
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join, parse } from 'node:path';
@@ -16,7 +17,7 @@ type Raised = Omit<Ran, 'code'> & {
 
 const etcdctl = join(import.meta.dirname, '../../../etcd-client/bin/etcdctl.js');
 
-/** Where clusters live, and the environment of a shell. */
+/** The state directory and the extra environment variables for a command line. */
 export type Scene = { readonly home: string; readonly environment?: Record<string, string> };
 
 export async function tryRemedy(one: Case, world: Scene): Promise<void> {
@@ -30,7 +31,7 @@ export async function tryRemedy(one: Case, world: Scene): Promise<void> {
     for (const other of one.before ?? []) await tryIn(other, scene);
     await tryIn(one, scene);
   } catch (error) {
-    // The first failure is the one to read: what follows from it may fail too.
+    // Report the original error, because the cleanup may fail as a consequence of it.
     await clean().catch(() => undefined);
     throw error;
   }
@@ -75,7 +76,7 @@ function raise(
   return give(shell === undefined ? line : `${shell}\n${line}`, scene);
 }
 
-/** Calls a command off once it has said what matches, and does not wait for what it undoes. */
+/** Interrupts a command once its stderr matches `pattern`, and resolves without waiting for its cleanup. */
 function leave(words: readonly string[], begun: RegExp, scene: Scene): Promise<Raised> {
   const interrupted = new AbortController();
   return new Promise((resolve) => {
@@ -90,7 +91,8 @@ function leave(words: readonly string[], begun: RegExp, scene: Scene): Promise<R
     const onLeave = (one: { readonly hint: string } | undefined): void => {
       if (one === undefined) return;
       hint = one.hint;
-      // By then the command has begun its next step.
+      // Check again on the next iteration of the event loop, when the command has started its next
+      // step.
       setImmediate(() => hear(''));
     };
     const signal = interrupted.signal;
@@ -98,7 +100,7 @@ function leave(words: readonly string[], begun: RegExp, scene: Scene): Promise<R
   });
 }
 
-/** Ctrl-C at all that it says from then on: the second one leaves at once. */
+/** Sends SIGINT on every output after `pattern` matches. The second signal makes the command exit immediately. */
 function leaveProcess(words: readonly string[], begun: RegExp, scene: Scene): Promise<Raised> {
   let said = '';
   return asProcess(words, {
@@ -110,7 +112,10 @@ function leaveProcess(words: readonly string[], begun: RegExp, scene: Scene): Pr
   });
 }
 
-/** Behind `fix` or `or` a line is a command to its end, elsewhere up to what follows it. */
+/**
+ * Finds the suggested command. After `fix` or `or` it is the rest of the line. Elsewhere it ends at
+ * two spaces, a semicolon or a closing parenthesis.
+ */
 function adviceIn(
   output: string,
   { advice: command, line: printed = command, fill = {} }: Omit<Case, 'raise'>,
@@ -137,7 +142,7 @@ async function succeed(line: string, scene: Scene): Promise<Ran> {
   return ran;
 }
 
-/** As a shell would take it; plain words need no shell, which is quicker. */
+/** Runs a line as a shell would. Plain `corral` commands run in this process, which is faster. */
 export async function give(line: string, { home: usual, environment = {} }: Scene): Promise<Ran> {
   const { CORRAL_HOME: home = usual } = environment;
   const commands = bare(line).split(' && ');
@@ -152,7 +157,8 @@ export async function give(line: string, { home: usual, environment = {} }: Scen
   }
   const bin = join(home, 'bin');
   mkdirSync(bin, { recursive: true });
-  // Corral's own etcdctl, whichever the machine has: npm puts it on PATH, and Node alone does not.
+  // Link Corral's own etcdctl, so that it is used on every host. npm would put it on PATH, but
+  // plain Node does not.
   for (const program of [launcher, etcdctl]) {
     const link = join(bin, parse(program).name);
     if (!existsSync(link)) symlinkSync(program, link);

@@ -1,4 +1,4 @@
-// Progress on a terminal, in a pipe, in CI: what is written, on a clock that only moves when told.
+// Tests the progress output on a terminal, in a pipe and in CI, using a manual clock.
 import { PassThrough } from 'node:stream';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';

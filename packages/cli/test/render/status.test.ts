@@ -1,4 +1,4 @@
-// The status on one screen: what is said of units.
+// Tests the rendering of `corral status`.
 import { PassThrough } from 'node:stream';
 import type {
   ClusterStatus,

@@ -1,4 +1,4 @@
-// Numbers with what they count.
+// Tests `pluralize`.
 import { describe, expect, it } from 'vitest';
 import { pluralize } from '../../src/render/table.js';
 

@@ -1,4 +1,4 @@
-// The headline of a check and its exit code say the same.
+// Tests that the headline of a check agrees with its exit code.
 import type { Judgement } from '@corral/cluster/check';
 import { expect, it } from 'vitest';
 import type { Context } from '../../src/context/context.js';

@@ -1,4 +1,4 @@
-// One run of a command under test.
+// Tests a single run of the test command.
 import { mkdtempSync, rmSync, watch } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ it('ends with the command, and not with what that has left behind', async () => 
     signal: new AbortController().signal,
   });
 
-  // It still runs, since it has a group of its own.
+  // The background process is still running, because it has its own process group.
   process.kill(Number(output[0]?.text));
   expect([code, isHung]).toEqual([3, false]);
 });

@@ -1,4 +1,4 @@
-// The words of `corral try` before its search, and after one for which there was no time.
+// Tests the options and exit codes of `corral try` with short shell scripts.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';

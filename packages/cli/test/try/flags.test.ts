@@ -1,4 +1,4 @@
-// The options of `corral try` that have two names, and the usage error of --only.
+// Tests the option aliases of `corral try` and the usage error of `--only`.
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { wishesOf } from '../../src/commands/try/wishes.js';

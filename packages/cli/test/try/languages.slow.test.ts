@@ -1,5 +1,5 @@
-// `corral try` with the same small service in other languages than JavaScript, with which e2e/tests/main-job tries every
-// failure: it finds the bug, and the mended service survives.
+// Tests that `corral try` finds the bug in the Python and Go versions of the example service, and
+// that the fixed versions survive. e2e/tests/main-job tries every fault on the JavaScript version.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ const examples = join(import.meta.dirname, '../../../../examples/jobs');
 const home = newHome(afterAll);
 const lost = 'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost';
 const lostMended = 'Txn: if claims/jobs/0 does not exist: put claims/jobs/0#1=answer-lost';
-/** Debian's source of etcd has its client under the name that it had then. */
+/** Debian's etcd sources have the client under its old import path. */
 const goSources = '/usr/share/gocode';
 
 type Language = {
@@ -42,7 +42,7 @@ const languages: Readonly<Record<string, Language>> = {
     environment: {
       GO111MODULE: 'off',
       GOPATH: goSources,
-      // The client takes long to compile, for other tests too.
+      // Share the build cache with other tests, because the client is slow to compile.
       GOCACHE: join(examples, '../../.cache/go'),
     },
   },

@@ -1,4 +1,5 @@
-// `corral try` with the death of a leader, for a program that knows one address of three, and for one that knows all.
+// Tests the `leader-killed` fault of `corral try`, with an application that knows one of three
+// addresses and one that knows all.
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';

@@ -1,4 +1,4 @@
-// Limits on what the tests hand to Corral.
+// Tests the size limits on input that comes from the user's tests.
 import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -19,7 +19,7 @@ it('does not parse an etcd configuration file above 1 MiB', () => {
 
 it('stops a listing whose output has grown above 256 MiB', async () => {
   const stdoutFile = join(home, 'stdout');
-  // A sparse file stands in for the output.
+  // A sparse file simulates the large output.
   const script = 'dd if=/dev/null of=stdout bs=1 seek=268435457 2>/dev/null; exec sleep 60';
 
   const { code, isHung, output } = await runCommandUnderTest(['sh', '-c', script], {

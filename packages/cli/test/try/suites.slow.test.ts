@@ -1,4 +1,4 @@
-// `corral try` on suites that were not written for it, through their real runners.
+// Tests `corral try` on test suites that were not written for it, using their real test runners.
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

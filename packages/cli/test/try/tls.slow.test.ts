@@ -1,4 +1,4 @@
-// Commands that speak TLS with the cluster around them.
+// Tests `--tls`, with a test command that connects to its temporary cluster over TLS.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';

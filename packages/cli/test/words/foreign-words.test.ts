@@ -1,4 +1,4 @@
-// Which words are corral's, and which belong to the program that it runs.
+// Tests how arguments are split between Corral and the program that it runs.
 import { Command } from 'commander';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { delimitForeignWords } from '../../src/words/foreign-words.js';

@@ -1,4 +1,5 @@
-// Command lines as people type them in their first hour: they work, or the answer can be pasted.
+// Tests command lines that new users type. Each must either work or print a suggestion that can be
+// pasted.
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { inProcess, newHome } from '../run.js';
@@ -143,7 +144,7 @@ it.each([
   const answer = await run(command, { CORRAL_NAME: 'first' });
 
   expect(answer.code, command).toBe(0);
-  // etcdctl tells of health there.
+  // etcdctl prints endpoint health to stderr.
   expect(`${answer.stdout}${answer.stderr}`).not.toBe('');
 });
 

@@ -1,4 +1,5 @@
-// How a check reaches a cluster that is not ours: options, and the variables that etcdctl reads.
+// Reads the connection settings for an external cluster from the flags and from etcdctl's
+// environment variables.
 import { readEndpoints } from '@corral/cluster/check';
 import type { GuestAccess } from '@corral/cluster/check';
 import { ClusterError, CodedError, readClientTls } from '@corral/kit';
@@ -6,13 +7,13 @@ import type { Context } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import type { CheckFlags } from './target.js';
 
-/** Asks for a password that is not given. Throws UsageError and ClusterError. */
+/** Prompts for the password if a user is given without one. Throws UsageError and ClusterError. */
 export async function readAccess(
   flags: CheckFlags,
   context: Context,
 ): Promise<Omit<GuestAccess, 'api'>> {
   const { environment } = context;
-  // Others see it in the list of processes for a moment only.
+  // Hide the command line, so that the password is only briefly visible in the process list.
   if (flags.password !== undefined || flags.user?.includes(':') === true) context.hideWords?.();
   const variable = (...names: readonly string[]): string | undefined =>
     names
@@ -55,7 +56,7 @@ async function logIn(
   { ask }: Context,
 ): Promise<Pick<GuestAccess, 'username' | 'password'>> {
   if (given === undefined) return {};
-  // As in etcdctl: with a password the whole word is the name.
+  // As in etcdctl, the whole argument is the user name if the password is given separately.
   if (password !== undefined) return { username: given, password };
   const colon = given.indexOf(':');
   if (colon >= 0) return { username: given.slice(0, colon), password: given.slice(colon + 1) };

@@ -1,4 +1,4 @@
-// A check of a cluster that is not ours: nothing is broken but by the user's own command.
+// Checks an external cluster. Only the user's `--nemesis` command injects faults.
 import { join } from 'node:path';
 import { checkEndpoints } from '@corral/cluster/check';
 import type { GuestFacts } from '@corral/cluster/check';
@@ -14,7 +14,7 @@ import { readAccess } from './access.js';
 import { listed, repeatWords } from './target.js';
 import type { Asked, CheckFlags, CheckTarget } from './target.js';
 
-/** Options of clusters that are ours, and the reason why they make no sense here. */
+/** Options that apply only to Corral's clusters, each with the reason why it conflicts with `--endpoints`. */
 const foreign: readonly (readonly [keyof CheckFlags, string])[] = [
   [
     'faults',
@@ -109,7 +109,10 @@ function removal({ api, folder }: GuestFacts): Removal {
     : `ETCDCTL_API=2 etcdctl rm --recursive ${folder}`;
 }
 
-/** Without user and password, which nobody is to find in a report. */
+/**
+ * Returns the command that repeats the check. It omits the user and password, which must not appear
+ * in a report.
+ */
 function repeatOf(
   workload: GuestFacts['workload'],
   asked: Asked,

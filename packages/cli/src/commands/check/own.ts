@@ -1,4 +1,4 @@
-// A check of a cluster of ours: the one that is meant, or one of its own.
+// Checks a Corral cluster, either an existing one or one that is booted for the check.
 import { randomBytes } from 'node:crypto';
 import type { Remedy } from '@corral/kit';
 import { Cluster, recoverClusters } from '@corral/cluster';
@@ -32,7 +32,7 @@ type AskedFaults = Asked & {
 
 const ofOthers = ['nemesis', 'prefix', 'cacert', 'cert', 'key', 'user'] as const;
 
-/** Boots a cluster where none is, or where that was asked for. */
+/** Returns the check target for a Corral cluster. Boots a cluster if none exists or if `--fresh` is given. */
 export async function ownTarget(
   common: Asked,
   flags: CheckFlags,
@@ -87,7 +87,7 @@ function wordsOf(flags: CheckFlags, option: 'store' | 'failover'): string {
   return value === undefined ? '' : ` --${option} ${value}`;
 }
 
-/** The cluster that is meant; one of its own where none is, or where that was asked for. */
+/** Opens the selected cluster. Boots a new one with `--fresh`, or if no cluster is named and none exists. */
 async function clusterFor(
   options: AskedFaults,
   flags: CheckFlags,
@@ -138,7 +138,7 @@ async function clusterFor(
   };
 }
 
-/** Says in one line how the check goes. */
+/** Describes the planned workload and faults in one line. */
 function foretell(options: {
   readonly faults: readonly StrikeKind[];
   readonly timeMs: number;
@@ -155,7 +155,7 @@ function foretell(options: {
 
 function readFaults(text: string): readonly StrikeKind[] {
   if (text === 'none') return [];
-  // As `status` calls it.
+  // Accept "cut", the name that `corral status` uses for a partition.
   const words = text.split(',').map((word) => (word === 'cut' ? 'partition' : word));
   return [...new Set(words)].map((word) => oneOf('--faults', word, strikeKinds));
 }

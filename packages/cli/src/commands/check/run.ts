@@ -1,4 +1,5 @@
-// check: clients at work on a cluster that is broken meanwhile, and the verdict on what they were told.
+// Implements `corral check`, which runs clients against a cluster while faults are injected, and
+// then checks the recorded history.
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
@@ -52,7 +53,7 @@ export async function runCheckRun(
       : await guestTarget(asked, flags, context, { progress, folder });
   try {
     const checked = await target.run();
-    // Before the verdict: it tells of a recovery that never came.
+    // Close the progress display first, because it may report a recovery step that never finished.
     progress.close();
     const { history, repeat } = checked;
     const judgement = judge(history);
@@ -76,7 +77,7 @@ export async function runCheckReport(
   exit: (code: number) => void,
 ): Promise<void> {
   const form = outputForm(flags);
-  // The history itself may be named, too.
+  // Accept the path of the history file as well as its directory.
   const named = given.replace(/\/?(history\.ndjson)?$/, '') || '.';
   const folder = resolve(context.folder, named);
   const { history, meta } = await readFolder(folder);
@@ -113,7 +114,7 @@ function factsOf(checked: Checked, seed: number): CheckFacts {
   };
 }
 
-/** Without `workload` the API decides. */
+/** Parses `--workload` and `--api`. Without `--workload`, the API later determines the default workloads. */
 function readWorkloads({ workload: list, api: name }: CheckFlags): Pick<Asked, 'workload' | 'api'> {
   const api = name === undefined ? undefined : oneOf('--api', name, apiNames);
   if (list === undefined) return { workload: undefined, api };
@@ -126,7 +127,7 @@ function readWorkloads({ workload: list, api: name }: CheckFlags): Pick<Asked, '
   return { workload, api: needy === undefined ? api : 'v3' };
 }
 
-/** `name`, or the first of name-2, name-3, ... that is not there. */
+/** Returns the first of `name`, `name-2`, `name-3` and so on that does not exist in the working directory. */
 function freeName(name: string, { folder }: Context): string {
   let free = name;
   for (let i = 2; existsSync(resolve(folder, free)); i += 1) free = `${name}-${i}`;

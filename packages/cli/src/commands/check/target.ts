@@ -1,4 +1,5 @@
-// The seam between `corral check run` and the two kinds of clusters that it checks: ours, and those of others.
+// The interface between `corral check run` and the two kinds of cluster that it can check: Corral's
+// own and external ones.
 import type { ApiName } from '@corral/cluster';
 import type { CheckRun, WorkloadName } from '@corral/cluster/check';
 import type { CommonOptions } from '../../options/forms.js';
@@ -31,9 +32,9 @@ export type CheckFlags = CommonOptions & {
   readonly password?: string;
 };
 
-/** The options of every check. */
+/** The parameters that both kinds of target share. */
 export type Asked = {
-  /** Without one the API decides. */
+  /** If undefined, the default workloads for the API are used. */
   readonly workload: readonly WorkloadName[] | undefined;
   readonly api: ApiName | undefined;
   readonly timeMs: number;
@@ -44,24 +45,24 @@ export type Asked = {
 
 export type Checked = CheckRun & {
   readonly workload: readonly WorkloadName[];
-  /** One command line that asks for the same. */
+  /** A command line that repeats this check. */
   readonly repeat: string;
-  /** Faults that were asked for and did not come. */
+  /** The requested faults that were never injected. */
   readonly missing: readonly string[];
-  /** Names the code that was judged, where it is ours to know. */
+  /** Identifies the code under test. Unknown for an external cluster. */
   readonly code?: string;
 };
 
 export interface CheckTarget {
-  /** Says what it is going to do, and does it. */
+  /** Prints the plan and runs the check. */
   run(): Promise<Checked>;
-  /** Writes the members' logs of that time. */
+  /** Writes the members' logs from the time of the check to `dir`. */
   writeLogs?(folder: string): Promise<void>;
-  /** Removes what was made for the check. */
+  /** Removes anything that was created for the check. */
   end?(): Promise<void>;
 }
 
-/** The words that both kinds share. */
+/** Formats the options that the reproduce commands of both kinds of target have in common. */
 export function repeatWords(
   { seed, clients, rate }: Pick<Asked, 'seed' | 'clients' | 'rate'>,
   time: string,
@@ -72,7 +73,7 @@ export function repeatWords(
   ];
 }
 
-/** "kill, partition and pause" */
+/** Joins a list as in "kill, partition and pause". */
 export function listed(words: readonly string[]): string {
   return words.join(', ').replace(/, ([^,]*)$/, ' and $1');
 }

@@ -1,4 +1,5 @@
-// cloud-config check: what is wrong with files, for people, scripts and code hosts.
+// Implements `corral cloud-config check`, which validates files and reports their problems as text,
+// JSON, YAML or SARIF.
 import {
   CloudinitError,
   buildCheckReport,
@@ -33,7 +34,7 @@ export type CheckFlags = CommonOptions & { readonly strict?: boolean; readonly r
 
 const forms = ['table', 'json', 'yaml', 'sarif'] as const;
 
-/** 0 where all files are valid, else the code of an invalid configuration. */
+/** Returns exit code 0 if all files are valid, and the code of E_CLOUD_CONFIG otherwise. */
 export async function runCheck(
   names: readonly string[],
   flags: CheckFlags,
@@ -55,7 +56,7 @@ export async function runCheck(
   return report.valid ? 0 : exitCodes.E_CLOUD_CONFIG;
 }
 
-/** Throws UsageError, which names the releases of coreos-cloudinit that are known. */
+/** Parses `--rules`. Throws a UsageError that lists the known coreos-cloudinit releases. */
 function releaseOf(text = '1.9.3'): Release {
   if (isRelease(text)) return text;
   throw new UsageError(`--rules ${text}: must be ${releases.join(' or ')}`);
@@ -64,7 +65,7 @@ function releaseOf(text = '1.9.3'): Release {
 type Choice = {
   readonly strict: boolean;
   readonly rules: Release;
-  /** There are no others to go on with. */
+  /** If true, a read error is thrown instead of reported as a finding, because no other files remain to check. */
   readonly isOnly: boolean;
 };
 
@@ -86,7 +87,10 @@ async function checkFile(
   }
 }
 
-/** Bytes that are no text are a mistake in the file, too; undefined for a file that is not there. */
+/**
+ * Turns an error about the file's size or encoding into a finding. Returns undefined for other
+ * errors, such as a missing file.
+ */
 function unreadable(cause: unknown): CheckResult | undefined {
   if (cause instanceof TooLargeError)
     return invalid(cause.message, { line: 1, column: 1 }, 'limit');
@@ -114,7 +118,7 @@ function invalid(
   return { kind: 'error', isValid: false, findings: [finding] };
 }
 
-/** Each finding with its line of the file, many alike in one picture, then the verdict on all files. */
+/** Renders each finding with its source line, grouping similar findings, followed by a summary of all files. */
 function renderCheck(files: readonly CheckedUserFile[], context: Context): string {
   const c = colours(context, 'stdout');
   const paint = { error: c.red, warning: c.yellow, info: c.cyan };
@@ -123,7 +127,7 @@ function renderCheck(files: readonly CheckedUserFile[], context: Context): strin
       const [head = '', ...lines] = formatFindingWithExcerpt(finding, text, file, others)
         .split('\n')
         .map(escapeControls);
-      // Bytes that are no text have no line to show.
+      // A file that could not be decoded has no source line to show.
       return [paint[finding.severity](head), ...(text === '' ? [] : lines), ''].join('\n');
     }),
   );

@@ -1,4 +1,4 @@
-// cloud-config diff: how nodes differ that boot from one file or the other.
+// Implements `corral cloud-config diff`, which compares the nodes that two files would produce.
 import { comparePlans, planCloudConfig } from '@corral/cloudinit';
 import type { Step, PlanChange } from '@corral/cloudinit';
 import type { Context } from '../../context/context.js';
@@ -21,7 +21,7 @@ type FileDifference = {
 
 export type DiffFlags = CommonOptions & AddressFlags & { readonly showContent?: boolean };
 
-/** As diff(1): 0 where nothing differs, 1 where something does. */
+/** Like diff(1), returns exit code 0 if there are no differences and 1 if there are. */
 export async function runDiff(
   names: readonly [string, string],
   flags: DiffFlags,
@@ -66,7 +66,7 @@ const nouns: Readonly<Record<PlanChange['kind'], string>> = {
   order: 'order of',
 };
 
-/** `+` came, `-` went, `~` changed; below it the lines of a file that changed. */
+/** Renders each change as `+` (added), `-` (removed) or `~` (changed), followed by the changed lines of a file. */
 function renderChanges({ before, after, changes }: FileDifference, context: Context): string {
   const c = colours(context, 'stdout');
   const paint = { '+': c.green, '-': c.red, '~': c.yellow, '@': c.cyan, ' ': c.dim };
@@ -90,7 +90,7 @@ function titleOf({ kind, subject, change, facts }: PlanChange): string {
   return `${marks[change]} ${name}${told === '' ? '' : `: ${told}`}`;
 }
 
-/** The mode and owner of a file whose config names none. */
+/** Matches properties that are not worth showing, such as the default mode and owner of a file. */
 function isUsual({ name, before, after }: Fact): boolean {
   return name === 'folder' || ['0644', 'root'].includes(after ?? before ?? '');
 }

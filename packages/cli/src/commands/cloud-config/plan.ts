@@ -1,4 +1,5 @@
-// cloud-config plan: what a node does with a file, and what a node of processes leaves out of it.
+// Implements `corral cloud-config plan`, which lists the steps that a node performs for a file, and
+// the parts that a process node skips.
 import {
   checkUserData,
   explainPlanWithContent,
@@ -26,17 +27,17 @@ type FilePlan = {
   readonly runtime: RuntimeKind;
   readonly address: string;
   readonly steps: readonly (ExplainedStep & {
-    /** The content of a file, where it was asked for: as text, or in base64. */
+    /** The content of a written file, as text or in base64. Present only with `--show-content`. */
     readonly content?: string;
     readonly base64?: string;
   })[];
-  /** Units that a node of processes skips, and settings that it ignores. */
+  /** The units that a process node cannot start, or whose settings it partly ignores. */
   readonly units: readonly DryRunUnit[];
   readonly cluster?: {
     readonly role: Role;
     readonly warnings: readonly string[];
     readonly settings: readonly string[];
-    /** Why `corral up` would not take the file, and what to do. */
+    /** The reason why `corral up` would reject the file. `remedies` says how to fix it. */
     readonly refusal?: string;
     readonly remedies?: readonly string[];
   };
@@ -96,7 +97,7 @@ function contentOf(bytes: Buffer): { readonly content: string } | { readonly bas
   return Buffer.from(text).equals(bytes) ? { content: text } : { base64: bytes.toString('base64') };
 }
 
-/** Settings with errors are missing from the plan. */
+/** Prints the file's errors, because the plan silently omits invalid settings. */
 function tellErrors({ file, text }: UserFile, context: Context): void {
   for (const { severity, line, column, message } of checkUserData(text).findings) {
     if (severity !== 'error') continue;
@@ -104,7 +105,10 @@ function tellErrors({ file, text }: UserFile, context: Context): void {
   }
 }
 
-/** "auto" asks for an engine, which is not worth the time here. */
+/**
+ * Returns `CORRAL_RUNTIME`, but treats "auto" as "process", because probing for a Docker daemon is
+ * not worth the time here.
+ */
 function usualRuntime({ environment }: Context): string {
   const asked = environment['CORRAL_RUNTIME'] ?? '';
   return ['', 'auto'].includes(asked) ? 'process' : asked;
@@ -118,13 +122,13 @@ function oneOf<T extends string>(option: string, value: string, known: readonly 
 
 type PlannedStep = FilePlan['steps'][number];
 
-/** More than this is hard to read, however wide the terminal is. */
+/** Longer lines are hard to read, even on a wide terminal. */
 const widthMax = 110;
 const margin = ' '.repeat(6);
 
 /**
- * A line for each thing that the node does, with the line of the file that asks for it, and below it what does
- * not work on a node of processes.
+ * Renders one row per step, with the line of the file that causes it. Anything that does not work
+ * on a process node is noted below its step.
  */
 function renderPlan(plan: FilePlan, chosen: ChosenAddress, context: Context): string {
   const c = colours(context, 'stdout');
@@ -175,13 +179,16 @@ function detailsOf({ settings = [], content, base64 }: PlannedStep): readonly st
   return settings.map(({ name, value }) => `${name.padEnd(longest)}  ${value}`);
 }
 
-/** By the index of the last step that is about the unit. */
+/** Returns the notes about each unit, keyed by the index of the last step that concerns the unit. */
 function notesOf({ steps, units }: FilePlan): ReadonlyMap<number, readonly string[]> {
   const last = lastStepOfUnits(steps);
   return new Map(units.map((unit) => [last.get(unit.name) ?? -1, noteWords(unit)]));
 }
 
-/** Notes on units that no step names, unless the units that need them have the same. */
+/**
+ * Returns the notes about units that no step mentions. Skips a unit that another unit's note
+ * already names as a dependency.
+ */
 function othersOf({ steps, units }: FilePlan): readonly string[] {
   const last = lastStepOfUnits(steps);
   const needed = new Set(
@@ -194,7 +201,6 @@ function othersOf({ steps, units }: FilePlan): readonly string[] {
     .flatMap((unit) => noteWords(unit).map((words) => `${unit.name} ${words}`));
 }
 
-/** The index of the last step about each unit, by the name of the unit. */
 function lastStepOfUnits(steps: readonly ExplainedStep[]): ReadonlyMap<string, number> {
   const others = ['user', 'ssh-keys', 'file', 'hostname'];
   return new Map(
@@ -228,8 +234,8 @@ type Written = ReturnType<typeof explainPlanWithContent>;
 const place = /(\/(?:etc|run)\/systemd\/[^\s:]+):(\d+)/g;
 
 /**
- * The function replaces "/etc/systemd/system/UNIT:LINE" with "FILE:LINE" where the file contains that line verbatim,
- * since that is where its author fixes it.
+ * Returns a function that replaces "/etc/systemd/system/UNIT:LINE" with "FILE:LINE" if the
+ * cloud-config contains that line verbatim, because that is where the author has to fix it.
  */
 function placeTranslator(
   { file, text: source }: UserFile,

@@ -1,4 +1,5 @@
-// cloud-config render: the file with addresses in place, or the files that a node would get from it.
+// Implements `corral cloud-config render`, which prints a file with its addresses filled in, or
+// writes the files that a node would get from it.
 import { resolve } from 'node:path';
 import {
   applyPlan,

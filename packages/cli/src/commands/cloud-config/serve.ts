@@ -1,4 +1,4 @@
-// cloud-config serve: the validator's page, until Ctrl-C.
+// Implements `corral cloud-config serve`, which serves the validator's web page until Ctrl-C.
 import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { readPort, startValidator } from '@corral/validator';

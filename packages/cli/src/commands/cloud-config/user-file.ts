@@ -1,4 +1,5 @@
-// The cloud-configs that a command is given: read from a file or from stdin, with addresses in place.
+// Reads the cloud-configs that are passed to a command, from a file or from stdin, and substitutes
+// the node's address.
 import { isIPv4 } from 'node:net';
 import { resolve } from 'node:path';
 import {
@@ -22,11 +23,11 @@ import type { Context } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { offerExample } from '../../options/shipped-examples.js';
 
-/** `file` is what people call it. */
+/** A decoded cloud-config. `file` is the name to show in messages. */
 export type UserFile = {
   readonly file: string;
   readonly text: string;
-  /** How other machines take the way in which it was saved. */
+  /** Warnings about file formats that Corral accepts, but real CoreOS machines do not. */
   readonly notes?: DecodedUserData['notes'];
 };
 
@@ -34,19 +35,19 @@ export type AddressFlags = { readonly address?: string };
 
 export type ChosenAddress = {
   readonly address: string;
-  /** Nobody gave one. */
+  /** True if `--address` was not given, so `address` is a placeholder. */
   readonly isExample: boolean;
   readonly addresses: Addresses;
 };
 
-/** For documentation; no machine has it. (RFC 5737) */
+/** An address that RFC 5737 reserves for documentation, so no real machine has it. */
 const exampleAddress = '192.0.2.1';
 
 export function fileName(name: string): string {
   return name === '-' ? 'stdin' : escapeControls(name);
 }
 
-/** Throws ClusterError E_CLOUD_CONFIG, with what to do. */
+/** Reads a file, or stdin for `-`. Throws ClusterError E_CLOUD_CONFIG, with a remedy if there is one. */
 export async function readUserFile(name: string, context: Context): Promise<Required<UserFile>> {
   const file = fileName(name);
   offerExample(name, context.folder);
@@ -76,7 +77,7 @@ async function bytesOf(name: string, { ends, folder }: Context): Promise<Buffer>
   }
 }
 
-/** Throws UsageError for what is no address. */
+/** Parses `--address`. Throws UsageError if it is not an IPv4 address. */
 export function chosenAddress({ address }: AddressFlags): ChosenAddress {
   if (address !== undefined && !isIPv4(address)) {
     throw new UsageError(`--address ${address}: must be an IPv4 address such as 10.0.0.1`);
@@ -89,7 +90,7 @@ export function chosenAddress({ address }: AddressFlags): ChosenAddress {
   };
 }
 
-/** Throws ClusterError E_CLOUD_CONFIG for what is no cloud-config, and cannot be applied at all. */
+/** Throws ClusterError E_CLOUD_CONFIG if the file is not a cloud-config, and so cannot be applied at all. */
 export function configOf({ file, text }: UserFile, addresses: Addresses): CloudConfig {
   const data = parseUserData(substituteAddresses(text, addresses));
   if (data.kind === 'cloud-config') return data.config;

@@ -1,4 +1,4 @@
-// etcdctl and env: etcd clients of this machine, with the addresses of the cluster.
+// Implements `corral etcdctl` and `corral env`, which point etcd clients on the host at the cluster.
 import {
   apiNames,
   checkServesV3,
@@ -26,7 +26,10 @@ import { explainApi } from './other-api.js';
 import type { StatusView } from '../../render/status.js';
 import { viewOf } from '../../view/report.js';
 
-/** etcdctl's own output and exit codes; behind them on stderr why a cluster without a quorum fails it. */
+/**
+ * Runs etcdctl and passes its output and exit code through. If it fails because the cluster has no
+ * quorum, an explanation follows on stderr.
+ */
 export async function runEtcdctl(
   words: readonly string[],
   flags: CommonOptions,
@@ -34,7 +37,8 @@ export async function runEtcdctl(
 ): Promise<number> {
   const chosen = context.environment['ETCDCTL_API'] || undefined;
   const api = selectApi(words, chosen);
-  // Where one is chosen, etcdctl itself knows no command of the other.
+  // If `ETCDCTL_API` is set, etcdctl rejects the other API's commands, so override it with the API
+  // that this command needs.
   const given = { ...context.environment, ...(chosen === undefined ? {} : { ETCDCTL_API: api }) };
   if (isOfflineCommand(words, api)) {
     return runOnMachine(['etcdctl', ...words], context.ends, given);
@@ -42,7 +46,7 @@ export async function runEtcdctl(
   const cluster = await openCluster(undefined, flags, context, 'ambiguous');
   const view = await viewOf(cluster);
   requireRunning(view.status);
-  // The client cannot know how this cluster gets it.
+  // Check here, because etcdctl cannot tell the user how to enable v3 on this cluster.
   if (api === '3') checkServesV3(cluster.plan);
   const environment = {
     ...given,
@@ -60,7 +64,10 @@ export async function runEtcdctl(
   return code;
 }
 
-/** With ETCDCTL_API set, etcdctl itself says nothing about the keys that `auth enable` leaves open. */
+/**
+ * Returns warnings about the keys that `auth enable` leaves unprotected. etcdctl does not print
+ * them itself when `ETCDCTL_API` is set.
+ */
 async function warningsOf(
   cluster: Cluster,
   words: readonly string[],
@@ -77,7 +84,7 @@ function commandOf({ name }: Cluster): string {
   return `corral etcdctl${nameFlag(name)}`;
 }
 
-/** Throws ClusterError E_FAILED. */
+/** Throws ClusterError E_FAILED if the cluster is stopped. */
 export function requireRunning({ name, state }: StatusView['status']): void {
   if (state === 'stopped') throw stopped(name);
 }
@@ -88,7 +95,10 @@ function stopped(cluster: string): ClusterError {
   });
 }
 
-/** One line, and only where that is the reason: other failures are the program's to tell. */
+/**
+ * Prints a one-line explanation if the cluster has no quorum. The client program reports all other
+ * failures itself.
+ */
 export async function explainFailure(cluster: Cluster, context: Context): Promise<void> {
   const view = await viewOf(cluster).catch(() => undefined);
   if (view?.status.state !== 'no-quorum') return;
@@ -106,17 +116,18 @@ const clientVariables = [
   'CORRAL_NAME',
   'CORRAL_URL',
   'ETCD_ENDPOINTS',
-  // Tests that were written for `corral try` ask for it.
+  // Tests that were written for `corral try` read this variable.
   'CORRAL_DIRECT_ENDPOINTS',
   'CORRAL_ETCDCTL_ENDPOINTS',
 ] as const;
-/** As docker itself has it. */
+/** Docker's default TCP port. */
 const enginePort = 2375;
 const engineVariables = ['DOCKER_HOST', nodeEngineVariable, outerEngineVariable] as const;
 
 /**
- * The address of a named node comes first. Where an engine on it can be reached, DOCKER_HOST leads there;
- * corral itself goes on with the one below the nodes. `--unset` gives DOCKER_HOST back as it was.
+ * Prints shell commands that configure etcd clients. If a node is named, its address comes first.
+ * If that node runs a reachable Docker daemon, `DOCKER_HOST` points to it, while Corral keeps using
+ * the daemon that runs the nodes. `--unset` restores the previous `DOCKER_HOST`.
  */
 export async function runEnv(
   word: string | undefined,
@@ -126,7 +137,8 @@ export async function runEnv(
   try {
     await printEnv(word, given, context);
   } catch (error) {
-    // `eval "$(corral env)"` fails with its last command: a script would go on with another cluster.
+    // `eval "$(corral env)"` returns the status of the last printed command. Without `false`, a
+    // script would continue against another cluster.
     if (!context.terminal.screen) context.streams.stdout('false\n');
     throw error;
   }
@@ -153,7 +165,8 @@ async function printEnv(
   const nodes = [...(node === undefined ? [] : [node]), ...members];
   const [url] = nodes.flatMap(urlForClients);
   if (url === undefined) throw stopped(cluster.name);
-  // Our etcdctl knows by the command which API is meant, and that of etcd 3.6 has one alone.
+  // Corral's etcdctl infers the API from the command, and etcd 3.6 has only one API, so neither
+  // needs `ETCDCTL_API`.
   const hasTwo = /^3\.[0-5]\./.test(cluster.plan.etcd?.version ?? '');
   const api = asked ?? (hasTwo ? 'v3' : undefined);
   const [direct = url] = nodes.flatMap(({ clientUrls }) => clientUrls);
@@ -161,7 +174,8 @@ async function printEnv(
   const endpoints = [...new Set(nodes.flatMap(urlForClients))];
   const urls = endpoints.join(',');
   const values = [urls, api?.slice(1), cluster.name, url, urls, urls, urls];
-  // etcdctl 3.6 warns of ETCDCTL_API, also when it is empty.
+  // Unset a variable instead of clearing it, because etcdctl 3.6 warns even about an empty
+  // `ETCDCTL_API`.
   const lines = clientVariables.map((name, i) => {
     const value = values[i];
     return value === undefined ? `unset ${name}\n` : exporting(name, value);
@@ -170,7 +184,7 @@ async function printEnv(
   lines.push(...beside.map(([name, value]) => exporting(name, value)));
   if (node !== undefined && cluster.plan.runtime === 'docker') {
     const host = await engineOf(cluster, node, context);
-    // The outer one also if there is none: an older value must not stay.
+    // Export `outerHost` even if it is empty, to overwrite a stale value.
     const engines = [host, host, outer];
     if (host === undefined) lines.push(unsetting([], environment));
     else lines.push(...engineVariables.map((name, i) => exporting(name, engines[i] ?? '')));
@@ -178,7 +192,7 @@ async function printEnv(
   context.streams.stdout(lines.join(''));
 }
 
-/** Nobody has to name the node of a cluster that is a single machine with an engine. */
+/** Returns the node of a single-node cluster that runs Docker, so that the user does not have to name it. */
 async function onlyMachine(cluster: Cluster): Promise<NodeStatus | undefined> {
   if (!isMachineWithEngine(cluster)) return undefined;
   const { nodes } = await cluster.status({ units: false });
@@ -189,7 +203,10 @@ export function isMachineWithEngine({ plan: { nodes } }: Cluster): boolean {
   return nodes.length === 1 && nodes[0]?.published?.[enginePort] !== undefined;
 }
 
-/** Where a node should have one that cannot be reached, a line says whom `docker` asks then. */
+/**
+ * Returns the address of the node's Docker daemon, if it is reachable. If it is not, but the node's
+ * cloud-config mentions Docker, warns that `docker` still uses the host's daemon.
+ */
 async function engineOf(
   cluster: Cluster,
   node: NodeStatus,
@@ -211,7 +228,7 @@ async function engineOf(
   }
 }
 
-/** With DOCKER_HOST, where it leads into a node. */
+/** Returns shell commands that unset `variables`. They also restore `DOCKER_HOST` if it points into a node. */
 function unsetting(own: readonly string[], environment: Context['environment']): string {
   const leadsInside = leadsIntoNode(environment);
   const names = leadsInside ? [...own, ...engineVariables] : own;
@@ -220,12 +237,11 @@ function unsetting(own: readonly string[], environment: Context['environment']):
   return names.length === 0 ? '' : `unset ${names.join(' ')}\n${before}`;
 }
 
-/** A line for the shell that reads it. */
 function exporting(name: string, value: string): string {
   return `export ${name}=${value === '' ? '' : shellQuote(value)}\n`;
 }
 
-/** The store of each central node, the best first. */
+/** Returns one client URL per central node, with the reachable members first. */
 export function centralUrls(view: StatusView): readonly string[] {
   return centralNodes(view).flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
 }
@@ -239,6 +255,6 @@ function centralNodes(view: StatusView): readonly NodeStatus[] {
   const central = view.status.nodes.filter((node) => node.role === 'central');
   const place = ({ name, raft, slowToAnswer }: NodeStatus): number =>
     reachable.includes(name) ? 0 : raft === null && slowToAnswer !== true ? 2 : 1;
-  // A client begins with the first: who is cut off or down comes last.
+  // Clients try the first endpoint first, so put partitioned and stopped members last.
   return [...central].sort((a, b) => place(a) - place(b));
 }

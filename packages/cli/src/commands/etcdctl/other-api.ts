@@ -1,4 +1,4 @@
-// A line behind what etcdctl says, where it asked one API for a key that only the other has.
+// Prints a hint after etcdctl's output if it looked up a key in one API that exists only in the other.
 import { nameFlag, servesV3 } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import type { Remedy } from '@corral/kit';
@@ -6,13 +6,13 @@ import type { Context } from '../../context/context.js';
 import { tell } from '../../context/context.js';
 import { lineOf } from '../../words/other-words.js';
 
-/** The exit code of etcdctl for v2 when the server refused it. */
+/** The exit code of etcdctl v2 when the server returns an error. */
 const refusedCode = 4;
 const answerLimitMs = 2_000;
 
 type Read = { readonly verb: string; readonly key: string; readonly isPrefix: boolean };
 
-/** `code` is how etcdctl has ended. */
+/** Suggests the equivalent command for the other API, if the key exists there. `code` is etcdctl's exit code. */
 export async function explainApi(
   cluster: Cluster,
   words: readonly string[],
@@ -26,24 +26,25 @@ export async function explainApi(
       const line = await lineOfV3(cluster, read);
       if (line !== undefined) tell(context, `corral: that key exists in the v3 API: ${line}\n`);
     }
-    // For v3 an empty answer is none to complain of: no script has to wait for a hint.
+    // An empty v3 result is not an error, so look for a hint only on a terminal, and do not slow
+    // scripts down.
     if (api === '3' && code === 0 && context.terminal.live) {
       const line = await lineOfV2(cluster, read);
       if (line !== undefined) tell(context, `corral: that key exists in the v2 API: ${line}\n`);
     }
   } catch {
-    // It asks for a user, or nobody answers: etcdctl has said enough.
+    // The server requires authentication or does not respond. etcdctl has already reported that.
   }
 }
 
-/** Undefined for a command that reads no key, or several. */
+/** Returns undefined unless the command reads exactly one key or prefix. */
 function readOf(words: readonly string[]): Read | undefined {
   const [verb = '', key = '', ...more] = words.filter((word) => !word.startsWith('-'));
   if (!['get', 'ls'].includes(verb) || key === '' || more.length > 0) return undefined;
   return { verb, key, isPrefix: verb === 'ls' || words.includes('--prefix') };
 }
 
-/** How v3 reads the key that v2 does not have: there it may lack the slash. */
+/** Returns the v3 command that reads a key that is missing in v2. The v3 key may lack the leading slash. */
 async function lineOfV3(
   cluster: Cluster,
   { verb, key, isPrefix }: Read,
@@ -60,7 +61,7 @@ async function lineOfV3(
   return undefined;
 }
 
-/** How v2 reads the key of which v3 has nothing. */
+/** Returns the v2 command that reads a key, if the key does not exist in v3. */
 async function lineOfV2(cluster: Cluster, { key, isPrefix }: Read): Promise<Remedy | undefined> {
   await using inV3 = await cluster.etcd3({ timeoutMs: answerLimitMs });
   const { count } = await inV3.list(isPrefix ? { prefix: key } : key, { limit: 1 });

@@ -1,5 +1,5 @@
-// Every error id at length: what it means, when it comes, what to do. The one table behind
-// `corral help ID`; it needs no network and no cluster.
+// The long explanation of every error ID: its meaning, its causes and its remedies.
+// `corral help ID` prints these, without needing a network or a cluster.
 import type { ClusterErrorCode, Remedy } from '@corral/kit';
 
 export type ErrorId = ClusterErrorCode | 'E_BUG';
@@ -7,7 +7,7 @@ export type ErrorId = ClusterErrorCode | 'E_BUG';
 export type Explanation = {
   readonly exitCode: number;
   readonly means: string;
-  /** One item of a list each. */
+  /** Each entry is printed as one list item. */
   readonly when: readonly string[];
   readonly todo: readonly Remedy[];
 };

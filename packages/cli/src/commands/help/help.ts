@@ -1,4 +1,4 @@
-// help and version: what can be answered without a cluster.
+// Implements `corral help` and `corral version`, which need no cluster.
 import type { Hint } from '@corral/kit';
 import type { Command } from 'commander';
 import type { Context } from '../../context/context.js';
@@ -17,7 +17,10 @@ import type { CommonOptions } from '../../options/forms.js';
 const ids = Object.keys(explanations) as ErrorId[];
 const helpWidthMax = 100;
 
-/** Throws UsageError with near topics. */
+/**
+ * Prints help for a command or an error ID. For an unknown topic, throws a UsageError that suggests
+ * similar ones.
+ */
 export function runHelp(topic: readonly string[], program: Command, context: Context): void {
   const [first = '', ...rest] = topic;
   const id = ids.find((one) => one === first.toUpperCase());
@@ -51,7 +54,7 @@ function explain(
   const c = colours(context, 'stdout');
   const width = Math.min(helpWidthMax, context.terminal.width);
   const item = (text: string): string => `  - ${wrap(text, width, '    ').trimStart()}`;
-  // A command that is to be copied is one line.
+  // Do not wrap a command, so that it can be copied.
   const remedies = todo.map((one) => (one.includes('  # ') ? `  - ${one}` : item(one)));
   return [
     `${c.bold(id)}  (exit code ${exitCode})`,

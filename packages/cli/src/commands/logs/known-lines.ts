@@ -1,5 +1,5 @@
-// Shows what logs hold by now, piece by piece, with the events of the cluster in between: memory holds the last
-// lines that are asked for, and never a whole log.
+// Prints logs chunk by chunk, interleaved with cluster events. Only the requested tail is kept in
+// memory, never a whole log.
 import { mergeByTime } from '@corral/cluster';
 import type { LogLine, UnitLogs } from '@corral/cluster';
 import type { EventLine } from './log-events.js';
@@ -13,11 +13,11 @@ export type Wanted = {
 };
 
 export type Known = Wanted & {
-  /** In their order. */
+  /** Sorted by time. */
   readonly events: readonly EventLine[];
-  /** How many of the last lines; may be infinite. */
+  /** The number of most recent lines to print. May be `Infinity`. */
   readonly tail: number;
-  /** Last lines without their ends, which may still grow, are left for later. */
+  /** If true, an unterminated last line is held back, because it may still grow. */
   readonly isFollowed: boolean;
 };
 
@@ -32,7 +32,7 @@ export async function showKnown(
       if (tail === Infinity) print(line);
       else held.push(line);
     }
-    // Seldom, since it copies those that stay.
+    // Trim the buffer only occasionally, because trimming copies the remaining lines.
     if (held.length > 2 * (tail + 1)) held = held.slice(-tail - 1);
   };
   for await (const piece of piecesOf({ logs, fits }, events)) {
@@ -45,7 +45,7 @@ export async function showKnown(
   return { isNothing: isNothing && rest.length === 0, isCut: held.length > tail };
 }
 
-/** Those that came since the last call. */
+/** Prints the lines that were logged since the previous call. */
 export async function showNews(
   wanted: Wanted,
   events: readonly EventLine[],

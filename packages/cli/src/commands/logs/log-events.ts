@@ -1,9 +1,12 @@
-// Events of a cluster, as lines between those of its logs.
+// Formats cluster events as lines that can be interleaved with log lines.
 import type { Cluster, ClusterEvent, LogLine } from '@corral/cluster';
 import { faultStory, healStory, inOrderOfTime, lastIdOf, titleOf } from '@corral/cluster/words';
 import { hasErrorCode, systemClock } from '@corral/kit';
 
-/** Its node is the mark `--`, its text JSON, as lines of our programs are. */
+/**
+ * An event as a log line. `node` is the marker `--`, and `text` is JSON, like the log lines of
+ * Corral's programs.
+ */
 export type EventLine = LogLine & { readonly forPeople: string };
 
 const mark = '--';
@@ -13,21 +16,21 @@ export class LogEvents {
   readonly #cluster: Cluster;
   readonly #left = new AbortController();
   #waiting: ClusterEvent[] = [];
-  /** The highest number so far. */
+  /** The highest event ID received so far. */
   #last = 0;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 
-  /** Those that are known by now; none of a cluster that is stopped. Throws ClusterError. */
+  /** Returns the events recorded so far. A stopped cluster has none. Throws ClusterError. */
   async past(): Promise<readonly EventLine[]> {
     const { events } = await this.#cluster.events(this.#last);
     this.#last = lastIdOf(events, this.#last);
     return linesOf(events);
   }
 
-  /** From now on `takePending` gives what comes, also when the cluster is stopped and starts again. */
+  /** Starts collecting new events for `takePending`, even across a stop and restart of the cluster. */
   follow(): void {
     void this.#follow();
   }
@@ -52,7 +55,8 @@ export class LogEvents {
           this.#last = Math.max(this.#last, news.event.id);
         }
       } catch (error) {
-        // Another keeper may come; one of an older version has no news.
+        // Retry only if the daemon is gone, because another may start. A daemon of an older version
+        // has no event stream.
         if (!hasErrorCode(error, 'E_KEEPER_GONE')) return;
       }
       await systemClock.sleep(retryMs, { signal }).catch(() => undefined);
@@ -76,7 +80,7 @@ function lineOf(event: ClusterEvent): EventLine {
   };
 }
 
-/** With the number by which a fault is healed. */
+/** Describes an event. Faults include their ID, which `corral fault heal` accepts. */
 function describe(event: ClusterEvent): string {
   if (event.kind === 'healed') return `fault #${event.fault} healed: ${healStory(event.spec)}`;
   if (event.kind === 'rollout') return `rolling out ${event.text}`;

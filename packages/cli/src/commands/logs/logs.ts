@@ -1,4 +1,4 @@
-// logs: one stream of all chosen nodes, in the order of time.
+// Implements `corral logs`, which merges the logs of the selected nodes by time.
 import { existsSync } from 'node:fs';
 import { Cluster, UnitLogs, nameFlag } from '@corral/cluster';
 import type { LastLines, LogLine, NodeAccess } from '@corral/cluster';
@@ -25,20 +25,20 @@ export type LogFlags = CommonOptions & {
   readonly unit: string;
   readonly grep?: string;
   readonly since?: string;
-  /** How many of the last lines; `all`. Default: all, but a few for a person who follows. */
+  /** The number of most recent lines, or `all`. Defaults to all lines, or to a few when following on a terminal. */
   readonly tail?: string;
-  /** Default: for a person who follows. A script gets lines of logs alone. */
+  /** Defaults to true when following on a terminal, so that scripts get only log lines. */
   readonly events?: boolean;
 };
 
 type Content = Pick<LogLine, 'text' | 'time'>;
 
 const followPauseMs = 100;
-/** So many lines of the past are shown to a person who follows. */
+/** The number of earlier lines to show when following on a terminal. */
 const followedLines = 20;
 const nodeColours = ['cyan', 'yellow', 'green', 'magenta', 'blue', 'red'] as const;
 
-/** With --follow until Ctrl-C (exit code 130), or until the cluster is gone. */
+/** Prints the logs. With `--follow`, continues until Ctrl-C (exit code 130) or until the cluster is removed. */
 export async function runLogs(
   words: readonly string[],
   given: LogFlags,
@@ -97,7 +97,7 @@ export async function runLogs(
   }
 }
 
-/** A keeper of an older version knows none, which only matters to those who asked for them. */
+/** A daemon of an older version has no events. That is an error only if the user passed `--events`. */
 async function pastOf(
   events: LogEvents | undefined,
   flags: LogFlags,
@@ -110,20 +110,23 @@ async function pastOf(
   }
 }
 
-/** Throws UsageError. */
+/** Returns the number of lines to show. Throws UsageError if `--tail` is invalid. */
 function tailOf({ tail, follow, since }: LogFlags, { terminal }: Context): number {
   if (tail === 'all') return Infinity;
   if (tail !== undefined) return whole('--tail', tail);
   return follow === true && since === undefined && terminal.screen ? followedLines : Infinity;
 }
 
-/** One more than a person did not ask for tells whether there is more; one at least whether there is any. */
+/**
+ * With the default tail, requests one extra line to detect truncation. Otherwise requests at least
+ * one line, to detect an empty log.
+ */
 function lastOf(tail: number, flags: LogFlags, fits: (line: Content) => boolean): LastLines {
   const count = flags.tail === undefined ? tail + 1 : Math.max(1, tail);
   return { count, fits: flags.grep === undefined ? undefined : fits };
 }
 
-/** journalctl and tail take a number of lines after -n. */
+/** Catches `-n 10`, which means a line count in journalctl and tail, but a cluster name here. */
 function refuseCount(name: string | undefined, { home }: Context): void {
   if (name === undefined || !/^\d+$/.test(name) || Cluster.list(home).includes(name)) return;
   throw new UsageError(
@@ -131,14 +134,14 @@ function refuseCount(name: string | undefined, { home }: Context): void {
   );
 }
 
-/** By --grep and --since. Throws UsageError. */
+/** Returns the filter for `--grep` and `--since`. Throws UsageError. */
 function wantedLines(flags: LogFlags): (line: Content) => boolean {
   const pattern = readPattern(flags.grep);
   const isYoung = youngerBy(flags);
   return (line) => pattern?.test(line.text) !== false && isYoung(line);
 }
 
-/** By --since; a line whose time nobody knows is shown. Throws UsageError. */
+/** Returns the filter for `--since`, which accepts lines without a timestamp. Throws UsageError. */
 function youngerBy(flags: LogFlags): (line: Content) => boolean {
   const since = sinceOf(flags) ?? '';
   return ({ time }) => time === '' || time >= since;
@@ -160,7 +163,7 @@ function readPattern(text: string | undefined): RegExp | undefined {
   }
 }
 
-/** What a log that is there, but shows no line, is said to have. */
+/** Explains why an existing log yielded no lines. */
 function whyNothing({ grep, since }: LogFlags): string {
   const asked = [
     ...(grep === undefined ? [] : [`--grep ${grep}`]),
@@ -169,7 +172,10 @@ function whyNothing({ grep, since }: LogFlags): string {
   return asked.length === 0 ? 'is empty' : `has no lines that match ${asked.join(' ')}`;
 }
 
-/** In a pipe lines of our programs go out as they are: they are data, and may be parsed. */
+/**
+ * Returns a function that prints one line. Log lines are reformatted only on a terminal, because
+ * piped output may be parsed.
+ */
 function printer(context: Context, withName: boolean): (line: LogLine | EventLine) => void {
   const c = colours(context, 'stdout');
   const known: string[] = [];
@@ -234,7 +240,10 @@ async function resolveAll(
   return [...new Set(await Promise.all(names.map(resolve)))];
 }
 
-/** The error for a word that is no node's name; undefined unless it is a unit's. */
+/**
+ * If an unknown node name is really a unit name, returns the error with `--unit` as its remedy.
+ * Otherwise returns undefined.
+ */
 async function meantAsUnit(
   cluster: Cluster,
   word: string,

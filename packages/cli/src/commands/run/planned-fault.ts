@@ -1,13 +1,14 @@
-// A fault for the time in which a command runs: `kill leader @2s`, in the words of `corral fault`.
+// Parses and schedules the `--fault` options of `corral run`. Each has the syntax of `corral fault`
+// plus a time, as in `kill leader @2s`.
 import { parseDuration, shellQuote } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { linkFaultKinds, nodeFaultKinds } from '@corral/trials/faults';
 import { UsageError } from '../../render/error.js';
 
 export type PlannedFault = {
-  /** Behind `corral fault`. */
+  /** The arguments for `corral fault`. */
   readonly words: readonly string[];
-  /** After the start of the command; undefined: chance says. */
+  /** The delay after the command starts. If undefined, a random time is chosen. */
   readonly atMs: number | undefined;
 };
 
@@ -36,7 +37,10 @@ export function readPlannedFault(text: string): PlannedFault {
   );
 }
 
-/** With times by chance where none were given: a run may be quicker than the one that took `runDurationMs`. */
+/**
+ * Sorts the faults by time. A fault without a time gets a random one in the first half of
+ * `runDurationMs`, because the next run may be faster.
+ */
 export function timed(
   faults: readonly PlannedFault[],
   lengthMs: number,
@@ -47,7 +51,7 @@ export function timed(
     .toSorted((a, b) => a.atMs - b.atMs);
 }
 
-/** As an option that gives it again. */
+/** Formats the `--fault` option that reproduces this fault. */
 export function asOption({ words, atMs }: PlannedFault): string {
   const whole = atMs === undefined || atMs % 1000 > 0 ? `${atMs}ms` : `${atMs / 1000}s`;
   const time = atMs === undefined ? [] : [`@${whole}`];

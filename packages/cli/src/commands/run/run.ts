@@ -1,4 +1,5 @@
-// run: a cluster of its own around any command. It is broken meanwhile as told, and gone afterwards.
+// Implements `corral run`, which boots a temporary cluster, runs a command while injecting the
+// planned faults, and then removes the cluster.
 import { randomInt } from 'node:crypto';
 import { runHere } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
@@ -32,7 +33,7 @@ export type RunFlags = BootFlags & {
   readonly repeat?: string;
 };
 
-/** Runs a command line of corral, and gives its exit code. */
+/** Runs a `runCli` command line in this process and returns its exit code. */
 export type Corral = (words: readonly string[], context: Context) => Promise<number>;
 
 type Stage = {
@@ -45,14 +46,17 @@ type Stage = {
   readonly warning: UnreachedWarning | undefined;
 };
 
-/** Ctrl-C has ended the command: its person knows why. */
+/** The exit code of a command that the user interrupted with Ctrl-C. It needs no failure report. */
 const interrupted = 130;
-/** Events may have come long before the end. */
+/** The limit is high, because an event may have occurred long before the end of the output. */
 const linesMax = 2_000;
-/** The first runs that end too soon tell chance how long a run is. */
+/**
+ * Extra runs allowed with random fault times. Runs that end before their fault refine the estimate
+ * of the run's duration.
+ */
 const chancesMore = 3;
 
-/** Gives the exit code of the command: of the first run that failed, else 0. */
+/** Returns the exit code of the first run that failed, or 0 if all passed. */
 export async function runCommand(
   command: readonly string[],
   flags: RunFlags,
@@ -69,7 +73,7 @@ export async function runCommand(
   const cluster = await bootTemporaryCluster('run', flags, context, ports);
   let around: Surroundings | undefined;
   try {
-    // A fault that cannot be is no reason to run tests first.
+    // Validate the faults first, so that the tests do not run for an impossible fault.
     for (const { words } of faults) {
       const code = await causeFault({ cluster, context, corral }, words, '--check');
       if (code !== 0) return code;
@@ -107,7 +111,7 @@ async function runAll(
     }
   }
   let passed = 0;
-  // Runs that no fault has met show nothing, and do not count.
+  // Runs that ended before any fault was injected prove nothing, and do not count.
   let unharmed = 0;
   while (passed < repeat && !context.signal.aborted) {
     if (passed + unharmed > 0 || isByChance) await around.reset();
@@ -119,7 +123,7 @@ async function runAll(
     if (faults.length > 0) requireReached(around);
     if (faults.length > 0 && !wasMet(run)) {
       unharmed += 1;
-      // The first run is the slowest one where it compiles.
+      // Lower the estimate, because the first run is the slowest if it compiles the tests.
       lengthMs = Math.min(lengthMs, run.lengthMs);
       if (unharmed < repeat + (isByChance ? chancesMore : 0)) continue;
       throw untested(stage, faults, { repeat, lengthMs, passed, unharmed });
@@ -143,20 +147,23 @@ async function runAll(
   return 0;
 }
 
-/** Tests that pass on another server have shown nothing about faults. Throws ClusterError. */
+/**
+ * Throws ClusterError if the tests bypassed the cluster, because passing against another server
+ * says nothing about faults.
+ */
 function requireReached(around: Surroundings): void {
   const error = around.bypassed?.();
   if (error !== undefined) throw error;
 }
 
-/** A planned fault was in force before the command ended. */
+/** Reports whether a planned fault took effect before the command exited. */
 export function wasMet({ from, lengthMs, events, faults, late }: Ended): boolean {
-  // Tests may cause faults of their own.
+  // Events alone are not enough, because the tests may inject faults of their own.
   if (late.length === faults.length) return false;
   return events.some((event) => event.kind === 'fault' && doneAt(event) <= from + lengthMs);
 }
 
-/** A command that passed without its faults has shown nothing. */
+/** Returns the error for a command that passed before its faults were injected, and so proved nothing. */
 function untested(
   { command, flags }: Stage,
   faults: readonly PlannedFault[],
@@ -191,16 +198,16 @@ type Ended = Run & {
   readonly code: number;
   readonly lengthMs: number;
   readonly faults: readonly PlannedFault[];
-  /** Those whose time had not come. */
+  /** The faults that were not yet due when the command exited. */
   readonly late: readonly PlannedFault[];
-  /** The exit code of a fault that could not be caused; 0 for none. */
+  /** The exit code of the first `corral fault` that failed, or 0. */
   readonly refused: number;
 };
 
 async function runOnce(stage: Stage, faults: readonly Required<PlannedFault>[]): Promise<Ended> {
   const { cluster, command, context, around, warning } = stage;
   const last = lastIdOf((await cluster.events()).events);
-  // Behind a pipe many test runners drop their colours.
+  // Many test runners disable colors when their output is piped.
   const colours = context.terminal.colour.stdout ? { FORCE_COLOR: '1' } : {};
   const given = { ...colours, ...withUsersPath(context.environment) };
   const environment = await environmentIn(cluster, given, around);
@@ -243,7 +250,7 @@ async function breakMeanwhile(
   return { late: [], refused };
 }
 
-/** Gives the exit code of `corral fault`, and tells why where that is not 0. */
+/** Runs `corral fault` and returns its exit code. Prints its error if it fails. */
 async function causeFault(
   { cluster, context, corral }: Pick<Stage, 'cluster' | 'context' | 'corral'>,
   words: readonly string[],

@@ -1,23 +1,27 @@
-// The story of a command that failed: the events of the cluster, each with the lines of the command next to it.
+// Renders the timeline of a failed run: the cluster's events, each with the command's output from
+// around that time.
 import type { ClusterEvent } from '@corral/cluster';
 import { doneAt, titleOf } from '@corral/cluster/words';
 import type { Said } from '@corral/search';
 
 export type Run = {
-  /** Wall time of its start, in milliseconds. */
+  /** Milliseconds since the epoch. */
   readonly from: number;
   readonly events: readonly ClusterEvent[];
   readonly output: readonly Said[];
 };
 
-/** The whole output stands above the story. Many test runners print all of it at the end. */
+/**
+ * A few lines suffice, because the full output is printed above the timeline. Many test runners
+ * print all their output at the end.
+ */
 const linesBeside = 2;
 const besideMs = 1_000;
 
-/** Lines of the command are marked with a bar. Empty where nothing has happened to the cluster. */
+/** Marks the command's lines with `|`. Returns an empty string if there are no events. */
 export function storyOf({ from, events, output }: Run): string {
   const lines = output.toSorted((a, b) => a.at - b.at);
-  // A fault that takes its time may be felt at either end of it.
+  // A fault that takes a while to inject can affect the command at its start or at its end.
   const times = events.flatMap((event) => [event.at, doneAt(event)]);
   const beside = new Set(times.flatMap((time) => linesAt(time, lines)));
   const entries = [

@@ -1,10 +1,11 @@
-// Faults prove nothing about tests that never reach the cluster. This says so, early and at the end.
+// Warns, early and again at the end, if the tests never reach the cluster. Faults prove nothing
+// about such tests.
 import { systemClock } from '@corral/kit';
 import { tell } from '../../context/context.js';
 import type { Context } from '../../context/context.js';
 import type { Reach, Surroundings } from '../../temporary-cluster/surroundings.js';
 
-/** Tests that hang would otherwise never get the warning. */
+/** Warn after this long without a request, because tests that hang would otherwise never get the warning. */
 const silenceMs = 5_000;
 
 const elsewhere = `  Unless the tests failed to start or a fault blocked their first connection, they do not use ETCD_ENDPOINTS.
@@ -17,7 +18,10 @@ const ownEtcd = `  The tests started their own etcd, but --fault only affects Co
   Use corral try to inject faults into requests to that etcd.
 `;
 
-/** For a command that has failed: it may not have got as far as its tests. */
+/**
+ * Warns if the command sent no request. A failed command may not have started its tests, so this is
+ * not an error.
+ */
 export function warnOfBypass(around: Surroundings, context: Context): void {
   const error = around.bypassed?.();
   if (error === undefined) return;
@@ -40,7 +44,7 @@ export class UnreachedWarning {
     this.#context = context;
   }
 
-  /** Watches one run of the command. */
+  /** Waits for one run of the command. During the first run, warns early if no request arrives. */
   async during<T>(running: Promise<T>): Promise<T> {
     let early: Promise<void> | undefined;
     const warnEarly = (): void => {
@@ -53,9 +57,9 @@ export class UnreachedWarning {
     return result;
   }
 
-  /** After each run: a reset may forget what the cluster has seen. */
+  /** Call this after each run, because a reset may clear the cluster's record of requests. */
   async check(): Promise<Reach> {
-    // Where the cluster cannot tell, there is no reason to warn.
+    // Do not warn if the cluster cannot be queried.
     const reach = this.#isReached ? 'reached' : await this.#look().catch(() => 'reached' as const);
     if (reach === 'reached' && !this.#isReached && this.#hasWarned) {
       tell(this.#context, 'corral: requests are now reaching the cluster\n');
@@ -64,7 +68,7 @@ export class UnreachedWarning {
     return reach;
   }
 
-  /** After the last run. */
+  /** Call this after the last run. Warns if no request ever reached the cluster. */
   async conclude(): Promise<void> {
     if (this.#hasRun) await this.#warn('no request reached the cluster');
   }

@@ -1,4 +1,4 @@
-// The result of `corral try`, in every form that was asked for.
+// Writes the result of `corral try` in each requested format.
 import { resolve } from 'node:path';
 import { shellQuote } from '@corral/kit';
 import {
@@ -18,7 +18,10 @@ import { optionsOf } from '../../temporary-cluster/boot.js';
 import { acceptedName } from './wishes.js';
 import type { TryFlags, Wishes } from './wishes.js';
 
-/** They decide how tests are built or find their server. Others may hold secrets, which no report should. */
+/**
+ * Variables to include in reproduce commands, because they control how tests are built or find
+ * their server. Others may contain secrets.
+ */
 const neededVariables = [
   'GO111MODULE',
   'GOFLAGS',
@@ -28,7 +31,10 @@ const neededVariables = [
   'USE_EXISTING_CLUSTER',
 ];
 
-/** Gives the verdict, which all forms say: with --accept, that about accepted findings. */
+/**
+ * Writes the reports and returns their common verdict. With `--accept`, the verdict treats the
+ * findings as accepted.
+ */
 export async function report(
   searched: Findings,
   { form, accepted, junitPath, pagePath }: Wishes,
@@ -50,7 +56,7 @@ export async function report(
   const origin = [command, options, variables] as const;
   if (junitPath !== undefined) writeJunit(junitPath, found, ...origin);
   if (pagePath !== undefined) writeFindingsPage(pagePath, found, ...origin);
-  // People see what they accept.
+  // Print the raw findings, so that the user sees what `--accept` is accepting.
   if (form === 'table') show(context, renderFindings(searched, ...origin));
   else await printObject(context, form, objectOf(found, ...origin));
   const written = [

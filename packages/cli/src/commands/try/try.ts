@@ -1,4 +1,5 @@
-// try: runs the tests of a project again and again, each time with one fault, to find those that it does not survive.
+// Implements `corral try`, which reruns a project's tests with one fault at a time, to find the
+// faults that the project does not survive.
 import { exitCodes } from '@corral/kit';
 import { searchWhole, templateRunner } from '@corral/search';
 import type { Context } from '../../context/context.js';
@@ -12,7 +13,7 @@ import { report } from './report.js';
 import { wishesOf } from './wishes.js';
 import type { TryFlags } from './wishes.js';
 
-/** Gives the exit code: 9 for a finding that was not accepted before. */
+/** Returns the exit code, which is 9 if there is a finding that has not been accepted. */
 export async function runTry(
   command: readonly string[],
   flags: TryFlags,
@@ -48,7 +49,7 @@ export async function runTry(
     if (verdict === 'broken') return 9;
     if (context.signal.aborted) return 130;
     const [problem] = found.problems;
-    // The JSON document names it, and has to stay the only one.
+    // The JSON document already includes the problem. Throwing would print a second document.
     if (problem !== undefined && wishes.form !== 'table') return exitCodeOf(problem);
     if (problem !== undefined) throw problem;
     return verdict === 'untested' ? exitCodes.E_TIMEOUT : 0;

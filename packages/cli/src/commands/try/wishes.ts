@@ -1,4 +1,4 @@
-// The flags of `corral try`, checked before a cluster boots.
+// Parses and validates the flags of `corral try` before any cluster boots.
 import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname, resolve } from 'node:path';
@@ -19,10 +19,10 @@ import type { SearchFlags } from '../../temporary-cluster/protocol.js';
 export type TryFlags = SearchFlags & {
   readonly time?: string;
   readonly runTimeout?: string;
-  /** The older name of `runTimeout`. */
+  /** An older name for `runTimeout`. */
   readonly limit?: string;
   readonly only: readonly string[];
-  /** A part of the command line of the program that may be killed. */
+  /** Processes whose command line contains this text may be killed. */
   readonly kill?: string;
   readonly test?: string;
   /** A shell command that prints the names of the tests. */
@@ -32,7 +32,7 @@ export type TryFlags = SearchFlags & {
   readonly accept?: boolean;
   readonly junit?: string;
   readonly html?: string;
-  /** The older name of `html`. */
+  /** An older name for `html`. */
   readonly page?: string;
 };
 
@@ -52,10 +52,10 @@ export type Wishes = {
   readonly pagePath: string | undefined;
 };
 
-/** All that can be wrong with them is said before a cluster boots. Throws UsageError. */
+/** Validates the flags up front, so that mistakes are reported before a cluster boots. Throws UsageError. */
 export function wishesOf(flags: TryFlags, context: Context): Wishes {
   checkBootFlags(flags);
-  // Each has its members and the command.
+  // Use half the CPUs, because each job runs both a cluster and the test command.
   const usualJobs = Math.max(1, Math.floor(availableParallelism() / 2));
   const jobs = whole('--jobs', flags.jobs ?? String(usualJobs));
   if (jobs === 0) throw new UsageError('--jobs 0: must be at least 1');
@@ -83,7 +83,10 @@ export function wishesOf(flags: TryFlags, context: Context): Wishes {
   };
 }
 
-/** People stop at a single fault with a debugger: with --only, neither a run nor the search ends by itself. */
+/**
+ * With `--only`, neither timeout applies by default, because users often step through a single
+ * fault in a debugger.
+ */
 function patienceOf(flags: TryFlags): {
   readonly timeMs: number;
   readonly limitMs: number | undefined;
@@ -99,7 +102,10 @@ function patienceOf(flags: TryFlags): {
   };
 }
 
-/** A result that cannot be written would cost a whole search. Throws UsageError. */
+/**
+ * Checks now that a report can be written, because failing at the end would waste the whole search.
+ * Throws UsageError.
+ */
 function reportPath(
   option: string,
   name: string | undefined,

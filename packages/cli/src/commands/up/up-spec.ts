@@ -1,4 +1,4 @@
-// The cluster that the words of `up` ask for.
+// Builds a cluster spec from the flags of `corral up`.
 import {
   architectures,
   askedFailover,
@@ -27,7 +27,10 @@ export type SpecFlags = {
   readonly ignoreUnknown?: boolean;
 };
 
-/** A cluster that is there fills in what the command line leaves out, else the defaults do. */
+/**
+ * Settings that the flags omit come from the existing cluster, if there is one, and from the
+ * defaults otherwise.
+ */
 export function readSpec(
   name: string,
   flags: SpecFlags,

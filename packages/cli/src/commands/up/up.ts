@@ -1,4 +1,5 @@
-// up and start: a cluster that runs and has proven a write.
+// Implements `corral up` and `corral start`, which return once the cluster is running and has
+// committed a test write.
 import { ClusterError } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
 import {
@@ -85,7 +86,8 @@ export async function runUp(
   if (replaced !== undefined) await remove(replaced, spec, flags, context);
   const begun = performance.now();
   const { cluster, was } = await boot(spec, kept !== undefined, flags, context);
-  // Nodes tell of their units when they come up. Later that costs a program in each container.
+  // Nodes report their units while they start. Querying the units later requires running a program
+  // in each container.
   const isTold = was !== 'running' || runtime === 'process';
   const units = form !== 'table' || flags.verbose === true || flags.strict === true || isTold;
   const status = await cluster.status({ units, asTold: was !== 'running' });
@@ -127,7 +129,7 @@ export async function runStart(
   if (flags.verbose === true) show(context, facts(cluster, view.status, context));
 }
 
-/** Makes the cluster so, and undoes what it began where that is called off. */
+/** Creates or starts the cluster, and undoes the work if it is interrupted or times out. */
 async function boot(
   spec: ClusterSpec,
   isKept: boolean,
@@ -165,7 +167,10 @@ async function boot(
   ).finally(() => progress.close());
 }
 
-/** As it was asked for, else as the preset needs it, else as it is, else what can be had here. */
+/**
+ * Chooses the runtime. In order of precedence: the requested one, the one that the preset requires,
+ * that of the existing cluster, and the best one available.
+ */
 async function runtimeOf(
   { preset = 'plain' }: ClusterSpec,
   asked: ReturnType<typeof askedRuntime>,
@@ -179,7 +184,7 @@ async function runtimeOf(
   return there === undefined ? chooseRuntime(environment) : { runtime: there.runtime, why: '' };
 }
 
-/** Refuses what `up` itself would refuse. */
+/** Prints what `up` would do. Throws the same validation errors as a real `up`. */
 async function sayWhatWould(
   spec: ClusterSpec,
   there: Cluster | undefined,
@@ -210,7 +215,10 @@ async function sayWhatWould(
   );
 }
 
-/** Asks where there is somebody to ask, removes, and says so. Throws ClusterError E_FAILED. */
+/**
+ * Removes the cluster, after asking for confirmation if the session is interactive. Throws
+ * ClusterError E_FAILED if the user declines.
+ */
 async function remove(
   cluster: Cluster,
   spec: ClusterSpec,
@@ -251,7 +259,7 @@ function verdict(status: ClusterStatus): string {
     : `State: ${status.state}${but}.`;
 }
 
-/** Lists the parts that were asked for and are not there, each with its node and the reason. */
+/** Lists the parts of the cloud-configs that failed, each with its node and the reason. */
 function failedParts({ nodes }: ClusterStatus): readonly string[] {
   return nodes
     .filter(({ state }) => state === 'running')
@@ -265,7 +273,7 @@ function failedParts({ nodes }: ClusterStatus): readonly string[] {
     );
 }
 
-/** Throws ClusterError E_CLOUD_CONFIG. */
+/** Throws ClusterError E_CLOUD_CONFIG if any part of a cloud-config failed. */
 function refuseFailedParts(status: ClusterStatus): void {
   const failed = failedParts(status);
   if (failed.length === 0) return;
@@ -276,7 +284,7 @@ function refuseFailedParts(status: ClusterStatus): void {
   });
 }
 
-/** Counts them; the reasons come below. */
+/** Gives only the number of failed parts, because the reasons are printed below the headline. */
 function failures(status: ClusterStatus): string {
   const failed = failedParts(status);
   return failed.length === 0

@@ -1,4 +1,4 @@
-// Where the command looks for etcd, as `--port` and `--env` say.
+// Determines from `--port` and `--env` the addresses at which the test command expects etcd.
 import { freePort } from '@corral/witness';
 import type { Environment } from '../../context/proxies.js';
 import {
@@ -13,12 +13,15 @@ import { UsageError } from '../../render/error.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 
 export type Addresses = {
-  /** Of localhost; each leads to a living member. */
+  /** Ports on localhost, each of which forwards to a live member. */
   readonly ports: readonly number[];
   readonly templates: readonly EnvTemplate[];
 };
 
-/** For one cluster: without `--port`, each gets a free port where a template needs one. Throws UsageError. */
+/**
+ * Chooses the addresses for one cluster. Without `--port`, each cluster gets its own free port if a
+ * template needs one. Throws UsageError.
+ */
 export async function chooseAddresses({ port, env }: BootFlags): Promise<Addresses> {
   const templates = readEnvTemplates(env);
   if (port === undefined && lacksPort(templates)) {

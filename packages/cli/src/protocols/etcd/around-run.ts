@@ -1,4 +1,4 @@
-// What `corral run` puts between a client of etcd and its cluster.
+// Sets up `corral run` for etcd clients: local ports, the `etcd` shim and an optional TLS proxy.
 import { requireLocalPorts } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
@@ -12,13 +12,13 @@ import { LocalPorts, rethrowPortError } from './local-ports.js';
 import { EtcdShim } from './shim/shim.js';
 import { certify } from './tls.js';
 
-/** Throws UsageError, or ClusterError E_PORT_TAKEN. */
+/** Validates the addresses before the cluster boots. Throws UsageError, or ClusterError E_PORT_TAKEN. */
 export async function prepareRun(flags: BootFlags, context: Context): Promise<RunSetting> {
   const addresses = await chooseAddresses(flags);
   const { ports } = addresses;
   await requireLocalPorts(ports).catch(rethrowPortError);
   const isTls = flags.tls === true;
-  // With TLS the user's ports are ours, and lead to a plain one of the cluster.
+  // With TLS, this process listens on the user's ports and forwards to a plaintext port of the cluster.
   const ofCluster = isTls && ports.length > 0 ? [await freePort()] : ports;
   return {
     ports: ofCluster.length === 0 ? undefined : ofCluster,

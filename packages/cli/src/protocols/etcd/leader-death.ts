@@ -1,17 +1,17 @@
-// The death of the leader within a run, and its return before the next one.
+// Kills the leader during a test run, and restores it before the next run.
 import { killAsLeader } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import type { FaithfulProxy } from '@corral/witness';
 
 const electionLimitMs = 30_000;
 const returnLimitMs = 60_000;
-/** With fewer members nobody is left to elect another leader. */
+/** With fewer members, the survivors have no quorum to elect a new leader. */
 export const membersToLoseOne = 3;
 
 export class LeaderDeath {
   readonly #cluster: Cluster;
   readonly #members: readonly string[];
-  /** Leads to the last member, which lives in all runs. */
+  /** Forwards to the last member, which is never killed. */
   readonly #side: FaithfulProxy;
   #death: Promise<string> | undefined;
   #election: Promise<unknown> = Promise.resolve();
@@ -22,7 +22,10 @@ export class LeaderDeath {
     this.#side = side;
   }
 
-  /** The member that a program talks to dies as the leader; in place of the last one, the first one does. */
+  /**
+   * Makes the member at `url`, which the application is connected to, the leader and kills it. The
+   * last member must survive, so the first one is killed in its place.
+   */
   readonly kill = async (url: string): Promise<void> => {
     const [first = url] = this.#members;
     this.#side.hold();
@@ -34,10 +37,10 @@ export class LeaderDeath {
     await this.#death;
   };
 
-  /** Resolves when all members are there; true if one was dead. */
+  /** Restarts the killed member and waits until the cluster is healthy. Returns false if no kill was attempted. */
   async undo(): Promise<boolean> {
     if (this.#death === undefined) return false;
-    // Why nobody died stands beside the request.
+    // If the kill failed, the reason is already recorded with the request.
     await this.#death.catch(() => undefined);
     await this.#election;
     this.#death = undefined;

@@ -1,10 +1,13 @@
-// Ports of localhost that this process holds, and that lead through the fault-injection proxy to a living member.
+// Holds localhost ports in this process and forwards them through the fault proxy to a live member.
 import { localPortError, takeLocalPort } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import type { Listener } from '@corral/kit';
 import type { Witness } from '@corral/witness';
 
-/** The usual remedy also says how to move a stopped cluster, which `run` and `try` never have. */
+/**
+ * Replaces the default remedy, which also explains how to move a stopped cluster. `run` and `try`
+ * never have one.
+ */
 export function rethrowPortError(error: unknown): never {
   if (!(error instanceof ClusterError)) throw error;
   throw error.withRemedies(
@@ -19,7 +22,7 @@ export class LocalPorts {
   #adding: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
-  /** All or none. Throws ClusterError E_PORT_TAKEN. */
+  /** Binds all of the ports or none. Throws ClusterError E_PORT_TAKEN. */
   static async take(numbers: readonly number[]): Promise<LocalPorts> {
     const ports = new LocalPorts();
     try {
@@ -31,13 +34,13 @@ export class LocalPorts {
     return ports;
   }
 
-  /** Also for ports that are added later. */
+  /** Forwards all ports through the fault proxy, including ports that are added later. */
   leadTo(witness: Witness, members?: readonly string[]): void {
     this.#serve = (listener) => witness.serve(listener, members);
     this.#listeners.forEach(this.#serve);
   }
 
-  /** False when another program has the port. */
+  /** Binds one more port. Returns false if another program is using it. */
   tryToAdd(port: number): Promise<boolean> {
     const added = this.#adding
       .then(() => this.#add(port))
@@ -49,7 +52,10 @@ export class LocalPorts {
     return added;
   }
 
-  /** Ours, or nobody's. It is only bound for a moment: nothing is sent to it. */
+  /**
+   * Reports whether the port is free or held by this object. It probes by briefly binding the port,
+   * and sends nothing to it.
+   */
   isFree(port: number): Promise<boolean> {
     const probed = this.#adding
       .then(async () => {
@@ -63,7 +69,7 @@ export class LocalPorts {
     return probed;
   }
 
-  /** False for a port at which somebody has connected. */
+  /** Releases the port, unless a client has connected to it. Returns false in that case. */
   releaseIfUnused(port: number): boolean {
     if (this.#listeners.get(port)?.isUsed === true) return false;
     this.yield(port);
@@ -71,13 +77,19 @@ export class LocalPorts {
     return true;
   }
 
-  /** Until `reopen`. The listener is closed for good, or the end of an outage would take the port back. */
+  /**
+   * Releases the port until `reopen`. The listener is closed permanently, because the end of an
+   * outage would otherwise bind the port again.
+   */
   yield(port: number): void {
     this.#listeners.get(port)?.close();
     if (this.#listeners.delete(port)) this.#yielded.add(port);
   }
 
-  /** An outage gives them up for a while. No run may begin if one was lost. Throws ClusterError E_PORT_TAKEN. */
+  /**
+   * Binds the ports again that `suspend` or an outage released. Throws ClusterError E_PORT_TAKEN if
+   * another program took one, because the next run must not start without it.
+   */
   async reopen(): Promise<void> {
     for (const port of this.#yielded) await this.#add(port);
     this.#yielded.clear();

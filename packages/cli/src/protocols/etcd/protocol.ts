@@ -1,4 +1,4 @@
-// `corral run` and `corral try` for clients of etcd.
+// Implements the etcd protocol for `corral run` and `corral try`.
 import { whole } from '../../options/options.js';
 import { UsageError } from '../../render/error.js';
 import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';

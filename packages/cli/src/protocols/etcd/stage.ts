@@ -1,4 +1,5 @@
-// A cluster with a witness before it, where the command under test runs again and again with an empty store.
+// The test environment for etcd clients: a cluster behind a fault proxy, on which the test command
+// runs repeatedly, each time with a clean store.
 import { emptyStore } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
@@ -29,7 +30,7 @@ type Parts = {
   readonly certified: Certified | undefined;
   readonly members: readonly string[];
   readonly endpoints: readonly string[];
-  /** Ids of the members after the boot. */
+  /** The member IDs right after the boot, for detecting membership changes. */
   readonly ids: string | undefined;
 };
 
@@ -41,12 +42,12 @@ export class EtcdStage implements OpenStage {
   readonly usualPort: UsualPort;
   readonly #options: EtcdStageOptions;
   readonly #addresses: Addresses;
-  /** They outlive a cluster that has to be replaced. */
+  /** Kept apart from `#resources`, so that the ports stay bound when the cluster is replaced. */
   readonly #ports: LocalPorts;
   #parts: Parts;
   #isUsed = false;
   #isClosed = false;
-  /** The proxies still hold the counts of the previous run. */
+  /** True while the proxies still hold the previous run's counts. */
   #isPreparing = false;
 
   private constructor(
@@ -116,11 +117,12 @@ export class EtcdStage implements OpenStage {
   requestsSoFar(): number {
     if (this.#isPreparing) return 0;
     const { witness, side, shim } = this.#parts;
-    // A suite that has started its own etcd has found a store, even before it sends anything.
+    // A test suite that started its own etcd counts as having reached a store, even before it sends
+    // a request.
     return Math.max(witness.connections, shim.proxied) + side.connections;
   }
 
-  /** Brings back the state after a boot, but for hidden keys and users of the v2 API. */
+  /** Restores the state right after the boot, except for the hidden keys and the users of the v2 API. */
   async #clear(): Promise<void> {
     const { cluster, witness, death, members, ids } = this.#parts;
     const wasDead = await death.undo();
@@ -143,7 +145,7 @@ export class EtcdStage implements OpenStage {
       () => false,
     );
     if (isEmpty) return;
-    // Passwords and changes of members are not undone: another cluster has none.
+    // Authentication and membership changes cannot be undone, so boot a new cluster.
     await this.#closeParts();
     this.#parts = await partsOf(this.#options, this.#addresses, this.#ports);
     this.#isClosed = false;
@@ -164,7 +166,7 @@ export class EtcdStage implements OpenStage {
   }
 }
 
-/** A new cluster, with its witness. Where one of them fails, nothing is left. */
+/** Boots a cluster with its proxies and shim. If any step fails, closes everything that was created. */
 async function partsOf(
   { boot, flags, context }: EtcdStageOptions,
   addresses: Addresses,
@@ -183,7 +185,7 @@ async function partsOf(
     ports.leadTo(witness);
     const ids = await idsOf(members);
     const yieldPort = (port: number): void => {
-      // One that the user has named stays the cluster's.
+      // A port that the user passed with `--port` keeps forwarding to the cluster.
       if (!addresses.ports.includes(port)) ports.yield(port);
     };
     const shim = await EtcdShim.open({
@@ -200,7 +202,10 @@ async function partsOf(
   }
 }
 
-/** Which members there are, as one of them tells; undefined for a store of the v2 API alone. */
+/**
+ * Returns the sorted member IDs as the first member reports them, or undefined if the store has
+ * only the v2 API.
+ */
 async function idsOf([url = '']: readonly string[]): Promise<string | undefined> {
   const answer = await fetch(`${url}/v3/cluster/member/list`, { method: 'POST', body: '{}' });
   if (!answer.ok) return undefined;

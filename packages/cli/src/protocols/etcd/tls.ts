@@ -1,4 +1,4 @@
-// Certificates for one cluster and the programs around which it is: they go away with it.
+// Issues TLS certificates for a temporary cluster and its clients. They are deleted with the cluster.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { issueCertificates, systemClock, withMarkerVariables } from '@corral/kit';
@@ -6,7 +6,7 @@ import type { Tls } from '@corral/witness';
 
 export type Certified = {
   readonly tls: Tls;
-  /** By which clients of etcd find the CA, and a certificate of their own. */
+  /** Environment variables that point etcd clients to the CA and to a client certificate. */
   readonly variables: Readonly<Record<string, string>>;
 };
 

@@ -1,4 +1,4 @@
-// `corral run --kubernetes` puts a testbed and `fail-next` around its command.
+// Sets up `corral run --kubernetes`: a control plane and the `fail-next` API.
 import { nextRequestsAt } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { startFailNextFront } from '@corral/dashboard/fail-next';
@@ -11,7 +11,7 @@ import type { Surroundings } from '../../temporary-cluster/surroundings.js';
 import { startTestbed } from './testbed.js';
 
 const returnLimitMs = 60_000;
-/** Only a search knows which processes it may kill. */
+/** The `killed-*` faults are excluded, because only `corral try` knows which processes it may kill. */
 const kinds = failureKinds.kubernetes.filter((kind) => !kind.startsWith('killed-'));
 const stopped =
   "this run sent no requests to Corral's API server, although earlier runs did, so no fault could affect it. The tests may have been skipped.";

@@ -1,4 +1,4 @@
-// `corral run` and `corral try` for clients of a Kubernetes API server.
+// Implements the Kubernetes protocol for `corral run` and `corral try`.
 import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
 import { programsFor } from './testbed.js';
@@ -16,7 +16,7 @@ export const kubernetes: CommandProtocol = {
       import('@corral/search/kubernetes'),
       import('./stage.js'),
     ]);
-    // No member fails below an API server, so one is enough.
+    // One member is enough, because Kubernetes faults never target the etcd members.
     const boot = () => bootTemporaryCluster('try', { central: '1', ...flags }, options.context);
     return {
       protocol: kubernetesProtocol({ operator: flags.operator }),

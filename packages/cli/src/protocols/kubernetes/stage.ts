@@ -1,4 +1,5 @@
-// An API server with a witness before it, where the tests of an operator run again and again without objects.
+// The test environment for Kubernetes clients: an API server behind a fault proxy, on which an
+// operator's tests run repeatedly, each time without leftover objects.
 import type { Cluster } from '@corral/cluster';
 import type { Programs, Testbed } from '@corral/kubernetes';
 import type { Attempt, RunOptions } from '@corral/search';
@@ -44,7 +45,8 @@ export class KubernetesStage implements OpenStage {
     const { failure, vocabulary, spares, pause, inspector } = run;
     const { witness, variables } = this.#testbed;
     const clients = { kill: this.#options.kill, isNamed: true };
-    // Lines of tests that ask for a failure do nothing where this is not ETCD_ENDPOINTS.
+    // Test code that requests a fault does nothing if `CORRAL_DIRECT_ENDPOINTS` differs from
+    // `ETCD_ENDPOINTS`.
     const [member] = await membersOf(this.#cluster);
     const ran = await runUnderTest(this.#options, run, {
       cluster: this.#cluster,
@@ -65,7 +67,7 @@ export class KubernetesStage implements OpenStage {
 
   requestsSoFar(): number {
     const { seen, usesDirect } = this.#testbed.witness;
-    // The test's direct reads are not in `seen`.
+    // The recorded requests do not include the test's direct reads.
     return Math.max(seen.length, usesDirect ? 1 : 0);
   }
 

@@ -1,4 +1,5 @@
-// A control plane of Kubernetes on the cluster of a command. Only commands with --kubernetes load this folder.
+// Starts a Kubernetes control plane on a temporary cluster. This directory is loaded only with
+// `--kubernetes`.
 import { join } from 'node:path';
 import { findInstallation } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
@@ -9,12 +10,18 @@ import { withUsersPath } from '../../context/users-path.js';
 import { membersOf } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 
-/** Nobody waits for a boot to learn that they are missing. Throws ClusterError E_PROGRAM_MISSING. */
+/**
+ * Call this before the boot, so that missing binaries are reported without delay. Throws
+ * ClusterError E_PROGRAM_MISSING.
+ */
 export function programsFor({ controllers }: BootFlags, { environment }: Context): Programs {
   return findPrograms(withUsersPath(environment), { hasControllers: controllers === true });
 }
 
-/** Faults of the cluster's client reach the API server. Throws ClusterError. */
+/**
+ * The API server uses the cluster's client endpoints, so faults on the `client` link affect it.
+ * Throws ClusterError.
+ */
 export async function startTestbed(
   cluster: Cluster,
   programs: Programs,

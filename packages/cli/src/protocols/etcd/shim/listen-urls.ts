@@ -1,4 +1,4 @@
-// The addresses at which a suite's own etcd is to listen.
+// Parses and rewrites the listen URLs of an etcd that a test suite starts.
 import { isIP } from 'node:net';
 import { Listener, localhostAddresses, unbracketHost } from '@corral/kit';
 import type { ListenAddress } from '@corral/kit';
@@ -13,8 +13,8 @@ export function clientPortsOf(settings: Settings): readonly number[] {
 }
 
 /**
- * Corral's nodes have etcd's usual ports at addresses of their own, so nobody can bind those on all addresses. Such
- * URLs move to 127.0.0.1.
+ * Returns changes that move blocked wildcard URLs to 127.0.0.1. Corral's nodes use etcd's default
+ * ports on their own addresses, which prevents binding those ports on all addresses.
  */
 export async function wildcardsMoved(settings: Settings): Promise<Changes> {
   const changes: Record<string, string> = {};
@@ -28,7 +28,10 @@ export async function wildcardsMoved(settings: Settings): Promise<Changes> {
   return changes;
 }
 
-/** For the proxy, in place of the server. Throws an error that says why it cannot serve these URLs. */
+/**
+ * Returns the addresses on which the fault proxy listens in the server's place. Throws an
+ * explanatory error if it cannot serve `urls`.
+ */
 export function proxyAddressesOf(urls: string): readonly ListenAddress[] {
   const addresses = urls.split(',').flatMap((text) => {
     const url = parsed(text);
@@ -39,7 +42,7 @@ export function proxyAddressesOf(urls: string): readonly ListenAddress[] {
       throw new Error(`${text} is not an http URL with an IP address and a fixed port`);
     }
     if (host === 'localhost') return localhostAddresses(port);
-    // Go's wildcard listener takes IPv6 as well.
+    // In Go, a listener on 0.0.0.0 also accepts IPv6 connections.
     return host === '0.0.0.0'
       ? [{ host, port }, ...localhostAddresses(port).slice(1)]
       : [{ host, port }];

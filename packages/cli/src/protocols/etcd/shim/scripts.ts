@@ -1,34 +1,38 @@
-// The files of the `etcd` shim. It asks Corral what to run, and then becomes that server: every signal to its pid
-// reaches the server, also SIGKILL and SIGSTOP.
+// Generates the scripts of the `etcd` shim. The shim asks Corral which server to run and then execs
+// it, so every signal sent to the shim's PID reaches the server, including SIGKILL and SIGSTOP.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findTool, shellQuote } from '@corral/kit';
 
+/** The JSON request that the shim's client script sends to Corral. `words` holds the arguments of `etcd`. */
 export type Question = {
   readonly secret: string;
   readonly pid: number;
   readonly words: readonly string[];
   readonly cwd: string;
-  /** Those that begin with ETCD_. */
+  /** The environment variables that start with `ETCD_`. */
   readonly variables: Readonly<Record<string, string>>;
 };
 
 export type Answer = {
   readonly command: readonly string[];
-  /** Variables that the server must not see. */
+  /** Environment variables that the server must not inherit. */
   readonly unset: readonly string[];
-  /** For stderr. */
+  /** Messages that the shim prints to stderr. */
   readonly notes: readonly string[];
 };
 
-/** The server inherits this descriptor of a FIFO, so the FIFO's end of file is the server's end. */
+/** The server inherits a FIFO on this descriptor, so EOF on the FIFO means that the server has exited. */
 export const lifeDescriptor = 9;
 
 export function fifoOf(directory: string, pid: number | '$$'): string {
   return join(directory, `life-${pid}`);
 }
 
-/** `server` is what runs when Corral cannot be reached. All paths are absolute: a suite may give no environment. */
+/**
+ * Writes the shim and its client script. The shim runs `server` directly if it cannot reach Corral.
+ * All paths are absolute, because a test suite may pass an empty environment.
+ */
 export function writeScripts(
   directory: string,
   { port, secret, server }: { port: number; secret: string; server: readonly string[] },
@@ -49,7 +53,7 @@ exec ${lineOf(server)} "$@"
   writeFileSync(join(directory, 'etcd'), script, { mode: 0o700 });
 }
 
-/** As the shim evaluates it. */
+/** Renders the response as shell code for the shim to evaluate. */
 export function answerText({ command, unset, notes }: Answer): string {
   return [
     ...notes.map((note) => `printf '%s\\n' ${shellQuote(`corral: ${note}`)} >&2\n`),

@@ -1,4 +1,5 @@
-// The process of one etcd that a suite has started. It is no child of ours, so a FIFO tells when it ends.
+// Tracks an etcd process that a test suite started. It is not a child of Corral, so its exit is
+// detected through a FIFO.
 import { once } from 'node:events';
 import {
   closeSync,
@@ -15,7 +16,7 @@ import { systemClock } from '@corral/kit';
 import { fifoOf, lifeDescriptor } from './scripts.js';
 
 const pollMs = 5;
-/** A wrapper script may have left the FIFO to a child. */
+/** Limits the wait after a kill, because a child of a wrapper script may keep the FIFO open. */
 const killLimitMs = 2_000;
 
 export class ServerProcess {
@@ -24,7 +25,7 @@ export class ServerProcess {
   readonly #fifo: Socket;
   readonly #inode: number;
 
-  /** Throws when the shim has ended already. */
+  /** Throws if the shim has already exited. */
   constructor(directory: string, pid: number) {
     const path = fifoOf(directory, pid);
     const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
@@ -40,7 +41,7 @@ export class ServerProcess {
     this.ended = new Promise((resolve) => fifo.once('close', () => resolve()));
   }
 
-  /** Resolves with true when it accepts connections at that port of 127.0.0.1, with false when it ends first. */
+  /** Returns true once the server accepts connections on 127.0.0.1 at `port`, or false if it exits first. */
   async listensAt(port: number): Promise<boolean> {
     while (!this.#fifo.destroyed) {
       const socket = connect(port, '127.0.0.1');
@@ -59,14 +60,17 @@ export class ServerProcess {
     try {
       if (this.#ownsPid()) process.kill(this.#pid, 'SIGKILL');
     } catch {
-      // It has ended.
+      // The process has already exited.
     }
     const limit = systemClock.setTimer(killLimitMs, () => this.#fifo.destroy());
     await this.ended;
     limit.cancel();
   }
 
-  /** The pid may be another process's by now, or come from another pid namespace. */
+  /**
+   * Checks that the PID still refers to this server. It may have been reused, or belong to another
+   * PID namespace.
+   */
   #ownsPid(): boolean {
     if (this.#fifo.destroyed) return false;
     if (!existsSync('/proc/self/fd')) return true;
@@ -74,12 +78,12 @@ export class ServerProcess {
   }
 }
 
-/** A FIFO that had no writer when it was opened never signals its end. */
+/** A FIFO that has no writer when it is opened never signals EOF, so this case needs its own check. */
 function hasWriter(fd: number): boolean {
   try {
     return readSync(fd, Buffer.alloc(1)) > 0;
   } catch {
-    // EAGAIN
+    // EAGAIN means that there is a writer, but no data.
     return true;
   }
 }

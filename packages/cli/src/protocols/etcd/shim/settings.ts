@@ -1,4 +1,5 @@
-// The settings with which a suite starts etcd, wherever it has put them: flags, ETCD_* variables, or a --config-file.
+// Reads and overrides the settings with which a test suite starts etcd, whether they come from
+// flags, `ETCD_*` variables or `--config-file`.
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { decodeText, errorMessage, readLimitedSync } from '@corral/kit';
@@ -12,7 +13,10 @@ export type Changes = Readonly<Record<string, string>>;
 
 export interface Settings {
   get(name: string): string | undefined;
-  /** The command line with other values, and the variables that would conflict with it. It may write `scratchFile`. */
+  /**
+   * Returns the arguments with `overrides` applied, and the variables to unset because they would
+   * conflict. May write a modified config file to `scratchFile`.
+   */
   with(
     changes: Changes,
     scratchFile: string,
@@ -21,12 +25,12 @@ export interface Settings {
 
 type Start = Pick<Question, 'words' | 'variables' | 'cwd'>;
 
-/** Throws when the configuration file cannot be read. */
+/** Throws if the config file cannot be read. */
 export function settingsOf(start: Start): Settings {
   const flags = ofFlags(start);
   const file = flags.get('config-file');
   if (file === undefined) return flags;
-  // With a file, etcd ignores flags and variables.
+  // With a config file, etcd ignores flags and environment variables.
   const document: Document = parseDocument(readConfig(file, start.cwd), {
     schema: 'yaml-1.1',
     uniqueKeys: false,
@@ -60,7 +64,10 @@ function readConfig(file: string, cwd: string): string {
   }
 }
 
-/** As Go reads them: one dash or two, the value after `=` or as the next word, and the last one counts. */
+/**
+ * Parses flags as Go does: with one or two dashes, and with the value after `=` or in the next
+ * argument. The last occurrence wins.
+ */
 function ofFlags({ words, variables }: Start): Settings {
   const isBare = (word: string | undefined, name: string): boolean =>
     word === `-${name}` || word === `--${name}`;

@@ -1,5 +1,6 @@
-// The `etcd` that a suite finds first on PATH. It runs the cluster's kind of store with the suite's settings; under
-// `corral try` the fault-injection proxy takes its client URLs.
+// The `etcd` shim that a test suite finds first on PATH. It runs the same kind of store as the
+// cluster, with the suite's settings. Under `corral try`, the fault proxy listens on its client
+// URLs.
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
@@ -34,10 +35,10 @@ export type ShimOptions = {
   readonly cluster: Cluster;
   readonly context: Context;
   readonly templates: readonly EnvTemplate[];
-  /** Without it, servers listen by themselves. */
+  /** If absent, servers listen on their client URLs directly. */
   readonly proxy?: {
     readonly witness: Witness;
-    /** Called before a server gets a port that Corral may hold. */
+    /** Called before a server binds a port that Corral may be holding. */
     readonly yieldPort: (port: number) => void;
   };
 };
@@ -46,16 +47,19 @@ export class EtcdShim {
   readonly #options: ShimOptions;
   readonly #directory: string;
   readonly #command: readonly string[];
-  /** Corral sets them for clients, and etcd would take them for settings. */
+  /**
+   * Variables that Corral sets for clients. The server must not see them, because etcd would read
+   * them as settings.
+   */
   readonly #ownVariables: readonly string[];
   readonly #secret = randomUUID();
   readonly #server = createServer((socket) => void this.#serve(socket));
   readonly #sockets = new Set<Socket>();
   readonly #processes = new Set<ServerProcess>();
-  /** One question at a time: the probes of one would take the ports of another. */
+  /** Requests are handled one at a time, because the port probes of one could take the ports of another. */
   #queue: Promise<unknown> = Promise.resolve();
   #hasWarned = false;
-  /** Servers since `stopServers`, and those of them behind the proxy. */
+  /** The number of servers started since the last `stopServers`, and how many of them are behind the proxy. */
   started = 0;
   proxied = 0;
 
@@ -79,14 +83,15 @@ export class EtcdShim {
   }
 
   onPath(given: Environment): Environment {
-    // Without the variable, programs search the system's default.
+    // If PATH is unset, programs search the system's default path.
     const { PATH = '/usr/local/bin:/usr/bin:/bin' } = given;
-    // npm puts node_modules/.bin in front of it, whose etcd may be Corral's own. That one follows the variable.
+    // npm prepends `node_modules/.bin`, which may contain Corral's own `etcd`. That one redirects
+    // to the shim through this variable.
     const CORRAL_ETCD_SHIM = join(this.#directory, 'etcd');
     return { ...given, PATH: `${this.#directory}${delimiter}${PATH}`, CORRAL_ETCD_SHIM };
   }
 
-  /** Kills the servers that the suite has left behind, and resolves when their ports are free. */
+  /** Kills any servers that the test suite left running, and resolves when their ports are free. */
   async stopServers(): Promise<void> {
     await this.#queue;
     await Promise.all([...this.#processes].map((one) => one.kill()));
@@ -112,7 +117,7 @@ export class EtcdShim {
       this.#queue = answer.catch(() => undefined);
       socket.end(answerText(await answer));
     } catch {
-      // The shim says that it got no answer.
+      // The shim reports the missing response itself.
       socket.destroy();
     }
   }
@@ -125,7 +130,7 @@ export class EtcdShim {
     const plain = { command: [...this.#command, ...words], unset: this.#ownVariables, notes: [] };
     if (words.some((word) => /^--?(h|help|version)(=true)?$/.test(word))) return plain;
     if (['gateway', 'grpc-proxy'].includes(words[0] ?? '')) {
-      // These are clients of etcd, and Corral's etcd does not have them.
+      // These subcommands are etcd clients, which Corral's etcd does not implement.
       const real = findTool('etcd', withUsersPath(this.#options.context.environment), []);
       const isOurs = this.#options.cluster.plan.etcd === undefined;
       return isOurs && real !== undefined ? { ...plain, command: [real, ...words] } : plain;
@@ -153,7 +158,10 @@ export class EtcdShim {
     return { command: [...this.#command, ...changed.words], unset, notes };
   }
 
-  /** Gives the settings that this takes. The advertised URLs stay, so member lists lead to the proxy. */
+  /**
+   * Puts the fault proxy on the server's client URLs and returns the setting overrides for that.
+   * The advertised URLs do not change, so member lists point to the proxy.
+   */
   async #putBehindProxy(
     server: ServerProcess,
     settings: Settings,
@@ -167,7 +175,7 @@ export class EtcdShim {
     const asked = moved['listen-client-urls'] ?? settings.get('listen-client-urls');
     const addresses = proxyAddressesOf(asked ?? defaultClientUrl);
     const port = await freePort();
-    // As with etcd, connections are accepted early and wait until the server is there.
+    // Like etcd, accept connections early and hold them until the server is ready.
     const listener = await Listener.open(addresses);
     void server.ended.then(() => listener.close());
     const url = `http://127.0.0.1:${port}`;
@@ -178,7 +186,7 @@ export class EtcdShim {
       leave();
     });
     this.proxied += 1;
-    // etcd insists on advertised URLs as soon as it is told where to listen.
+    // etcd requires advertised URLs whenever listen URLs are set.
     const needsAdvertised =
       asked === undefined && settings.get('advertise-client-urls') === undefined;
     return {
@@ -187,7 +195,10 @@ export class EtcdShim {
     };
   }
 
-  /** Suites often discard the output of their etcd, so Corral says it too, once. */
+  /**
+   * Returns a note for the shim to print. Also prints it once from Corral, because test suites
+   * often discard their etcd's output.
+   */
   #unproxied(why: unknown): readonly string[] {
     if (this.#options.proxy === undefined) return [];
     const note = `the etcd that the tests started runs without fault injection: ${errorMessage(why)}`;
