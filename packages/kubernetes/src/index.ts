@@ -1,10 +1,10 @@
-// The names that other packages may use.
+// The package's public API.
 
-// for tests of operators
+// Testing operators
 export { findPrograms } from './control-plane/programs.js';
 export type { Programs } from './control-plane/programs.js';
 export { Testbed } from './testbed.js';
-// the control plane alone
+// The control plane on its own
 export { ControlPlane } from './control-plane/control-plane.js';
 export { Refusal } from './control-plane/api.js';
 export type { Change, KubernetesApi, KubernetesObject } from './control-plane/api.js';

@@ -1,5 +1,5 @@
-// All that tests of an operator need: an API server that stays up, stand-ins for tests that start their own, and one
-// witness before all of them.
+// The environment for operator tests: a long-running API server, shims for tests that start their
+// own, and one fault proxy in front of all servers.
 import { join } from 'node:path';
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import { systemClock } from '@corral/kit';
@@ -17,27 +17,31 @@ import { Pool } from './kept/pool.js';
 
 export type TestbedOptions = ControlPlaneOptions & {
   readonly files: OwnFiles;
-  /** The store where no fault is in the way; API servers take `etcdServers`. */
+  /** The client URLs for direct access to the store, bypassing faults. API servers use `etcdServers` instead. */
   readonly members: readonly string[];
-  /** Tests run many times, each time through `record`. API servers then store JSON. */
+  /** Set this if the tests run many times, each time through `record`. API servers then store objects as JSON. */
   readonly isForSearch?: boolean;
 };
 
-/** What a run did with API servers. */
+/** What a run did on its API servers. */
 export type Recorded = {
   readonly hasReusedServer: boolean;
-  /** Undefined where they are not known. */
+  /** Undefined if the changes could not be recorded completely. */
   readonly changes: readonly ObjectChange[] | undefined;
 };
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** The time that controllers get to react to a reset. */
+/** How long controllers get to react to a reset. */
 const settlingMs = 200;
-/** Versions of Kubernetes differ in what their controllers write at the start, so readiness cannot list it all. */
+/**
+ * How long the store must be unchanged before the baseline is taken. A readiness check is not
+ * enough, because Kubernetes versions differ in what their controllers write at startup.
+ */
 const quietMs = 500;
 
 export class Testbed implements AsyncDisposable {
+  /** The fault proxy in front of all API servers. */
   readonly witness = new KubernetesWitness(systemClock);
   readonly #options: TestbedOptions;
   readonly #plane: ControlPlane;
@@ -60,7 +64,7 @@ export class Testbed implements AsyncDisposable {
     this.#starts = new Starts({ ...shared, witness: this.witness, pool: this.#pool });
   }
 
-  /** Throws ClusterError. */
+  /** Throws `ClusterError` if the control plane does not start. */
   static async start(options: TestbedOptions): Promise<Testbed> {
     const flags = { ...options.flags, ...(options.isForSearch === true && jsonStorage) };
     const testbed = new Testbed(options, await ControlPlane.start({ ...options, flags }));
@@ -73,12 +77,15 @@ export class Testbed implements AsyncDisposable {
     return testbed;
   }
 
-  /** For the command under test. */
+  /** The environment variables for the test command. */
   get variables(): Variables {
     return this.#variables;
   }
 
-  /** Meanwhile envtest gets kept API servers, unless it needs new ones. For a testbed with `isForSearch`. */
+  /**
+   * Calls `run` and records its changes. During the run, envtest gets pooled API servers unless
+   * `needsNewServer` is set. Requires `isForSearch`.
+   */
   async record<Ran>(
     { needsNewServer = false }: { readonly needsNewServer?: boolean },
     run: () => Promise<Ran>,
@@ -93,7 +100,7 @@ export class Testbed implements AsyncDisposable {
     };
   }
 
-  /** Brings back the objects after the start, and ends what tests have left running. Throws ClusterError. */
+  /** Restores the initial objects, and stops the servers that tests have left running. Throws `ClusterError`. */
   async reset(): Promise<void> {
     this.#standIns?.clear();
     await this.#store.delete({ prefix: envtestPrefix });
@@ -101,7 +108,8 @@ export class Testbed implements AsyncDisposable {
     await this.#baseline?.settle(async (round) => {
       if (hasControllers || round > 1) await systemClock.sleep(settlingMs);
     });
-    // Tests that define a kind again wait until discovery has it, and must not meet the old one there.
+    // Tests that define a kind again wait for it to appear in discovery, so the old definition must
+    // be gone from there.
     await this.#plane.until('an API server without the kinds of the last run', async () =>
       (await this.#groupsNow()).every((name) => this.#groups.includes(name)),
     );
@@ -134,9 +142,9 @@ export class Testbed implements AsyncDisposable {
       ...this.#standIns.variables,
       KUBECONFIG: secrets.writeKubeconfig('operator', await frontOf(false)),
       CORRAL_DIRECT_KUBECONFIG: secrets.writeKubeconfig('test', await frontOf(true)),
-      // kubectl would keep what it learns of each port in the user's home.
+      // Otherwise kubectl caches discovery data for each port in the user's home directory.
       KUBECACHEDIR: join(folder, 'cache'),
-      // Tests that run in a pod would take the cluster around that.
+      // Otherwise tests that run in a pod would use the surrounding cluster.
       KUBERNETES_SERVICE_HOST: undefined,
       KUBERNETES_SERVICE_PORT: undefined,
     };

@@ -1,9 +1,9 @@
-// The way back to the first objects, while controllers create new ones.
+// Tests restoring the initial objects while controllers create new ones.
 import type { Etcd3Client, Operation } from '@corral/etcd-client/v3';
 import { expect, it } from 'vitest';
 import { Baseline } from '../src/control-plane/baseline.js';
 
-/** A store in which a pod comes back so many times. */
+/** Returns a baseline for a store in which a deleted pod reappears `times` times. */
 async function withReturningPod(times: number): Promise<[Baseline, deleted: Operation[]]> {
   const deleted: Operation[] = [];
   let left = 0;

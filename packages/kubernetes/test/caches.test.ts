@@ -1,4 +1,4 @@
-// What admission may remember of the last lease.
+// Tests what admission controllers may have cached from the previous lease.
 import { systemClock } from '@corral/kit';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { awaitAdmission } from '../src/kept/caches.js';

@@ -1,4 +1,4 @@
-// A control plane is not ready while its controllers still have initial objects to write.
+// Tests that a control plane is not ready while its controllers still have initial objects to write.
 import { expect, it } from 'vitest';
 import { areControllersReady } from '../src/control-plane/controllers-ready.js';
 import type { Listed } from '../src/control-plane/controllers-ready.js';

@@ -1,4 +1,4 @@
-// Which CRDs stay on a kept server.
+// Tests which CRDs stay on a pooled server.
 import { expect, it } from 'vitest';
 import { installedBy } from '../src/kept/installed-crds.js';
 

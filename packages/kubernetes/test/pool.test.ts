@@ -1,9 +1,12 @@
-// When the pool gives up on the flags of a suite.
+// Tests when the pool stops booting servers for a test suite's flags.
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { KeptServer } from '../src/kept/kept-server.js';
 import { Pool } from '../src/kept/pool.js';
 
-/** Whether each of three leases gets a server, where the first resets of new servers fail as given. */
+/**
+ * Takes three leases, and returns whether each got a server. `failures` says, in order, whether
+ * each new server's first reset fails.
+ */
 async function leasesWith(failures: readonly boolean[]): Promise<boolean[]> {
   onTestFinished(() => void vi.restoreAllMocks());
   const left = [...failures];

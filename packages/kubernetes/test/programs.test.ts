@@ -1,4 +1,4 @@
-// Where the programs of Kubernetes are found, and how envtest's flags are read.
+// Tests where the Kubernetes binaries are found, and how envtest's flags are parsed.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

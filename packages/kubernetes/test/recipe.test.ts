@@ -1,4 +1,4 @@
-// Which starts of envtest can share an API server.
+// Tests which envtest starts can share an API server.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { recipeOf } from '../src/envtest/recipe.js';
 
 let port = 4_000;
 
-/** Of a start with a port, a directory and keys of its own. */
+/** Returns the spec key for a start that has its own port, directory and key files. */
 function keyOf(more: readonly string[], { tokens = '', variables = {} } = {}): string | undefined {
   const cwd = mkdtempSync(join(tmpdir(), 'corral-recipe-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));

@@ -1,4 +1,4 @@
-// What the recording of a run holds, and its limits.
+// Tests what a run's recording contains, and its limits.
 import type { WatchEvent } from '@corral/etcd-client/v3';
 import { expect, it } from 'vitest';
 import { crdKeys, ownPrefix } from '../src/changes/stored.js';

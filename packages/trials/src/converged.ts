@@ -1,18 +1,19 @@
-// Whether all members hold the same: what they answer for all keys is compared, not what they say of
-// their logs.
+// Checks whether all members hold the same data. It compares their responses for all keys, not what
+// they report about their logs.
 import { ClusterError } from '@corral/kit';
 import type { StoreApi } from './store/store-api.js';
 import type { ClusterView } from './view.js';
 
 /**
- * Undefined when all central nodes that vote hold the same; `different` while somebody lags; an error
- * E_DIVERGED for stores that differ at the same index, which may be between two changes.
+ * Returns undefined if all voting central nodes hold the same data, and `different` while one of
+ * them lags. Returns an E_DIVERGED error if they differ at the same index, which may be transient
+ * while changes are being applied.
  */
 export async function compareStores(
   { nodes, leader }: ClusterView,
   api: Pick<StoreApi, 'content'>,
 ): Promise<ClusterError | 'different' | undefined> {
-  // A learner is not asked: it does not answer for its keys as a whole.
+  // Skip learners, which do not serve a read of all keys.
   const central = nodes.filter(({ role, raft }) => role === 'central' && raft?.learner !== true);
   if (leader === null || central.some(({ raft }) => raft === null)) return 'different';
   const stores = await Promise.all(

@@ -1,21 +1,27 @@
-// Faults as data: what can be broken, whoever does it and however, and what all programs have to know of each
-// kind. A new one is an entry here; the compiler names what else it needs. Also for pages in a browser: nothing
-// here needs Node.
+// Describes node and link faults as data, independently of how they are injected. To add a fault
+// kind, add an entry here, and the compiler will point out what else it needs. Browser pages import
+// this file too, so it must not depend on Node.
 
-/** A directed link: what travels from one node to another, whoever dialled. One end may be `client`. */
+/**
+ * A directed link: the traffic from one node to another, regardless of which side dialed. One end
+ * may be `client`.
+ */
 export type LinkName = { readonly from: string; readonly to: string };
 
-/** The programs of this machine that are on no node: clients of the stores, Corral itself not among them. */
+/**
+ * The link end that stands for the store's clients on the host, outside of any node. Corral's own
+ * connections are not included.
+ */
 export const client = 'client';
 
 export type Fault =
-  /** Everything on a node: SIGKILL, SIGSTOP, or an orderly end. */
+  /** Affects all processes of a node: SIGKILL, SIGSTOP or a graceful shutdown. */
   | { readonly kind: 'kill' | 'pause' | 'stop'; readonly node: string }
-  /** The discovery service, as if it had gone from the network. */
+  /** Makes the discovery service unreachable. */
   | { readonly kind: 'discovery' }
-  /** All members run, and none of them reaches another: nobody leads, and no write succeeds. */
+  /** All members keep running, but cannot reach each other. There is no leader, and no write succeeds. */
   | { readonly kind: 'no-leader' }
-  /** Bytes stall; or connections are reset, once or with new ones refused. */
+  /** `cut` stalls traffic. `reset` resets connections once, and `refuse` also refuses new ones. */
   | { readonly kind: 'cut' | 'refuse' | 'reset'; readonly links: readonly LinkName[] }
   | {
       readonly kind: 'slow';
@@ -24,10 +30,13 @@ export type Fault =
       readonly jitterMs: number;
       readonly bytesPerSecond?: number | undefined;
     }
-  /** A part of the packets is lost, 0 to 1. */
+  /** Drops a fraction of the packets, from 0 to 1. */
   | { readonly kind: 'drop'; readonly links: readonly LinkName[]; readonly lossRatio: number };
 
-/** What may be asked for. A clock or a disk of its own has no node: that is refused with the reason. */
+/**
+ * A fault that a user may request. No node has its own clock or disk, so those two kinds are
+ * rejected with an explanation.
+ */
 export type FaultSpec = Fault | { readonly kind: 'clock' | 'disk'; readonly on: string };
 
 export type FaultKind = FaultSpec['kind'];
@@ -36,25 +45,25 @@ export type LinkFault = Extract<Fault, { readonly links: unknown }>;
 export type LinkFaultKind = LinkFault['kind'];
 type WholeFaultKind = Exclude<Fault['kind'], NodeFaultKind | LinkFaultKind>;
 
-/** A fault in force, as `corral fault ls -o json` prints it. */
+/** An active fault, as `corral fault ls -o json` prints it. */
 export type FaultRecord = {
   readonly id: number;
   readonly spec: Fault;
-  /** ISO 8601. */
+  /** An ISO 8601 timestamp. */
   readonly since: string;
   readonly until: string | null;
 };
 
 type Description = {
-  /** For `corral fault --help`. */
+  /** The description in `corral fault --help`. */
   readonly help: string;
-  /** "n2 was killed". */
+  /** The past participle for messages, as in "n2 was killed". */
   readonly past: string;
-  /** On the dashboard, where it can be had with a click. */
+  /** The label of the dashboard button that injects the fault, if there is one. */
   readonly button?: string;
 };
 
-/** They need a running node, and are methods of its handle. */
+/** Faults that require a running node. Each is a method of the node's handle. */
 export const nodeFaults: Readonly<Record<NodeFaultKind, Description>> = {
   kill: {
     help: 'send SIGKILL to all processes of a node; it stays down until healed',
@@ -66,11 +75,17 @@ export const nodeFaults: Readonly<Record<NodeFaultKind, Description>> = {
 };
 
 type LinkDescription = Description & {
-  /** Nothing gets through: that is proven, and a node may be lost to the others by it. */
+  /**
+   * Whether the fault blocks all traffic. Injecting it verifies that, and it can isolate a node
+   * from the others.
+   */
   readonly blocks?: true;
-  /** How much of it there is. */
+  /** The parameters that set the fault's severity. */
   readonly measures: readonly MeasureName[];
-  /** Why plain processes cannot have it: said instead of pretended. Containers have all. */
+  /**
+   * Why process nodes do not support the fault. Corral reports this instead of faking the fault.
+   * Container nodes support all link faults.
+   */
   readonly notOnProcesses?: string;
 };
 
@@ -113,18 +128,18 @@ export const linkFaults: Readonly<Record<LinkFaultKind, LinkDescription>> = {
 type MeasureName = 'delayMs' | 'jitterMs' | 'bytesPerSecond' | 'lossRatio';
 
 type Measure = {
-  /** Of the command, without dashes. */
+  /** The command-line flag, without dashes. */
   readonly flag: 'delay' | 'jitter' | 'rate' | 'loss';
-  /** How the command has it: 80ms, 1mbit, 30%. */
+  /** The format of the flag's value, such as 80ms, 1mbit or 30%. */
   readonly value: 'duration' | 'rate' | 'percent';
   readonly help: string;
-  /** As the command has it where nothing is said. */
+  /** The flag's default value, in command-line syntax. */
   readonly usual?: string;
   readonly isOptional?: true;
   readonly max?: number;
 };
 
-/** The fields that tell how much of a fault there is: numbers of 0 or more. */
+/** The fields that set a fault's severity. Their values are non-negative numbers. */
 export const measures: Readonly<Record<MeasureName, Measure>> = {
   delayMs: { flag: 'delay', value: 'duration', help: 'latency to add' },
   jitterMs: {
@@ -148,8 +163,9 @@ export const measures: Readonly<Record<MeasureName, Measure>> = {
 };
 
 /**
- * They hit no single node or link. `command` has the words of `corral fault`, `mark` is for the timeline of a
- * check, and the last three are for events.
+ * Faults that target no single node or link. `command` holds the arguments of `corral fault`, and
+ * `mark` labels the fault in a check's timeline. `title`, `story` and `healed` are texts for
+ * events.
  */
 export const wholeFaults = {
   discovery: {
@@ -173,19 +189,19 @@ export const wholeFaults = {
 
 type WholeFault = Readonly<Record<'where' | 'mark' | 'title' | 'story' | 'healed', string>>;
 
-/** Also of a kind that only the keeper of a newer version knows. */
+/** Also handles kinds that only the daemon of a newer version knows. */
 export function wholeFaultOf(kind: string): WholeFault {
   const known: Readonly<Record<string, WholeFault>> = wholeFaults;
   const [where, story, healed] = [kind, `${kind} began`, `${kind} is over`];
   return known[kind] ?? { where, mark: kind, title: kind, story, healed };
 }
 
-/** In the order of their tables. */
+/** The kinds, in the order of the tables above. */
 export const nodeFaultKinds = Object.keys(nodeFaults) as readonly NodeFaultKind[];
 export const linkFaultKinds = Object.keys(linkFaults) as readonly LinkFaultKind[];
 export const wholeFaultKinds = Object.keys(wholeFaults) as readonly WholeFaultKind[];
 
-/** Those of links that nothing gets over. */
+/** The link fault kinds that block all traffic. */
 export const blockingKinds = linkFaultKinds.filter((kind) => linkFaults[kind].blocks === true);
 
 export function isNodeKind(kind: unknown): kind is NodeFaultKind {
@@ -196,7 +212,7 @@ export function isLinkKind(kind: unknown): kind is LinkFaultKind {
   return linkFaultKinds.some((one) => one === kind);
 }
 
-/** Why nodes of this kind cannot have it; undefined where they can. */
+/** Returns why nodes of this runtime do not support the fault, or undefined if they do. */
 export function whyNot(spec: FaultSpec, runtime: 'process' | 'docker'): string | undefined {
   const isProcess = runtime === 'process';
   if ('on' in spec) {
@@ -205,7 +221,6 @@ export function whyNot(spec: FaultSpec, runtime: 'process' | 'docker'): string |
   return isProcess && 'links' in spec ? linkFaults[spec.kind].notOnProcesses : undefined;
 }
 
-/** All nodes that it hits. */
 export function nodesOf(spec: Fault): readonly string[] {
   if ('node' in spec) return [spec.node];
   if (!('links' in spec)) return [];
@@ -213,7 +228,7 @@ export function nodesOf(spec: Fault): readonly string[] {
   return [...ends].filter((name) => name !== client);
 }
 
-/** How much there is of it, where that is said. */
+/** Returns the severity parameters that are set on the fault. */
 export function measuresOf(spec: LinkFault): readonly (readonly [MeasureName, number])[] {
   const fields: Readonly<Record<string, unknown>> = spec;
   return linkFaults[spec.kind].measures.flatMap((name) => {
@@ -222,12 +237,12 @@ export function measuresOf(spec: LinkFault): readonly (readonly [MeasureName, nu
   });
 }
 
-/** The links that nothing gets over. */
+/** Returns the links on which the fault blocks all traffic. */
 export function blockedLinks(spec: Fault): readonly LinkName[] {
   return 'links' in spec && linkFaults[spec.kind].blocks === true ? spec.links : [];
 }
 
-/** All links between two groups, in one or both directions. */
+/** Returns all links between two groups, in both directions unless `oneWay` is set. */
 export function linksBetween(
   a: readonly string[],
   b: readonly string[],
@@ -245,12 +260,15 @@ export function linksBetween(
   );
 }
 
-/** All links among the nodes of one group, in both directions. */
+/** Returns all links within a group of nodes, in both directions. */
 export function linksAmong(names: readonly string[]): readonly LinkName[] {
   return names.flatMap((one, i) => linksBetween([one], names.slice(i + 1)));
 }
 
-/** Two groups of nodes whose links a fault hits; from the first to the second only, unless it is mutual. */
+/**
+ * The two groups of nodes that a link fault separates. Unless `isMutual` is set, it affects only
+ * traffic from `left` to `right`.
+ */
 export type Sides = {
   readonly left: readonly string[];
   readonly right: readonly string[];
@@ -261,7 +279,7 @@ export function sidesOf(links: readonly LinkName[]): Sides {
   const from = [...new Set(links.map((link) => link.from))];
   const [first = ''] = from;
   const isMutual = links.some(({ to }) => to === first);
-  // Where links go both ways, those from the first node tell which nodes are on the other side.
+  // If links go both ways, the targets of the first node's links make up the other side.
   const right = new Set(links.filter((link) => link.from === first).map(({ to }) => to));
   return {
     left: isMutual ? from.filter((name) => !right.has(name)) : from,

@@ -1,14 +1,14 @@
-// The names that other packages may use.
+// The package's public API.
 
-// clients at work
+// Client workloads
 export { Workload } from './workload/workload.js';
 export type { StoreAddress, WorkloadOptions } from './workload/options.js';
 export type { KeyCount, Mix, WorkKind } from './workload/draw.js';
 export type { Counts } from './workload/recorder.js';
-// how stores are asked
+// Store APIs
 export { apiNames, storeApis } from './store/store-apis.js';
 export type { ApiName } from './store/store-apis.js';
-// what happens to the cluster meanwhile
+// Faults, timelines and waiting for a cluster
 export { linksAmong, linksBetween } from './faults.js';
 export { readFault } from './read-fault.js';
 export type { Fault, FaultKind, FaultRecord, FaultSpec, LinkName } from './faults.js';

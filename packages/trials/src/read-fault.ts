@@ -1,4 +1,4 @@
-// Faults that come as JSON: from a command, a page or a file.
+// Validates faults that arrive as JSON from a command, the dashboard or a file.
 import { ClusterError } from '@corral/kit';
 import {
   isLinkKind,
@@ -13,7 +13,7 @@ import type { FaultSpec, LinkFault, LinkName } from './faults.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Throws ClusterError E_CONFIG that says which part is missing or wrong. */
+/** Throws `ClusterError` E_CONFIG, naming the field that is missing or invalid. */
 export function readFault(value: unknown): FaultSpec {
   const fields = isFields(value) ? value : {};
   const { kind } = fields;

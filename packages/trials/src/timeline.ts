@@ -1,5 +1,5 @@
-// The past of a cluster: faults, their ends, elections. It is what pictures of a history show behind the
-// clients, and what tells after which fault they had to wait.
+// A cluster's history of faults, recoveries and elections. History diagrams show it behind the
+// client operations, and it identifies the fault that made clients wait.
 import type { TimelineEvent } from '@corral/checker';
 import { sidesOf, wholeFaultOf } from './faults.js';
 import type { Fault } from './faults.js';
@@ -8,23 +8,23 @@ export class Timeline {
   readonly #notes: TimelineEvent[] = [];
   #learned: readonly TimelineEvent[] = [];
 
-  /** By their beginning, in the milliseconds of the system clock's `now`. */
+  /** All events, sorted by start time. Times are in milliseconds of the system clock's `now`. */
   get marks(): readonly TimelineEvent[] {
     return [...this.#learned, ...this.#notes].sort((a, b) => a.at - b.at);
   }
 
-  /** Something that the cluster's keeper does not know of, and that is over at once. */
+  /** Adds an instantaneous event that the cluster's daemon does not know about. */
   note(at: number, text: string, kind: TimelineEvent['kind'] = 'note'): void {
     this.#notes.push({ at, kind, text });
   }
 
-  /** All that the keeper knows by now, in place of what it knew before. */
+  /** Replaces the events from the daemon with its current list. */
   learn(marks: readonly TimelineEvent[]): void {
     this.#learned = marks;
   }
 }
 
-/** "kill n1", "cut n1 -x- n2 n3". */
+/** Returns a short description, such as "kill n1" or "cut n1 -x- n2 n3". */
 export function describeFault(spec: Fault): string {
   if ('node' in spec) return `${spec.kind} ${spec.node}`;
   if (!('links' in spec)) return wholeFaultOf(spec.kind).mark;

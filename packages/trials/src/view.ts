@@ -1,16 +1,17 @@
-// What trials see of a cluster. Whoever runs one may know more of it, and gets that back.
+// The parts of a cluster's status that this package needs. Callers may use a richer type, and get
+// that type back.
 
 export type NodeView = {
   readonly name: string;
   readonly role: 'central' | 'worker';
   readonly state: string;
   readonly clientUrls: readonly string[];
-  /** The member's own view; null while it says nothing. */
+  /** The Raft state that the member itself reports, or null while it does not respond. */
   readonly raft: {
     readonly role: string;
     readonly term: number;
     readonly applied: number;
-    /** It gets the log and does not vote. */
+    /** Set if the member receives the log but does not vote. */
     readonly learner?: true;
   } | null;
   readonly slowToAnswer?: true;

@@ -1,5 +1,5 @@
-// Waiting for a cluster: each of these resolves on proof only, and says how things stand when it does
-// not come in time.
+// Waits for cluster conditions. Each method resolves only after it has observed the condition, and
+// describes the current state on a timeout.
 import { ClusterError, PollTimeoutError, toMilliseconds, poll, systemClock } from '@corral/kit';
 import type { Duration } from '@corral/kit';
 import { compareStores } from './converged.js';
@@ -10,7 +10,7 @@ import type { ApiName } from './store/store-apis.js';
 import type { ClusterView, NodeView } from './view.js';
 
 export type WaitOptions = {
-  /** Default 15 seconds. */
+  /** The timeout. Default: 15 seconds. */
   readonly within?: Duration;
   readonly signal?: AbortSignal | undefined;
 };
@@ -20,7 +20,10 @@ export class Waits<View extends ClusterView> {
   readonly #api: () => ApiName;
   readonly #couldBeQuicker: () => boolean;
 
-  /** `api` is the one that the cluster's store is made for; `canShortenLimits` is for short limits. (store/short-limits.ts) */
+  /**
+   * `api` returns the API that the cluster's store is configured for. `canShortenLimits` says
+   * whether a timeout error may suggest shorter limits (see store/failover-advice.ts).
+   */
   constructor(
     look: () => Promise<View>,
     api: () => ApiName = () => 'v2',
@@ -31,7 +34,7 @@ export class Waits<View extends ClusterView> {
     this.#couldBeQuicker = couldBeQuicker;
   }
 
-  /** A node that leads, can reach enough others to go on, and is not `not`. */
+  /** Waits for a leader that can reach a quorum, other than the node in `not`. */
   leader(
     options: WaitOptions & { readonly not?: string | { readonly name: string } } = {},
   ): Promise<View['nodes'][number]> {
@@ -47,7 +50,7 @@ export class Waits<View extends ClusterView> {
     );
   }
 
-  /** All nodes run, no fault is in force, no alarm is active, and every central node follows the leader. */
+  /** Waits until all nodes are running, no fault or alarm is active, and every central node follows the leader. */
   healthy(options: WaitOptions = {}): Promise<View> {
     const look = (status: View): View | undefined =>
       status.state === 'healthy' ? status : undefined;
@@ -55,9 +58,9 @@ export class Waits<View extends ClusterView> {
   }
 
   /**
-   * All central nodes follow one leader and hold the same keys, values and indexes. Throws
-   * ClusterError E_DIVERGED when members that have applied the same go on to hold different things.
-   * `api` says whose keys are compared where a store has several.
+   * Waits until all central nodes follow one leader and hold the same keys, values and indexes.
+   * Throws `ClusterError` E_DIVERGED if members at the same applied index keep holding different
+   * data. If the store has several APIs, `api` selects whose keys to compare.
    */
   async converged(
     options: WaitOptions & { readonly api?: ApiName | undefined } = {},
@@ -78,7 +81,10 @@ export class Waits<View extends ClusterView> {
     });
   }
 
-  /** Gives what `look` gives, once it is not undefined. Throws ClusterError E_TIMEOUT. */
+  /**
+   * Polls until `check` returns something other than undefined, and returns that. Throws
+   * `ClusterError` E_TIMEOUT.
+   */
   async until<T>(
     what: string,
     look: (status: View) => T | undefined | Promise<T | undefined>,
@@ -110,7 +116,7 @@ export class Waits<View extends ClusterView> {
   }
 }
 
-/** A leader that has lost the majority leads in its own eyes until it notices. */
+/** Whether a leader has lost its quorum. Such a node still reports itself as the leader until it notices. */
 function isDeposed({ name, raft, faults }: NodeView, nodes: readonly NodeView[]): boolean {
   const voters = nodes.filter((node) => node.role === 'central' && node.raft?.learner !== true);
   const lost = voters.filter(
@@ -125,7 +131,7 @@ function isDeposed({ name, raft, faults }: NodeView, nodes: readonly NodeView[])
   return faults.includes('no-leader') || lost.length >= voters.length / 2;
 }
 
-/** "degraded, n1 leader term 3 applied 41, n2 killed, n3 follower ... (cut:n1>n3)". */
+/** Returns a summary such as "degraded, n1 leader term 3 applied 41, n2 killed, n3 follower ... (cut:n1>n3)". */
 function describe({ state, nodes, alarms = [] }: ClusterView): string {
   const each = nodes.map(({ name, state: life, raft, slowToAnswer, faults }) => {
     const role = raft === null ? life : `${raft.role} term ${raft.term} applied ${raft.applied}`;
@@ -136,8 +142,8 @@ function describe({ state, nodes, alarms = [] }: ClusterView): string {
 }
 
 /**
- * Gives what `look` gives, from a look that began after the call. Those who ask while one is under way share
- * the next one.
+ * Wraps `fetch` so that each caller gets the result of a fetch that started after its call. Callers
+ * that arrive while a fetch is in flight share the next one.
  */
 function sharedLook<T>(look: () => Promise<T>): () => Promise<T> {
   let underWay: Promise<unknown> = Promise.resolve();

@@ -1,4 +1,4 @@
-// Clients that work by the v3 API: on a stand-in that can be told to lie, and on a real etcd where there is one.
+// Tests v3 workloads on a fake store that can misbehave, and on a real etcd if one is installed.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
@@ -27,7 +27,7 @@ function workOn(url: string, name: (typeof workloadNames)[number]): Workload {
   return new Workload({ ...workloads[name], clients: 3, seed: 1 }, { stores, api: 'v3' });
 }
 
-/** Clients at work on a stand-in, which lies from the beginning where `misbehavior` says so. */
+/** Starts a workload on a fake store that has `misbehavior` from the start. */
 async function begin(name: (typeof workloadNames)[number], lie: Partial<FakeGateway> = {}) {
   const store = Object.assign(await FakeGateway.start(), lie);
   const load = workOn(store.url, name);
@@ -144,7 +144,7 @@ const program = '/usr/bin/etcd';
 if (!existsSync(program))
   reportNotTested(`no ${program} here: the v3 API is asked of a stand-in alone`);
 
-/** One member, which ends with the test. */
+/** Starts a single member that is stopped when the test finishes. */
 async function startEtcd(): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'corral-trials-'));
   const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);

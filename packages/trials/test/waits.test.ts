@@ -1,10 +1,11 @@
-// Waiting resolves on proof, and says how things stand when it does not come.
+// Tests that waits resolve only once their condition is observed, and describe the cluster on a
+// timeout.
 import { describe, expect, it } from 'vitest';
 import { Waits } from '../src/waits.js';
 import type { ClusterView, NodeView } from '../src/view.js';
 import { FakeStore } from './support/fake-store.js';
 
-/** A central node that runs and follows nobody, but for what is given. */
+/** Returns a running central node that follows no leader, with `overrides` applied. */
 function node(name: string, given: Partial<NodeView> = {}): NodeView {
   const raft = { role: 'candidate', term: 3, applied: 1 };
   return { name, role: 'central', state: 'running', clientUrls: [], raft, faults: [], ...given };
@@ -14,7 +15,7 @@ function status(leader: string | null, nodes: readonly NodeView[]): ClusterView 
   return { state: leader === null ? 'no-quorum' : 'healthy', leader, nodes };
 }
 
-/** Members n1, n2, ... on these stores; the first one leads. */
+/** Starts members n1, n2 and so on with the given contents. n1 is the leader. */
 async function members(
   ...contents: readonly Readonly<Record<string, string>>[]
 ): Promise<{ readonly stores: readonly FakeStore[]; readonly waits: Waits<ClusterView> }> {
@@ -77,7 +78,7 @@ describe('waitFor', () => {
       return Promise.resolve(status(`n${looks}`, [node(`n${looks}`)]));
     });
     const first = waits.leader();
-    // Its look is under way, and tells others what may be over.
+    // Let the first fetch start. Its result may be stale for later callers.
     await Promise.resolve();
     const others = Array.from({ length: 10 }, () => waits.leader());
 

@@ -1,5 +1,5 @@
-// The record must be true: what was done, what was refused, what nobody knows. Judged by the checker, as
-// users do, on a store that keeps its word and on one that does not.
+// Tests that a workload's history accurately records successful, rejected and unknown operations.
+// Like users, these tests run the checker on it, with a correct store and a misbehaving one.
 import { checkHistory } from '@corral/checker';
 import type { Operation } from '@corral/checker';
 import { systemClock } from '@corral/kit';
@@ -136,7 +136,7 @@ describe('a workload', () => {
     await load.progress(100, patienceMs);
     const { operations } = load.history;
 
-    // Each of the four asks every 20 ms, or later; a timer may be a moment early.
+    // Each of the four clients sends at most one request every 20 ms. A timer may fire slightly early.
     const invoked = operations.map(({ invokedAt }) => invokedAt).sort((a, b) => a - b);
     const tooEarly = invoked.filter((at, i) => at < begunAt + Math.floor(i / 4) * 20 - 2);
     expect(tooEarly).toEqual([]);

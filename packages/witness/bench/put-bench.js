@@ -1,5 +1,6 @@
-// How long a v3 Put takes without and with the witness, on one connection each, in turn. Client, witness and store are
-// in one process, so the scheduler of a busy machine adds little. Run after the build:
+// Measures the latency of a v3 Put with and without the fault proxy, alternating between two
+// connections. The client, proxy and store share one process, so scheduling on a busy host adds
+// little noise. Run it after the build:
 //   node packages/witness/bench/put-bench.js
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -24,7 +25,7 @@ const store = await startEmbeddedStore({
   onFatal: console.error,
 });
 const witness = await Witness.open({ members: [store.clientUrl], clock: systemClock });
-// As `corral try` does.
+// Use the same options as `corral try`.
 witness.begin({ clients: {} });
 const ways = [
   { name: 'without', put: putTo(store.clientUrl), micros: [] },

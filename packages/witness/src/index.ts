@@ -1,4 +1,4 @@
-// Stands between a program and its store, and lets one request fail in one way.
+// A proxy between an application and etcd that injects one fault into a chosen request.
 export { Witness } from './etcd/witness.js';
 export { LinkWitness } from './etcd/link-witness.js';
 export type { LocalEnd } from './etcd/local-end.js';

@@ -1,4 +1,4 @@
-// A process that has exited by itself was not killed.
+// Tests that a process that has already exited is not reported as killed.
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import type { Clients, Connection } from '../src/run/clients.js';

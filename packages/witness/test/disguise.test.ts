@@ -1,4 +1,4 @@
-// The addresses of a cluster that has several members.
+// Tests the rewriting of client URLs in a cluster with several members.
 import { expect, it } from 'vitest';
 import { Disguise } from '../src/etcd/calls/disguise.js';
 

@@ -1,4 +1,4 @@
-// Each kind of failure, as the program sees it.
+// Tests each fault kind from the application's point of view.
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { request } from 'node:http';
@@ -119,7 +119,7 @@ describe.each(stores)('before %s', (_, start) => {
 
     const first = client.call('put', { key: 'a', value: 'first' });
     await until(() => witness.seen.length > 0);
-    // None of these changes the key.
+    // Neither of these requests changes key `a`.
     await other.call('put', { key: 'b', value: '1' });
     await other.call('deleteRange', { key: 'a' });
     const isThere = await valueOf('a');
@@ -417,7 +417,7 @@ describe.each(stores)('before %s', (_, start) => {
 
 type Watching = { text: string; readonly closed: Promise<unknown> };
 
-/** What a watch brings until its connection ends. */
+/** Opens a watch, and collects its response body until the connection closes. */
 function watchOver(url: string, method: string, body?: string): Watching {
   const asked = request(url, { method, agent: false }, (answer) => {
     answer.on('data', (piece: Buffer) => (watching.text += piece.toString()));

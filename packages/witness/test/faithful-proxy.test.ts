@@ -1,4 +1,4 @@
-// Requests that can wait, where others would fail.
+// Tests the proxy that can hold requests back instead of letting them fail.
 import { systemClock } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { FaithfulProxy } from '../src/index.js';

@@ -1,4 +1,4 @@
-// The ports at which two copies of a process would meet.
+// Tests the detection of fixed ports, on which two copies of a process would collide.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';

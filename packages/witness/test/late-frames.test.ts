@@ -1,4 +1,4 @@
-// The order of frames when a fault ends a call while others are in flight.
+// Tests the order of HTTP/2 frames when a fault ends a call while other frames are in flight.
 import { EventEmitter } from 'node:events';
 import { rpcs } from '@corral/etcd3';
 import {
@@ -21,7 +21,10 @@ import type { FailureKind } from '../src/index.js';
 
 const settings = buildFrame(frameType.settings, 0, 0, Buffer.alloc(0));
 
-/** The client has sent `Get a` without waiting for the member. `toClient` has the types of frames, and `end`. */
+/**
+ * Starts a relay whose client sends `Get a` without waiting for the member's SETTINGS. `toClient`
+ * collects the types of the frames sent to the client, and `end` when the connection is closed.
+ */
 function askedAtOnce(kind: FailureKind, metadata: readonly [string, string][] = []) {
   const [client, member] = [new EventEmitter(), new EventEmitter()];
   const toClient: (number | 'end')[] = [];

@@ -1,4 +1,4 @@
-// The member that a request is meant for dies as the request arrives. A test with a cluster is in
+// Tests a member that is killed just as a request for it arrives. The test with a real cluster is
 // packages/cluster/test/leader-killed.slow.test.ts.
 import { systemClock } from '@corral/kit';
 import { rawFetch } from '@corral/kit/testing';

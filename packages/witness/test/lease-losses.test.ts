@@ -1,4 +1,4 @@
-// Puts with a lease whose responses cross the injected expiry.
+// Tests puts with a lease whose responses race with the injected expiry.
 import { expect, it } from 'vitest';
 import { LeaseLosses } from '../src/etcd/run/lease-losses.js';
 import type { EtcdSeen } from '../src/index.js';

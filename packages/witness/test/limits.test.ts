@@ -1,4 +1,4 @@
-// The proxy buffers no more of an etcd message than its limit. Larger ones are forwarded without being inspected.
+// Tests that the proxy buffers etcd messages only up to its limit, and does not inspect larger ones.
 import { gzipSync } from 'node:zlib';
 import { rpcs } from '@corral/etcd3';
 import { frameMessage } from '@corral/grpc/messages';
@@ -28,7 +28,7 @@ function start(path: string): { run: EtcdRun; line: RequestLine } {
   return { run: new EtcdRun(new ManualClock(), store, {}), line: line as RequestLine };
 }
 
-/** The sizes in MiB on both sides of the limit, and how many messages are inspected. */
+/** Pairs of a message size in MiB, below and above the limit, and the number of messages that get inspected. */
 const sizes = [
   [1, 1],
   [65, 0],

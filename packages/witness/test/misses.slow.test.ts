@@ -1,4 +1,5 @@
-// A fault that could not be brought about has a problem, and does not count as having hit.
+// Tests that a fault that cannot be injected is reported as a `problem`, and does not count as
+// injected.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
@@ -15,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => store.stop());
 
-/** A proxy that can do nothing to the store by itself, and a client of it. */
+/** Starts a proxy that can neither reach the members itself nor kill the leader, and a client for it. */
 async function powerless(): Promise<[LinkWitness, GrpcClient]> {
   const killLeader = (): Promise<void> => Promise.reject(new Error('nobody leads'));
   const witness = new LinkWitness({ clock: systemClock, members: () => [], killLeader });

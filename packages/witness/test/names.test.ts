@@ -1,10 +1,10 @@
-// The names of requests, and the cases that come of them.
+// Tests how etcd requests are named, and which faults are selected for them.
 import { expect, it } from 'vitest';
 import { casesOf, learn, racesOf, similarCasesOf } from '../src/index.js';
 import type { EtcdSeen as Seen, Sort } from '../src/index.js';
 import { oneKey } from '../src/names/key-ranges.js';
 
-/** What was seen of requests whose keys stand between backquotes. */
+/** Builds the recorded requests of a run. Keys are written between backticks. */
 function run(...requests: readonly (string | readonly [Sort, string, number?])[]): Seen[] {
   return requests.map((request) => {
     const [sort, text, leases = 0] =
@@ -199,7 +199,7 @@ it('holds a write until another client has read its key, where that one then did
   const race = { name: 'Put owner', count: 1, kind: 'overtaken', withinMs: 600, until: 'read' };
 
   expect(racesIn(...first, request('Get `owner`', 'B', 2, 300))).toEqual([race]);
-  // A client gets the letter of one that has disconnected.
+  // A new client reuses the letter of one that has disconnected.
   expect(racesIn(...first, request('Get `owner`', 'A', 2, 300))).toEqual([race]);
   expect(racesIn(...first, request('Get all below `o`', 'A', 2, 300))).toEqual([]);
   expect(racesIn(...first, request('Get `owner`', 'A', 1, 300))).toEqual([]);

@@ -1,4 +1,5 @@
-// The two faults that last. What `no-leader` has to do was measured with three members of etcd 3.5.30.
+// Tests the two outage faults. The expected behavior of `no-leader` was measured on three members
+// of etcd 3.5.30.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Metadata } from '@grpc/grpc-js';

@@ -1,4 +1,5 @@
-// An exception in the proxy ends a connection, which must not pass for a fault or for the application's own error.
+// Tests exceptions in the proxy. They close a connection, which must not be mistaken for a fault or
+// for an error in the application.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { clientPreface, buildFrame, frameType } from '@corral/grpc/http2';

@@ -1,4 +1,4 @@
-// Without a failure, a program does not notice the witness.
+// Tests that the proxy is transparent to an application when no fault is injected.
 import { createServer } from 'node:http';
 import { Metadata, status } from '@grpc/grpc-js';
 import { Etcd3Client } from '@corral/etcd-client/v3';

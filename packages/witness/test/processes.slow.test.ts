@@ -1,4 +1,4 @@
-// Clients as processes of the machine: a letter for each, and the death of the one that sends a write.
+// Tests how clients are identified by their process, and how the process that sends a write is killed.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -36,7 +36,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** As the command of a search; gives its output. */
+/** Runs a command the way a search runs the test command, and returns its output. */
 async function run(file: string, ...words: readonly string[]): Promise<string> {
   const env = { PATH: process.env['PATH'], URL: witness.urls[0] };
   return (await promisify(execFile)(file, words, { cwd: folder, env })).stdout;
@@ -98,7 +98,7 @@ it.each([
   const failure = { name: 'Put a', count: 1, kind: 'killed-before' } as const;
   witness.begin({ failure, clients: { kill: 'program.sh' } });
   const env = { PATH: process.env['PATH'], URL: witness.urls[0] };
-  // The program begins when its parent has ended; `cat` ends when the program has.
+  // The application starts only after its parent has exited. `cat` exits when the application does.
   const orphan = `${shell} -c 'read go <&3; exec sh program.sh' &`;
   const script = `{ (${orphan}); echo begun >&2; } | cat`;
   const stdio = ['ignore', 'ignore', 'pipe', 'pipe'] as const;

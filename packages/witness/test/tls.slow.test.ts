@@ -1,4 +1,4 @@
-// Programs that speak TLS with the witness, before members that do not.
+// Tests applications that use TLS to the proxy, in front of members that do not use TLS.
 import { once } from 'node:events';
 import { request } from 'node:https';
 import type { RequestOptions } from 'node:https';
@@ -86,7 +86,7 @@ describe.each(stores)('before %s', (name, start) => {
     await expect(put()).rejects.toMatchObject({ code: 'ECONNRESET' });
   });
 
-  // Ours ends in order, since it runs in this process.
+  // Corral's store runs in this process, so it can only shut down gracefully.
   it.runIf(name === 'etcd')(
     'a member that dies ends connections, and new ones are refused',
     async () => {
@@ -101,7 +101,7 @@ describe.each(stores)('before %s', (name, start) => {
   );
 });
 
-/** A connection may still come between the death and its discovery. */
+/** A connection that arrives before the proxy notices that the member is dead gets reset. */
 function isReset(error: unknown): boolean {
   return (error as { readonly code?: string }).code === 'ECONNRESET';
 }

@@ -1,4 +1,4 @@
-// Test runners by their command lines.
+// Tests how test runners and program names are recognized from command lines.
 import { expect, it } from 'vitest';
 import { isTestRunner, programOf } from '../src/run/victims.js';
 

@@ -1,4 +1,4 @@
-// The same program gives the same names, in whatever order its workers ask.
+// Tests that an application's requests get the same names, in whatever order its workers send them.
 import { status } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
 import { randomPrng, systemClock } from '@corral/kit';
@@ -8,7 +8,7 @@ import type { Seen } from '../src/index.js';
 import { GrpcClient } from './support/client.js';
 import { stores } from './support/store.js';
 
-/** Asks once more where the outcome is unknown. */
+/** Retries a request once if its outcome is unknown. */
 class PatientClient extends GrpcClient {
   override call: GrpcClient['call'] = async (...request) =>
     super.call(...request).catch((error: unknown) => {
@@ -17,7 +17,7 @@ class PatientClient extends GrpcClient {
     });
 }
 
-/** Five workers take jobs, each with a lease of its own, and leave results under random names. */
+/** Five workers, each with its own lease, take jobs from a queue and store the results under random keys. */
 async function program(url: string): Promise<void> {
   const prng = randomPrng();
   using filling = new PatientClient(url);

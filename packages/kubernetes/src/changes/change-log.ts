@@ -1,11 +1,11 @@
-// Watches the store below all API servers, and passes what happens there to the recording of the current run.
+// Watches the store that backs all API servers, and feeds its events to the current run's recording.
 import { EventEmitter, once } from 'node:events';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { systemClock } from '@corral/kit';
 import type { ObjectChange } from '@corral/witness/kubernetes';
 import { Recording } from './recording.js';
 
-/** When the watch has seen a write of this key, it has seen all earlier writes. */
+/** Once the watch has seen a write to this key, it has seen all earlier writes. */
 const markerKey = '/corral-marker';
 
 export class ChangeLog {
@@ -18,7 +18,7 @@ export class ChangeLog {
     this.#store = store;
   }
 
-  /** Records the server with that prefix from now on. */
+  /** Starts recording the server whose keys have `prefix`. */
   async begin(prefix: string): Promise<void> {
     this.close();
     const { revision } = await this.#store.list(markerKey);
@@ -30,22 +30,22 @@ export class ChangeLog {
       .finally(() => run.over.abort());
   }
 
-  /** Records a server of envtest too, without what has happened there so far. */
+  /** Also records one of envtest's servers, from now on. */
   async include(prefix: string): Promise<void> {
     (await this.#caughtUp())?.include(prefix, { skipsFirstCrds: true });
   }
 
-  /** Later changes of that server are not the run's. */
+  /** Stops recording a server, so that its later changes are not attributed to the run. */
   async exclude(prefix: string): Promise<void> {
     (await this.#caughtUp())?.exclude(prefix);
   }
 
-  /** The run has a server whose objects cannot be seen. */
+  /** Marks the recording as incomplete, because the run has a server whose objects cannot be observed. */
   giveUp(): void {
     this.#run?.recording.giveUp();
   }
 
-  /** All changes since `start`; undefined where they are not known. */
+  /** Stops recording, and returns all changes since `start`. Returns undefined if the recording is incomplete. */
   async end(): Promise<readonly ObjectChange[] | undefined> {
     const recording = await this.#caughtUp();
     this.close();
@@ -77,7 +77,7 @@ export class ChangeLog {
       while (this.#revision < revision)
         await once(this.#progress, 'marker', { signal: over.signal });
     } catch {
-      // A recording that has ended is complete.
+      // If the recording has already been stopped, it is complete and stays valid.
       if (this.#run === run) recording.giveUp();
     }
     return recording;

@@ -1,4 +1,5 @@
-// The changes of one run: what counts as one, and how many are kept.
+// Collects the object changes of one run. Decides what counts as a change, and limits how many are
+// kept.
 import type { WatchEvent } from '@corral/etcd-client/v3';
 import type { ObjectChange } from '@corral/witness/kubernetes';
 import {
@@ -12,21 +13,24 @@ import {
 import type { Stored } from './stored.js';
 
 const [changesMax, bytesMax] = [20_000, 64 * 1024 * 1024];
-/** What the server allocates for services. */
+/** The keys under which the server allocates IP addresses and ports for services. */
 const allocationKeys = /^(ranges|ipaddresses)\//;
 
 export class Recording {
   #changes: ObjectChange[] | undefined = [];
   #bytes = 0;
-  /** The prefixes that count. In set-up, a server has got nothing but CRDs so far. */
+  /** The recorded servers by key prefix. A server is in setup for as long as it has received only CRDs. */
   readonly #servers = new Map<string, { isInSetUp: boolean }>();
 
-  /** Undefined where they are not all known. */
+  /** Undefined if the recording is incomplete. */
   get changes(): readonly ObjectChange[] | undefined {
     return this.#changes;
   }
 
-  /** `skipsFirstCrds`: those that envtest installs are created in one run and already there in the next. */
+  /**
+   * Adds a server. `skipsFirstCrds` ignores the CRDs that envtest installs, because they are
+   * created in one run and already exist in the next.
+   */
   include(prefix: string, { skipsFirstCrds }: { readonly skipsFirstCrds: boolean }): void {
     if (!this.#servers.has(prefix)) this.#servers.set(prefix, { isInSetUp: skipsFirstCrds });
   }
@@ -69,7 +73,7 @@ function typeOf({ type, kv }: WatchEvent): ObjectChange['type'] {
   return kv.version === 1 ? 'created' : 'changed';
 }
 
-/** The status of a CRD is the server's business. */
+/** Used to ignore updates of a CRD's status, which the server makes itself. */
 function hasSameSpec({ metadata }: Stored, { previous }: WatchEvent): boolean {
   return objectIn(previous?.value ?? '')?.metadata.generation === metadata.generation;
 }
@@ -78,7 +82,7 @@ function trimmed(stored: Stored, isCrd: boolean): ObjectChange['object'] {
   const { managedFields: _, ...metadata } = stored.metadata;
   const { apiVersion, kind } = stored;
   if (!isCrd) return { ...stored, metadata };
-  // An annotation may hold the whole body again.
+  // Omit a CRD's annotations too, because one of them may contain the whole body.
   return {
     apiVersion,
     kind,

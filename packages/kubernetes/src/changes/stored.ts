@@ -1,4 +1,5 @@
-// Objects as an API server stores them in JSON, and which of them are the server's own.
+// Parses objects as an API server stores them in JSON, and recognizes those that the server manages
+// itself.
 import type { ObjectChange } from '@corral/witness/kubernetes';
 
 export type Stored = ObjectChange['object'] & {
@@ -10,9 +11,9 @@ export type Stored = ObjectChange['object'] & {
 };
 
 export const jsonStorage = { 'storage-media-type': 'application/json' };
-/** Keys in this package are relative to the prefix of their server. */
+/** Like all keys in this package, this is relative to the prefix of its server. */
 export const crdKeys = 'apiextensions.k8s.io/customresourcedefinitions/';
-/** Of the API server that KUBECONFIG names. */
+/** The key prefix of the API server that KUBECONFIG points to. */
 export const ownPrefix = '/registry/';
 const serversLeases =
   /^(masterleases\/|peerserverleases\/|leases\/kube-system\/(kube-)?apiserver-)/;
@@ -20,12 +21,15 @@ const nodesLeases = /^leases\/kube-node-lease\/node-[123]$/;
 const ownManagers =
   /^(kube-apiserver|api-priority-and-fairness-|kubernetes-service-cidr-controller)/;
 
-/** Its owner, the server or one of our nodes, renews it and would be in trouble with an older version. */
+/**
+ * Whether the key is a lease that the server or a fake node keeps renewing. Restoring an older
+ * version would disrupt its owner.
+ */
 export function isRenewed(prefix: string, key: string): boolean {
   return serversLeases.test(key) || (prefix === ownPrefix && nodesLeases.test(key));
 }
 
-/** `unreadable`: it is not JSON. Undefined: it is JSON, but no object of the API. */
+/** Returns `unreadable` if `value` is not JSON, and undefined if it is JSON but not an API object. */
 export function parseStored(value: string): Stored | 'unreadable' | undefined {
   let parsed: Partial<Stored> | null;
   try {
@@ -42,14 +46,14 @@ export function objectIn(value: string): Stored | undefined {
   return parsed === 'unreadable' ? undefined : parsed;
 }
 
-/** No client has set a field of it. */
+/** Whether only the server itself has set the object's fields. */
 export function isWrittenByServer({ metadata }: Stored): boolean {
   const { managedFields = [] } = metadata;
   if (managedFields.length === 0) return false;
   return managedFields.every(({ manager = '' }) => ownManagers.test(manager));
 }
 
-/** The server creates and deletes such an APIService along with the CRDs of its group. */
+/** Whether the object is an APIService that the server creates and deletes along with the CRDs of its group. */
 export function isAutoRegistered({ kind, metadata }: Stored): boolean {
   return (
     kind === 'APIService' && 'kube-aggregator.kubernetes.io/automanaged' in (metadata.labels ?? {})

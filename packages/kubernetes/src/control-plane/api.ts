@@ -1,4 +1,4 @@
-// A small client of Kubernetes' API: requests in JSON, and a list that goes on as a watch.
+// A minimal Kubernetes API client that supports JSON requests and list-then-watch.
 import { once } from 'node:events';
 import { Agent, request } from 'node:https';
 import type { IncomingMessage } from 'node:http';
@@ -26,10 +26,10 @@ export type Change = {
 };
 type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
 
-/** Corral itself, where it has no token. */
+/** The user name that Corral uses when it has no token. */
 export const ownUser = 'corral-testbed';
 
-/** The server's own refusal, with the status of HTTP. */
+/** An error response from the API server, with its HTTP status. */
 export class Refusal extends Error {
   readonly status: number;
 
@@ -44,7 +44,10 @@ export class KubernetesApi {
   readonly #login: Readonly<Record<string, string>>;
   readonly #agent: Agent;
 
-  /** With `front`, the certificate of the witness, it is an administrator of any server that trusts the witness. */
+  /**
+   * Authenticates with a token or with `front`, the fault proxy's certificate. With `front`, the
+   * client is an administrator on every server that trusts the proxy.
+   */
   constructor(
     options: { readonly url: string; readonly ca: string } & (
       | { readonly token: string }
@@ -63,10 +66,12 @@ export class KubernetesApi {
     });
   }
 
+  /** Sends a request and parses the JSON response. Throws `Refusal` for a status of 400 or above. */
   async ask<T = KubernetesObject>(method: Method, path: string, body?: unknown): Promise<T> {
     return JSON.parse(await this.askForText(method, path, body)) as T;
   }
 
+  /** Like `ask`, but returns the response body as text. */
   async askForText(method: Method, path: string, body?: unknown): Promise<string> {
     const answer = await this.#send(method, path, { body });
     let text = '';
@@ -77,8 +82,9 @@ export class KubernetesApi {
   }
 
   /**
-   * Tells all objects of a list, then each change, until `signal` aborts. Like a client library of Kubernetes it goes
-   * on where a watch has ended, and lists anew when the server has forgotten that place.
+   * Reports every object in a list and then every change, until `signal` aborts. Like a Kubernetes
+   * client library, it resumes a watch that has ended, and lists again if the resource version has
+   * expired.
    */
   async follow(
     path: string,
@@ -134,7 +140,7 @@ export class KubernetesApi {
   ): Promise<IncomingMessage> {
     const type = method === 'PATCH' ? 'application/strategic-merge-patch+json' : 'application/json';
     const text = body === undefined ? '' : JSON.stringify(body);
-    // Node tells no length for a DELETE by itself, and the server would read its body as the next request.
+    // Node sets no Content-Length for a DELETE, so the server would read the body as the next request.
     const length = Buffer.byteLength(text);
     const sent = request(`${this.url}${path}`, {
       method,
@@ -152,7 +158,7 @@ export class KubernetesApi {
   }
 }
 
-/** The message in an object of the kind Status, else the text. */
+/** Returns the message of a Status object, or `text` itself if it is not JSON. */
 function messageOf(text: string): string {
   try {
     return String((JSON.parse(text) as { message?: unknown }).message);

@@ -1,14 +1,18 @@
-// The objects that a control plane began with, and the way back to them. It leads through the store, below the API
-// server: so no finalizer holds an object, and no namespace waits for a controller.
+// Snapshots a control plane's initial objects and restores them. Restoring writes directly to the
+// store, bypassing the API server, so that no finalizer blocks a deletion and no namespace waits
+// for a controller.
 import { isDeepStrictEqual } from 'node:util';
 import type { Etcd3Client, Operation } from '@corral/etcd-client/v3';
 import { ClusterError } from '@corral/kit';
 import { isRenewed, ownPrefix } from '../changes/stored.js';
 
-/** As many as etcd takes in one transaction, and far less than the longest request. */
+/**
+ * The limits for one batch: etcd's maximum number of operations per transaction, and far less than
+ * its maximum request size.
+ */
 const [operationsMax, bytesMax] = [128, 512 * 1024];
 
-/** Controllers answer the loss of an object with new ones, until its owner is gone, too. */
+/** Restoring takes several rounds, because controllers recreate a deleted object until its owner is gone too. */
 const roundsMax = 25;
 const keysShown = 5;
 
@@ -16,7 +20,7 @@ const keysShown = 5;
 export type Restored = { readonly key: string; readonly value: string; readonly revision: number };
 
 export type Exceptions = {
-  /** Whether an object that differs from the baseline stays as it is. */
+  /** Returns true to leave an object unchanged although it differs from the baseline. */
   readonly stays?: (key: string, value: string, isNew: boolean) => boolean;
 };
 
@@ -35,7 +39,10 @@ export class Baseline {
     return new Baseline(store, prefix, await valuesIn(store, prefix));
   }
 
-  /** Taken once nothing has changed during a `pause`, for a server whose controllers have only just started. */
+  /**
+   * Captures the baseline once nothing has changed during a `pause`. Use this if the server's
+   * controllers have only just started.
+   */
   static async whenQuiet(store: Etcd3Client, pause: () => Promise<void>): Promise<Baseline> {
     let values = await valuesIn(store, ownPrefix);
     for (let round = 1; round < roundsMax; round += 1) {
@@ -47,7 +54,10 @@ export class Baseline {
     return new Baseline(store, ownPrefix, values);
   }
 
-  /** Restores until nothing differs, with `pause` between the rounds. Throws ClusterError. */
+  /**
+   * Restores the baseline repeatedly until nothing differs, calling `pause` between rounds. Throws
+   * `ClusterError` if objects keep changing.
+   */
   async settle(
     pause: (round: number) => Promise<void>,
     exceptions: Exceptions = {},

@@ -1,5 +1,5 @@
-// An API server of Kubernetes on a store, also with the controllers, the scheduler and nodes, as processes of this
-// machine.
+// Runs a Kubernetes API server on a store as a host process, optionally with the controller
+// manager, the scheduler and fake nodes.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { runNodes } from './nodes.js';
 import type { Programs } from './programs.js';
 import { Secrets } from './secrets.js';
 
-/** Its first start makes the objects that each cluster has. */
+/** Generous, because the first start creates all of a cluster's default objects. */
 const readyMs = 90_000;
 const nodes = ['node-1', 'node-2', 'node-3'];
 const logLinesMax = 8;
@@ -22,11 +22,11 @@ const logLinesMax = 8;
 export type ControlPlaneOptions = {
   readonly programs: Programs;
   readonly etcdServers: readonly string[];
-  /** It is made, and takes certificates and logs. */
+  /** The directory for certificates and logs. It is created if necessary. */
   readonly folder: string;
-  /** More flags for the API server. */
+  /** Additional flags for the API server. */
   readonly flags?: Flags;
-  /** Calls the start off. */
+  /** Aborts the startup. */
   readonly signal?: AbortSignal;
 };
 
@@ -35,7 +35,7 @@ type Flags = Readonly<Record<string, string>>;
 export class ControlPlane implements AsyncDisposable {
   readonly api: KubernetesApi;
   readonly secrets: Secrets;
-  /** Of the API server, on 127.0.0.1. */
+  /** The API server's port on 127.0.0.1. */
   readonly port: number;
   readonly #options: ControlPlaneOptions;
   readonly #servers: { readonly process: ChildProcess; readonly log: string }[] = [];
@@ -50,7 +50,7 @@ export class ControlPlane implements AsyncDisposable {
     this.api = new KubernetesApi({ url: `https://127.0.0.1:${port}`, token, ca });
   }
 
-  /** Resolves when the API server is ready, and with controllers when pods can run. Throws ClusterError. */
+  /** Resolves when the API server is ready and, with controllers, when pods can run. Throws `ClusterError`. */
   static async start(options: ControlPlaneOptions): Promise<ControlPlane> {
     const plane = new ControlPlane(options, await freePort());
     try {
@@ -64,7 +64,10 @@ export class ControlPlane implements AsyncDisposable {
     return plane;
   }
 
-  /** Throws ClusterError E_FAILED, with the end of its log, when one of the programs has ended. */
+  /**
+   * Throws `ClusterError` E_FAILED if a process has exited (with the end of its log), or if the
+   * fake nodes have failed.
+   */
   check(): void {
     for (const { process, log } of this.#servers) {
       if (process.exitCode === null && process.signalCode === null) continue;
@@ -81,13 +84,13 @@ export class ControlPlane implements AsyncDisposable {
     for (const { process } of this.#servers) {
       if (process.exitCode !== null || process.signalCode !== null) continue;
       const ended = once(process, 'exit');
-      // They keep nothing: the store has it all.
+      // SIGKILL is safe, because all state is in the store.
       process.kill('SIGKILL');
       await ended;
     }
   }
 
-  /** Resolves when `condition` does with true. Throws ClusterError, also when a program ends meanwhile. */
+  /** Polls until `condition` is true. Throws `ClusterError` on a timeout, or if a process exits in the meantime. */
   async until(what: string, isSo: () => Promise<boolean>): Promise<void> {
     const { signal } = this.#options;
     const attempt = async (): Promise<true | undefined> => {
@@ -108,7 +111,7 @@ export class ControlPlane implements AsyncDisposable {
       ...this.secrets.servingFlags,
       'etcd-servers': etcdServers.join(),
       'secure-port': String(this.port),
-      // Otherwise it needs an address in a network, which a machine may lack.
+      // Otherwise the server needs a network address, which the host may not have.
       'advertise-address': '127.0.0.1',
       'endpoint-reconciler-type': 'none',
       'token-auth-file': this.secrets.writeTokens(),
@@ -118,7 +121,7 @@ export class ControlPlane implements AsyncDisposable {
       'service-account-signing-key-file': accountsKey,
       'service-account-key-file': accountsKey,
       'service-cluster-ip-range': '10.96.0.0/16',
-      // As in envtest: nobody makes the accounts that pods would need.
+      // As in envtest: without controllers, nothing creates the service accounts that pods would need.
       ...(programs.controllers === undefined && { 'disable-admission-plugins': 'ServiceAccount' }),
       ...this.#options.flags,
     });
@@ -132,13 +135,14 @@ export class ControlPlane implements AsyncDisposable {
     const { controllers } = this.#options.programs;
     if (controllers === undefined) return;
     const kubeconfig = this.secrets.writeKubeconfig('admin', this.api.url);
-    // There is one of each, so none needs a lease to lead.
+    // Each component has only one instance, so leader election is not needed.
     const usual = { kubeconfig, 'leader-elect': 'false', 'secure-port': '0' };
     this.#run(controllers.manager, {
       ...usual,
       'service-account-private-key-file': accountsKey,
       'root-ca-file': this.secrets.caFile,
-      // It makes this folder, which by default is one of the machine.
+      // The controller manager creates this directory, and the default is a system directory on the
+      // host.
       'flex-volume-plugin-dir': join(this.#options.folder, 'volume-plugins'),
     });
     this.#run(controllers.scheduler, usual);
@@ -153,7 +157,6 @@ export class ControlPlane implements AsyncDisposable {
     );
   }
 
-  /** Rejects where the object is not there. */
   async #has(path: string): Promise<true> {
     await this.api.ask('GET', path);
     return true;

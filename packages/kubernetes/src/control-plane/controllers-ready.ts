@@ -1,19 +1,20 @@
-// Whether the controllers of a new control plane have finished their initial work. Anything that they write later is
-// missing from the baseline, so each reset would undo it and they would write it again, without end.
+// Checks whether a new control plane's controllers have finished their initial work. Anything that
+// they write later is missing from the baseline, so every reset would undo it and they would write
+// it again, endlessly.
 import { isDeepStrictEqual } from 'node:util';
 import type { KubernetesObject } from './api.js';
 
 type Labels = Readonly<Record<string, string>>;
 export type Listed = KubernetesObject & {
   readonly metadata: { readonly labels?: Labels };
-  /** Of cluster roles. */
+  /** Only cluster roles have `rules` and `aggregationRule`. */
   readonly rules?: readonly unknown[] | null;
   readonly aggregationRule?: {
     readonly clusterRoleSelectors: readonly { readonly matchLabels?: Labels }[];
   };
 };
 
-/** Controllers create these in every namespace. */
+/** The objects that controllers create in every namespace, by resource. */
 const inEachNamespace = { serviceaccounts: 'default', configmaps: 'kube-root-ca.crt' };
 
 export async function areControllersReady(
@@ -32,7 +33,10 @@ export async function areControllersReady(
   return roles.every((role) => isAggregated(role, roles));
 }
 
-/** `view` is aggregated into `edit`, and that into `admin`, one after the other. */
+/**
+ * Whether a role has all the rules that it aggregates. This takes several steps: `view` is
+ * aggregated into `edit`, and then `edit` into `admin`.
+ */
 function isAggregated({ aggregationRule, rules }: Listed, roles: readonly Listed[]): boolean {
   return (aggregationRule?.clusterRoleSelectors ?? [])
     .flatMap(({ matchLabels = {} }) => roles.filter((role) => hasLabels(role, matchLabels)))

@@ -1,11 +1,14 @@
-// Starts programs that do not outlive this process, however that ends.
+// Starts processes that do not outlive this one, no matter how it exits.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 
-/** A shell waits for the end of a pipe from us, and then kills its own group, in which the program is. */
+/**
+ * A background shell waits for the pipe from this process to close, and then kills its process
+ * group, which includes the program.
+ */
 const guard = '(read -r end <&3; kill -KILL 0) >/dev/null 2>&1 & exec "$@" 3<&-';
 
-/** It has a group of its own, so that it gets a signal only from us. */
+/** The child gets its own process group, so that it receives signals only from this process. */
 export function startGuarded(words: readonly string[], output: 'inherit' | number): ChildProcess {
   const child = spawn('/bin/sh', ['-c', guard, 'sh', ...words], {
     detached: true,

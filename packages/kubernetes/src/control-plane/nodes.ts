@@ -1,4 +1,5 @@
-// Nodes that have no machine: they report what a kubelet reports, and say of each pod that it runs.
+// Fake nodes with no machine behind them. They report the status that a kubelet would, and mark
+// every pod as running.
 import { systemClock } from '@corral/kit';
 import { Refusal } from './api.js';
 import type { Change, KubernetesApi, KubernetesObject } from './api.js';
@@ -6,7 +7,7 @@ import type { Change, KubernetesApi, KubernetesObject } from './api.js';
 const renewMs = 10_000;
 const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
-/** They work until `signal` aborts. `onError` hears of what no repetition mends. */
+/** Runs the nodes until `signal` aborts. `onError` receives the errors that retrying cannot fix. */
 export function runNodes(
   api: KubernetesApi,
   names: readonly string[],
@@ -54,12 +55,12 @@ async function begin(api: KubernetesApi, pod: KubernetesObject, podIP: string): 
   await api.ask('PATCH', `${pathOf(pod)}/status`, { status });
 }
 
-/** The last word on a pod that is being deleted is its node's. */
+/** A pod's node is responsible for completing its deletion. */
 async function remove(api: KubernetesApi, pod: KubernetesObject): Promise<void> {
   await api.ask('DELETE', pathOf(pod), { gracePeriodSeconds: 0 });
 }
 
-/** Again until the server takes it, or the object is gone. Throws what no repetition mends. */
+/** Retries until the server accepts the request or the object is gone. Throws errors that retrying cannot fix. */
 async function persist(work: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     try {
@@ -91,7 +92,7 @@ function now(): string {
   return new Date(systemClock.wallTime()).toISOString().replace(/\.\d+/, '');
 }
 
-/** As leases want it. */
+/** The current time with microseconds, as leases require. */
 function microTime(): string {
   return new Date(systemClock.wallTime()).toISOString().replace('Z', '000Z');
 }

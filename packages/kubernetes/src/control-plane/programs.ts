@@ -1,4 +1,4 @@
-// The programs of Kubernetes on this machine.
+// Finds the Kubernetes binaries on the host.
 import { basename, dirname, resolve } from 'node:path';
 import { ClusterError, findTool } from '@corral/kit';
 
@@ -7,18 +7,18 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export type Programs = {
   readonly apiServer: string;
   readonly kubectl: string | undefined;
-  /** Undefined where they were not asked for. */
+  /** Undefined if the controllers were not requested. */
   readonly controllers: { readonly manager: string; readonly scheduler: string } | undefined;
 };
 
-/** Where envtest looks last. */
+/** The last directory that envtest searches. */
 const usualAssets = '/usr/local/kubebuilder/bin';
 const ofConda =
   'install them from conda-forge: micromamba create -p ~/kubernetes -c conda-forge kubernetes-server kubernetes-client, then export KUBEBUILDER_ASSETS=~/kubernetes/bin';
 const ofEnvtest =
   'install it with Go: go install sigs.k8s.io/controller-runtime/tools/setup-envtest@latest, then export KUBEBUILDER_ASSETS="$(setup-envtest use -p path)"';
 
-/** They are looked for where envtest has them, then on PATH. Throws ClusterError E_PROGRAM_MISSING. */
+/** Searches envtest's locations first, then PATH. Throws `ClusterError` E_PROGRAM_MISSING. */
 export function findPrograms(
   environment: Environment,
   { hasControllers }: { readonly hasControllers: boolean },
@@ -28,7 +28,7 @@ export function findPrograms(
     if (found !== undefined) return found;
     const assets = environment['KUBEBUILDER_ASSETS'] ?? '';
     const message = `${name} was not found in KUBEBUILDER_ASSETS${assets === '' ? '' : ` (${assets})`} or on PATH`;
-    // setup-envtest has no controllers.
+    // setup-envtest does not provide the controllers.
     const remedies = hasControllers ? ([ofConda] as const) : ([ofEnvtest, ofConda] as const);
     throw new ClusterError('E_PROGRAM_MISSING', message, { remedies });
   };
@@ -41,7 +41,7 @@ export function findPrograms(
   };
 }
 
-/** Its whole path: tests run in folders of their own. */
+/** Returns an absolute path, because tests run in other working directories. */
 function find(name: string, environment: Environment): string | undefined {
   const variable = `TEST_ASSET_${name.toUpperCase().replaceAll('-', '_')}`;
   const { [variable]: named = '', KUBEBUILDER_ASSETS: assets = '' } = environment;

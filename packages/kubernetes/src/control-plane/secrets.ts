@@ -1,4 +1,4 @@
-// The certificates, tokens and keys of one control plane, and the files that hold them.
+// The certificates, tokens and keys of one control plane, and the files that contain them.
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,23 +6,23 @@ import { issueCertificates, systemClock } from '@corral/kit';
 import type { Certificate } from '@corral/kit';
 import { trustingFlags } from '@corral/witness/kubernetes';
 
-/** All are administrators. Their names tell in an audit log who has asked. */
+/** All users are administrators. Their names identify the sender in an audit log. */
 const users = ['admin', 'operator', 'test'] as const;
 type User = (typeof users)[number];
 
 export class Secrets {
   readonly #folder: string;
   readonly #tokens = new Map(users.map((user) => [user, randomUUID()]));
-  /** PEM. */
+  /** The CA certificate in PEM format. */
   readonly ca: string;
   readonly caFile: string;
   readonly server: Certificate;
-  /** Of the witness, as a client of the API server. */
+  /** The client certificate that the fault proxy presents to the API server. */
   readonly front: Certificate;
-  /** With them an API server has our certificate, and believes the witness. */
+  /** The flags that make an API server use these certificates and trust the fault proxy. */
   readonly servingFlags: Readonly<Record<string, string>>;
 
-  /** `dir` is made. */
+  /** Creates `dir`, and writes the certificates to it. */
   constructor(folder: string) {
     this.#folder = folder;
     mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -52,7 +52,7 @@ export class Secrets {
     return this.write('tokens.csv', lines.join(''));
   }
 
-  /** Service accounts are signed with it. */
+  /** Writes the key that signs service account tokens, and returns its path. */
   writeAccountsKey(): string {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
     return this.write(
@@ -61,7 +61,7 @@ export class Secrets {
     );
   }
 
-  /** As JSON, which is YAML, too, and which every language reads without a library. */
+  /** The file is JSON, which is valid YAML and which every language can read without a library. */
   writeKubeconfig(user: User, url: string): string {
     const authority = Buffer.from(this.ca).toString('base64');
     const config = {
@@ -77,7 +77,7 @@ export class Secrets {
     return this.write(`${user}.kubeconfig`, JSON.stringify(config, null, 2));
   }
 
-  /** Gives the path of a file that only this user can read. */
+  /** Writes a file that only the current user can read, and returns its path. */
   write(name: string, text: string): string {
     const file = join(this.#folder, name);
     writeFileSync(file, text, { mode: 0o600 });

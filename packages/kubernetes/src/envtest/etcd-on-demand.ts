@@ -1,5 +1,5 @@
-// The port of envtest's etcd. Usually only the health check comes there, since the API server uses our store, so the
-// real etcd starts with the first other request.
+// Listens on the port of envtest's etcd. The API server uses Corral's store, so usually only a
+// health check arrives there. The real etcd is started only for the first other request.
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import type { OnDemand } from './messages.js';
@@ -33,11 +33,11 @@ export function serveOnDemand({ host, port, realPort }: OnDemand, start: () => v
   return server.listen({ host, port });
 }
 
-/** Tries until etcd listens. If that fails to start, this process ends with it. */
+/** Retries until etcd is listening. If etcd fails to start, this process exits with it. */
 function forward(client: Socket, port: number): void {
   if (client.destroyed) return;
   const real = connect({ host: '127.0.0.1', port, noDelay: true, allowHalfOpen: true });
-  // Loaded only now, since each run waits for the start of this program.
+  // Imported lazily, because every run waits for this shim to start.
   const retry = (): void =>
     void import('@corral/kit').then(({ systemClock }) =>
       systemClock.setTimer(retryMs, () => forward(client, port)),

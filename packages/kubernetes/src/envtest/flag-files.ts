@@ -1,9 +1,9 @@
-// Reads the files that the flags of an API server name, such as certificates and tokens.
+// Reads the files that an API server's flags refer to, such as certificates and tokens.
 import { errorMessage, readLimitedSync } from '@corral/kit';
 
 const bytesMax = 16 * 1024 * 1024;
 
-/** Throws an error that names the flag. */
+/** Throws an error that names the flag if the file cannot be read. */
 export function readFlagFile(flag: string, path: string): Buffer {
   try {
     return readLimitedSync(path, bytesMax);

@@ -1,6 +1,6 @@
-// The command line of an API server, as `--name=value` or `--name value`.
+// Parses an API server's command line, whose flags have the form `--name=value` or `--name value`.
 
-/** The last value of a flag that has one. */
+/** Returns the value of the flag's last occurrence. Only for flags that take a value. */
 export function valueOf(words: readonly string[], name: string): string | undefined {
   const at = words.findLastIndex((word) => word === `--${name}` || word.startsWith(`--${name}=`));
   const word = words[at];
@@ -14,7 +14,7 @@ export function without(words: readonly string[], names: readonly string[]): rea
 
 export type Flag = { readonly name: string; readonly value: string | undefined };
 
-/** In their order. Undefined where a word is neither a long flag nor the value of one. */
+/** Returns the flags in order, or undefined if an argument is neither a long flag nor a flag's value. */
 export function flagsOf(words: readonly string[]): readonly Flag[] | undefined {
   const flags: { name: string; value: string | undefined }[] = [];
   for (const word of words.filter((one) => one !== '')) {

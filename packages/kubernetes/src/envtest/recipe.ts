@@ -1,4 +1,4 @@
-// Whether a kept API server can serve a start, and which starts can share one.
+// Decides whether a pooled API server can serve an envtest start, and which starts can share a server.
 import { dirname, resolve } from 'node:path';
 import type { Recipe } from '../kept/kept-server.js';
 import { readFlagFile } from './flag-files.js';
@@ -6,19 +6,22 @@ import { flagsOf, valueOf } from './flags.js';
 import type { Flag } from './flags.js';
 import type { Question } from './messages.js';
 
-/** With these the server writes files that the test reads, depends on the test's servers or files, or stores otherwise. */
+/**
+ * Flags that rule out reuse. They make the server write files that the test reads, depend on the
+ * test's servers or files, or store data differently.
+ */
 const needsNewServer = [
   /^(audit|requestheader|proxy-client|encryption|oidc|peer|tracing|egress)-/,
   /^etcd-(cafile|certfile|keyfile|servers-overrides)$/,
   /-webhook-|(?<!^runtime)-config(-file)?$/,
   /^(log-file|log-dir|debug-socket-path|service-account-signing-endpoint|tls-sni-cert-key)$/,
 ];
-/** The front and the store take their place. */
+/** Flags that Corral replaces, because it provides the proxy port and the store. */
 const replaced =
   /^(secure-port|bind-address|cert-dir|tls-(cert|private-key)-file|etcd-(servers|prefix)|storage-media-type)$/;
 const inputFiles = /-file$|-manifest$|^kubelet-(certificate-authority|client-(certificate|key))$/;
 
-/** Undefined: that start needs a new server. */
+/** Returns undefined if this start needs a new server. */
 export function recipeOf({ words, cwd, variables }: Question): Recipe | undefined {
   const all = flagsOf(words);
   if (all === undefined || all.some(rulesOutReuse)) return undefined;
@@ -45,7 +48,7 @@ export function recipeOf({ words, cwd, variables }: Question): Recipe | undefine
     );
     return { key: JSON.stringify([compared, Object.entries(variables).sort()]), flags, variables };
   } catch {
-    // The real server says which file it cannot read.
+    // Start a new server, which will report the file that it cannot read.
     return undefined;
   }
 }

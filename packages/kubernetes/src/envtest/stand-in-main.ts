@@ -1,5 +1,6 @@
-// Takes the place of `kube-apiserver` or `etcd` for envtest. It asks the Corral that runs the tests what to start in
-// their place, passes signals and the exit code on, and ends with the run. (stand-ins.ts)
+// The shim that envtest runs as `kube-apiserver` or `etcd`. It asks the Corral process that runs
+// the tests what to start instead, forwards signals and the exit code, and exits when the run ends.
+// See shim-server.ts.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -31,7 +32,7 @@ function start(command: readonly string[]): void {
 
 const corral = connect(Number(port), '127.0.0.1');
 corral.on('error', () => fail('the corral process that started these tests has exited'));
-// The guard of the program sees our end.
+// When this process exits, the child's guard kills the child.
 corral.on('close', () => process.exit(1));
 const variables = Object.entries(process.env).filter(([name]) => name.startsWith('KUBE_'));
 const question: Question = {

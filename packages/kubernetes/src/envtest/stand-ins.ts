@@ -1,4 +1,5 @@
-// The programs that envtest finds in place of `kube-apiserver` and `etcd`, and the port at which they ask what to do.
+// Writes the shims that envtest finds instead of `kube-apiserver` and `etcd`, and serves their
+// requests.
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -16,9 +17,9 @@ import type { OwnFiles } from './starts.js';
 export type StandInOptions = {
   readonly programs: Programs;
   readonly files: OwnFiles;
-  /** `gone` aborts when the stand-in has ended. */
+  /** Decides what a shim should do. `signal` aborts when the shim exits. */
   readonly answer: (question: Question, gone: AbortSignal) => Promise<Answer>;
-  /** It is made, and is KUBEBUILDER_ASSETS. */
+  /** The directory for the shims. It is created, and becomes KUBEBUILDER_ASSETS. */
   readonly folder: string;
 };
 
@@ -41,7 +42,10 @@ export class StandIns {
     return standIns;
   }
 
-  /** `make test` of kubebuilder sets KUBEBUILDER_ASSETS by itself; the others count for more. */
+  /**
+   * Also sets the TEST_ASSET variables, which take precedence, because kubebuilder's `make test`
+   * overrides KUBEBUILDER_ASSETS.
+   */
   get variables(): Readonly<Record<string, string>> {
     const { folder } = this.#options;
     return {
@@ -51,17 +55,17 @@ export class StandIns {
     };
   }
 
-  /** envtest reads the help of both programs before each start. */
+  /** Caches the `--help` output of both programs, which envtest reads before every start. */
   async cacheHelp(): Promise<void> {
     const cache = async (file: string): Promise<void> => {
       const { stdout, stderr } = await promisify(execFile)(file, ['--help']);
       writeFileSync(`${file}.help`, stdout + stderr);
     };
-    // A program that fails here does so again for envtest, which reports it.
+    // Ignore errors: the program will fail again for envtest, which reports it.
     await Promise.allSettled(names.map((name) => cache(join(this.#options.folder, name))));
   }
 
-  /** Ends the programs that tests have left behind. */
+  /** Stops the shims that tests have left running. */
   clear(): void {
     for (const socket of this.#sockets) socket.destroy();
   }

@@ -1,5 +1,6 @@
-// Decides what happens when envtest starts a program. Its API server is a real one, kept or new, on another port and on
-// our cluster; the witness has the port and the certificate that envtest chose.
+// Decides what to run when envtest starts etcd or an API server. The API server is a real one,
+// pooled or new, that listens on another port and stores its data in the Corral cluster. The fault
+// proxy takes the port and the certificate that envtest chose.
 import { once } from 'node:events';
 import { join, resolve } from 'node:path';
 import { freePort } from '@corral/witness/kubernetes';
@@ -16,9 +17,9 @@ import { valueOf, without } from './flags.js';
 import type { Answer, Question } from './messages.js';
 import { recipeOf } from './recipe.js';
 
-/** Files that Node runs. */
+/** The scripts that Node runs in place of envtest's binaries. */
 export type OwnFiles = {
-  /** stand-in-main.ts, built. */
+  /** The built form of shim-main.ts. */
   readonly standIn: string;
   readonly etcd: string;
 };
@@ -33,18 +34,21 @@ export type StartOptions = {
   readonly log: ChangeLog;
 };
 
-/** An etcd that envtest has started. Objects last as long as it would keep them, also when its API server restarts. */
+/**
+ * An etcd that envtest has started. Objects last as long as this etcd would keep them, including
+ * across restarts of its API server.
+ */
 type Etcd = {
   readonly urls: readonly string[];
-  /** Of the keys of a new server. */
+  /** The key prefix for an API server that is not pooled. */
   readonly prefix: string;
-  /** Its stand-in, and those of its API servers. */
+  /** The exit signals of this etcd's shim and of its API servers' shims. */
   readonly standIns: AbortSignal[];
-  /** Decided by its first API server. */
+  /** The pooled server, if any. This is decided when the first API server starts. */
   kept?: Promise<KeptServer | undefined>;
 };
 
-/** The keys of new API servers begin so. */
+/** The key prefix shared by all API servers that are not pooled. */
 export const envtestPrefix = '/envtest-';
 const trustFlag = 'requestheader-client-ca-file';
 
@@ -59,12 +63,12 @@ export class Starts {
     this.#options = options;
   }
 
-  /** A run of a search begins. */
+  /** Called at the start of each run of a search. */
   begin({ keepsServers }: { readonly keepsServers: boolean }): void {
     this.#run = { keepsServers, hasReusedServer: false };
   }
 
-  /** Since `startRun`. */
+  /** Whether a pooled server has been used since `startRun`. */
   get hasReusedServer(): boolean {
     return this.#run?.hasReusedServer ?? false;
   }
@@ -103,7 +107,7 @@ export class Starts {
     };
   }
 
-  /** Returns its kept server when all its stand-ins have ended. */
+  /** Returns the etcd's pooled server to the pool once all of its shims have exited. */
   async #outlive(etcd: Etcd): Promise<void> {
     for (const gone of etcd.standIns) if (!gone.aborted) await once(gone, 'abort');
     this.#etcds.delete(etcd);
@@ -122,7 +126,8 @@ export class Starts {
     const recipe = run?.keepsServers === true ? recipeOf(question) : undefined;
     etcd.kept ??= recipe ? pool.lease(recipe, question.cwd, gone) : Promise.resolve(undefined);
     const kept = await etcd.kept;
-    // The next API server on this etcd decides anew.
+    // The shim exited without getting a server, so let the next API server on this etcd try the
+    // pool again.
     if (gone.aborted && kept === undefined) delete etcd.kept;
     gone.throwIfAborted();
     if (run !== undefined && kept !== undefined) run.hasReusedServer = true;
@@ -132,10 +137,11 @@ export class Starts {
       await this.#openFront(question, gone, kept.port);
       return { isServed: true };
     }
-    // A server with other flags works on its objects now.
+    // A server with different flags is about to use the pooled server's objects, so that server
+    // must not be reused.
     kept?.spoil();
     const hasMediaType = valueOf(question.words, 'storage-media-type') !== undefined;
-    // Faults of the cluster reach an API server whose etcd is envtest's.
+    // Replace envtest's etcd with the Corral cluster, so that cluster faults affect this API server.
     return this.#startNewServer(question, gone, {
       'etcd-servers': etcdServers.join(),
       'etcd-prefix': prefix.slice(0, -1),
@@ -156,17 +162,17 @@ export class Starts {
     const flags = {
       ...secrets.servingFlags,
       'secure-port': String(port),
-      // Tests of aggregated APIs have a proxy of their own that the server trusts.
+      // Tests of aggregated APIs have their own front proxy, which the server must still trust.
       ...(trusted && { [trustFlag]: secrets.write(`ca-${port}.crt`, `${trusted}\n${secrets.ca}`) }),
       ...(names !== '' && { 'requestheader-allowed-names': `${names},witness` }),
       ...storage,
     };
-    // Lists of names add up; all other flags are ours now.
+    // The header name lists are additive. For all other flags, Corral's value replaces envtest's.
     const replaced = Object.keys(flags).filter((name) => !name.endsWith('-headers'));
     return { words: [programs.apiServer, ...without(question.words, replaced), ...wordsOf(flags)] };
   }
 
-  /** The witness takes envtest's port, before the real server at `port`. */
+  /** Opens the fault proxy on envtest's port, in front of the real server at `port`. */
   async #openFront(question: Question, gone: AbortSignal, port: number): Promise<void> {
     const { secrets, witness } = this.#options;
     const { words } = question;
@@ -191,7 +197,7 @@ function fileOf({ words, cwd }: Question, flag: string, usual?: string): string 
   return file === undefined ? undefined : readFlagFile(flag, resolve(cwd, file)).toString();
 }
 
-/** An etcd with other flags may have peers or more ports, so it starts at once. */
+/** An etcd with any other flag may have peers or additional ports, so it cannot be started on demand. */
 function isUsualForEtcd(word: string): boolean {
   return /^--((listen|advertise)-(client|peer)-urls|data-dir|unsafe-no-fsync)=/.test(word);
 }

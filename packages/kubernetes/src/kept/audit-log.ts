@@ -1,4 +1,4 @@
-// The requests of a lease, from the server's own audit log.
+// Reads the requests made during a lease from the API server's audit log.
 import { truncateSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ type Line = {
 const policy = {
   apiVersion: 'audit.k8s.io/v1',
   kind: 'Policy',
-  // At the first stage the order is that of the requests.
+  // Log only the RequestReceived stage, whose order is the order of arrival.
   omitStages: ['ResponseStarted', 'ResponseComplete', 'Panic'],
   rules: [
     { level: 'None', users: ['system:apiserver', 'system:kube-aggregator', ownUser] },
@@ -39,14 +39,14 @@ export class AuditLog {
     this.#log = join(folder, 'audit.log');
   }
 
-  /** Writes the policy, and gives the flags with which a server keeps the log. */
+  /** Writes the policy file, and returns the flags that make a server write the log. */
   writeFlags(): Readonly<Record<string, string>> {
     writeFileSync(this.#policy, JSON.stringify(policy));
     writeFileSync(this.#log, '');
     return {
       'audit-policy-file': this.#policy,
       'audit-log-path': this.#log,
-      // Megabytes. It is never rotated.
+      // In megabytes. The limit is so high that the log is never rotated.
       'audit-log-maxsize': '100000',
     };
   }
@@ -55,9 +55,9 @@ export class AuditLog {
     truncateSync(this.#log);
   }
 
-  /** Since `clear`, in order. */
+  /** Returns the requests since the last `clear`, in order. */
   async read(): Promise<readonly Audited[]> {
-    // The server may be writing the last line.
+    // Skip the last line, which the server may still be writing.
     const lines = (await readFile(this.#log, 'utf8')).split('\n').slice(0, -1);
     return lines.map((line) => {
       const { verb, requestURI, objectRef } = JSON.parse(line) as Line;

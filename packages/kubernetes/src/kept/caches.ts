@@ -1,4 +1,4 @@
-// Waits until the caches of an API server show a reset, which has gone through the store below it.
+// Waits until an API server's caches reflect a reset, which was written directly to the store.
 import { poll, systemClock } from '@corral/kit';
 import { crdKeys, objectIn } from '../changes/stored.js';
 import { Refusal } from '../control-plane/api.js';
@@ -15,14 +15,14 @@ type Crd = {
   };
 };
 
-/** Admission remembers lookups of these for 30 s, and nothing makes it forget them. */
+/** Admission controllers cache lookups of these resources for 30 s, and that cache cannot be cleared. */
 const remembered = /^(limitranges|resourcequotas)$/;
-/** Admission compiles these once a second. */
+/** Admission controllers recompile these policies once a second. */
 const policies = /^(validating|mutating)admissionpolic/;
 const policyRefreshMs = 1_200;
 const waitMs = 10_000;
 
-/** The watch caches, and discovery. */
+/** Waits until the watch caches and discovery reflect the restored objects. */
 export async function awaitCaches(
   api: KubernetesApi,
   restored: readonly Restored[],
@@ -42,14 +42,18 @@ export async function awaitCaches(
         (one) => one.kind === kind && !one.name.includes('/'),
       );
       if (resource === undefined) return;
-      // The watch cache answers this, as soon as it has that revision. The server's informers watch that cache.
+      // The watch cache serves this list as soon as it has reached the revision. The server's
+      // informers watch that cache.
       const query = `resourceVersion=${revision}&fieldSelector=metadata.name=none`;
       await api.askForText('GET', `${pathOf(apiVersion)}/${resource.name}?${query}`);
     }),
   );
 }
 
-/** After `waitForCaches`. Rejects where admission may still act on what those requests have created. */
+/**
+ * Call this after `waitForCaches`. Rejects if admission controllers may still act on objects that
+ * `requests` created.
+ */
 export async function awaitAdmission(
   requests: readonly Audited[],
   signal: AbortSignal,
@@ -63,7 +67,10 @@ export async function awaitAdmission(
   if (hasWritten(policies)) await systemClock.sleep(policyRefreshMs, { signal });
 }
 
-/** Tests that define a kind again wait until discovery has it, and must not meet the old one there. */
+/**
+ * Tests that define a kind again wait for it to appear in discovery, so the old definition must be
+ * gone from there.
+ */
 async function awaitRemoval(api: KubernetesApi, { spec }: Crd, signal: AbortSignal): Promise<void> {
   const isGone = async (): Promise<true | undefined> => {
     for (const version of spec.versions.map(({ name }) => `${spec.group}/${name}`)) {

@@ -1,5 +1,6 @@
-// An API server delays each create of a custom resource by 2 s while its CRD has been established for less than 5 s.
-// That would hit the first runs on a kept server and not the later ones, so envtest's CRDs are made to look older.
+// Backdates envtest's CRDs. An API server delays every create of a custom resource by 2 s until its
+// CRD has been established for 5 s. That delay would affect the first runs on a pooled server, but
+// not later ones.
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { systemClock } from '@corral/kit';
 import { crdKeys } from '../changes/stored.js';
@@ -13,7 +14,7 @@ type Crd = {
 
 const [youngMs, backdatedMs] = [5_000, 60_000];
 
-/** Works until `signal` aborts. */
+/** Runs until `signal` aborts. */
 export async function backdateCrds(
   store: Etcd3Client,
   prefix: string,
@@ -34,7 +35,7 @@ export async function backdateCrds(
       continue;
     if (!(await isWanted(crd.metadata.name))) continue;
     established.lastTransitionTime = new Date(now - backdatedMs).toISOString().replace(/\.\d+/, '');
-    // If another write comes first, its event follows.
+    // If another write wins the race, its watch event triggers a new attempt.
     await store.txn({
       if: [{ key: kv.key, modRevision: kv.modRevision }],
       then: [{ put: kv.key, value: JSON.stringify(crd) }],

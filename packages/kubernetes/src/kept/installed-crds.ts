@@ -1,12 +1,14 @@
-// Finds the CRDs that envtest has installed at its start. They can stay for the next lease, since envtest updates those
-// that exist. Only the requests tell them from those that a test creates first thing.
+// Finds the CRDs that envtest installed at startup. They can stay for the next lease, because
+// envtest updates existing CRDs. Only the request pattern distinguishes them from CRDs that a test
+// creates as its first step.
 import type { Audited } from './audit-log.js';
 
 const crds = 'customresourcedefinitions';
 
 /**
- * envtest waits for the default namespace, then reads and writes one CRD after the other, then polls the discovery of
- * their groups. A CRD that is written after that does not count: an update would not undo all of it.
+ * Recognizes envtest's pattern: it waits for the default namespace, reads and writes each CRD in
+ * turn, and then polls discovery for their groups. A CRD that is written again later is excluded,
+ * because envtest's update would not undo every change.
  */
 export function installedBy(requests: readonly Audited[]): ReadonlySet<string> {
   const { names, rest } = firstWritesOf(requests);
@@ -18,7 +20,10 @@ export function installedBy(requests: readonly Audited[]): ReadonlySet<string> {
   return names;
 }
 
-/** The CRDs that are read and written before any other work, and the requests after the last of those writes. */
+/**
+ * Returns the CRDs that were read and written before any other work, and the requests after the
+ * last of those writes.
+ */
 export function firstWritesOf(requests: readonly Audited[]): {
   readonly names: Set<string>;
   readonly rest: readonly Audited[];

@@ -1,4 +1,4 @@
-// One API server with a suite's flags, which Corral owns and resets for each lease.
+// A reusable API server with a test suite's flags. Corral owns it, and resets it for each lease.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
@@ -25,9 +25,9 @@ import { backdateCrds } from './crd-age.js';
 import { firstWritesOf, installedBy } from './installed-crds.js';
 
 export type Recipe = {
-  /** Equal for starts that one server can serve. */
+  /** Starts that have the same key can share a server. */
   readonly key: string;
-  /** `content` is that of the input file which the flag names. */
+  /** If a flag names an input file, `content` holds that file's data. */
   readonly flags: readonly {
     readonly name: string;
     readonly value: string | undefined;
@@ -54,11 +54,11 @@ const bootObjects = [
 
 export class KeptServer {
   readonly key: string;
-  /** Of its keys in the store. */
+  /** The prefix of the server's keys in the store. */
   readonly prefix: string;
-  /** On 127.0.0.1, once it has booted. */
+  /** The server's port on 127.0.0.1. It is set during `boot`. */
   port = 0;
-  /** The working directory of its last lease. */
+  /** The working directory of the most recent lease. */
   cwd: string | undefined;
   readonly #options: KeptOptions;
   readonly #recipe: Recipe;
@@ -97,13 +97,16 @@ export class KeptServer {
     const waiting = { clock: systemClock, what: 'a ready API server', timeoutMs: bootMs, signal };
     await poll(() => isReady().catch(() => undefined), waiting);
     this.#baseline = await Baseline.of(store, this.prefix);
-    // A CRD may be established before envtest polls discovery.
+    // Do not wait for envtest's discovery poll, because a CRD may be established before it.
     const isWanted = async (name: string): Promise<boolean> =>
       firstWritesOf(await this.#audit.read()).names.has(name);
     backdateCrds(store, this.prefix, { isWanted, signal }).catch(() => this.spoil());
   }
 
-  /** Before a lease. It also removes what a write of the last lease has stored after `cleanUp`. */
+  /**
+   * Resets the server before a lease. This also removes any write of the previous lease that was
+   * stored after `cleanUp`.
+   */
   async prepareFor(cwd: string): Promise<void> {
     if (cwd !== this.cwd) this.#keptCrds = new Set();
     this.cwd = cwd;
@@ -111,7 +114,7 @@ export class KeptServer {
     this.#audit.forget();
   }
 
-  /** After a lease. Rejects where the server cannot serve another. */
+  /** Resets the server after a lease. Rejects if the server cannot be reused. */
   async cleanUp(): Promise<void> {
     const requests = await this.#audit.read();
     if (requests.length > 0) this.#keptCrds = installedBy(requests);
@@ -119,7 +122,7 @@ export class KeptServer {
     await awaitAdmission(requests, this.#ended.signal);
   }
 
-  /** The current lease is its last. */
+  /** Makes the current lease the server's last. */
   spoil(): void {
     this.#isSpoiled = true;
   }
@@ -129,7 +132,7 @@ export class KeptServer {
     const isRunning = process !== undefined && !this.#ended.signal.aborted;
     this.#ended.abort();
     this.#api?.close();
-    // It keeps nothing: the store has it all.
+    // SIGKILL is safe, because all state is in the store.
     if (isRunning && process.kill('SIGKILL')) await once(process, 'exit');
     rmSync(this.#folder, { recursive: true, force: true });
   }
@@ -139,7 +142,7 @@ export class KeptServer {
     mkdirSync(this.#folder, { mode: 0o700 });
     const theirs = this.#recipe.flags.map(({ name, value, content }, i) => {
       if (content === undefined) return value === undefined ? `--${name}` : `--${name}=${value}`;
-      // envtest deletes its directories.
+      // Copy the file, because envtest deletes its directories.
       const copy = join(this.#folder, `${i}-${name}`);
       writeFileSync(copy, content, { mode: 0o600 });
       return `--${name}=${copy}`;
@@ -185,7 +188,7 @@ export class KeptServer {
     const object = objectIn(value);
     if (object === undefined) return false;
     if (isAutoRegistered(object)) return true;
-    // The server writes a few objects, and the status of a few others, after it is ready.
+    // The server writes a few objects, and the status of a few others, only after it is ready.
     const isLate = isNew
       ? !key.startsWith('ipaddresses/')
       : /^(flowschemas|servicecidrs)\//.test(key);

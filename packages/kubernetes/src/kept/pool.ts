@@ -1,22 +1,23 @@
-// The API servers that outlive a run. Each is leased to one start at a time, and reset in between.
+// A pool of API servers that outlive a run. Each is leased to one envtest start at a time, and is
+// reset between leases.
 import { once } from 'node:events';
 import type { ChangeLog } from '../changes/change-log.js';
 import { KeptServer } from './kept-server.js';
 import type { KeptOptions, Recipe } from './kept-server.js';
 
-/** Each takes some 300 MB. */
+/** Each server uses about 300 MB of memory. */
 const idleMax = 2;
-/** A single failure may be due to a busy machine. */
+/** A single failure may be caused by a busy host. */
 const failuresMax = 2;
 
 export class Pool {
   readonly #options: KeptOptions & { readonly log: ChangeLog };
-  /** In the order of their first starts, so that a suite with several gets the same ones in each run. */
+  /** In order of creation, so that a suite with several servers gets the same ones in every run. */
   readonly #servers = new Set<KeptServer>();
-  /** The longest idle first. Each with its boot or reset, which never rejects. */
+  /** Idle servers, longest idle first. Each has the promise of its boot or reset, which never rejects. */
   readonly #idle = new Map<KeptServer, Promise<void>>();
   readonly #stopping = new Set<Promise<unknown>>();
-  /** By the key of a recipe: how many new servers in a row did not come up. */
+  /** For each spec key, how many new servers in a row have failed to start. */
   readonly #failures = new Map<string, number>();
   #count = 0;
   #isClosed = false;
@@ -26,8 +27,8 @@ export class Pool {
   }
 
   /**
-   * A server in its state after boot, but for the CRDs of tests in `cwd`. Undefined where none comes up, or `signal` has
-   * aborted. Never rejects.
+   * Returns a server in its post-boot state, except for the CRDs installed by tests in `cwd`.
+   * Returns undefined if no server starts, or if `signal` aborts. Never rejects.
    */
   async lease(recipe: Recipe, cwd: string, gone: AbortSignal): Promise<KeptServer | undefined> {
     const isGone = (): boolean => gone.aborted;
@@ -44,7 +45,8 @@ export class Pool {
       try {
         await Promise.race([ready, once(gone, 'abort')]);
         if (isGone()) {
-          // envtest tries again after its timeout, and a second boot would only slow this one down.
+          // Keep the booting server: envtest retries after its timeout, and a second boot would
+          // only slow this one down.
           this.#makeIdle(server, ready);
           return undefined;
         }
@@ -89,7 +91,7 @@ export class Pool {
       .then(() =>
         this.#isClosed ? undefined : this.#options.store.delete({ prefix: server.prefix }),
       )
-      // Keys that stay only take room.
+      // Leftover keys are harmless, apart from the space that they use.
       .catch(() => undefined)
       .finally(() => this.#stopping.delete(stopped));
     this.#stopping.add(stopped);

@@ -1,4 +1,4 @@
-// The part of a cluster that a check needs.
+// The part of a cluster's interface that a check needs.
 import type { FaultSpec } from '../faults.js';
 import type { ClusterView } from '../view.js';
 import type { Waits } from '../waits.js';
@@ -7,17 +7,17 @@ import type { Workload } from '../workload/workload.js';
 
 export interface CheckedCluster {
   readonly waitFor: Pick<Waits<ClusterView>, 'converged'>;
-  /** Undoes all faults. */
+  /** Heals all faults. */
   heal(): Promise<unknown>;
   workload(options: WorkloadOptions): Workload;
 }
 
-/** One that we may break ourselves. */
+/** A cluster into which Corral can inject faults itself. */
 export interface BreakableCluster extends CheckedCluster {
   readonly plan: { readonly nodes: readonly { readonly role: string }[] };
   readonly waitFor: Pick<Waits<ClusterView>, 'converged' | 'healthy'>;
-  /** Resolves when no election is under way, or after `withinMs`. */
+  /** Resolves when no election is in progress, or after `withinMs`. */
   settle(how: { readonly withinMs: number }): Promise<ClusterView>;
-  /** Resolves when the fault is in force; it ends by itself after `forMs`. */
+  /** Resolves when the fault is active. It heals by itself after `forMs`. */
   inject(fault: FaultSpec, how: { readonly forMs: number }): Promise<unknown>;
 }

@@ -1,5 +1,5 @@
-// What a check leaves behind: the page, the history to judge again, what happened meanwhile, and the
-// command that repeats it.
+// Reads and writes a check's results directory: the HTML report, the history for checking again,
+// the cluster events, and a script that reproduces the check.
 import {
   closeSync,
   existsSync,
@@ -20,18 +20,22 @@ import type { Judgement } from './verdict.js';
 const pageName = 'timeline.html';
 const historyName = 'history.ndjson';
 
-/** The whole history is checked in memory. A line can contain two of etcd's largest values. */
+/** The entire history is checked in memory. One line can contain two of etcd's largest values. */
 const historyLimits = { bytesMax: 2 * 1024 ** 3, lineBytesMax: 16 * 1024 ** 2 };
 
-/** Lines that go to the disk at once. */
+/** The number of lines per write call. */
 const chunkLines = 5_000;
 
-/** Throws ClusterError E_CONFIG for a folder that holds something, or cannot be made: before the work. */
+/**
+ * Throws `ClusterError` E_CONFIG if the directory is not empty or cannot be created. Call this
+ * before the check starts.
+ */
 export function checkEmpty(folder: string): void {
   let names: readonly string[];
   try {
     const missing = topmostMissing(resolve(folder));
-    // Alone, since below a folder like /proc Node's recursive way never ends.
+    // Create the topmost directory without `recursive`, because Node's recursive mkdir never
+    // returns under a directory such as /proc.
     if (missing !== undefined) mkdirSync(missing);
     mkdirSync(folder, { recursive: true });
     names = readdirSync(folder);
@@ -54,20 +58,20 @@ export function checkEmpty(folder: string): void {
   );
 }
 
-/** The first folder on the way to `dir` that is not there; undefined when all are. */
+/** Returns the topmost directory in the path that does not exist, or undefined if all of them exist. */
 function topmostMissing(folder: string): string | undefined {
   if (existsSync(folder)) return undefined;
   return topmostMissing(dirname(folder)) ?? folder;
 }
 
-/** Gives the path of the page. */
+/** Writes all result files, and returns the path of the HTML report. */
 export function writeFolder(
   folder: string,
   run: {
     readonly history: History;
     readonly judgement: Judgement;
     readonly meta: HistoryMetadata;
-    /** One command line. */
+    /** The command line that reproduces the check. */
     readonly repeat: string;
   },
 ): string {
@@ -82,7 +86,7 @@ export function writeFolder(
   return writePage(folder, judgement, history);
 }
 
-/** Gives its path. */
+/** Writes the HTML report, and returns its path. */
 export function writePage(folder: string, judgement: Judgement, history: History): string {
   const path = join(folder, pageName);
   const { linearizable, watch, locks } = judgement;
@@ -91,7 +95,7 @@ export function writePage(folder: string, judgement: Judgement, history: History
   return path;
 }
 
-/** Throws ClusterError E_CONFIG that names file and line. */
+/** Reads a saved history. Throws `ClusterError` E_CONFIG that names the file and the invalid line. */
 export async function readFolder(folder: string): Promise<HistoryFile> {
   const path = join(folder, historyName);
   const reader = new HistoryReader();

@@ -1,7 +1,10 @@
-// Histories as a check gives them: those of workloads that ran side by side as one, and from zero on.
+// Merges the histories of concurrent workloads, and shifts their timestamps to start at zero.
 import type { History, LockAttempt } from '@corral/checker';
 
-/** Those of workloads that ran side by side. Clients get numbers of their own. The marks are those of the first: all have seen the same cluster. */
+/**
+ * Merges the histories of concurrent workloads, renumbering clients to keep them distinct. Cluster
+ * events come from the first history, since all of them observed the same cluster.
+ */
 export function joinHistories([first, ...others]: readonly [History, ...History[]]): History {
   return others.reduce((all, one) => {
     const highest = all.operations.reduce((most, { client }) => Math.max(most, client), 0);
@@ -19,7 +22,10 @@ export function joinHistories([first, ...others]: readonly [History, ...History[
   }, first);
 }
 
-/** The same history for people, whatever the clock said; its first request was made, or its first mark set, at 0. */
+/**
+ * Shifts all timestamps so that the first request or event is at 0, which is easier to read than
+ * clock readings.
+ */
 export function fromZero(history: History): History {
   const { operations, marks, holds } = history;
   let zero = Infinity;

@@ -6,7 +6,10 @@ import { TooLargeError, describeLimit } from '@corral/kit';
 
 export type LineLimits = { readonly bytesMax: number; readonly lineBytesMax: number };
 
-/** Throws TooLargeError for the file, HistoryFormatError for a line, or the system's error. */
+/**
+ * Throws `TooLargeError` if the file is too large, `HistoryFormatError` if a line is too long, or a
+ * system error.
+ */
 export async function readLines(
   path: string,
   { bytesMax, lineBytesMax }: LineLimits,

@@ -1,4 +1,4 @@
-// Breaks a cluster and lets it heal, in turns, until the time is over.
+// The nemesis alternately injects a fault and heals the cluster until the check's time is up.
 import { seededPrng, systemClock } from '@corral/kit';
 import type { BreakableCluster } from './checked-cluster.js';
 import type { CheckOptions } from './options.js';
@@ -6,17 +6,18 @@ import { strikeOnce } from './strike-once.js';
 import { drawStrikes, firstStrikes, holdMsMin } from './strikes.js';
 import type { Strike } from './strikes.js';
 
-/** The faults of a check, and how they are caused. */
+/** The faults of a check, and how to inject them. */
 export type Play = {
-  /** Held to the last, however slow this machine is. */
+  /** The initial faults. Each is held for its full duration, however slow the host is. */
   readonly first: readonly Strike[];
-  /** Without end; none: nothing more is broken. */
+  /** An endless sequence of further faults. If absent, no more faults are injected. */
   readonly later?: Iterable<Strike>;
-  /** By which strikes are counted and shown. */
+  /** Returns the name under which a fault is counted and displayed. */
   readonly nameOf: (strike: Strike) => string;
   /**
-   * From a cluster that is whole to one that is whole again; gives what happened, in words. `end` is that of
-   * the check, and `hold` waits, no longer than until somebody calls it off.
+   * Injects a fault into a healthy cluster, heals it, and waits for recovery. Returns a description
+   * of what happened. `end` is the check's deadline, and `hold` sleeps until its time is up or the
+   * check is aborted.
    */
   readonly strike: (
     strike: Strike,
@@ -24,11 +25,11 @@ export type Play = {
   ) => Promise<string>;
 };
 
-/** A fault ends by itself when this process does not live to end it. */
+/** Faults heal by themselves this long after their planned end, in case this process dies first. */
 const spareMs = 20_000;
 
 export class Nemesis {
-  /** How often each was there. */
+  /** How often each fault has been injected, by name. */
   readonly counts: Record<string, number> = {};
   readonly #play: Play;
   readonly #options: Pick<CheckOptions, 'onProgress' | 'signal'>;
@@ -38,7 +39,10 @@ export class Nemesis {
     this.#options = options;
   }
 
-  /** Until `end`, or until the signal. Rejects when the cluster does not recover from something. */
+  /**
+   * Injects faults until `deadline`, or until the signal aborts. Rejects if the cluster does not
+   * recover from a fault.
+   */
   async rage(end: number): Promise<void> {
     const { first, later } = this.#play;
     for (const strike of first) {
@@ -76,7 +80,7 @@ export class Nemesis {
   }
 }
 
-/** Our own faults, on `targetsMax` central nodes at once. */
+/** Returns a plan of Corral's built-in faults, each on at most `targetsMax` central nodes. */
 export function faultsOn(
   cluster: BreakableCluster,
   { faults: kinds, seed, timeMs }: Pick<CheckOptions, 'faults' | 'seed' | 'timeMs'>,
@@ -98,7 +102,7 @@ export function faultsOn(
   };
 }
 
-/** "healthy 1.2 s after healing" */
+/** Returns a text such as "healthy 1.2 s after healing". */
 export function healthyText(afterMs: number): string {
   return `healthy ${(afterMs / 1_000).toFixed(1)} s after healing`;
 }

@@ -1,4 +1,4 @@
-// What a check is asked for.
+// The options of a check, and their validation.
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import type { ApiName } from '../store/store-apis.js';
@@ -7,30 +7,33 @@ import type { StrikeKind } from './strikes.js';
 import type { WorkloadName } from './workloads.js';
 
 export type CheckOptions = {
-  /** Several work side by side, each with its own clients. */
+  /** Several workloads run concurrently, each with its own clients. */
   readonly workload: WorkloadName | readonly WorkloadName[];
-  /** None: only clients. */
+  /** The fault kinds to inject. If empty, only the clients run. */
   readonly faults: readonly StrikeKind[];
   readonly timeMs: number;
   readonly seed: number;
-  /** Requests a second of all clients together. */
+  /** Requests per second, across all clients. */
   readonly rate?: number | undefined;
-  /** For each workload. */
+  /** The number of clients per workload. */
   readonly clients: number;
-  /** Default: the one that the cluster's store is made for. */
+  /** Default: the API that the cluster's store is configured for. */
   readonly api?: ApiName | undefined;
-  /** Faults may hit more nodes than the cluster can lose: then it has to come back, no more. */
+  /**
+   * Lets faults affect more nodes than the cluster can tolerate. The cluster then only has to
+   * recover afterward.
+   */
   readonly loseQuorum?: boolean;
   readonly onProgress?: (step: Step) => void;
-  /** Ends the faults early; what was seen until then can be judged. */
+  /** Stops the faults early. The history recorded so far can still be checked. */
   readonly signal?: AbortSignal;
 };
 
-/** All operations are kept until they are judged. */
+/** The limit exists because all operations stay in memory until they are checked. */
 const operationsMax = 5_000_000;
 const timeMsMin = 1_000;
 
-/** How long, how much and by how many clients a check may work. Throws ClusterError E_CONFIG. */
+/** Validates a check's duration, rate, client count and fault kinds. Throws `ClusterError` E_CONFIG. */
 export function checkNumbers({
   timeMs,
   rate,

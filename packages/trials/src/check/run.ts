@@ -1,5 +1,6 @@
-// A check of a live cluster: clients at work, one fault after another with time to heal, and at the end,
-// however it came, a whole cluster and all that clients were told.
+// Runs a check on a live cluster. Clients send requests while faults are injected one at a time,
+// with time to recover in between. However the check ends, it heals the cluster and returns the
+// complete history.
 import type { History } from '@corral/checker';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import type { CheckedCluster } from './checked-cluster.js';
@@ -13,25 +14,28 @@ import type { WorkloadName } from './workloads.js';
 import type { CheckOptions } from './options.js';
 import type { Workload } from '../workload/workload.js';
 
-/** Without all members, but perhaps with a majority. */
+/** The timeout for the final reads if the cluster has not recovered. It may still have a quorum. */
 const lastReadsMs = 10_000;
 
 export type CheckRun = {
-  /** Its times count from its first request. */
+  /** The history, with times relative to its first request. */
   readonly history: History;
-  /** Where the keys of its first workload are in the store. */
+  /** The store directory that holds the first workload's keys. */
   readonly directory: string;
-  /** How often each fault was there. */
+  /** How often each fault was injected, by name. */
   readonly faults: Readonly<Record<string, number>>;
-  /** How long clients worked, faults included. */
+  /** How long the clients ran, including the time during faults. */
   readonly tookMs: number;
-  /** From the end of the last fault until all members held the same. */
+  /** The time from healing the last fault until all members held the same data. */
   readonly equalAfterMs: number | undefined;
-  /** Why that did not come. */
+  /** The error that kept the cluster from recovering or converging, if any. */
   readonly trouble: ClusterError | undefined;
 };
 
-/** Checks a healthy cluster. The result has whatever goes wrong once clients are at work. */
+/**
+ * Checks a healthy cluster. Errors that occur after the clients have started are returned in the
+ * result, not thrown.
+ */
 export async function runCheck(
   cluster: CheckedCluster,
   options: Omit<CheckOptions, 'faults'>,
@@ -47,18 +51,19 @@ export async function runCheck(
   await nemesis.rage(begun + options.timeMs).catch(note);
   await cluster.heal().catch(note);
   const healed = systemClock.now();
-  // Clients go on for a moment: what the last fault broke shows only when it is used.
+  // Keep the clients running briefly, because damage from the last fault only shows when the
+  // cluster is used.
   if (trouble === undefined) {
-    // After trouble the step of the fault stays the last one, and is shown as failed.
+    // After an error, no recovery step starts, so the fault's step stays last and is shown as failed.
     onProgress({ kind: 'step', name: 'recovery', state: 'started' });
     await loads.each((load) => load.progress(clients, recoveryMs)).catch(note);
   }
-  // A cluster that did not recover had its time.
+  // A cluster that has already timed out does not get the full recovery time again.
   const isLost = hasErrorCode(trouble, 'E_TIMEOUT');
   await loads.each((load) => load.stop(isLost ? lastReadsMs : recoveryMs)).catch(note);
   if (!isLost) await cluster.waitFor.converged({ within: recoveryMs, api }).catch(note);
   const ms = Math.round(systemClock.now() - healed);
-  // Without its end the step counts as failed.
+  // A step that is never reported as done is shown as failed.
   if (trouble === undefined) {
     const text = 'all members have the same data';
     onProgress({ kind: 'step', name: 'recovery', state: 'done', ms, text });
@@ -73,7 +78,6 @@ export async function runCheck(
   };
 }
 
-/** All workloads of a check. */
 class Loads implements AsyncDisposable {
   readonly first: Workload;
   readonly #others: readonly Workload[];

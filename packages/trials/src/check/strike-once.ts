@@ -1,21 +1,21 @@
-// One fault on a live cluster, from a cluster that is whole to one that is whole again.
+// Injects one fault into a healthy cluster, heals it, and waits until the cluster is healthy again.
 import { systemClock } from '@corral/kit';
 import type { BreakableCluster } from './checked-cluster.js';
 import type { FaultSpec } from '../faults.js';
 import { specsOf } from './strikes.js';
 import type { Strike } from './strikes.js';
 
-/** For one node, or all: those of the container runtime boot anew. */
+/** How long recovery may take, for one node or all of them. Container nodes have to boot again. */
 export const recoveryMs = 60_000;
 
 export type Struck = {
-  /** "n2 (leader) n3" */
+  /** The affected nodes, such as "n2 (leader) n3". */
   readonly victims: string;
-  /** From the end of the fault. */
+  /** The time from healing the fault until the cluster was healthy. */
   readonly healthyAfterMs: number;
 };
 
-/** Rejects when the cluster does not recover; what was injected may be in force then. */
+/** Rejects if the cluster does not recover. The injected fault may still be active in that case. */
 export async function strikeOnce(
   cluster: Pick<BreakableCluster, 'settle' | 'heal' | 'waitFor'>,
   strike: Strike,

@@ -1,16 +1,17 @@
-// What is broken next, drawn from a seed: same seed, same faults in the same order, on nodes of the same
-// roles. Who these are is known when it happens.
+// Generates a check's faults from a seed. The same seed gives the same faults in the same order, on
+// nodes with the same roles. Roles are resolved to nodes only at injection time.
 import type { Prng } from '@corral/kit';
 import { isNodeKind, linkFaultKinds, linksBetween, nodeFaultKinds } from '../faults.js';
 import type { FaultSpec, LinkFaultKind, LinkName, NodeFaultKind } from '../faults.js';
 
 /**
- * As `corral fault` has them; `partition` cuts the victims off from all others, `one-way` one way. Where
- * all central nodes are victims, each is cut off from each.
+ * The kinds of `corral fault`, with two variants of `cut`. `partition` cuts the targets off from
+ * all other nodes, and `one-way` does so in one direction. If all central nodes are targets, each
+ * is cut off from every other.
  */
 export type StrikeKind = NodeFaultKind | 'partition' | 'one-way' | Exclude<LinkFaultKind, 'cut'>;
 
-/** Those that need a second central node: what they break is between two. */
+/** The kinds that affect a link, and therefore need a second central node. */
 export const linkKinds: readonly StrikeKind[] = linkFaultKinds.flatMap((kind) =>
   kind === 'cut' ? (['partition', 'one-way'] as const) : [kind],
 );
@@ -19,28 +20,28 @@ export const strikeKinds: readonly StrikeKind[] = [...nodeFaultKinds, ...linkKin
 
 export type Strike = {
   readonly kind: StrikeKind;
-  /** Places among the central nodes, where the leader is first and the others follow by name. */
+  /** The target nodes, as indexes into the central nodes. The leader is first, and the others follow by name. */
   readonly victims: readonly number[];
-  /** All is well for so long before it. */
+  /** How long the cluster stays healthy before the fault. */
   readonly restMs: number;
   readonly holdMs: number;
-  /** 0 to 1: the way of a one-way cut, the delay, the loss. */
+  /** A number from 0 to 1 that determines the direction of a one-way cut, the delay or the packet loss. */
   readonly degree: number;
 };
 
-/** Election time-outs are 1 to 2 s: some faults are over before, others last longer. */
+/** Election timeouts are 1 to 2 s, so some faults end before an election and others outlast one. */
 export const holdMsMin = 300;
 const holdMsMax = 4_000;
 const [restMsMin, restMsMax] = [300, 1_500];
 
-/** Long enough for a leader that does not answer to be replaced. */
+/** Long enough for an unresponsive leader to be replaced. */
 const firstHoldMs = 2_200;
-/** For a first strike with its rest and the recovery; a node of the container runtime takes longer. */
+/** The time budget for an initial fault, including its rest period and recovery. Container nodes take longer. */
 const firstStrikeMs = 3_000;
 
 /**
- * What a check of `timeMs` begins with, and leaves out under no circumstances: the leader is struck by
- * each of `kinds`, in their order; by the first ones alone, at least one, where time is short.
+ * Returns the faults that a check of `timeMs` starts with, and never skips: each of `kinds` in
+ * order, against the leader. If time is short, only the first kinds are included, but at least one.
  */
 export function firstStrikes(kinds: readonly StrikeKind[], timeMs: number): readonly Strike[] {
   const room = Math.max(1, Math.floor(timeMs / firstStrikeMs));
@@ -49,12 +50,12 @@ export function firstStrikes(kinds: readonly StrikeKind[], timeMs: number): read
   });
 }
 
-/** How long a check has to be for `planInitialFaults` to have all of `kinds`. */
+/** Returns how long a check must be for `planInitialFaults` to include all of `kinds`. */
 export function timeForAllMs(kinds: readonly StrikeKind[]): number {
   return kinds.length * firstStrikeMs;
 }
 
-/** Without end; `victimsMax` of `central` nodes at once. */
+/** Generates an endless sequence of faults, each on at most `victimsMax` of the `central` nodes. */
 export function* drawStrikes(
   prng: Prng,
   options: {
@@ -68,7 +69,7 @@ export function* drawStrikes(
     const kind = kinds[prng.below(kinds.length)] ?? 'kill';
     const count = 1 + prng.below(victimsMax);
     const left = Array.from({ length: central }, (_, i) => i);
-    // The leader is what matters most: it is among the victims every other time.
+    // The leader matters most, so it is the first target half of the time.
     const first = prng.next() < 0.5 ? 0 : 1 + prng.below(Math.max(1, central - 1));
     const victims = left.splice(Math.min(first, central - 1), 1);
     while (victims.length < count) victims.push(...left.splice(prng.below(left.length), 1));
@@ -78,7 +79,7 @@ export function* drawStrikes(
   }
 }
 
-/** `centralNames` are the central nodes, leader first; `allNames` are all nodes. */
+/** Resolves a planned fault to concrete nodes. `centralNames` lists the leader first. */
 export function specsOf(
   { kind, victims, degree }: Strike,
   names: readonly string[],

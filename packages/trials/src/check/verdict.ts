@@ -1,5 +1,4 @@
-// What a history proves, in figures: the one judgement behind `corral check`, its report and the
-// matchers for tests.
+// Evaluates a history. `corral check`, its report and the test matchers all use this one result.
 import {
   acknowledgedChanges,
   checkHistory,
@@ -19,22 +18,22 @@ import type {
 } from '@corral/checker';
 
 export type Judgement = {
-  /** `undecided` proves nothing, and counts as failed. */
+  /** `undecided` proves nothing, and counts as a failure. */
   readonly verdict: 'passed' | 'violation' | 'undecided';
   readonly linearizable: Verdict;
-  /** Undefined where nobody watched. */
+  /** Undefined if the history has no watchers. */
   readonly watch?: WatchVerdict;
-  /** Undefined where nobody took locks. */
+  /** Undefined if no client took locks. */
   readonly locks?: LockVerdict;
   readonly lost: readonly Operation[];
   readonly acknowledged: number;
-  /** Acknowledged writes whose keys nobody read afterwards: they may be lost. */
+  /** The number of acknowledged writes whose keys were not read afterward. These may have been lost. */
   readonly unread: number;
-  /** Writes without an answer. */
+  /** The number of writes that got no response. */
   readonly unknown: number;
-  /** Requests that no member took. */
+  /** The number of requests that no member accepted. */
   readonly notTaken: number;
-  /** The longest time in which no write was acknowledged though somebody wanted one. */
+  /** The longest period without an acknowledged write while clients were trying to write. */
   readonly gap: WriteGap | undefined;
 };
 
@@ -70,7 +69,7 @@ export function judge(history: History): Judgement {
   };
 }
 
-/** What is wrong or not proven, in one sentence; undefined when nothing is. */
+/** Explains in one sentence what is wrong or unproven. Returns undefined if the check passed. */
 export function reasonOf({
   linearizable,
   watch,
@@ -91,7 +90,7 @@ export function reasonOf({
   return unread === 0 ? undefined : describeUnread(unread);
 }
 
-/** "3 acknowledged writes could not be verified: ..." */
+/** Returns a text such as "3 acknowledged writes could not be verified: ...". */
 export function describeUnread(unread: number): string {
   return (
     `${unread} acknowledged write${unread === 1 ? '' : 's'} could not be verified: ` +
@@ -99,7 +98,7 @@ export function describeUnread(unread: number): string {
   );
 }
 
-/** "2 acknowledged writes were lost; the first: /a/k3 = v12, index 40". */
+/** Returns a text such as "2 acknowledged writes were lost; the first: /a/k3 = v12, index 40". */
 export function describeLost(lost: readonly Operation[]): string {
   const [first] = lost;
   const node = first?.outcome.kind === 'ok' ? first.outcome.node : undefined;
@@ -108,7 +107,7 @@ export function describeLost(lost: readonly Operation[]): string {
   return `${lost.length} acknowledged writes were lost; the first: ${what}`;
 }
 
-/** What the last look at each key says of the acknowledged writes before it. */
+/** Compares the final read of each key with the acknowledged writes that preceded it. */
 function lookBack(history: History): Pick<Judgement, 'lost' | 'unread'> {
   const last = lastLooks(history);
   const final = new Map<string, KeyVersion>();
@@ -126,7 +125,7 @@ function lookBack(history: History): Pick<Judgement, 'lost' | 'unread'> {
   return { lost: findLostWrites({ ...history, operations: looked }, final), unread };
 }
 
-/** The last linearizable read of each key that got an answer. */
+/** Returns the last linearizable read of each key that got a response. */
 function lastLooks({ operations }: History): ReadonlyMap<string, Operation> {
   const last = new Map<string, Operation>();
   for (const operation of operations) {

@@ -1,5 +1,5 @@
-// For tests with vitest: what clients were told as something to expect of. An expectation that fails leaves
-// the history, its page and the command that repeats the test.
+// Vitest matchers for workload histories. A failed assertion saves the history, its HTML report and
+// the command that reproduces the test.
 import { randomInt } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -16,10 +16,10 @@ import type { Judgement } from './verdict.js';
 
 const seed = readSeed(process.env['CORRAL_SEED']);
 
-/** vitest's own, with a `seed` for workloads, which repeats with CORRAL_SEED. */
+/** Vitest's `test` with a `seed` fixture for workloads. Set CORRAL_SEED to reproduce a run. */
 export const test = base.extend('seed', seed);
 
-/** Throws ClusterError E_CONFIG. */
+/** Returns a random seed if `text` is empty. Throws `ClusterError` E_CONFIG if it is invalid. */
 function readSeed(text = ''): number {
   if (text === '') return randomInt(1_000_000);
   if (/^\d{1,15}$/.test(text)) return Number(text);
@@ -29,13 +29,13 @@ function readSeed(text = ''): number {
 type Place = { readonly testPath?: string; readonly currentTestName?: string };
 type Answer = { readonly pass: boolean; readonly message: () => string };
 
-/** What `findProblem` finds wrong fails the test, and is written down. */
+/** Creates a matcher that fails, and saves the results, if `findProblem` returns a problem. */
 function expectation(
   wanted: string,
   find: (judgement: Judgement, history: History) => string | undefined,
 ): (this: Place, received: History) => Answer {
   return function (received) {
-    // Test runners do not look at types.
+    // Test runners do not check types, so validate the argument.
     if (!Array.isArray((received as Partial<History> | undefined)?.operations)) {
       throw new TypeError('this matcher expects a history, as returned by stop() of a workload');
     }
@@ -50,13 +50,14 @@ function expectation(
   };
 }
 
-/** Gives the lines that say where it is. */
+/** Saves the results, and returns the message lines that point to them. */
 function keep(place: Place, judgement: Judgement, history: History): string {
   const { testPath = 'test', currentTestName = 'test' } = place;
   const file = relative(process.cwd(), testPath);
   const plain = (text: string): string => text.replace(/[^\w.]+/g, '-').slice(0, 80);
   const folder = join('test-results', plain(file), plain(currentTestName));
-  // vitest reads it as a pattern, and the shell as a word.
+  // Replace special characters, because vitest treats the name as a pattern and the shell must see
+  // one argument.
   const name = currentTestName.replaceAll(' > ', ' ').replace(/[^\w\s,:;-]/g, '.');
   const repeat = `CORRAL_SEED=${seed} npx vitest run ${file} -t '${name}'`;
   rmSync(folder, { recursive: true, force: true });

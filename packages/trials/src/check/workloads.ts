@@ -1,4 +1,4 @@
-// The questions a check can ask of a store, as work for its clients.
+// The workloads that a check can run. Each tests one property of the store.
 import type { ApiName } from '../store/store-apis.js';
 import type { WorkloadOptions } from '../workload/options.js';
 
@@ -8,15 +8,21 @@ const register = {
 } as const;
 
 export const workloads = {
-  /** Few keys that all clients write, compare and remove: is there one order that explains it all? */
+  /** All clients write, compare and delete a few shared keys. Tests linearizability. */
   register,
-  /** Many keys, each written once: are all of them there? */
+  /** Many keys, each written once. Tests that no write is lost. */
   set: { keys: 'fresh', mix: { create: 9, get: 1 } },
-  /** Keys created in order and taken by compare-and-delete: is each taken once, and none lost? */
+  /**
+   * Keys are created in order, and dequeued with compare-and-delete. Tests that each is dequeued
+   * once, and none is lost.
+   */
   queue: { keys: 'queue' },
-  /** The same as `register`, with the v3 API and watchers: does each see every change once, and in order? */
+  /** Like `register`, with the v3 API and watchers. Tests that each watcher sees every change once, in order. */
   watch: { ...register, watchers: 3 },
-  /** Writes under locks by lease, with the v3 API: is none accepted from a former holder? */
+  /**
+   * Writes guarded by lease-based locks, with the v3 API. Tests that no write from a former lock
+   * holder is accepted.
+   */
   lock: { keys: 'lock' },
 } as const satisfies Readonly<Record<string, Pick<WorkloadOptions, 'keys' | 'mix' | 'watchers'>>>;
 
@@ -24,10 +30,10 @@ export type WorkloadName = keyof typeof workloads;
 
 export const workloadNames = Object.keys(workloads) as readonly WorkloadName[];
 
-/** Those that the v2 API has no means for. */
+/** The workloads that require the v3 API. */
 export const v3Workloads: readonly WorkloadName[] = ['watch', 'lock'];
 
-/** Side by side these take no longer than one of them. */
+/** The v3 defaults run concurrently, so they take no longer than a single workload. */
 export function defaultWorkloads(api: ApiName): readonly WorkloadName[] {
   return api === 'v3' ? v3Workloads : ['register'];
 }

@@ -1,5 +1,5 @@
-// The names of @corral/trials/check: faults drawn from a seed on a cluster with clients at work, and the judgement
-// of what these were told. Checks of clusters that are not ours are made of the others.
+// The public API of @corral/trials/check: runs workloads on a cluster under seeded faults, and
+// evaluates the history. It can also check external clusters.
 export { checkNumbers } from '../check/options.js';
 export { checkEmpty, readFolder, writeFolder, writePage } from '../check/folder.js';
 export { faultsOn } from '../check/nemesis.js';
@@ -20,7 +20,7 @@ export { judge, reasonOf } from '../check/verdict.js';
 export type { Judgement } from '../check/verdict.js';
 export { defaultWorkloads, v3Workloads, workloadNames } from '../check/workloads.js';
 export type { WorkloadName } from '../check/workloads.js';
-// clusters that are not ours
+// External clusters
 export { checkEndpoints, guestRate } from '../guest/check-guest.js';
 export type { GuestCheckOptions, GuestFacts, GuestRun } from '../guest/check-guest.js';
 export type { CommandOptions } from '../guest/command.js';

@@ -1,4 +1,5 @@
-// Says before anything is broken that a command of the user cannot be run, and why.
+// Verifies that the user's nemesis command can be run before any fault is injected, and explains
+// why if it cannot.
 import { spawnSync } from 'node:child_process';
 import { accessSync, closeSync, constants, openSync, readSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -6,12 +7,12 @@ import { ClusterError, shellQuote } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { CommandOptions } from './command.js';
 
-/** The first word where it is plain, or quoted as a whole; anything else is for the shell to say. */
+/** Matches a first word that is unquoted or entirely quoted. Anything more complex is left to the shell. */
 const firstWord = /^(?:([\w./+-]+)|'([^']+)'|"([^"$`\\]+)")(?=\s|$)/;
 
 type Trouble = { readonly why: string; readonly remedy: Remedy };
 
-/** Throws ClusterError E_CONFIG. */
+/** Throws `ClusterError` E_CONFIG if the command cannot be run. */
 export function checkCommand(options: Omit<CommandOptions, 'log'>): void {
   const command = options.command.trim();
   const [, plain, single, double] = firstWord.exec(command) ?? [];
@@ -52,7 +53,7 @@ function troubleOf(
   };
 }
 
-/** A file whose path the shell takes for several words. */
+/** Detects a path with spaces, which the shell would split into several words. */
 function withBlanks(
   command: string,
   { folder = '.' }: Pick<CommandOptions, 'folder'>,
@@ -73,7 +74,7 @@ function isFile(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 }
 
-/** '' of what may be run, and not read. */
+/** Returns the first bytes of a file, or '' if it is executable but not readable. */
 function beginningOf(file: string): string {
   const bytes = Buffer.alloc(256);
   try {

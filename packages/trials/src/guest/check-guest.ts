@@ -1,5 +1,5 @@
-// A check of a cluster that is not ours: clients at work, faults by the user's own command or none at all, and
-// nothing left behind.
+// Checks an external cluster. Faults come from the user's nemesis command, if there is one, and the
+// check's keys are deleted afterward.
 import type { TimelineEvent } from '@corral/checker';
 import { ClusterError } from '@corral/kit';
 import { checkNumbers } from '../check/options.js';
@@ -15,32 +15,32 @@ import { GuestCluster } from './guest-cluster.js';
 import type { GuestAccess } from './guest-cluster.js';
 import { OwnNemesis } from './own-nemesis.js';
 
-/** Requests a second: others use the cluster, too. */
+/** The default rate in requests per second. It is low because others may be using the cluster. */
 export const guestRate = 50;
 
 export type GuestCheckOptions = Omit<CheckOptions, 'faults' | 'loseQuorum' | 'api' | 'workload'> & {
-  /** Default: watch and lock by the v3 API, register by the v2 API. */
+  /** Default: `watch` and `lock` with the v3 API, `register` with the v2 API. */
   readonly workload?: CheckOptions['workload'] | undefined;
-  /** Runs for each fault, with `start` and `stop`; without it nothing is broken. */
+  /** The command to run with `start` and `stop` for each fault. Without it, no faults are injected. */
   readonly nemesis?: CommandOptions | undefined;
 };
 
-/** Known before the first write. */
+/** What is known about a check before its first write. */
 export type GuestFacts = Choice & {
-  /** All that is written is below this key. */
+  /** The prefix of all keys that the check writes. */
   readonly folder: string;
   readonly workload: readonly WorkloadName[];
   readonly rate: number;
 };
 
 export type GuestRun = CheckRun & {
-  /** Why keys of the check are still there; undefined when they are gone. */
+  /** The error that kept the check's keys from being deleted, or undefined if they were deleted. */
   readonly left: ClusterError | undefined;
 };
 
 /**
- * Throws ClusterError for what cannot be checked, before anything is written; whatever goes wrong later is in the
- * result. `onStart` is called when nothing speaks against the check.
+ * Throws `ClusterError` before writing anything if the cluster cannot be checked. Later errors are
+ * returned in the result. `onStart` is called once all preconditions are met.
  */
 export async function checkEndpoints(
   access: GuestAccess,
@@ -79,5 +79,4 @@ export async function checkEndpoints(
   return { ...run, left };
 }
 
-/** Nothing is broken. */
 const watching = { first: [], nameOf: () => '', strike: () => Promise.resolve('') };

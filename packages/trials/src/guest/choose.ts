@@ -1,4 +1,4 @@
-// Whether the endpoints are members of one cluster, and by which API it is asked. Pure.
+// Verifies that the endpoints are members of one cluster, and chooses the API to use. Performs no I/O.
 import { ClusterError } from '@corral/kit';
 import type { ApiName } from '../store/store-apis.js';
 import type { Found, Served } from './survey.js';
@@ -6,21 +6,21 @@ import type { Found, Served } from './survey.js';
 export type GuestMember = {
   readonly url: string;
   readonly id: string;
-  /** Its own name, or its host and port where it has none or another has the same. */
+  /** The member's name, or its host and port if the name is empty or not unique. */
   readonly name: string;
 };
 
 export type Choice = {
   readonly api: ApiName;
-  /** "3.4.23", or several. */
+  /** The etcd version, such as "3.4.23", or a comma-separated list if the members differ. */
   readonly version: string;
   readonly clusterId: string;
   readonly members: readonly GuestMember[];
-  /** Names of members that no endpoint leads to. */
+  /** The names of the members that none of the endpoints leads to. */
   readonly unasked: readonly string[];
 };
 
-/** v3 where all serve it, unless `requestedApi` says otherwise. Throws ClusterError E_CONFIG. */
+/** Uses `requestedApi` if given, otherwise v3 if all endpoints serve it. Throws `ClusterError` E_CONFIG. */
 export function choose(found: readonly Found[], wanted: ApiName | undefined): Choice {
   const proxy = found.find(({ isProxy }) => isProxy);
   if (proxy !== undefined) {
@@ -63,7 +63,7 @@ export function choose(found: readonly Found[], wanted: ApiName | undefined): Ch
 }
 
 function chooseApi(found: readonly Found[], wanted: ApiName | undefined): ApiName {
-  // A refusal of one member says nothing of the others: only an API that is not there gives way to the older one.
+  // Fall back to v2 only if v3 is missing. A rejection by one member says nothing about the others.
   const isMissing = found.some(({ apis }) => typeof apis.v3 === 'string' && isUnknown(apis.v3));
   const api = wanted ?? (isMissing ? 'v2' : 'v3');
   for (const { url, version, apis } of found) {
@@ -78,12 +78,12 @@ function chooseApi(found: readonly Found[], wanted: ApiName | undefined): ApiNam
   return api;
 }
 
-/** The words of servers that have no such path. */
+/** Whether the error message means that the server has no such path. */
 function isUnknown(said: string): boolean {
   return /\b404\b|does not serve the v3 API/.test(said);
 }
 
-/** Where the members themselves say that clients find them. */
+/** Returns the client URLs that the members advertise. */
 function urlsOf(found: readonly Found[]): readonly string[] {
   const served = found.flatMap(({ apis }) => [apis.v3, apis.v2]);
   const { members = [] } = served.find((one) => typeof one !== 'string') ?? {};

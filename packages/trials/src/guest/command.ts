@@ -1,4 +1,4 @@
-// The user's own command that breaks and heals a cluster, run by a shell: its last word is `start` or `stop`.
+// Runs the user's nemesis command in a shell, with `start` or `stop` as its last argument.
 import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync, readSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -15,27 +15,27 @@ export type Action = 'start' | 'stop';
 export type CommandOptions = {
   /** A command line for `sh`. */
   readonly command: string;
-  /** The file that gets its output. */
+  /** The file that receives the command's output. */
   readonly log: string;
-  /** Where it runs; default: where this process does. */
+  /** The working directory. Default: that of this process. */
   readonly folder?: string | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
 };
 
 export type Ended = {
-  /** Undefined when we ended it. */
+  /** Undefined if Corral terminated the command. */
   readonly exitCode: number | undefined;
-  /** Its output, in one line. */
+  /** The command's output, as a single line. */
   readonly said: string;
 };
 
-/** From an order to end to the end by force. */
+/** The time between SIGTERM and SIGKILL. */
 const graceMs = 3_000;
 const saidMax = 200;
 
 /**
- * Resolves when the command has ended by itself, or was ended with all of its process group because `signal`
- * said so. Programs that it has left in the background go on, and may go on writing to the log.
+ * Resolves when the command exits, or when `signal` has terminated it with its whole process group.
+ * After a normal exit, its background processes keep running, and may keep writing to the log.
  */
 export async function runCommand(
   { command, log, folder, environment }: CommandOptions,
@@ -66,7 +66,7 @@ function run(
 ): Promise<number | undefined> {
   const { file, folder, environment, signal } = how;
   return new Promise((resolve, reject) => {
-    // A group of its own: Ctrl-C is for us, who then heal what it has broken.
+    // Use a separate process group, so that Ctrl-C reaches only Corral, which then heals the fault.
     const child = spawn('/bin/sh', ['-c', line], {
       detached: true,
       stdio: ['ignore', file, file],
@@ -104,7 +104,7 @@ function signalGroup(pid: number | undefined, signal: NodeJS.Signals): void {
   try {
     process.kill(-pid, signal);
   } catch (error) {
-    // All of them have ended.
+    // ESRCH means that the whole group has already exited.
     if (systemErrorCode(error) !== 'ESRCH') throw error;
   }
 }

@@ -1,10 +1,10 @@
-// The endpoints of a cluster that is not ours, as people type them.
+// Parses the endpoints of an external cluster, as the user types them.
 import { ClusterError, withoutPassword } from '@corral/kit';
 
 export const remedy =
   'use one URL for each member: --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379';
 
-/** Without a scheme `isTls` decides, as in etcdctl. Throws ClusterError E_USAGE for what is no endpoint. */
+/** As in etcdctl, `isTls` supplies a missing scheme. Throws `ClusterError` E_USAGE for an invalid endpoint. */
 export function readEndpoints(text: string, isTls: boolean): readonly string[] {
   const words = text.split(/[\s,]+/).filter((word) => word !== '');
   if (words.length === 0) throw refused('no endpoints were given');

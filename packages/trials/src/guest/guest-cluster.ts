@@ -1,5 +1,5 @@
-// A cluster that is not ours, as a check sees it. It writes below one folder of its own, and never breaks
-// anything itself.
+// An external cluster as the target of a check. The check writes only under its own key prefix, and
+// this class never injects faults itself.
 import { randomBytes } from 'node:crypto';
 import type { TimelineEvent } from '@corral/checker';
 import { ClusterError, PollTimeoutError, errorMessage, poll, systemClock } from '@corral/kit';
@@ -18,26 +18,26 @@ import type { Choice } from './choose.js';
 import { Observer } from './observer.js';
 import { survey } from './survey.js';
 
-/** For an election that is under way when the check comes. */
+/** How long to wait for a leader, in case an election is in progress when the check starts. */
 const leaderMs = 8_000;
 const answerMs = 5_000;
 const removalMs = 15_000;
 
 export type GuestAccess = StoreAccess & {
-  /** Each leads to another member. */
+  /** Each endpoint must lead to a different member. */
   readonly endpoints: readonly string[];
-  /** Default: v3 where all members serve it. */
+  /** Default: v3 if all members serve it. */
   readonly api?: ApiName | undefined;
-  /** All that is written is in a folder of its own below this one; default: at the top. */
+  /** The check writes its keys in a new directory under this prefix. Default: the root. */
   readonly prefix?: string | undefined;
 };
 
 export class GuestCluster implements CheckedCluster, AsyncDisposable {
   readonly facts: Choice;
-  /** All that it writes is below this key. */
+  /** The prefix of all keys that the check writes. */
   readonly folder: string;
   readonly waitFor: Pick<Waits<ClusterView>, 'converged' | 'healthy'>;
-  /** Undoes what others broke for this check. */
+  /** Heals the faults that the nemesis command injected for this check. */
   heal: () => Promise<void> = () => Promise.resolve();
   readonly #access: StoreAccess;
   readonly #api: StoreApi;
@@ -56,7 +56,7 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
     };
   }
 
-  /** Throws ClusterError for what cannot be checked; nothing is written. */
+  /** Connects without writing anything. Throws `ClusterError` if the cluster cannot be checked. */
   static async join(options: GuestAccess): Promise<GuestCluster> {
     const { endpoints, api, prefix = '', ...access } = options;
     const facts = choose(await survey(endpoints, access), api);
@@ -92,7 +92,7 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
     this.#observer.add(mark);
   }
 
-  /** Removes all that it has written. Throws ClusterError when nobody says that it is gone. */
+  /** Deletes all of the check's keys. Throws `ClusterError` if no member confirms the deletion. */
   async clean(): Promise<void> {
     const client = this.#connect();
     let cause: unknown;
@@ -120,7 +120,7 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
     return this.#api.connect({ ...this.#access, endpoints: urls, timeoutMs: answerMs });
   }
 
-  /** All members follow one leader. */
+  /** Verifies that all members follow one leader. */
   async #checkLeader(): Promise<void> {
     await this.#observer.look();
     const { unsteady } = this.#observer;
@@ -140,7 +140,10 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
     });
   }
 
-  /** A write that demands a key which is not there: it needs the same rights and the same majority, and changes nothing. */
+  /**
+   * Sends an update for a key that does not exist. It needs the same permission and quorum as a
+   * real write, but changes nothing.
+   */
   async #checkRights(): Promise<void> {
     const client = this.#connect();
     const { outcome, failure = '' } = await client.perform(`${this.folder}/try`, {
@@ -161,7 +164,7 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
     });
   }
 
-  /** Others write all the time: only what is below the folder has to be the same. */
+  /** Compares only the keys under `keyPrefix`, because other clients may be writing all the time. */
   async #converged(waits: Waits<ClusterView>, options: WaitOptions = {}): Promise<ClusterView> {
     const reader = this.#connect();
     const members = new Map(this.facts.members.map(({ url }) => [url, this.#connect([url])]));
@@ -173,7 +176,7 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
           .get(url)
           ?.content(this.folder)
           .catch(() => undefined);
-        // Later changes are those of others.
+        // Cap the index, because later changes come from other clients.
         return own && { ...own, index: Math.min(own.index, index) };
       };
       const compared = await compareStores(view, { content });

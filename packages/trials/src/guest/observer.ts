@@ -1,5 +1,5 @@
-// Looks at the members of a cluster that is not ours, again and again, and notes what happens to them:
-// elections, and members that do not answer.
+// Polls the members of an external cluster, and records elections and unresponsive members as
+// timeline events.
 import type { TimelineEvent } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 import type { StoreAccess } from '../store/store-api.js';
@@ -9,15 +9,15 @@ import type { GuestMember } from './choose.js';
 import { openProbe } from './probe.js';
 import type { Probe, Seen } from './probe.js';
 
-/** Members have other work. */
+/** The pause between polls, which limits the load on the members. */
 const pauseMs = 200;
 
 type Watched = {
   readonly member: GuestMember;
   readonly probe: Probe;
-  /** Undefined while it does not answer. */
+  /** The latest status, or undefined while the member does not respond. */
   seen: Seen | undefined;
-  /** Looks that have ended. */
+  /** The number of completed polls. */
   looks: number;
   silence: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] } | undefined;
 };
@@ -41,7 +41,7 @@ export class Observer {
     this.#looking = Promise.all(this.#watched.map((one) => this.#watch(one)));
   }
 
-  /** By their beginning. */
+  /** All events, sorted by start time. */
   get marks(): readonly TimelineEvent[] {
     return this.#marks.toSorted((a, b) => a.at - b.at);
   }
@@ -50,16 +50,16 @@ export class Observer {
     this.#marks.push(mark);
   }
 
-  /** An endpoint that another member answers than before, as a load balancer does it. */
+  /** An endpoint at which a different member responds than before, as happens behind a load balancer. */
   get unsteady(): GuestMember | undefined {
     return this.#watched.find(
       ({ member, seen }) => seen !== undefined && seen.memberId !== member.id,
     )?.member;
   }
 
-  /** Gives answers that all members begin from now on. */
+  /** Returns the cluster's status, based on polls that start after this call. */
   async look(): Promise<ClusterView> {
-    // A look that is under way may have had its answer before.
+    // Wait for two polls, because the one in flight may have received its response before this call.
     const wanted = this.#watched.map(({ looks }) => looks + 2);
     while (
       this.#watched.some(({ looks }, i) => looks < (wanted[i] ?? 0)) &&
@@ -99,7 +99,7 @@ export class Observer {
   #note(one: Watched, seen: Seen | undefined, begun: number): void {
     if (seen === undefined) {
       if (one.silence !== undefined) return;
-      // During a fault it is a part of that.
+      // During an injected fault, an unresponsive member is part of that fault and not a separate one.
       const isPart = this.#marks.some(({ kind, until }) => kind === 'fault' && until === undefined);
       const kind = isPart ? 'note' : 'fault';
       one.silence = { at: begun, kind, text: `${one.member.name} is not responding` };
@@ -131,7 +131,7 @@ function viewOf(watched: readonly Watched[]): ClusterView {
   const leader = watched.find(({ member }) => member.id === leaderId)?.member.name;
   return {
     state: isWhole ? 'healthy' : leaderId === undefined ? 'no-quorum' : 'degraded',
-    // One that is not among the endpoints leads as well.
+    // The leader may be a member that is not among the endpoints.
     leader: leader ?? leaderId ?? null,
     nodes: watched.map(({ member: { name, url, id }, seen }): NodeView => {
       const role =

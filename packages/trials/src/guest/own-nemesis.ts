@@ -1,4 +1,5 @@
-// Faults that the user's own command causes, told to it by what etcd and Jepsen users know: `start` and `stop`.
+// Injects faults through the user's nemesis command, which is called with `start` and `stop` as in
+// Jepsen.
 import { relative, resolve } from 'node:path';
 import type { TimelineEvent } from '@corral/checker';
 import { ClusterError, hasErrorCode, seededPrng, systemClock } from '@corral/kit';
@@ -13,18 +14,18 @@ import type { GuestMember } from './choose.js';
 import { runCommand } from './command.js';
 import type { Action, CommandOptions, Ended } from './command.js';
 
-/** A `start` gets so long at least, however short the check is. */
+/** The minimum time that `start` gets to run, however short the check is. */
 const startMsMin = 1_000;
 
 export type NemesisWorld = {
   readonly waitFor: Pick<Waits<ClusterView>, 'healthy'>;
   readonly look: () => Promise<ClusterView>;
-  /** In the order in which the user gave them. */
+  /** In the order in which the user listed them. */
   readonly members: readonly GuestMember[];
   readonly note: (mark: TimelineEvent) => void;
 };
 
-/** A fault that `start` may have caused. */
+/** A fault that `start` may have injected. */
 type Broken = {
   readonly variables: Readonly<Record<string, string>>;
   readonly mark: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] };
@@ -66,7 +67,10 @@ export class OwnNemesis {
     };
   }
 
-  /** The last `stop`, where a fault may be in force. Throws ClusterError when it fails: then it may still be. */
+  /**
+   * Runs `stop` if a fault may be active. Throws `ClusterError` if that fails, in which case the
+   * fault may still be active.
+   */
   async heal(): Promise<void> {
     const broken = this.#broken;
     if (broken === undefined) return;
@@ -79,7 +83,10 @@ export class OwnNemesis {
     }
   }
 
-  /** Gives what the command said. One that hangs is ended with the time of the check: then it `timedOut`. */
+  /**
+   * Runs `start`, and returns its output. If the command hangs, it is terminated when the check's
+   * time is up, and `timedOut` is set.
+   */
   async #start(
     place: number,
     end: number,
@@ -115,7 +122,7 @@ export class OwnNemesis {
     return { said: mark.text, isLate };
   }
 
-  /** Rejects with the members that are missing. */
+  /** On a timeout, rejects with an error that names the members that did not come back. */
   async #whole(): Promise<ClusterView> {
     try {
       return await this.#world.waitFor.healthy({ within: recoveryMs });
@@ -134,7 +141,7 @@ export class OwnNemesis {
     }
   }
 
-  /** To the output of the command, once it has run. */
+  /** A hint for error messages that points to the command's log. Empty until the command has run. */
   get #pointer(): string {
     if (this.#strikes === 0) return '';
     const { command, log, folder = '.' } = this.#command;

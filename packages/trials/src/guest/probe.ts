@@ -1,4 +1,4 @@
-// One member of a cluster that is not ours, asked how it is: nothing of this changes anything.
+// Queries the status of one member of an external cluster. All requests are read-only.
 import { HttpTransport } from '@corral/etcd-client';
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import type { StoreAccess } from '../store/store-api.js';
@@ -6,10 +6,10 @@ import type { ApiName } from '../store/store-apis.js';
 
 const answerMs = 2_000;
 
-/** The view of one member. Ids are hexadecimal. */
+/** The status that one member reports. IDs are hexadecimal. */
 export type Seen = {
   readonly memberId: string;
-  /** Undefined while it knows of none. */
+  /** Undefined while the member knows of no leader. */
   readonly leaderId: string | undefined;
   readonly term: number;
   readonly applied: number;
@@ -17,12 +17,12 @@ export type Seen = {
 
 export type Member = {
   readonly id: string;
-  /** '' before its first start. */
+  /** Empty before the member's first start. */
   readonly name: string;
   readonly clientUrls: readonly string[];
 };
 
-/** All calls reject with the reason when the member does not answer. */
+/** Both queries reject with the reason if the member does not respond. */
 export interface Probe {
   look(): Promise<Seen>;
   cluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }>;
@@ -49,13 +49,13 @@ class V3Probe implements Probe {
       memberId: hex(header?.memberId),
       leaderId: leader === 0n ? undefined : hex(leader),
       term: raftTerm,
-      // Older etcds do not tell it.
+      // Older etcd versions do not report the applied index.
       applied: raftAppliedIndex === 0 ? raftIndex : raftAppliedIndex,
     };
   }
 
   async cluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }> {
-    // Without a majority the list is as old as the member.
+    // A non-linearizable list works without quorum, but may be stale.
     const { header, members } = await this.#client.call('memberList', { linearizable: false });
     return {
       id: hex(header?.clusterId),
@@ -115,7 +115,7 @@ class V2Probe implements Probe {
   }
 }
 
-/** (etcd 2.3, raft.Status as JSON) */
+/** The JSON form of `raft.Status` in etcd 2.3. */
 type RaftVariables = {
   readonly id: string;
   readonly lead: string;

@@ -1,4 +1,4 @@
-// Finds out by reading alone which servers are at the endpoints of a cluster that is not ours.
+// Discovers which servers are behind the endpoints of an external cluster, using only reads.
 import { HttpTransport, explainMissingV2 } from '@corral/etcd-client';
 import type { HttpResponse } from '@corral/etcd-client';
 import { ClusterError, errorMessage } from '@corral/kit';
@@ -9,7 +9,7 @@ import type { Member } from './probe.js';
 
 const answerMs = 3_000;
 
-/** An endpoint by one of its APIs. Ids are hexadecimal. */
+/** An endpoint's identity as one of its APIs reports it. IDs are hexadecimal. */
 export type Served = {
   readonly clusterId: string;
   readonly memberId: string;
@@ -20,11 +20,11 @@ export type Found = {
   readonly url: string;
   readonly version: string;
   readonly isProxy: boolean;
-  /** By the APIs that it serves; for the others the reason why not. */
+  /** For each API, the endpoint's identity, or the reason why that API could not be queried. */
   readonly apis: Readonly<Record<ApiName, Served | string>>;
 };
 
-/** Throws ClusterError E_FAILED that names each endpoint without an etcd behind it. */
+/** Throws `ClusterError` E_FAILED that names each endpoint at which no etcd responds. */
 export async function survey(
   urls: readonly string[],
   access: StoreAccess,
@@ -40,7 +40,7 @@ export async function survey(
   });
 }
 
-/** Gives the reason where no etcd answers. */
+/** Returns the reason as a string if no etcd responds. */
 async function lookAt(url: string, access: StoreAccess): Promise<Found | string> {
   const connections = new HttpTransport({ ...access, dialTimeoutMs: answerMs });
   try {
@@ -102,7 +102,10 @@ const cures: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** Why an endpoint gives nothing, with the cure where its words tell one: one sentence without its stop. */
+/**
+ * Explains why an endpoint is unusable, with advice if the error message suggests a fix. Returns
+ * one sentence without a final period.
+ */
 export function explainSilence(url: string, said: string): string {
   const { port, protocol } = new URL(url);
   const cure = cures.find(([words]) => words.test(said))?.[1];

@@ -1,9 +1,12 @@
-// A request that gave nothing, as the history has it.
+// Converts a failed request into its outcome in the history.
 import { ClientError } from '@corral/etcd-client';
 import { CodedError, errorMessage } from '@corral/kit';
 import type { Performed } from './store-api.js';
 
-/** `isNotTaken`: the request changes nothing, or the cluster refused it. Anything else may have happened. */
+/**
+ * `isNotTaken` means that the request changes nothing, or that the cluster rejected it. Any other
+ * request that was sent may have taken effect.
+ */
 export function failureOf(error: unknown, isUntaken: boolean): Performed {
   const asked = error instanceof CodedError ? error.details['endpoint'] : undefined;
   const endpoint = typeof asked === 'string' ? asked : undefined;

@@ -1,14 +1,14 @@
-// Limits that are shorter than an election of etcd: who sets one is told of the failover that takes less.
+// Suggests quick failover to users whose time limits are shorter than an etcd election.
 import type { History } from '@corral/checker';
 
-/** Two election time-outs, as etcd has them by default: by then another member leads. */
+/** Twice etcd's default election timeout. By then another member is the leader. */
 const electionMsMax = 2_000;
-/** By then clients have heard that a write was lost with the leader. */
+/** By then, clients have learned that a write was lost with the leader. */
 export const lostMsMax = 5_000 + electionMsMax;
 
 /**
- * For the end of an error's message; empty where the limit was as long as `neededMs`. `couldBeQuicker`: the cluster's store
- * fails over as etcd does, and has another way.
+ * Returns advice to append to an error message, or '' if the limit is at least `neededMs`.
+ * `supportsQuickFailover` means that the store fails over like etcd now, but has a quicker mode.
  */
 export function quickerWay(
   limitMs: number,
@@ -23,5 +23,5 @@ export function quickerWay(
   );
 }
 
-/** What clients of such a store were told. */
+/** A history. `couldBeQuicker` is set if its store could use quick failover, but does not. */
 export type HistoryOfStore = History & { readonly couldBeQuicker?: true };

@@ -1,17 +1,18 @@
-// The seam between trials and the API of a store: what clients ask of it, and what a member holds.
+// The interface between workloads and a store's API: the requests that clients send, and the data
+// that a member holds.
 import type { Action, Outcome, KeyVersion } from '@corral/checker';
 import type { EtcdClientOptions } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 
 export type Performed = {
   readonly outcome: Outcome;
-  /** The endpoint that answered, or that was asked when no answer came. */
+  /** The endpoint that responded or, if none did, the one that the request was sent to. */
   readonly endpoint: string | undefined;
-  /** Why it gave nothing, for people. */
+  /** A human-readable reason why the request failed. */
   readonly failure?: string;
 };
 
-/** Certificates, as PEM, and the log-in that a cluster asks its clients for. */
+/** The certificates (in PEM format) and credentials that a cluster requires from its clients. */
 export type StoreAccess = Pick<
   EtcdClientOptions,
   'ca' | 'cert' | 'key' | 'ciphers' | 'username' | 'password'
@@ -19,45 +20,53 @@ export type StoreAccess = Pick<
 
 export type StoreClientOptions = StoreAccess & {
   readonly endpoints: readonly string[];
-  /** For each request. */
+  /** The timeout for each request. */
   readonly timeoutMs?: number;
-  /** With the v3 API a set writes a second key in the same transaction: one revision, two changes. */
+  /**
+   * With the v3 API, makes each `set` write a second key in the same transaction, so that one
+   * revision has two changes.
+   */
   readonly writesPairs?: boolean;
-  /** Told of every new connection when it is up. */
+  /** Called whenever a new connection has been established. */
   readonly onConnect?: () => void;
 };
 
-/** All keys of one folder, as one moment had them. */
+/** A snapshot of all keys in one directory. */
 export type Listing = { readonly keys: ReadonlyMap<string, KeyVersion>; readonly index: number };
 
-/** A client of one cluster. It asks each endpoint once, until one takes the request. */
+/** A client for one cluster. It tries each endpoint once, until one accepts the request. */
 export interface StoreClient {
-  /** For leases, transactions and watches, which only the v3 API has. */
+  /** The underlying v3 client, for leases, transactions and watches. Absent with the v2 API. */
   readonly etcd3?: Etcd3Client;
   /** Never rejects. */
   perform(key: string, action: Action): Promise<Performed>;
-  /** Creates a key that comes after all others of the folder; never rejects. `key` is undefined where nobody told it. */
+  /**
+   * Creates a key that is ordered after all others in the directory. Never rejects. `key` is
+   * undefined if no response revealed it.
+   */
   enqueue(folder: string, value: string): Promise<Performed & { readonly key: string | undefined }>;
-  /** The key of the folder that was created first; undefined also where no member answers. */
+  /** Returns the oldest key in the directory. Returns undefined if there is none, or if no member responds. */
   first(
     folder: string,
   ): Promise<{ readonly key: string; readonly modifiedIndex: number } | undefined>;
-  /** Linearizable; rejects when no member answers. */
+  /** A linearizable listing. Rejects if no member responds. */
   list(folder: string, timeoutMs: number): Promise<Listing>;
-  /** All that is below the folder, as the member that answers has it itself; rejects when none answers. */
+  /**
+   * Hashes everything under the directory, from the responding member's local data. Rejects if no
+   * member responds.
+   */
   content(folder: string): Promise<Content>;
-  /** Removes the folder and all below it; rejects when nobody says that it is gone. */
+  /** Deletes the directory recursively. Rejects if no member confirms the deletion. */
   remove(folder: string): Promise<void>;
-  /** Knows these endpoints too. */
   addEndpoints(urls: readonly string[]): void;
   close(): void;
 }
 
-/** The keys of a member, in short: two with one index and two hashes have diverged. */
+/** A digest of a member's keys. Two members with the same index but different hashes have diverged. */
 export type Content = { readonly hash: string; readonly index: number };
 
 export interface StoreApi {
   connect(options: StoreClientOptions): StoreClient;
-  /** Asks one member alone for the keys that it has itself; undefined when it does not answer. */
+  /** Hashes the local data of a single member. Returns undefined if that member does not respond. */
   content(url: string): Promise<Content | undefined>;
 }

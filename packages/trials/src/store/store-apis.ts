@@ -1,4 +1,4 @@
-// The APIs that a store can be asked by, as users name them. What a member holds is told by a hash.
+// The store APIs by the names that users know. Each can connect a client, and hash a member's data.
 import { EtcdClient } from '@corral/etcd-client';
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import type { Content, StoreApi } from './store-api.js';
@@ -27,7 +27,7 @@ function askedOnce(url: string) {
   return { endpoints: [url], timeoutMs: contentMs, rounds: 1 };
 }
 
-/** Undefined while the member gives none. */
+/** Returns undefined if the read fails. Always closes the client. */
 async function contentBy<Client extends { close(): void }>(
   client: Client,
   contentOf: (client: Client) => Promise<Content>,
@@ -46,7 +46,7 @@ async function contentOfV2({ keys }: EtcdClient): Promise<Content> {
   return { hash: hashOf(node, String(etcdIndex)), index: etcdIndex };
 }
 
-/** The hash that etcd itself compares: of all keys up to the revision that the answer names. */
+/** Uses the hash that etcd itself compares, which covers all keys up to the revision in the response. */
 async function contentOfV3(client: Etcd3Client): Promise<Content> {
   const { hash, compactRevision, header } = await client.call('hashKv', {});
   const index = header?.revision ?? 0;

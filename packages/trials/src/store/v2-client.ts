@@ -1,5 +1,6 @@
-// The v2 API as trials use it. The end of a request proves an answer, a refusal that speaks of the state, a
-// request that was never taken, or nothing at all: its record must never say more than that.
+// The workload client for the v2 API. A request ends in one of four outcomes: success, a rejection
+// that reveals the key's state, not accepted, or unknown. The history must never claim more than
+// the outcome proves.
 import type { Action, KeyVersion } from '@corral/checker';
 import { EtcdApiError, EtcdClient, isEtcdError } from '@corral/etcd-client';
 import type { EtcdNode, KeyResponse } from '@corral/etcd-client';
@@ -13,7 +14,7 @@ export class V2Client implements StoreClient {
   readonly #client: EtcdClient;
 
   constructor(options: StoreClientOptions) {
-    // A request that nobody takes is part of the history, too.
+    // Do not retry, because a request that no member accepts is part of the history too.
     this.#client = new EtcdClient({ ...options, rounds: 1 });
   }
 
@@ -83,7 +84,10 @@ export class V2Client implements StoreClient {
   }
 }
 
-/** The outcome that `sendRequest`, which does `action`, proves; never rejects. The client may have asked several endpoints meanwhile. */
+/**
+ * Calls `sendRequest`, which performs `action`, and returns the outcome that this proves. Never
+ * rejects. The client may try several endpoints during the call.
+ */
 async function resultOf(action: Action, ask: () => Promise<KeyResponse>): Promise<Performed> {
   try {
     const response = await ask();
@@ -126,7 +130,7 @@ function send({ keys }: EtcdClient, key: string, action: Action): Promise<KeyRes
   }
 }
 
-/** etcd's codes that judge the state of a key. (etcd 2.3 documentation, errorcode.md) */
+/** The error codes that reveal the state of a key (etcd 2.3 documentation, errorcode.md). */
 const reasons = new Map([
   [100, 'not-found'],
   [101, 'compare-failed'],

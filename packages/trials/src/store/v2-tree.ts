@@ -1,9 +1,12 @@
-// A hash of the keys that a member has by the v2 API.
+// Hashes a member's v2 key tree.
 import { createHash } from 'node:crypto';
 import type { Hash } from 'node:crypto';
 import type { EtcdNode } from '@corral/etcd-client';
 
-/** Covers a node and all below it, but no ttl, which counts down by itself; undefined for no node. */
+/**
+ * Hashes a node and its descendants. TTLs are omitted, because they count down by themselves. Pass
+ * undefined for a missing node.
+ */
 export function hashOf(node: EtcdNode | undefined, salt = ''): string {
   const hash = createHash('sha256').update(salt);
   if (node !== undefined) addNode(hash, node);

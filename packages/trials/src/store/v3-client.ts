@@ -1,4 +1,4 @@
-// The v3 API as trials use it.
+// The workload client for the v3 API.
 import { createHash, randomUUID } from 'node:crypto';
 import type { Action } from '@corral/checker';
 import { Etcd3ApiError, Etcd3Client } from '@corral/etcd-client/v3';
@@ -13,7 +13,7 @@ export class V3Client implements StoreClient {
 
   constructor({ writesPairs = false, ...options }: StoreClientOptions) {
     this.#writesPairs = writesPairs;
-    // A request that nobody takes is part of the history, too.
+    // Do not retry, because a request that no member accepts is part of the history too.
     this.etcd3 = new Etcd3Client({ ...options, rounds: 1 });
   }
 
@@ -27,7 +27,7 @@ export class V3Client implements StoreClient {
     }
   }
 
-  /** The store orders keys by their create revision, whatever they are called. */
+  /** The name can be random, because the queue is ordered by create revision. */
   async enqueue(folder: string, value: string): Promise<Performed & { readonly key: string }> {
     const key = `${folder}/${randomUUID()}`;
     return { key, ...(await this.perform(key, { kind: 'create', value })) };
@@ -67,7 +67,7 @@ export class V3Client implements StoreClient {
     await this.etcd3.delete({ prefix: `${folder}/` });
   }
 
-  /** The second key is below the first, where no listing of the folder has it. */
+  /** The second key is nested under the first, so that listings of the directory omit it. */
   async #setPair(key: string, value: string): Promise<Performed> {
     const answer = await this.etcd3.txn({
       then: [

@@ -1,5 +1,6 @@
-// One place in the queue for a lock, as etcd's own clients take it: a key below the lock's name, which goes with a
-// lease. The oldest key holds the lock, and its create revision guards what its client writes.
+// Lock primitives that work like those of etcd's own clients. A client queues for a lock by
+// creating a leased key under the lock's name. The oldest key holds the lock, and its create
+// revision guards the holder's writes.
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { Etcd3ApiError } from '@corral/etcd-client/v3';
 import { failureOf } from './failure.js';
@@ -12,7 +13,7 @@ export type Place = {
   readonly createRevision: number;
 };
 
-/** Undefined when the lease has a key there already. */
+/** Queues for the lock. Returns undefined if the lease already has a key for this lock. */
 export async function enter(
   etcd3: Etcd3Client,
   lock: string,
@@ -26,7 +27,10 @@ export async function enter(
   return succeeded ? { lock, key, createRevision: revision } : undefined;
 }
 
-/** The create revision of the key that holds the lock at `revision`; undefined when nobody does. */
+/**
+ * Returns the create revision of the key that holds the lock at `revision`. It is undefined if the
+ * lock is free.
+ */
 export async function holderOf(
   etcd3: Etcd3Client,
   lock: string,
@@ -36,7 +40,7 @@ export async function holderOf(
   return { createRevision: kvs[0]?.createRevision, revision };
 }
 
-/** `revision` is one at which the key is gone; `wasDeleted` tells whether this has removed it. */
+/** The key is gone at the returned `revision`. `wasDeleted` says whether this call deleted it. */
 export async function leave(
   etcd3: Etcd3Client,
   { key, createRevision }: Place,
@@ -46,7 +50,7 @@ export async function leave(
   return { wasThere: succeeded, revision };
 }
 
-/** Whether the key is there, at `revision`. */
+/** Returns whether the lock key exists at the returned `revision`. */
 export async function isThere(
   etcd3: Etcd3Client,
   { key, createRevision }: Place,
@@ -56,12 +60,12 @@ export async function isThere(
 }
 
 export type Guarded = Performed & {
-  /** Undefined where no answer tells. */
+  /** Whether the lock key existed. Undefined if the request failed. */
   readonly isThere: boolean | undefined;
   readonly revision: number;
 };
 
-/** Writes if the key of the place is still there, and reads if not; never rejects. */
+/** Writes `key` if the lock key still exists, and reads it otherwise. Never rejects. */
 export async function writeGuarded(
   etcd3: Etcd3Client,
   { key: guard, createRevision }: Place,

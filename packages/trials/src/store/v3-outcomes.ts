@@ -1,5 +1,5 @@
-// Answers of the v3 API as the history has them: a revision is an index, and create revisions are left out, since a
-// put keeps them where v2's set does not.
+// Converts v3 responses to history outcomes. A revision becomes an index. Create revisions are
+// omitted, because a v3 put preserves them whereas a v2 set does not.
 import type { Outcome, KeyVersion } from '@corral/checker';
 import type { KeyValue } from '@corral/etcd-client/v3';
 import type { Performed } from './store-api.js';
@@ -7,7 +7,7 @@ import type { Performed } from './store-api.js';
 type Refusal = Extract<Outcome, { kind: 'refused' }>['reason'];
 type Found = Pick<KeyValue, 'value' | 'modRevision'>;
 
-/** `after`: the key afterwards, or why the action did not take place. */
+/** `after` is the key's state after the action, or the reason why the action did not take place. */
 export function done(
   { revision: index, endpoint }: { readonly revision: number; readonly endpoint: string },
   left: Found | Refusal | undefined,

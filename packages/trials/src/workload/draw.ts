@@ -1,5 +1,5 @@
-// What clients do next, drawn from a seed: same seed, same requests of each client, whatever the
-// timing. Only what a compare expects depends on what was seen before.
+// Generates each client's requests from a seed. The same seed gives the same requests, regardless
+// of timing. Only the expected value of a compare depends on earlier responses.
 import type { Action, KeyVersion } from '@corral/checker';
 import type { Prng } from '@corral/kit';
 import { ClusterError } from '@corral/kit';
@@ -7,25 +7,25 @@ import { ClusterError } from '@corral/kit';
 const kinds = ['set', 'create', 'update', 'cas', 'delete', 'cad', 'get', 'localGet'] as const;
 
 /**
- * `cas` and `cad` compare and swap, and compare and delete, by value or by index in turns; `get` is
- * linearizable, `localGet` is answered by any member from what it has.
+ * `cas` is compare-and-swap and `cad` is compare-and-delete. Both compare by value or by index at
+ * random. `get` is linearizable, whereas `localGet` is served from any member's local data.
  */
 export type WorkKind = (typeof kinds)[number];
 
-/** How often each is done, in proportion to the others. */
+/** The relative weight of each operation. */
 export type Mix = Readonly<Partial<Record<WorkKind, number>>>;
 
-/** `fresh`: each write has a key of its own, and reads look at earlier ones. */
+/** The number of shared keys, or `fresh` to write each key only once and read earlier ones. */
 export type KeyCount = number | 'fresh';
 
 export type Task = { readonly key: string; readonly action: Action };
 
-/** Keys of one folder below this are listed at once when a workload ends. */
+/** Limits the size of a directory, because each one is listed in a single request when the workload ends. */
 const folderKeysMax = 1_000;
 
 export type Place = { readonly folder: string; readonly key: string };
 
-/** The keys of one workload, by number. */
+/** The numbered keys of one workload. */
 export class KeySpace {
   readonly count: KeyCount;
   readonly #directory: string;
@@ -37,7 +37,7 @@ export class KeySpace {
     this.#used = count === 'fresh' ? 0 : count;
   }
 
-  /** Keys that operations may have touched. */
+  /** The number of keys that operations may have touched. */
   get used(): number {
     return this.#used;
   }
@@ -51,19 +51,18 @@ export class KeySpace {
     return `${this.#folder(i)}/k${i}`;
   }
 
-  /** Every key that operations may have touched, folder by folder. */
+  /** Yields every key that operations may have touched, grouped by directory. */
   *all(): Generator<Place> {
     for (let i = 0; i < this.#used; i += 1) yield { folder: this.#folder(i), key: this.key(i) };
   }
 
-  /** The directory that holds key `i`. */
   #folder(i: number): string {
     if (this.count !== 'fresh') return this.#directory;
     return `${this.#directory}/${Math.floor(i / folderKeysMax)}`;
   }
 }
 
-/** The requests of one client. */
+/** Generates the requests of one client. */
 export class Draws {
   readonly #keys: KeySpace;
   readonly #prng: Prng;
@@ -75,9 +74,9 @@ export class Draws {
     readonly keys: KeySpace;
     readonly mix: Mix;
     readonly prng: Prng;
-    /** The newest version of a key that any client has seen. */
+    /** Returns the newest version of a key that any client has seen. */
     readonly latest: (key: string) => KeyVersion | undefined;
-    /** A value that no other write has. */
+    /** Returns a value that no other write uses. */
     readonly value: () => string;
   }) {
     this.#keys = options.keys;
@@ -126,7 +125,7 @@ export class Draws {
       case 'cad': {
         const byIndex = this.#prng.next() < 0.5;
         const latest = this.#latest(key);
-        // With nothing to compare with, the one is a creation and the other a plain removal.
+        // With no version to compare against, `cas` becomes a create and `cad` an unconditional delete.
         if (latest === undefined) {
           return kind === 'cad' ? { kind: 'delete' } : { kind: 'create', value: this.#value() };
         }
@@ -141,7 +140,7 @@ export class Draws {
   }
 }
 
-/** Throws ClusterError E_CONFIG for what cannot be drawn from. */
+/** Throws `ClusterError` E_CONFIG if no operations can be generated from the mix. */
 export function checkMix(mix: Mix, keys: KeyCount): void {
   const weights = Object.entries(mix);
   const wrong = weights.find(([kind]) => !kinds.includes(kind as WorkKind));

@@ -1,6 +1,6 @@
-// The last word on every key that a workload touched: without it a write that nobody read again could
-// be lost unseen. A listing is taken linearizably, and counts as one read of each of its keys; what it
-// shows and nobody is known to have written counts, too.
+// The final reads of every key that a workload touched. Without them, a write that is never read
+// again could be lost unnoticed. Each linearizable listing counts as one read of each of its keys,
+// including keys that no client is known to have written.
 import type { Operation, KeyVersion } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';
@@ -8,7 +8,7 @@ import type { Place } from './draw.js';
 
 const listingMs = 10_000;
 
-/** Reads all keys of `locations`, which come folder by folder; rejects when no member answers. */
+/** Reads all keys in `locations`, which must be grouped by directory. Rejects if no member responds. */
 export async function readAll(
   client: StoreClient,
   reader: number,

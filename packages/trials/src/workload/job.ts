@@ -1,11 +1,12 @@
-// The seam between clients that work and what they do: plain keys here, a queue in queue.ts, locks in lock.ts.
+// The interface between a workload's clients and the work that they do. This file has the job for
+// ordinary keys; see also queue.ts and lock.ts.
 import type { Action, LockAttempt, Operation } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { Performed, StoreClient } from '../store/store-api.js';
 import type { Draws, Place } from './draw.js';
 
-/** One request of a client, and what came of it. */
+/** One request of a client, with its result. */
 export type Turn = Performed & {
   readonly key: string;
   readonly action: Action;
@@ -14,22 +15,22 @@ export type Turn = Performed & {
 
 /** The work of one client. */
 export interface Worker {
-  /** Again and again; `clientNumber` is the client's at that time. Never rejects. */
+  /** Performs the next operation. `clientNumber` is the client's current number in the history. Never rejects. */
   turn(client: StoreClient, number: number): Promise<Turn>;
-  /** After its last turn. Never rejects. */
+  /** Cleans up after the last operation. Never rejects. */
   end?(client: StoreClient): Promise<void>;
 }
 
 export interface Job {
-  /** `prng` is the client's own. */
+  /** Creates the worker for one client. `prng` belongs to that client alone. */
   begin(prng: Prng): Worker;
-  /** After the last answer: the record with what is known only now. */
+  /** Called after the last response. Returns the operations, completed with what is known only now. */
   settle(operations: readonly Operation[]): readonly Operation[];
-  /** All keys that were touched, folder by folder. */
+  /** Returns all keys that were touched, grouped by directory. */
   places(operations: readonly Operation[]): Iterable<Place>;
-  /** The locks that clients took, as far as they know. */
+  /** The clients' lock attempts, as far as the clients know. */
   readonly holds?: readonly LockAttempt[];
-  /** After the last answer: waits for what ends by itself. Never rejects. */
+  /** Called after the last response. Waits for anything that expires by itself. Never rejects. */
   drain?(client: StoreClient, withinMs: number): Promise<void>;
 }
 
@@ -38,7 +39,7 @@ export async function take(client: StoreClient, key: string, action: Action): Pr
   return { key, action, invokedAt, ...(await client.perform(key, action)) };
 }
 
-/** Clients that share keys, or write each once. */
+/** A job whose clients share a few keys, or write each key once. */
 export class KeysJob implements Job {
   readonly #draws: (prng: Prng) => Draws;
   readonly #places: () => Iterable<Place>;

@@ -1,5 +1,6 @@
-// Clients that take locks by lease and write under their guard. Now and then one renews its lease no more and writes
-// on: until the lease has ended it may, and never again once another client holds the lock.
+// A job whose clients take lease-based locks, and make writes that the lock guards. Now and then a
+// client stops renewing its lease but keeps writing. Its writes may succeed until the lease
+// expires, but never once another client holds the lock.
 import type { LockAttempt } from '@corral/checker';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { ClusterError, poll, systemClock } from '@corral/kit';
@@ -13,12 +14,12 @@ import { Session } from './session.js';
 import { Stay } from './stay.js';
 
 const lockCount = 2;
-/** The least that etcd grants with its usual election time-out. */
+/** The shortest TTL that etcd grants with its default election timeout. */
 const ttlSeconds = 2;
 const writesMax = 5;
-/** Guarded writes behind the end of a stay, which have to be refused. */
+/** The maximum number of guarded writes after a client's lock key is gone. The store must reject them. */
 const lateWritesMax = 2;
-/** A client stops renewing after so long at most. */
+/** The longest time after which a client stops renewing its lease. */
 const stopsAfterMs = 16_000;
 
 export class LockJob implements Job {
@@ -48,7 +49,10 @@ export class LockJob implements Job {
     for (let i = 0; i < lockCount; i += 1) yield { folder, key: guardedKey(folder, i) };
   }
 
-  /** Waits for the end of the leases that nobody renews; the judge says whether it came too late. */
+  /**
+   * Waits for the leases that are no longer renewed to expire. The checker decides whether they
+   * expired too late.
+   */
   async drain({ etcd3 }: StoreClient, withinMs: number): Promise<void> {
     if (etcd3 === undefined) return;
     const look = async (): Promise<true | undefined> => {
@@ -76,7 +80,7 @@ class LockClient implements Worker {
   readonly #value: () => string;
   readonly #stays: Stay[];
   readonly #prng: Prng;
-  /** The number of the lock that it wants, holds or held last. */
+  /** The index of the lock that the client is waiting for, holds, or held last. */
   #lock = 0;
   #session: Session | undefined;
   #stay: Stay | undefined;
@@ -84,7 +88,7 @@ class LockClient implements Worker {
   #lateWrites = 0;
   #stopsAt: number;
 
-  /** `attempts` grows by those of this client. */
+  /** The client appends its lock attempts to `attempts`. */
   constructor(directory: string, value: () => string, stays: Stay[], prng: Prng) {
     this.#directory = directory;
     this.#value = value;
@@ -93,11 +97,11 @@ class LockClient implements Worker {
     this.#stopsAt = this.#nextStop();
   }
 
-  /** A client that waits for its lock reads what the lock guards. */
+  /** Writes the guarded key or, while the client is waiting for the lock, reads it. */
   async turn(client: StoreClient, number: number): Promise<Turn> {
     const { etcd3 } = client;
     if (etcd3 === undefined) throw new ClusterError('E_CONFIG', 'locks need the v3 API');
-    // Where an answer fails to come, the read shows it.
+    // Ignore errors here: if the store does not respond, the read below records that.
     const stay = await this.#holding(etcd3, number).catch(() => undefined);
     if (stay === undefined) {
       const key = guardedKey(this.#directory, this.#lock);
@@ -106,7 +110,7 @@ class LockClient implements Worker {
     return this.#write(etcd3, stay);
   }
 
-  /** Gives back what it holds; a lease that it has stopped renewing ends by itself. */
+  /** Revokes the client's lease. A lease that the client has stopped renewing is left to expire. */
   async end({ etcd3 }: StoreClient): Promise<void> {
     const session = this.#session;
     if (session === undefined || session.isOver) return session?.end();
@@ -115,7 +119,10 @@ class LockClient implements Worker {
     await etcd3?.call('leaseRevoke', { id: session.id }).catch(() => undefined);
   }
 
-  /** The stay under whose guard it writes now; undefined while it waits. */
+  /**
+   * Takes the next step of the lock protocol. Returns the attempt that guards the next write, or
+   * undefined while the client is waiting.
+   */
   async #holding(etcd3: Etcd3Client, number: number): Promise<Stay | undefined> {
     const former = this.#stay;
     if (former?.isGone === true && this.#lateWrites > 0) {
@@ -138,14 +145,14 @@ class LockClient implements Worker {
       const place = await enter(etcd3, `${this.#directory}/locks/${this.#lock}`, session.id);
       if (place !== undefined) this.#stay = new Stay(number, place, session, askedAt);
     } finally {
-      // Its key may be there: the end of the lease removes it.
+      // The key may have been created, so let the lease expire, which deletes it.
       if (this.#stay === undefined) session.stop();
       else this.#stays.push(this.#stay);
     }
     return this.#stay;
   }
 
-  /** Whether it holds the lock now. */
+  /** Returns whether the client holds the lock now. */
   async #look(etcd3: Etcd3Client, stay: Stay): Promise<boolean> {
     const askedAt = systemClock.now();
     const mine = stay.place.createRevision;
@@ -187,7 +194,7 @@ class LockClient implements Worker {
       stay.isGivenBack = wasThere;
       this.#gone(stay, revision);
     } catch {
-      // It may still happen: the end of the lease settles it.
+      // The delete may still take effect. Let the lease expire, so that the key is gone either way.
       stay.isGivenBack = true;
       stay.session.stop();
       this.#stay = undefined;

@@ -1,4 +1,4 @@
-// The work that the options of a workload ask for.
+// Creates the job that a workload's options specify.
 import type { KeyVersion } from '@corral/checker';
 import { ClusterError } from '@corral/kit';
 import type { Prng } from '@corral/kit';
@@ -11,7 +11,7 @@ import type { ApiName } from '../store/store-apis.js';
 import type { WorkloadOptions } from './options.js';
 import { QueueJob } from './queue.js';
 
-/** Throws ClusterError E_CONFIG for work that the v2 API has no means for. */
+/** Throws `ClusterError` E_CONFIG if the workload needs features that the v2 API lacks. */
 export function checkApi({ keys, watchers = 0 }: WorkloadOptions, api: ApiName): void {
   const what = keys === 'lock' ? 'lease-based locks need' : 'watchers need';
   if (api === 'v3' || (keys !== 'lock' && watchers === 0)) return;
@@ -20,7 +20,7 @@ export function checkApi({ keys, watchers = 0 }: WorkloadOptions, api: ApiName):
   });
 }
 
-/** Throws ClusterError E_CONFIG for a mix that cannot be. */
+/** Throws `ClusterError` E_CONFIG if the mix is invalid. */
 export function makeJob(
   { keys = 6, mix }: Pick<WorkloadOptions, 'keys' | 'mix'>,
   directory: string,

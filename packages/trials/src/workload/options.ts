@@ -1,55 +1,57 @@
-// The options of a workload, and what it needs to know of its cluster.
+// The options of a workload, and what it needs to know about its cluster.
 import type { TimelineEvent } from '@corral/checker';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
 import type { KeyCount, Mix } from './draw.js';
 
 export type WorkloadOptions = {
-  /** Default 4. */
+  /** The number of clients. Default: 4. */
   readonly clients?: number;
   /**
-   * How many, shared by all clients (default 6); `fresh` for one of its own for each write; `queue`
-   * for in-order keys that are created and taken; `lock` for writes under locks by lease, which need the v3 API.
+   * The number of keys that all clients share (default: 6), or one of these modes:
+   * - `fresh`: each write uses a new key.
+   * - `queue`: in-order keys are enqueued and dequeued.
+   * - `lock`: writes are guarded by lease-based locks. Requires the v3 API.
    */
   readonly keys?: WorkloadKeys;
-  /** How many clients watch all that is written; default none. They need the v3 API. */
+  /** The number of clients that watch all writes. Requires the v3 API. Default: 0. */
   readonly watchers?: number;
   /** Default: set 5, cas 2, get 3; with fresh keys: create 9, get 1. */
   readonly mix?: Mix;
-  /** Operations a second of all clients together; without it as many as are answered. */
+  /** Operations per second, across all clients. Default: as fast as the store responds. */
   readonly rate?: number | undefined;
-  /** Determines what each client asks for. */
+  /** Determines the requests of each client. */
   readonly seed?: number | undefined;
   /**
-   * Names of nodes: the first client asks the first one alone, the second one the second, and so on,
-   * round and round. Without it every client knows all central nodes and goes on to the next one
-   * when one does not take its request.
+   * Node names that are assigned to the clients round-robin. Each client then uses only its node.
+   * By default, every client knows all central nodes, and tries the next one if a node does not
+   * accept its request.
    */
   readonly through?: readonly string[];
-  /** The directory in which each workload makes one of its own; default /corral-check. */
+  /** The directory in which each workload creates its own subdirectory. Default: /corral-check. */
   readonly directory?: string;
-  /** Default: the one that the cluster's store is made for. */
+  /** Default: the API that the cluster's store is configured for. */
   readonly api?: ApiName | undefined;
-  /** For each request; default 3,000. */
+  /** The timeout for each request. Default: 3,000. */
   readonly timeoutMs?: number;
 };
 
 export type WorkloadKeys = KeyCount | 'queue' | 'lock';
 
-/** Where a node's store listens. */
+/** A node's name and the client URL of its member. */
 export type StoreAddress = { readonly name: string; readonly url: string };
 
 export type WorkloadWorld = {
-  /** The stores that `through` names, in that order, or all that clients may know. */
+  /** Returns the members named in `through`, in that order, or else all members that clients may use. */
   readonly stores: () => Promise<readonly StoreAddress[]>;
-  /** Where the options name none; default `v2`. */
+  /** The API to use if the options name none. Default: `v2`. */
   readonly api?: ApiName;
-  /** Its store fails over as etcd does, and has another way; default false. */
+  /** Whether the store fails over like etcd now, but has a quicker mode. Default: false. */
   readonly couldBeQuicker?: boolean;
-  /** Where the cluster does not take everybody. */
+  /** Certificates and credentials, if the cluster requires them. */
   readonly access?: StoreAccess;
-  /** Events of the cluster meanwhile, for those who read the history. */
+  /** Returns the cluster's events so far, which are included in the history. */
   readonly marks?: () => readonly TimelineEvent[];
-  /** Resolves when `marks` has all that has happened by now. */
+  /** Resolves when `marks` includes everything that has happened so far. */
   readonly catchUp?: () => Promise<void>;
 };

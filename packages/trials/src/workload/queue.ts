@@ -1,5 +1,6 @@
-// A queue as etcd 2 programs build it: in-order keys, each taken by whoever removes it first with a
-// compare-and-delete. In the history a put is the creation of the key that the store chose.
+// A queue as etcd 2 applications build it: in-order keys, each dequeued by the first client that
+// removes it with compare-and-delete. In the history, an enqueue is the creation of the key that
+// the store chose.
 import type { Operation } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
@@ -8,7 +9,7 @@ import type { Place } from './draw.js';
 import type { Job, Turn, Worker } from './job.js';
 import { take } from './job.js';
 
-/** Names that no key has: of puts whose key nobody was told. */
+/** Starts the placeholder key of an enqueue whose real key is unknown. No real key starts with it. */
 const nowhere = '?';
 
 export class QueueJob implements Job {
@@ -31,7 +32,7 @@ export class QueueJob implements Job {
     return { turn };
   }
 
-  /** A put without an answer belongs to the key under which its value was seen, if it was. */
+  /** Assigns each enqueue that got no response to the key under which its value was observed, if any. */
   settle(operations: readonly Operation[]): readonly Operation[] {
     const isLost = ({ key }: Operation): boolean => key.startsWith(`${this.#directory}/${nowhere}`);
     if (!operations.some(isLost)) return operations;

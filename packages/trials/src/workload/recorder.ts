@@ -1,18 +1,18 @@
-// The record of a workload while it grows: operations, counts, and who waits for progress. It
-// keeps what a history needs and nothing else, so that a million operations fit into memory: versions
-// that several clients saw are one object.
+// Records a running workload's operations and counts, and notifies those who wait for progress. It
+// keeps only what a history needs, so that a million operations fit in memory. A version that
+// several clients saw is stored as one shared object.
 import type { Operation, KeyVersion } from '@corral/checker';
 
-/** Of what clients were told, the newest for people. */
+/** The number of recent error messages that are kept for display. */
 const failuresMax = 20;
 
 export type Counts = {
   readonly operations: number;
-  /** Writes that the store said it did. */
+  /** The number of writes that the store acknowledged. */
   readonly acknowledged: number;
-  /** Requests that were never taken. */
+  /** The number of requests that no member accepted. */
   readonly notTaken: number;
-  /** Writes without an answer. */
+  /** The number of writes that got no response. */
   readonly unknown: number;
 };
 
@@ -27,7 +27,7 @@ export class Recorder {
   #notTaken = 0;
   #unknown = 0;
 
-  /** Without `tracksLatest` there is no `latest`: for keys that are written once. */
+  /** Set `tracksLatest` to false for keys that are written only once. `latest` then returns nothing. */
   constructor(options: { readonly remembers: boolean }) {
     this.#remembers = options.remembers;
   }
@@ -45,12 +45,12 @@ export class Recorder {
     };
   }
 
-  /** Why requests failed, newest last. */
+  /** The most recent error messages, newest last. */
   get failures(): readonly string[] {
     return this.#failures;
   }
 
-  /** A number that no other client has had. */
+  /** Returns a client number that has not been used before. */
   newClient(): number {
     this.#lastClient += 1;
     return this.#lastClient;
@@ -78,13 +78,13 @@ export class Recorder {
     }
   }
 
-  /** Replaces the record by what `transform` makes of it. */
+  /** Replaces the recorded operations with the result of `transform`. */
   revise(change: (operations: readonly Operation[]) => readonly Operation[]): void {
     const revised = change(this.#operations);
     if (revised !== this.#operations) this.#operations = [...revised];
   }
 
-  /** Resolves when `count` more writes have been acknowledged; `cancel` gives up. */
+  /** `reached` resolves when `count` more writes have been acknowledged. `cancel` stops waiting. */
   progress(count: number): { readonly reached: Promise<void>; readonly cancel: () => void } {
     const at = this.#acknowledged + count;
     let cancel = (): void => undefined;
@@ -112,7 +112,7 @@ export class Recorder {
   }
 }
 
-/** All three: two members that tell one index with two values must both be on record. */
+/** Compares all three fields, so that if two members report different values for one index, both are recorded. */
 function isSame(a: KeyVersion | undefined, b: KeyVersion | undefined): boolean {
   return (
     a?.modifiedIndex === b?.modifiedIndex &&

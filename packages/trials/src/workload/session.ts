@@ -1,16 +1,16 @@
-// A lease that a client keeps alive, with the times that the judge of locks needs.
+// A lease that a client keeps alive, with the timestamps that the lock checker needs.
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { systemClock } from '@corral/kit';
 
 export class Session {
   readonly id: bigint;
-  /** Milliseconds that it lives without a renewal. */
+  /** How long the lease lives without a renewal, in milliseconds. */
   readonly ttl: number;
-  /** When the last renewal that was granted had been asked for. */
+  /** When the last successful renewal was sent. */
   renewedAt: number;
-  /** When the last attempt had ended. */
+  /** When the last renewal attempt finished. */
   leftAt: number;
-  /** When the cluster said that it has ended. */
+  /** When the cluster reported that the lease had expired. */
   lostAt: number | undefined;
   readonly #end = new AbortController();
   readonly #renewing: Promise<void>;
@@ -33,12 +33,12 @@ export class Session {
     return this.#end.signal.aborted || this.lostAt !== undefined;
   }
 
-  /** No renewal follows; one that is on its way may still come through. */
+  /** Stops renewing. A renewal that is in flight may still succeed. */
   stop(): void {
     this.#end.abort();
   }
 
-  /** Resolves when the last attempt to renew has ended. */
+  /** Stops renewing, and resolves when the last renewal attempt has finished. */
   end(): Promise<void> {
     this.stop();
     return this.#renewing;
@@ -50,7 +50,8 @@ export class Session {
       await systemClock.sleep(this.ttl / 3, { signal }).catch(() => undefined);
       if (signal.aborted) return;
       const askedAt = systemClock.now();
-      // A cluster without a leader renews nothing; the next attempt may be in time.
+      // Ignore errors: a cluster without a leader renews nothing, but the next attempt may still be
+      // in time.
       const answer = await etcd3
         .call('leaseKeepAlive', { id: this.id }, { timeoutMs: this.ttl / 2 })
         .catch(() => undefined);

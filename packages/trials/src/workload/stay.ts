@@ -1,4 +1,4 @@
-// One stay of a client in the queue for a lock, and what is known of it.
+// Tracks what is known about one attempt by a client to acquire a lock.
 import type { LockAttempt } from '@corral/checker';
 import type { Place } from '../store/v3-lock.js';
 import type { Session } from './session.js';
@@ -7,14 +7,17 @@ export class Stay {
   readonly place: Place;
   readonly session: Session;
   readonly #client: number;
-  /** The client has asked for the end of its key, which tells nothing of the lease then. */
+  /** Whether the client itself asked to delete its key. If so, the key's removal says nothing about the lease. */
   isGivenBack = false;
   #heldFrom: number | undefined;
   #lastWrite: number | undefined;
   #goneFrom: number | undefined;
   #goneAt: number | undefined;
   #seenAt: number;
-  /** Those of the session when the key was gone: it may go on with other keys. */
+  /**
+   * The session's renewal times when the key was gone. They are copied, because the session may
+   * continue with other keys.
+   */
   #renewals: Pick<LockAttempt, 'renewedAt' | 'leftAt'> | undefined;
 
   constructor(client: number, place: Place, session: Session, seenAt: number) {
@@ -32,7 +35,7 @@ export class Stay {
     return this.#goneFrom !== undefined;
   }
 
-  /** An answer says that the key was there after `sentAt`. */
+  /** Records that the key still existed after `sentAt`, according to a response. */
   seen(askedAt: number): void {
     this.#seenAt = Math.max(this.#seenAt, askedAt);
   }
@@ -45,7 +48,7 @@ export class Stay {
     this.#lastWrite = revision;
   }
 
-  /** The client was told at the time `reportedAt` that the key is gone at `revision`. */
+  /** Records that the client learned at `reportedAt` that the key is gone at `revision`. */
   gone(revision: number, at: number): void {
     if (this.isGone) return;
     const { lostAt = at, renewedAt, leftAt } = this.session;

@@ -1,5 +1,6 @@
-// Watchers of all that a workload writes. Each goes on at another member now and then, besides the breaks that faults
-// make, and always from the revision behind the last one that it knows of.
+// Watchers of everything that a workload writes. Each switches to another member now and then, in
+// addition to the disconnects that faults cause. It always resumes right after the last revision
+// that it has seen.
 import type { Change, IndexCleared, Watcher } from '@corral/checker';
 import { Etcd3ApiError } from '@corral/etcd-client/v3';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
@@ -7,10 +8,10 @@ import { poll, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { StoreApi } from '../store/store-api.js';
 
-/** It stays at one member for so long at most. */
+/** The longest time that a watcher stays with one member. */
 const stayMs = 3_000;
 const againMs = 50;
-/** The status of a compacted revision: out of range. */
+/** The gRPC status code for a compacted revision. */
 const outOfRange = 11;
 
 export type WatchersOptions = {
@@ -25,7 +26,7 @@ export class Watchers {
   readonly #from: number;
   readonly #listeners: Listener[];
 
-  /** `from` is the first revision of interest. */
+  /** Starts `count` watchers at `fromRevision`. */
   constructor(count: number, from: number, options: WatchersOptions) {
     this.#options = options;
     this.#from = from;
@@ -39,8 +40,9 @@ export class Watchers {
   }
 
   /**
-   * Resolves when all have heard of the change at `revision`, or after `withinMs`; the judge says what is missing.
-   * One more reads all of the history again, to find what nobody saw when it happened.
+   * Resolves when all watchers have seen the change at `revision`, or after `withinMs`. The checker
+   * reports what is missing. An extra watcher replays the entire history, to find changes that no
+   * watcher saw live.
    */
   async finish(revision: number, withinMs: number): Promise<void> {
     const again = new Listener('of the whole history', 0, this.#from, this.#options);
@@ -69,7 +71,7 @@ class Listener {
   readonly #place: number;
   #end = new AbortController();
   #listening: Promise<void> | undefined;
-  /** It knows of everything up to here. */
+  /** The watcher has seen every change up to this revision. */
   last: number;
   until: number | undefined;
 
@@ -94,7 +96,7 @@ class Listener {
     };
   }
 
-  /** Goes on where it has ended; does nothing while it listens. */
+  /** Starts watching, or resumes where the watcher stopped. Does nothing if it is already running. */
   begin(): void {
     if (this.#listening !== undefined) return;
     this.#end = new AbortController();
@@ -129,7 +131,7 @@ class Listener {
     }
   }
 
-  /** Until it is time for another member. All changes of one revision are taken together. */
+  /** Watches until it is time to switch members. All changes of one revision are consumed together. */
   async #watch(etcd3: Etcd3Client): Promise<void> {
     const over = new AbortController();
     const signal = AbortSignal.any([this.#end.signal, over.signal]);
@@ -151,7 +153,7 @@ class Listener {
     }
   }
 
-  /** Goes on behind a compaction, as clients do that have read the keys anew. */
+  /** Resumes after a compaction, like a client that has listed the keys again. */
   async #skip(etcd3: Etcd3Client): Promise<void> {
     const range = { prefix: `${this.#options.directory}/` };
     const isKept = await etcd3.list(range, { revision: this.last + 1, limit: 1 }).then(

@@ -1,5 +1,6 @@
-// Clients at work on a live cluster, and the true record of what they did and were told. Each has one
-// request at a time; one that got no answer goes on as a new client, since its request may still happen.
+// Runs clients against a live cluster, and records an accurate history of their requests and
+// responses. Each client has one request in flight at a time. A client whose request got no
+// response continues as a new client, because that request may still take effect.
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import type { Operation } from '@corral/checker';
@@ -26,17 +27,17 @@ import { Recorder } from './recorder.js';
 import type { Counts } from './recorder.js';
 import { Watchers } from './watchers.js';
 
-/** For the revision from which watchers begin. */
+/** The timeout for reading the revision at which the watchers start. */
 const readMs = 10_000;
 
-/** What a client without luck waits, growing, before it asks again. */
+/** The backoff after a failed request. */
 const pauseMs = { firstMs: 5, maxMs: 50 };
 
-/** Who was held up longer does not make up for it. */
+/** How far a delayed client may lag behind its schedule. It does not make up for longer delays. */
 const catchUpMs = 50;
 
 export class Workload {
-  /** The directory that holds its keys and no others. */
+  /** The store directory that holds this workload's keys, and nothing else. */
   readonly directory: string;
   readonly #options: WorkloadOptions;
   readonly #world: WorkloadWorld;
@@ -54,7 +55,7 @@ export class Workload {
 
   constructor(options: WorkloadOptions, world: WorkloadWorld) {
     const { keys = 6, directory = '/corral-check' } = options;
-    // Each client that waits listens to it.
+    // Every waiting client listens to this signal, so lift the listener limit.
     setMaxListeners(0, this.#end.signal);
     this.#options = options;
     this.#world = world;
@@ -71,7 +72,7 @@ export class Workload {
     return this.#recorder.counts;
   }
 
-  /** Why requests were not taken or got no answer, newest last; at most twenty. */
+  /** The last twenty errors of requests that were not accepted or got no response, newest last. */
   get failures(): readonly string[] {
     return this.#recorder.failures;
   }
@@ -80,7 +81,7 @@ export class Workload {
     return this.#end.signal.aborted;
   }
 
-  /** What is recorded so far; it grows while clients work. */
+  /** The history so far. It grows while the clients are running. */
   get history(): HistoryOfStore {
     const marks = this.#world.marks?.() ?? [];
     const { holds } = this.#job;
@@ -94,7 +95,7 @@ export class Workload {
     };
   }
 
-  /** Sets the clients to work; resolves when the first write was acknowledged. */
+  /** Starts the clients, and resolves when the first write has been acknowledged. */
   async start(): Promise<void> {
     if (this.#running !== undefined)
       throw new ClusterError('E_USAGE', 'this workload has already been started');
@@ -114,7 +115,10 @@ export class Workload {
     await this.progress(1);
   }
 
-  /** Resolves when `count` more writes have been acknowledged. Rejects with ClusterError E_TIMEOUT. */
+  /**
+   * Resolves when `count` more writes have been acknowledged. Rejects with `ClusterError` E_TIMEOUT
+   * after `withinMs`.
+   */
   async progress(count: number, withinMs = 10_000): Promise<void> {
     const before = this.counts.acknowledged;
     const { reached, cancel } = this.#recorder.progress(count);
@@ -135,7 +139,10 @@ export class Workload {
     );
   }
 
-  /** Clients that know all central nodes learn of those that have joined; who has left stays known. */
+  /**
+   * Adds newly joined nodes to the endpoints of clients that use all central nodes. Nodes that have
+   * left are not removed.
+   */
   async learn(): Promise<void> {
     const addresses = await this.#world.stores();
     this.#names = new Map([
@@ -146,7 +153,10 @@ export class Workload {
     for (const client of this.#clients) client.addEndpoints(addresses.map(({ url }) => url));
   }
 
-  /** Ends the clients; resolves when their last answers are there. What they wrote is not looked at. */
+  /**
+   * Stops the clients, and resolves when their last responses have arrived. Unlike `stop`, it does
+   * not read their writes back.
+   */
   async halt(): Promise<void> {
     this.#end.abort();
     await this.#running;
@@ -154,16 +164,16 @@ export class Workload {
   }
 
   /**
-   * Halts the clients, reads every key once more, and gives the whole history. Rejects with
-   * ClusterError E_TIMEOUT when the keys cannot be read `withinMs`: heal the cluster first. What was
-   * recorded stays in `history`.
+   * Halts the clients, reads every key once more, and returns the complete history. Rejects with
+   * `ClusterError` E_TIMEOUT if the keys cannot be read within `withinMs`, so heal the cluster
+   * first. The operations recorded so far remain in `history`.
    */
   async stop(withinMs = 15_000): Promise<HistoryOfStore> {
     await this.halt();
     await this.#world.catchUp?.();
     if (this.#isRead) return this.history;
     const endpoints = [...this.#names.keys()];
-    // Asked again below, and with the reason at hand when the time is over.
+    // The reads below are retried, and `cause` keeps the last error for the timeout message.
     const reader = this.#api.connect({ endpoints });
     let cause: unknown;
     const note = (error: unknown): undefined => void (cause = error);
@@ -193,7 +203,7 @@ export class Workload {
     return this.halt();
   }
 
-  /** Begins to watch, from behind the present revision on. */
+  /** Starts the watchers just after the current revision. */
   async #watch(): Promise<void> {
     const { watchers: count = 0 } = this.#options;
     if (count === 0) return;
@@ -209,7 +219,10 @@ export class Workload {
     }
   }
 
-  /** A last write, which tells watchers how far they have to come; 0 without any. Undefined when it fails. */
+  /**
+   * Makes a final write that the watchers must catch up to, and returns its revision. Returns 0 if
+   * there are no watchers, and undefined if the write fails.
+   */
   async #markEnd(writer: StoreClient): Promise<number | undefined> {
     if (this.#watchers === undefined) return 0;
     const [{ folder } = { folder: this.directory }] = this.#job.places(this.#recorder.operations);
@@ -226,7 +239,8 @@ export class Workload {
 
   async #work(i: number, endpoints: readonly string[], worker: Worker): Promise<void> {
     const { clients = 4, rate, timeoutMs = 3_000 } = this.#options;
-    // What a member that was started again tells may be older than what it told before.
+    // A reconnect starts a new client, because a restarted member may return older data than it did
+    // before.
     const link = { isNew: false };
     const onConnect = (): void => void (link.isNew = true);
     const writesPairs = this.#watchers !== undefined;
@@ -261,7 +275,7 @@ export class Workload {
     this.#recorder.add(operation, failure);
   }
 
-  /** Waits until it is `dueAt`; false when the workload is over. */
+  /** Waits until `dueAt`. Returns false if the workload has been halted. */
   async #isTime(due: number): Promise<boolean> {
     const { signal } = this.#end;
     const earlyMs = due - systemClock.now();
@@ -270,7 +284,7 @@ export class Workload {
   }
 }
 
-/** The API of a cluster that asks its clients for something. */
+/** Wraps an API so that all of its clients use the given certificates and credentials. */
 function reachedBy(api: StoreApi, access: StoreAccess = {}): StoreApi {
   return {
     connect: (options) => api.connect({ ...access, ...options }),

@@ -1,4 +1,4 @@
-// Reading a history file line by line, within limits.
+// Tests reading a history file line by line, within limits.
 import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

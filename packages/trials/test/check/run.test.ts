@@ -1,4 +1,4 @@
-// The end of a check: a cluster that did not recover from a fault is not waited for again.
+// Tests that the end of a check does not wait again for a cluster that failed to recover from a fault.
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { expect, it } from 'vitest';
@@ -37,6 +37,6 @@ it.each([
 
   expect(run.trouble).toBe(trouble);
   expect(waits).toEqual(expected);
-  // A step without an end is shown as failed.
+  // A step that is never reported as done is shown as failed.
   expect(steps).toEqual(['nemesis started']);
 });

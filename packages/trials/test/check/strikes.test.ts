@@ -1,4 +1,4 @@
-// Faults by a seed: the same again, on nodes of the same roles, and never more than allowed.
+// Tests that seeded faults are reproducible, target nodes by role, and respect the limit on targets.
 import { seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import {

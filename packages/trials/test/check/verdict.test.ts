@@ -1,5 +1,5 @@
-// The judgement on a run, and the folder that it leaves: from a store that keeps its word, and from one
-// that does not.
+// Tests the evaluation of a history and the results directory, with a correct store and one that
+// loses writes.
 import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
-// What tests with vitest get: expectations that fail with the reason, the page and the way back.
+// Tests that the vitest matchers fail with the reason, the report's path and the command to
+// reproduce the failure.
 import { readFileSync, rmSync } from 'node:fs';
 import { describe, onTestFinished } from 'vitest';
 import { expect, test } from '../../src/check/vitest.js';

@@ -1,4 +1,5 @@
-// Commands of the user that cannot be run: refused before anything is broken, with the reason.
+// Tests that a nemesis command that cannot be run is rejected, with the reason, before any fault is
+// injected.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// Which endpoints make one cluster, and by which API it is asked.
+// Tests which endpoints make up one cluster, and which API is chosen for it.
 import { ClusterError } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { choose } from '../../src/guest/choose.js';

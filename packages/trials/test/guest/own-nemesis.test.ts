@@ -1,4 +1,5 @@
-// The user's own command: what it is told, and that the last word is always `stop`.
+// Tests the user's nemesis command: the variables that it receives, and that its last call is
+// always `stop`.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,7 +20,10 @@ const view: ClusterView = {
   }),
 };
 
-/** One strike of `command`. Unless `lostMember` names a member that stays away after it, the cluster is always well. */
+/**
+ * Injects one fault with `command`. The cluster is always healthy, unless `lostMember` names a
+ * member that does not come back.
+ */
 async function strikeBy(command: string, lost?: string) {
   const folder = mkdtempSync(join(tmpdir(), 'corral-nemesis-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -1,5 +1,5 @@
-// A store of one member that keeps the rules of the v3 API for single keys, as its JSON gateway has them, and
-// can be told to break them.
+// A fake single-member store that implements the v3 JSON gateway for single keys. Tests can make it
+// misbehave.
 import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { once } from 'node:events';
@@ -15,7 +15,7 @@ type Held = {
 };
 type Lease = { readonly ttlMs: number; endsAt: number };
 
-/** Zeros are left out, and 64-bit numbers are text. */
+/** As in the gateway's JSON, zero values are omitted and 64-bit numbers are strings. */
 type Compare = {
   readonly key: string;
   readonly target: 'CREATE' | 'MOD' | 'VALUE';
@@ -40,11 +40,11 @@ type Message = {
 
 export class FakeGateway {
   readonly keys = new Map<string, Held>();
-  /** Accepts what a lock guards from everybody. */
+  /** Accepts guarded writes from any client, whether or not it holds the lock. */
   isUnfenced = false;
-  /** Leases end after a quarter of their time. */
+  /** Expires leases after a quarter of their TTL. */
   isHasty = false;
-  /** Watchers that come now miss the next change. */
+  /** Makes each new watcher miss its first change. */
   isDeaf = false;
   readonly #leases = new Map<string, Lease>();
   #grants = 0;
@@ -122,7 +122,7 @@ export class FakeGateway {
         const { succeeded, steps } = this.#branchOf(message);
         const { revision } = this;
         const responses = steps.map(([name, inner]) => {
-          // All changes of a transaction have one revision.
+          // All changes of a transaction share one revision.
           const made = this.revision;
           this.revision = revision;
           const done = this.#do(name.replace('request_', '').replace('_', ''), inner);
@@ -139,7 +139,7 @@ export class FakeGateway {
     return { succeeded, steps: (succeeded ? success : failure).flatMap(Object.entries<Message>) };
   }
 
-  /** Its key would stay for ever. */
+  /** Such a request must be rejected, or its key would never expire. */
   #namesEndedLease(message: Message): boolean {
     const all = [message, ...this.#branchOf(message).steps.map(([, inner]) => inner)];
     return all.some(({ lease }) => lease !== undefined && !this.#leases.has(lease));
@@ -203,7 +203,7 @@ export class FakeGateway {
     return { prev_kv };
   }
 
-  /** In the order of creation, which is what queues ask for. */
+  /** Returns keys in creation order, which is what the queue workload requests. */
   #range({ key, range_end: end, limit = 'Infinity' }: Message): readonly object[] {
     const text = (name: string): string => Buffer.from(name, 'base64').toString();
     const isMeant = (name: string): boolean =>

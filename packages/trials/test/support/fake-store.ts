@@ -1,5 +1,5 @@
-// A store of one member that keeps the rules of the v2 API for plain keys, and can be told to break
-// them: what tests of workloads and verdicts need to know is what they find, not what they run on.
+// A fake single-member store that implements the v2 API for ordinary keys. Tests can make it
+// misbehave, to verify what workloads and checkers detect.
 import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { once } from 'node:events';
@@ -12,7 +12,10 @@ type Held = {
   readonly createdIndex: number;
 };
 
-/** What becomes of a request: done and answered, done or ignored without an answer, or refused. */
+/**
+ * How the store treats writes. It serves them normally, drops the connection after or before
+ * applying them, rejects them for lack of a leader, or acknowledges and then loses them.
+ */
 export type Mood = 'well' | 'mute-after' | 'mute-before' | 'leaderless' | 'forgetful';
 
 type Reply = { readonly status: number; readonly body: unknown };
@@ -22,7 +25,7 @@ export class FakeStore {
   index = 0;
   mood: Mood = 'well';
   url = '';
-  /** The most requests that were there at once. */
+  /** The highest number of concurrent requests so far. */
   busiest = 0;
   close: () => void = () => undefined;
   #open = 0;
@@ -64,7 +67,7 @@ export class FakeStore {
       ? this.#write(request.method ?? '', key, value, url.searchParams)
       : this.#read(key);
     if (isWrite && mood === 'mute-after') return void request.socket.destroy();
-    // Says that it did it, and did not keep it.
+    // Undo the write, but still acknowledge it.
     if (isWrite && mood === 'forgetful') {
       if (before === undefined) this.keys.delete(key);
       else this.keys.set(key, before);

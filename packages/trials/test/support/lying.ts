@@ -1,9 +1,10 @@
-// What clients were told by a store that acknowledged writes and forgot some of them.
+// Records the history of a short workload on a fake store that is correct, or that loses some
+// acknowledged writes.
 import type { History } from '@corral/checker';
 import { Workload } from '../../src/workload/workload.js';
 import { FakeStore } from './fake-store.js';
 
-/** Writes come in the end, also where others use the machine. */
+/** Generous, so that writes complete even on a busy host. */
 export const patienceMs = 50_000;
 
 export async function historyOf(mood: 'well' | 'forgetful'): Promise<History> {

@@ -1,4 +1,5 @@
-// An address of one member at which no request fails: those that come while nobody leads can wait.
+// A proxy for one member that injects no faults. It can hold back requests, for example while the
+// cluster has no leader.
 import type { Clock } from '@corral/kit';
 import { addressOf } from './links/address.js';
 import { MemberProxy } from './links/member-proxy.js';
@@ -7,12 +8,12 @@ import type { Pair } from './links/pair.js';
 
 export class FaithfulProxy {
   #proxy: MemberProxy | undefined;
-  /** Sent by clients while it is held. */
+  /** The data that clients have sent since `hold`. Undefined while requests are not being held. */
   #held: [pair: Pair, bytes: Buffer][] | undefined;
-  /** How many it has accepted. */
+  /** The number of connections accepted so far. */
   connections = 0;
 
-  /** Throws WitnessError. */
+  /** Starts listening. Throws `WitnessError` if `member` is not an http URL. */
   static async open(options: {
     readonly member: string;
     readonly clock: Clock;
@@ -29,12 +30,12 @@ export class FaithfulProxy {
     return this.#proxy?.url ?? '';
   }
 
-  /** Somebody has connected. */
+  /** Whether any client has connected. */
   get isUsed(): boolean {
     return this.connections > 0;
   }
 
-  /** Requests wait from now on. */
+  /** Buffers client data until `release` is called. */
   hold(): void {
     this.#held ??= [];
   }

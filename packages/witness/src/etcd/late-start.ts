@@ -1,4 +1,5 @@
-// The outage of `late-start`. It begins with the program's first connection, so it meets a program that starts slowly.
+// The outage caused by the `late-start` fault. It starts at the application's first connection, so
+// that it also affects an application that is slow to start.
 import type { Clock, Timer } from '@corral/kit';
 import { outageMs } from '../run/run.js';
 
@@ -7,18 +8,24 @@ export class LateStart {
   readonly #begun: number;
   readonly #shut: (isShut: boolean) => void;
   #timer: Timer | undefined;
-  /** Milliseconds since the run began; undefined while nobody has tried to connect. */
+  /**
+   * When the outage started, in milliseconds since the start of the run. Undefined until the first
+   * connection attempt.
+   */
   from: number | undefined;
   isOn = false;
 
-  /** `setPortsClosed` closes and opens all ports. */
+  /** `setPortsClosed` closes or reopens all of the proxy's ports. */
   constructor(clock: Clock, shut: (isShut: boolean) => void) {
     this.#clock = clock;
     this.#begun = clock.now();
     this.#shut = shut;
   }
 
-  /** Called for each connection. False: it is to be reset. */
+  /**
+   * Called for each new connection; the first call starts the outage. Returns false if the
+   * connection must be reset.
+   */
   admits(): boolean {
     if (this.from === undefined) {
       this.from = this.#clock.now() - this.#begun;

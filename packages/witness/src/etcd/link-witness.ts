@@ -1,5 +1,5 @@
-// A witness without ports of its own: it stands in connections to members that its user has made. It serves programs
-// that run long, so nothing is noted.
+// A fault proxy that listens on no ports. The caller inserts it into existing connections to
+// members. It serves long-running applications, so it does not record requests.
 import type { Socket } from 'node:net';
 import type { Clock } from '@corral/kit';
 import { Disguise } from './calls/disguise.js';
@@ -14,7 +14,7 @@ import type { KillLeader } from './run/store.js';
 
 export type LinkWitnessOptions = {
   readonly clock: Clock;
-  /** The client URLs of all members as they are now. */
+  /** Returns the current client URLs of all members. */
   readonly members: () => readonly string[];
   readonly killLeader: KillLeader;
 };
@@ -27,15 +27,18 @@ export class LinkWitness {
     this.#run = new EtcdRun(clock, new Store(members, killLeader), { isNoted: false });
   }
 
-  /** The `count`th request of that name from now on fails; a star in it stands for any text. */
+  /** Injects a fault into the `count`th request from now on that matches `name`, in which `*` matches any text. */
   failNext(name: string, kind: FailureKind, count: number): NextFailure {
     return this.#run.failNext(name, kind, count);
   }
 
-  /** Takes a connection to the member at `url`, and gives the end for its client. */
+  /**
+   * Wraps `member`, a connection to the member at `url`, and returns the socket that the client
+   * should use instead.
+   */
   before(member: Socket, url: string): LocalEnd {
     const [outer, inner] = LocalEnd.pair();
-    // It has all of a socket that a pair uses.
+    // The cast is safe: `InMemorySocket` has every socket method that `ProxiedConnection` calls.
     const client = inner as unknown as Socket;
     const pair = new Pair({ client, member, wire: client }, url, () => Promise.resolve(true));
     client.once('data', (first: Buffer) => {
@@ -47,7 +50,7 @@ export class LinkWitness {
   }
 }
 
-/** HTTP of all versions begins with a word in capitals, and TLS with the byte 22. */
+/** A connection of any HTTP version starts with an uppercase letter, whereas TLS starts with byte 22. */
 function speaksHttp([first = 0]: Buffer): boolean {
   return first >= 65 && first <= 90;
 }

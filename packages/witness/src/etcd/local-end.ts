@@ -1,11 +1,11 @@
-// A connection within this process. Its two ends behave as sockets do, and the kernel has no work with them.
+// An in-process connection. Its two ends behave like sockets, but bypass the kernel.
 import { Duplex } from 'node:stream';
 
 type Done = (error?: Error | null) => void;
 
 export class LocalEnd extends Duplex {
   #other: LocalEnd = this;
-  /** The other end has not read all that was written last. */
+  /** The callback of the last write, kept until the peer is ready for more data (backpressure). */
   #unread: Done | undefined;
   #isReset = false;
 
@@ -16,7 +16,7 @@ export class LocalEnd extends Duplex {
     return [one, other];
   }
 
-  /** The other end gets an error in place of an end. */
+  /** Destroys the socket so that the peer gets ECONNRESET instead of a normal end of stream. */
   resetAndDestroy(): this {
     this.#isReset = true;
     return this.destroy();

@@ -1,4 +1,5 @@
-// Stands before the members of a store, one port for each, and knows which run of the program it serves.
+// The fault proxy for etcd. It listens on one port per member, and tracks the current run of the
+// application.
 import { connect } from 'node:net';
 import type { Clock, Listener } from '@corral/kit';
 import { Disguise } from './calls/disguise.js';
@@ -20,9 +21,9 @@ import type { KillLeader } from './run/store.js';
 export type WitnessOptions = {
   readonly members: readonly string[];
   readonly clock: Clock;
-  /** For `leader-killed`, which hits no request without it. */
+  /** Kills the leader for the `leader-killed` fault, which cannot be injected without this callback. */
   readonly killLeader?: KillLeader;
-  /** Programs speak TLS with the witness, which speaks plainly with the members. */
+  /** If set, applications connect to the proxy over TLS. Connections to the members are always unencrypted. */
   readonly tls?: Tls | undefined;
 };
 
@@ -32,7 +33,7 @@ export class Witness {
   readonly #store: Store;
   readonly #proxies: MemberProxy[] = [];
   readonly #listeners = new Set<Listener>();
-  /** Connections to servers that the program has started itself. */
+  /** Connections to etcd servers that the application started itself. */
   readonly #ownPairs = new Set<Pair>();
   #disguise: Disguise;
   #run: EtcdRun;
@@ -47,7 +48,10 @@ export class Witness {
     this.#run = new EtcdRun(clock, this.#store);
   }
 
-  /** Stands before each member (client URLs), on loopback with free ports; resolves when all of them listen. */
+  /**
+   * Opens a proxy on a free loopback port for each client URL in `members`. Resolves once all ports
+   * are listening.
+   */
   static async open(options: WitnessOptions): Promise<Witness> {
     const witness = new Witness(options);
     try {
@@ -59,30 +63,36 @@ export class Witness {
     return witness;
   }
 
-  /** In the order of the members. */
+  /** The proxy's URLs, in the same order as `members`. */
   get urls(): readonly string[] {
     return this.#proxies.map(({ url }) => url);
   }
 
-  /** What has passed since `begin`. It grows, and answers come later. */
+  /** The requests recorded since `begin`. The array keeps growing, and responses are filled in as they arrive. */
   get seen(): readonly Seen[] {
     return this.#run.seen;
   }
 
-  /** Of `late-start` and `unavailable`, in milliseconds since `begin`. Undefined while nobody has tried to connect. */
+  /**
+   * The outage caused by `late-start` or `unavailable`. `from` is in milliseconds since `begin`.
+   * Undefined until an outage starts, which for `late-start` is at the first connection attempt.
+   */
   get outage(): { readonly from: number } | undefined {
     const from = this.#late?.from;
     return from === undefined ? undefined : { from };
   }
 
-  /** Accepted since `begin`. Some carry only requests that `seen` leaves out, such as health checks. */
+  /**
+   * The number of connections accepted since `begin`. Some carry only unrecorded requests, such as
+   * health checks.
+   */
   get connections(): number {
     return this.#connections;
   }
 
   /**
-   * Leads the connections of `listener` to the first living one of `members` (default: all). The caller keeps the
-   * listener, and closes it.
+   * Forwards connections from `listener` to the first of `members` that is up (default: all
+   * members). The caller still owns the listener and must close it.
    */
   serve(listener: Listener, members = this.#members): void {
     const proxies = members.flatMap((url) => this.#proxies[this.#members.indexOf(url)] ?? []);
@@ -95,8 +105,9 @@ export class Witness {
   }
 
   /**
-   * Leads the connections of `listener` to a server that the program has started itself. Its requests belong to the
-   * present run like all others. Gives what ends this; the caller closes the listener.
+   * Forwards connections from `listener` to an etcd server that the application started itself.
+   * Requests to that server are part of the current run, like all others. Returns a function that
+   * unregisters the server. The caller must close the listener.
    */
   standBefore(server: string, listener: Listener): () => void {
     const { host, port } = addressOf(server);
@@ -110,7 +121,7 @@ export class Witness {
       const pair = new Pair({ client: wire, member, wire }, server, () => Promise.resolve(true));
       this.#ownPairs.add(pair);
       wire.once('close', () => this.#ownPairs.delete(pair));
-      // It advertises the listener's URLs by itself.
+      // This server already advertises the listener's URLs, so there is nothing to rewrite.
       this.#link(pair, new Disguise());
       wire.resume();
     });
@@ -121,7 +132,10 @@ export class Witness {
     };
   }
 
-  /** A new run begins: connections of the last one end, `seen` is empty. `failure` hits once. */
+  /**
+   * Starts a new run: closes the previous run's connections and clears the recorded requests. The
+   * fault in `options.failure` is injected once.
+   */
   begin(run: RunOptions = {}): void {
     this.#late?.end();
     this.#run = new EtcdRun(this.#clock, this.#store, run);
@@ -130,7 +144,8 @@ export class Witness {
     this.#late = isLate ? new LateStart(this.#clock, (isShut) => this.#shut(isShut)) : undefined;
     this.#run.restart.onBegin(() => {
       this.#late?.end();
-      // `unavailable` closes the ports in the same way, at once.
+      // The `unavailable` fault closes the ports like `late-start`, but without waiting for a
+      // connection.
       this.#late = new LateStart(this.#clock, (isShut) => this.#shut(isShut));
       this.#late.admits();
     });
@@ -138,19 +153,28 @@ export class Witness {
     for (const pair of this.#ownPairs) pair.destroy();
   }
 
-  /** The program has ended: an outage that is still on ends now. Resolves when the members' ports listen again. */
+  /**
+   * Ends any ongoing outage after the application has exited. Resolves once the members' ports are
+   * listening again.
+   */
   async end(): Promise<void> {
     if (this.#late?.isOn !== true) return;
     this.#late.end();
     await this.ready();
   }
 
-  /** In the present run the `count`th request of that name from now on fails; a star in it stands for any text. */
+  /**
+   * Injects a fault into the `count`th request from now on in this run that matches `name`, in
+   * which `*` matches any text.
+   */
   failNext(name: string, kind: FailureKind, count = 1): NextFailure {
     return this.#run.failNext(name, kind, count);
   }
 
-  /** Resolves when programs reach each member that is there, also one that has just come back. */
+  /**
+   * Resolves once every running member is reachable through the proxy, including a member that has
+   * just restarted.
+   */
   async ready(): Promise<void> {
     await Promise.all(this.#proxies.map((proxy) => proxy.follow()));
   }
@@ -187,7 +211,7 @@ export class Witness {
     for (const proxy of this.#proxies) proxy.shut(isShut);
     for (const listener of this.#listeners) {
       if (isShut) listener.shut();
-      // Its owner finds out before the next run if another program has taken the port.
+      // If another process has taken the port, the listener's owner finds out before the next run.
       else listener.reopen().catch(() => undefined);
     }
   }

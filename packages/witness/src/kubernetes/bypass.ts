@@ -1,7 +1,8 @@
-// What `corral run` and `corral try` tell about a suite that sends no request to any API server of Corral's.
+// The explanation that `corral run` and `corral try` print if a test suite sends no request to any
+// of Corral's API servers.
 import type { Remedy } from '@corral/kit';
 
-/** `said` follows a sentence that says that no request came. An error shows three remedies at most. */
+/** The text in `said` follows a sentence stating that no request arrived. An error shows at most three remedies. */
 export const bypass: { readonly said: string; readonly remedies: readonly Remedy[] } = {
   said: 'The tests use another API server or a fake client, or did not run. Corral only intercepts the server in KUBECONFIG and the servers that envtest starts from KUBEBUILDER_ASSETS.',
   remedies: [

@@ -1,4 +1,5 @@
-// The witness before an API server of Kubernetes. It has an entry of its own, so that nobody else loads it.
+// The fault proxy for Kubernetes API servers. It has a separate entry point, so that etcd users do
+// not load it.
 export { KubernetesWitness } from './witness.js';
 export type { OpenFront } from './witness.js';
 export { bypass } from './bypass.js';

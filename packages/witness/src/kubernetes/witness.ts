@@ -1,4 +1,4 @@
-// Stands before API servers of Kubernetes, and knows which run of the operator it serves.
+// The fault proxy for Kubernetes API servers. It tracks the current run of the operator.
 import type { Clock } from '@corral/kit';
 import type { FailureKind, Seen } from '../names/seen.js';
 import type { NextFailure } from '../run/awaited-failures.js';
@@ -7,7 +7,7 @@ import type { FrontOptions } from './links/front.js';
 import { KubernetesRun } from './run/run.js';
 import type { KubernetesRunOptions } from './run/run.js';
 
-/** A port before one API server. */
+/** A proxy port in front of one API server. */
 export type OpenFront = { readonly url: string; close(): void };
 
 export class KubernetesWitness {
@@ -21,7 +21,10 @@ export class KubernetesWitness {
     this.#run = new KubernetesRun(clock, { isNoted: false });
   }
 
-  /** Resolves when it listens. All its ports serve the same run. */
+  /**
+   * Opens a port in front of an API server, and resolves once it is listening. All ports belong to
+   * the same run.
+   */
   async standBefore(options: FrontOptions): Promise<OpenFront> {
     const front = new Front(
       options,
@@ -38,17 +41,20 @@ export class KubernetesWitness {
     return { url: front.url, close };
   }
 
-  /** What has passed since `begin`, but for what the test reads. It grows, and answers come later. Throws WitnessError. */
+  /**
+   * The requests recorded since `begin`, except for the test's reads. The array keeps growing, and
+   * responses are filled in as they arrive. Throws `WitnessError` after an internal error.
+   */
   get seen(): readonly Seen[] {
     return this.#run.seen;
   }
 
-  /** Since `begin`, a request of any kind has come to any of its ports. */
+  /** Whether any request has reached any of the ports since `begin`. */
   get isReached(): boolean {
     return this.#isReached;
   }
 
-  /** Since `begin`, somebody has asked where nothing fails. */
+  /** Whether any request has used the direct, fault-free port since `begin`. */
   get usesDirect(): boolean {
     return this.#run.usesDirect;
   }
@@ -59,8 +65,9 @@ export class KubernetesWitness {
   }
 
   /**
-   * A new run begins: connections of the last one end, `seen` is empty, and `failure` hits once. Resolves when no write of the
-   * last one is under way.
+   * Starts a new run: closes the previous run's connections and clears the recorded requests. The
+   * fault in `options.failure` is injected once. Resolves when no write from the previous run is in
+   * flight.
    */
   async begin(run: KubernetesRunOptions = {}): Promise<void> {
     this.#run = new KubernetesRun(this.#clock, run);
@@ -69,7 +76,10 @@ export class KubernetesWitness {
     await Promise.all([...this.#fronts].flatMap((front) => [front.drained(), front.listen()]));
   }
 
-  /** In the present run the `count`th request of that name from now on fails; a star in it stands for any text. */
+  /**
+   * Injects a fault into the `count`th request from now on in this run that matches `name`, in
+   * which `*` matches any text.
+   */
   failNext(name: string, kind: FailureKind, count = 1): NextFailure {
     return this.#run.failNext(name, kind, count);
   }

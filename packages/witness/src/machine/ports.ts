@@ -1,9 +1,9 @@
-// Ports that nobody takes while a proxy is shut.
+// Allocates ports that nothing else takes while a proxy has temporarily closed them.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { blockPortsMax, reservePortBlock } from '@corral/kit';
 
-/** Below the ports that clusters choose long before they bind them (20000 and up), and those of outgoing connections. */
+/** Below the ports that clusters pick long before they bind them (20000 and up), and below the ephemeral range. */
 const firstPort = 10_000;
 
 let given = 0;
@@ -14,7 +14,7 @@ export async function nextPort(): Promise<number> {
   return first + (given++ % blockPortsMax);
 }
 
-/** The next one at which nobody listens now. */
+/** Returns the next port of the reserved block that is not in use. */
 export async function freePort(): Promise<number> {
   for (let tried = 1; ; tried += 1) {
     const port = await nextPort();

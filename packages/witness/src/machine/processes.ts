@@ -1,13 +1,13 @@
-// Which process of this machine a connection belongs to, and who has started it, as Linux tells in /proc.
+// Finds the process that owns a local connection, and its ancestors, by reading Linux's /proc.
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { readable } from './readable.js';
 
 export type Process = { readonly pid: number; readonly words: readonly string[] };
 
-/** The two ports of a connection on this machine. */
+/** The two ports of a connection within the host. */
 export type Ports = { readonly client: number; readonly ours: number };
 
-/** That of the client, then its parents. Empty where the system does not tell. */
+/** Returns the client's process, followed by its ancestors. Empty if the operating system does not reveal them. */
 export function processesBehind(ports: Ports): readonly Process[] {
   const socket = socketAt(ports);
   const pid = socket === undefined ? undefined : ownerOf(socket);
@@ -19,7 +19,7 @@ export function processesBehind(ports: Ports): readonly Process[] {
   return found;
 }
 
-/** `socket:[4711]`, as the descriptors of its process have it. */
+/** Returns the client socket's link target in /proc/PID/fd, such as `socket:[4711]`. */
 function socketAt({ client, ours }: Ports): string | undefined {
   const [local, remote] = [client, ours].map((port) => {
     return `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
@@ -30,7 +30,7 @@ function socketAt({ client, ours }: Ports): string | undefined {
   return undefined;
 }
 
-/** The ports at which a process listens, without those of the range that the system chooses from. */
+/** Returns the ports that a process listens on, except for those in the ephemeral range. */
 export function fixedPortsOf(pid: number): readonly number[] {
   const range = readable(() => readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'latin1'));
   const [least = 32_768, most = 60_999] = range?.trim().split(/\s+/).map(Number) ?? [];
@@ -41,9 +41,9 @@ export function fixedPortsOf(pid: number): readonly number[] {
     .filter((port) => port < least || port > most);
 }
 
-/** Addresses are hexadecimal. */
+/** Lists the TCP sockets in /proc/net. Addresses are hexadecimal. */
 function* sockets(): Generator<{ from: string; to: string; link: string; isListening: boolean }> {
-  // Clients in Java use sockets of IPv6 for both.
+  // Java clients use IPv6 sockets even for IPv4 connections.
   for (const file of ['/proc/net/tcp', '/proc/net/tcp6']) {
     const [, ...lines] = readable(() => readFileSync(file, 'latin1').split('\n')) ?? [];
     for (const line of lines) {
@@ -60,7 +60,7 @@ function linksOf(pid: number): readonly (string | undefined)[] {
 
 function ownerOf(socket: string): number | undefined {
   const pids = readable(() => readdirSync('/proc')) ?? [];
-  // The newest ones are those of the command.
+  // Search the highest PIDs first, because the command's processes are the newest.
   const newest = pids
     .map(Number)
     .filter(Number.isInteger)
@@ -72,14 +72,14 @@ export function parentOf(pid: number): number | undefined {
   return statOf(pid, 1);
 }
 
-/** The process that leads its session. */
+/** Returns the PID of the process's session leader. */
 export function sessionOf(pid: number): number | undefined {
   return statOf(pid, 3);
 }
 
 function statOf(pid: number, field: number): number | undefined {
   const stat = readable(() => readFileSync(`/proc/${pid}/stat`, 'latin1'));
-  // The name before them is in brackets, and may have any characters.
+  // The fields follow the command name, which is in parentheses and may contain any character.
   return stat === undefined
     ? undefined
     : Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[field]);

@@ -1,6 +1,6 @@
-// Reads what may be gone, or of another form than was expected.
+// A helper for reading data that may have disappeared or may be malformed.
 
-/** What `read` gives, or undefined where it throws. */
+/** Returns the result of `read`, or undefined if it throws. */
 export function readable<T>(read: () => T): T | undefined {
   try {
     return read();

@@ -1,6 +1,6 @@
-// Keys as ranges of bytes.
+// Ranges of keys, compared bytewise.
 
-/** Without `to` it has no end; `to` itself is not in it. */
+/** A half-open range that includes `from` and excludes `to`. Without `to`, it has no upper bound. */
 export type KeyRange = { readonly from: string; readonly to?: string };
 
 export function oneKey(key: string): KeyRange {

@@ -1,7 +1,7 @@
-// A request in words. Its keys stand apart from the words between them, so that they can be told in
-// full, or without what changes from run to run.
+// A readable description of a request. Keys are stored separately from the text between them, so
+// that they can be shown in full, or with the parts that vary between runs masked.
 
-/** Words and keys in turn: a key is at each odd place. */
+/** Alternating text and keys. Keys are at the odd indexes. */
 export type Parts = readonly string[];
 
 export class Phrase {
@@ -12,7 +12,7 @@ export class Phrase {
     return this;
   }
 
-  /** Bytes as messages have them: one character for each. */
+  /** Appends a key, given as in messages with one character per byte. */
   key(bytes: string): this {
     this.parts.push(textOf(bytes), '');
     return this;
@@ -23,7 +23,6 @@ export function keysOf(parts: Parts): Parts {
   return parts.filter((_, index) => index % 2 === 1);
 }
 
-/** The parts with each key changed. */
 export function withKeys(parts: Parts, change: (key: string) => string): Parts {
   return parts.map((part, index) => (index % 2 === 0 ? part : change(part)));
 }

@@ -1,15 +1,15 @@
-// How long a request waits to be overtaken.
+// Decides how long the `overtaken` fault holds a request.
 
-/** A program has deadlines of its own, which are not to be met. */
+/** The delay is kept short, so that it does not trigger the application's own timeouts. */
 const moreMs = 300;
 const mostMs = 3_000;
 
-/** Whether a request can be held until a rival that came so much later. */
+/** Whether a request can be held until a competing request that came `distanceMs` later. */
 export function isWithinReach(distanceMs: number): boolean {
   return distanceMs < mostMs;
 }
 
-/** Its rival came so much later in a run without a failure. */
+/** Returns how long to hold a request whose competing request came `distanceMs` later in a baseline run. */
 export function overtakenWithin(distanceMs: number): number {
   return Math.min(Math.round(distanceMs) + moreMs, mostMs);
 }

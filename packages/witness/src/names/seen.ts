@@ -1,4 +1,4 @@
-// The words in which the witness and those who ask it speak of requests and failures.
+// The types that describe recorded requests and faults, shared by the proxy and its users.
 import type { KeyRange } from './key-ranges.js';
 import type { Parts } from './phrase.js';
 
@@ -11,7 +11,7 @@ const ofAll = [
   'killed-after',
 ] as const;
 
-/** The failures that each protocol has. */
+/** The fault kinds that each protocol supports. */
 export const failureKinds = {
   etcd: [
     ...ofAll,
@@ -30,64 +30,83 @@ export type ProtocolName = keyof typeof failureKinds;
 export type FailureKind<Name extends ProtocolName = ProtocolName> =
   (typeof failureKinds)[Name][number];
 
-/** The request of this name and count fails in this way. `late-start` hits no request: its name is '', its count 1. */
+/**
+ * A fault of `kind` for the `count`th request named `name`. `late-start` targets no request, so its
+ * name is '' and its count is 1.
+ */
 export type Failure = {
   readonly name: string;
   readonly count: number;
   readonly kind: FailureKind;
-  /** So many in a row; default 1. */
+  /** The number of consecutive requests to inject the fault into. Default: 1. */
   readonly times?: number;
-  /** How long `overtaken` waits for somebody else; default 2 s. */
+  /** How long `overtaken` waits for a competing request. Default: 2 s. */
   readonly withinMs?: number;
-  /** `overtaken` also goes on when another client has read one of its keys; by default only a write counts. */
+  /**
+   * Makes `overtaken` also release the request when another client reads one of its keys. By
+   * default, only a write does.
+   */
   readonly until?: 'read';
 };
 
-/** Part of each injected error whose text no client acts on: a test that prints it has seen the fault. */
+/**
+ * Included in every injected error whose text clients do not interpret. A test that prints it has
+ * observed the fault.
+ */
 export const injectedMark = 'injected by corral';
 
-/** The server's own text stays whole at the start, for clients that search for it. */
+/** Appends the mark. The server's message stays intact at the start, for clients that match on it. */
 export function marked(message: string): string {
   return `${message} (${injectedMark})`;
 }
 
-/** `watch` is the request that begins one, `event` what it brings. */
+/** `watch` is the request that starts a watch, and `event` is an event that the watch delivers. */
 export type Sort = 'read' | 'write' | 'watch' | 'event' | 'renewal';
 
-/** A request, an event of a watch or a renewal, as it passed. */
+/** A request, watch event or lease renewal that passed through the proxy. */
 export type Seen = {
-  /** Milliseconds since `begin`. */
+  /** The arrival time, in milliseconds since the start of the run. */
   readonly at: number;
-  /** With its real keys: `Txn: if queue/0 is unchanged: delete queue/0`. */
+  /** A description with the actual keys, such as `Txn: if queue/0 is unchanged: delete queue/0`. */
   readonly text: string;
-  /** What the server said in a few words: `condition did not hold`, `refused: ...`. Undefined while it has no answer. */
+  /**
+   * A summary of the response, such as `condition did not hold` or `refused: ...`. Undefined until
+   * the response arrives.
+   */
   readonly answer: string | undefined;
-  /** The failure that hit it. */
+  /** The fault that was injected into this request. */
   readonly failure?: FailureKind;
-  /** Why a failure could not be brought about. */
+  /** Why the planned fault could not be injected. */
   readonly problem?: string;
-  /** Without what changes from run to run, as far as the vocabulary of the run knows that. */
+  /**
+   * Like `text`, but with the parts that vary between runs masked, as far as the run's vocabulary
+   * identifies them.
+   */
   readonly name: string;
-  /** How many of that name came before it, plus one. */
+  /** The position among the requests with this name, starting at 1. */
   readonly count: number;
+  /** The type of request. */
   readonly sort: Sort;
-  /** The name before a vocabulary: words and keys in turn. */
+  /** The name as alternating text and keys, before a vocabulary is applied. */
   readonly parts: Parts;
-  /** A letter for each client of the run, in the order in which they came. */
+  /** A letter that identifies the client. Letters are assigned in order of appearance. */
   readonly client?: string;
-  /** The command line of its process. */
+  /** The command line of the client's process. */
   readonly process?: string;
-  /** That process, or one that has started it, may be killed: it has the word that was asked for. */
+  /**
+   * Whether the client's process, or one of its ancestors, may be killed because its command line
+   * matches `clients.kill`.
+   */
   readonly isKillable?: boolean;
-  /** It is the test's own, and never fails. */
+  /** Whether the test itself sent the request, which exempts it from faults. */
   readonly isSpared?: boolean;
-  /** What it may change, or reads where it changes nothing. */
+  /** The keys that the request may change or, if it is read-only, the keys that it reads. */
   readonly keys?: readonly KeyRange[];
-  /** What it has changed. */
+  /** The keys that the request changed. */
   readonly wrote?: readonly KeyRange[];
 };
 
-/** The same for requests that differ in digits alone. */
+/** Returns a class name that is the same for requests whose names differ only in digits. */
 export function classOf({ sort, name }: Pick<Seen, 'sort' | 'name'>): string {
   return `${sort} ${name.replace(/\d+/g, '*')}`;
 }

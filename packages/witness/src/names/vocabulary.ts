@@ -1,22 +1,23 @@
-// What keys have in common from run to run. The rest of a key, such as a random name or a time, is `*`.
+// Learns which parts of keys are the same in every run. The other parts, such as random names or
+// timestamps, are replaced with `*`.
 import type { Parts } from './phrase.js';
 import { keysOf, withKeys } from './phrase.js';
 import type { Seen } from './seen.js';
 
-/** Plain data, which may be kept in a file. */
+/** The parts of keys that occurred in every run. It is plain data, so it can be saved in a file. */
 export type Vocabulary = {
-  /** Beginnings of keys, up to the end of a part, that came in each run: `queue`, `queue/0`. */
+  /** Key prefixes that end at a segment boundary and occurred in every run, such as `queue` and `queue/0`. */
   readonly paths: readonly string[];
-  /** Words without digits that came in each run. */
+  /** The words without digits that occurred in every run. */
   readonly words: readonly string[];
 };
 
-/** A vocabulary in use. */
+/** Names requests by applying a vocabulary to their keys. */
 export class Names {
   readonly #paths: ReadonlySet<string> | undefined;
   readonly #words: ReadonlySet<string>;
 
-  /** Without a vocabulary, keys stay whole. */
+  /** Without a vocabulary, keys are left unmasked. */
   constructor(vocabulary?: Vocabulary) {
     this.#paths = vocabulary === undefined ? undefined : new Set(vocabulary.paths);
     this.#words = new Set(vocabulary?.words);
@@ -26,7 +27,7 @@ export class Names {
     return this.known(parts).join('');
   }
 
-  /** The parts with `*` for what is not known of their keys. */
+  /** Replaces the parts of keys that are not in the vocabulary with `*`. */
   known(parts: Parts): Parts {
     const paths = this.#paths;
     if (paths === undefined) return parts;
@@ -41,7 +42,7 @@ export class Names {
   }
 }
 
-/** From plain runs, each a list of what was seen: what came in each of them. */
+/** Builds a vocabulary of what all baseline runs have in common. Each run is an array of recorded requests. */
 export function learn(runs: readonly (readonly { readonly parts: Parts }[])[]): Vocabulary {
   const keys = runs.map((run) => {
     const all = run.flatMap(({ parts }) => keysOf(parts));
@@ -63,7 +64,10 @@ type KeysOfRuns = readonly (readonly (readonly string[])[])[];
 const word = /\{lease\}|[\p{L}\p{N}]+/gu;
 const digit = /\p{N}/u;
 
-/** Adds all common beginnings of these keys, whose first parts are cut off and are `prefix`. */
+/**
+ * Adds the key prefixes that all runs share to `paths`. The leading segments have been removed from
+ * the keys, and are in `prefix`.
+ */
 function findPaths(
   runs: KeysOfRuns,
   before: string,
@@ -73,7 +77,8 @@ function findPaths(
   const parts = runs.map((keys) => new Set(keys.flatMap(([part]) => part ?? [])));
   const isNumbered = (part: string): boolean => digit.test(part);
   const numbered = parts.map((run) => [...run].filter(isNumbered).sort().join('/'));
-  // Random numbers may meet by chance: numbers count only where all runs have the same ones.
+  // Random numbers may coincide by chance, so numbered segments count only if all runs have exactly
+  // the same ones.
   const hasNumbers = numbered.every((run) => run === numbered[0]);
   const common = inEach(parts).filter((part) => hasNumbers || !isNumbered(part));
   const known = new Set(common);
@@ -93,7 +98,7 @@ function findPaths(
   }
 }
 
-/** A part of a key that is not the same in each run, with the words that are. */
+/** Masks a key segment that varies between runs, keeping the words that occur in every run. */
 function shapeOf(part: string, words: ReadonlySet<string>): string {
   return part
     .replace(word, (one) => (one === '{lease}' || words.has(one) ? one : '*'))
@@ -105,7 +110,7 @@ function inEach(runs: readonly ReadonlySet<string>[]): readonly string[] {
   return [...first].filter((one) => others.every((run) => run.has(one)));
 }
 
-/** The requests of a run, with the names and counts that they would have had with this vocabulary. */
+/** Returns a run's requests with the names and counts that they would have had with this vocabulary. */
 export function namedBy(vocabulary: Vocabulary, run: readonly Seen[]): readonly Seen[] {
   const names = new Names(vocabulary);
   const counts = new Map<string, number>();

@@ -1,22 +1,23 @@
-// Failures that wait for a request: one of a run that is repeated, or the next one that comes.
+// Faults that are waiting for their target request: the planned fault of a run, and those added
+// with `failNext`.
 import type { Failure, FailureKind, Seen } from '../names/seen.js';
 
-/** Its request has not come, or not as often as was asked for. */
+/** A fault that is waiting for its target request. */
 export interface NextFailure {
   /**
-   * The request that came for it, with its answer where it gets one. Its `fault` is set when it has hit; else
-   * `problem` says why not.
+   * Resolves with the target request, including its response if it gets one. If the fault was
+   * injected, the request's `fault` is set. Otherwise `problem` gives the reason.
    */
   readonly came: Promise<Seen>;
-  /** It waits no longer; false when its request has come already. */
+  /** Cancels the fault. Returns false if its request has already arrived. */
   cancel(): boolean;
 }
 
 type Awaited = Pick<Failure, 'name' | 'kind' | 'withinMs' | 'until'> & {
   isMeant(name: string, count: number): boolean;
-  /** How often it still hits. */
+  /** The number of injections left. */
   times: number;
-  /** It has hit, or could not. */
+  /** Called once the fault has been injected, or has turned out to be impossible. */
   readonly onEnd: (seen: Seen) => void;
 };
 
@@ -34,7 +35,7 @@ export class AwaitedFailures {
     return this.#waiting.size === 0;
   }
 
-  /** The `count`th request of that name from now on; a star in it stands for any text. */
+  /** Adds a fault for the `count`th request from now on that matches `name`, in which `*` matches any text. */
   next(name: string, kind: FailureKind, count: number): NextFailure {
     const pattern = patternOf(name);
     let left = count;
@@ -48,9 +49,10 @@ export class AwaitedFailures {
     return { came, cancel };
   }
 
-  /** What hits this request: the one that was asked for first. */
+  /** Returns the fault to inject into this request. If several match, the oldest wins. */
   take(seen: Seen): Omit<Awaited, 'isMeant'> | undefined {
-    // Each counts the request. One that comes too late for it hits the next one.
+    // Every trigger must count the request. A matching trigger that is not chosen fires on its next
+    // match.
     const [first] = [...this.#waiting].filter((one) => one.isMeant(seen.name, seen.count));
     if (first === undefined) return undefined;
     first.times -= 1;

@@ -1,36 +1,40 @@
-// The clients of a run: a letter for each, and the process that dies for `killed-before` and `killed-after`.
+// Identifies the clients of a run. Each gets a letter, and the processes to kill for
+// `killed-before` and `killed-after`.
 import { basename } from 'node:path';
 import { processesBehind } from '../machine/processes.js';
 import type { Ports, Process } from '../machine/processes.js';
 import { isAdopted, isTestRunner, programOf, victimsAmong } from './victims.js';
 
-/** A connection of a client, to one of the members. */
+/** A client's connection to one member. */
 export interface Connection {
   /** The client URL of the member. */
   readonly url: string;
   readonly ports: Ports;
-  /** Calls back when the client has ended it. */
+  /** Calls `callback` when the client closes the connection. */
   onGone(callback: () => void): void;
 }
 
 export type Client = {
   readonly letter: string;
   readonly pid?: number;
-  /** Its command line, where the system tells it. */
+  /** The command line of the client's process, if the operating system reveals it. */
   readonly process?: string;
-  /** The name of its file or script, which is the same in each run. */
+  /** The name of the executable or script, which is the same in every run. */
   readonly program?: string;
-  /** Its process is a test runner, or the command itself. */
+  /** Whether the process is a test runner, or the test command itself. */
   readonly isTest?: boolean;
-  /** The program that may be killed for it. Parents come first: they would go on when their child has died. */
+  /**
+   * The PIDs to kill for a kill fault. Parents come first, because they would otherwise continue
+   * after their child has died.
+   */
   readonly victims?: readonly number[];
 };
 
-/** With either the process of each connection is looked for, which takes some milliseconds. */
+/** Either option makes the proxy look up the process behind each connection, which takes a few milliseconds. */
 export type ClientOptions = {
-  /** Processes with that word in their command line may be killed. */
+  /** Processes whose command line contains this text may be killed. */
   readonly kill?: string | undefined;
-  /** Clients are to have their `process`. */
+  /** Whether to record each client's command line in `process`. */
   readonly isNamed?: boolean;
 };
 
@@ -39,11 +43,14 @@ export class Clients {
   readonly #word: string | undefined;
   readonly #looksForProcesses: boolean;
   readonly #known = new Map<Connection, Client>();
-  /** Those of a process to one member, which are of different clients. */
+  /** The open connections from each process to each member. Each slot stands for a different client. */
   readonly #places = new Map<string, (Connection | undefined)[]>();
   readonly #letters = new Map<string, string>();
 
-  /** A shell script speaks through a program of the name `cliToolPattern` for each request. */
+  /**
+   * `cliToolPattern` matches the tool that a shell script runs for each request. Such requests are
+   * attributed to the script.
+   */
   constructor(tool: RegExp, { kill, isNamed = false }: ClientOptions) {
     this.#tool = tool;
     this.#word = kill;
@@ -51,7 +58,8 @@ export class Clients {
   }
 
   /**
-   * A client has one connection to each member. So the second one of a process to the same member is of another client.
+   * Returns the client that owns a connection. A client has one connection per member, so a
+   * process's second connection to the same member belongs to another client.
    */
   of(connection: Connection): Client {
     const known = this.#known.get(connection);
@@ -94,7 +102,7 @@ function describe(owner: Process, parent: Process | undefined): Omit<Client, 'le
   };
 }
 
-/** A, B, ..., Z, AA, AB. */
+/** Returns A, B, ..., Z, AA, AB and so on. */
 export function letterOf(index: number): string {
   const last = String.fromCharCode(65 + (index % 26));
   return index < 26 ? last : letterOf(Math.floor(index / 26) - 1) + last;

@@ -1,4 +1,5 @@
-// Processes that die for a request, before the store gets it or when the store has taken it.
+// Kills the process that sent a request, either before the store receives the request or after it
+// has applied it.
 import type { Clients, Connection } from './clients.js';
 import type { Entry } from './entry.js';
 
@@ -6,14 +7,17 @@ export type Death = 'killed-before' | 'killed-after';
 
 export class Deaths {
   readonly #clients: Clients | undefined;
-  /** Requests under way, and who dies when the store has taken them. */
+  /** Requests in flight, with the processes to kill once the store has applied them. */
   readonly #doomed = new Map<Entry, readonly number[]>();
 
   constructor(clients: Clients | undefined) {
     this.#clients = clients;
   }
 
-  /** True: it is dead, and the request does not go on. */
+  /**
+   * Kills the sender now for `killed-before`, or schedules the kill for `killed-after`. Returns
+   * true if it was killed, in which case the request is not forwarded.
+   */
   doom(kind: Death, entry: Entry, connection: Connection): boolean {
     const victims = this.#clients?.of(connection).victims;
     if (victims === undefined) {
@@ -26,21 +30,21 @@ export class Deaths {
     return false;
   }
 
-  /** The store has taken it. True: its process is dead now. */
+  /** Called after the store has applied the request. Returns true if this killed the sender. */
   taken(entry: Entry): boolean {
     const victims = this.#doomed.get(entry);
     return victims !== undefined && kill('killed-after', entry, victims);
   }
 }
 
-/** False: none of them was left to kill. */
+/** Returns false if all of the processes had already exited. */
 function kill(kind: Death, entry: Entry, victims: readonly number[]): boolean {
   for (const pid of victims) {
     try {
       process.kill(pid, 'SIGKILL');
       entry.failure = kind;
     } catch {
-      // It has ended by itself.
+      // The process has already exited.
     }
   }
   if (entry.failure === undefined)

@@ -1,11 +1,11 @@
-// A request that passes, and what is noted of it.
+// The types for an intercepted request and for its record.
 import type { KeyRange } from '../names/key-ranges.js';
 import type { Parts, Phrase } from '../names/phrase.js';
 import type { FailureKind, Seen, Sort } from '../names/seen.js';
 import type { Client, Connection } from './clients.js';
 
 export type Asker = {
-  /** The user who asks; what the witness does for a failure, it does in this name. */
+  /** The client's auth token. The proxy uses it for any requests that it sends to inject a fault. */
   readonly token: string | undefined;
   readonly connection: Connection;
 };
@@ -15,17 +15,20 @@ export type Request = {
   readonly sort: Sort;
   readonly asker: Asker;
   readonly keys?: readonly KeyRange[];
-  /** For its name, where that is to hide more than a vocabulary does; default: those of `label`. */
+  /** The parts to build the name from, if they mask more than a vocabulary does. Default: the parts of `label`. */
   readonly parts?: Parts;
-  /** Noted beside it: what only its protocol has. */
+  /** Protocol-specific fields to add to the record. */
   readonly facts?: object;
-  /** Default: that of its connection. */
+  /** Default: the client that owns the connection. */
   readonly client?: Client;
-  /** It is the test's own: it never fails, and does not count among those of its name. */
+  /**
+   * Whether the test itself sent the request. If so, it is exempt from faults, and is counted
+   * separately from other requests with its name.
+   */
   readonly isSpared?: boolean;
 };
 
-/** An entry of what was seen; its answer comes later. */
+/** The mutable record of a request. Its response is filled in later. */
 export class Entry implements Seen {
   readonly at: number;
   readonly text: string;

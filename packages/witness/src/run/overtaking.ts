@@ -1,11 +1,12 @@
-// Holds a request back until another one has written or read one of its keys, as when somebody else is quicker.
+// Implements the `overtaken` fault: delays a request until another one has written or read one of
+// its keys.
 import type { Clock } from '@corral/kit';
 import { haveCommonKeys } from '../names/key-ranges.js';
 import type { KeyRange } from '../names/key-ranges.js';
 
 type Waiting = {
   readonly keys: readonly KeyRange[];
-  /** Its own connection, where reads over other ones overtake it. */
+  /** If set, a read over any connection other than this one also releases the request. */
   readonly readersBesides: object | undefined;
   readonly goOn: (isOvertaken: boolean) => void;
 };
@@ -22,7 +23,10 @@ export class Overtaking {
     return this.#waiting.size === 0;
   }
 
-  /** Whether another request overtakes it in time. False, too, when `request` gives up before. */
+  /**
+   * Resolves to whether another request overtook `request` within `withinMs`. Resolves to false if
+   * the client abandons it first.
+   */
   async wait(asker: object, rivals: Omit<Waiting, 'goOn'>, withinMs: number): Promise<boolean> {
     let isOvertaken = false;
     const over = new AbortController();
@@ -38,20 +42,20 @@ export class Overtaking {
     return isOvertaken;
   }
 
-  /** What follows is the program's next attempt, and nobody else's. */
+  /** Releases an abandoned request, so that the application's own retry is not mistaken for a competing request. */
   givenUp(asker: object): void {
     this.#waiting.get(asker)?.goOn(false);
     this.#waiting.delete(asker);
   }
 
-  /** The store has served a read of these keys. */
+  /** Called after the store has served a read of these keys. */
   read(keys: readonly KeyRange[], connection: object): void {
     for (const { keys: own, readersBesides = connection, goOn } of this.#waiting.values()) {
       if (readersBesides !== connection && haveCommonKeys(own, keys)) goOn(true);
     }
   }
 
-  /** The store has changed these keys. */
+  /** Called after the store has changed these keys. */
   written(keys: readonly KeyRange[]): void {
     for (const waiting of this.#waiting.values()) {
       if (haveCommonKeys(waiting.keys, keys)) waiting.goOn(true);

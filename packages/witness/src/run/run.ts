@@ -1,5 +1,5 @@
-// One run of the program: what has passed, and the request that its failure hits. Each protocol adds what its own
-// failures need.
+// One run of the application. Records its requests, and decides which one gets the fault. A
+// subclass for each protocol adds that protocol's faults.
 import { errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { KeyRange } from '../names/key-ranges.js';
@@ -16,24 +16,27 @@ import type { Asker, Request } from './entry.js';
 import { Overtaking } from './overtaking.js';
 import { WitnessError } from './witness-error.js';
 
-/** For how long a server has no leader, or is not there. */
+/** How long a simulated outage lasts, during which the server has no leader or is unreachable. */
 export const outageMs = 2_000;
 const overtakenWithinMs = 2_000;
 
-/** What is to happen to a message instead of passing it on, once `ready` has resolved. */
+/** The fault to apply to a message instead of simply forwarding it. It takes effect once `ready` has resolved. */
 export type Verdict = {
   readonly kind: FailureKind;
   readonly ready?: Promise<unknown>;
-  /** The client gets it as the server's response, and the server never gets the request. */
+  /** An error to send to the client on the server's behalf. The request never reaches the server. */
   readonly error?: { readonly code: number; readonly message: string };
 };
 
 export type RunOptions = {
   readonly failure?: Failure;
   readonly vocabulary?: Vocabulary;
-  /** False for a program that runs long: `seen` stays empty, and `failNext` alone lets requests fail. */
+  /**
+   * Whether to record requests. Set it to false for a long-running application, where only
+   * `failNext` injects faults.
+   */
   readonly isNoted?: boolean;
-  /** Tells clients apart. */
+  /** If set, the run identifies the client of each request. */
   readonly clients?: ClientOptions;
 };
 
@@ -49,10 +52,13 @@ export abstract class Run {
   readonly #awaited: AwaitedFailures;
   readonly #clients: Clients | undefined;
   readonly #deaths: Deaths;
-  /** Requests that a failure has hit and whose answer is still to come, with what tells that it is there. */
+  /**
+   * Faulted requests that are still waiting for their response, each with the callback that reports
+   * its outcome.
+   */
   readonly #unanswered = new Map<Entry, () => void>();
 
-  /** `cliToolPattern` is the name of the program through which shell scripts speak this protocol. */
+  /** `cliToolPattern` matches the command-line tool that shell scripts use for this protocol. */
   constructor(clock: Clock, tool: RegExp, run: RunOptions) {
     this.clock = clock;
     this.#begun = clock.now();
@@ -64,18 +70,21 @@ export abstract class Run {
     this.#deaths = new Deaths(this.#clients);
   }
 
-  /** Throws WitnessError after an exception in the proxy: such a run says nothing about the application. */
+  /**
+   * The recorded requests. Throws `WitnessError` after an exception in the proxy, because such a
+   * run says nothing about the application.
+   */
   get seen(): readonly Entry[] {
     if (this.#error !== undefined) throw this.#error;
     return this.#seen;
   }
 
-  /** On the time axis of `seen`. */
+  /** The time since the start of the run, as used in recorded requests. */
   protected get elapsedMs(): number {
     return this.clock.now() - this.#begun;
   }
 
-  /** An exception of the proxy's own code has cost a client its request. */
+  /** Reports an exception in the proxy's own code that made a client's request fail. */
   broke(cause: unknown): void {
     const message = `the fault-injection proxy failed and dropped a connection: ${errorMessage(cause)}; this is a bug in Corral, please report it`;
     const error = new WitnessError('E_WITNESS_INTERNAL', message, { cause });
@@ -83,7 +92,7 @@ export abstract class Run {
     else process.emitWarning(error);
   }
 
-  /** Nobody wants to know what passes now. */
+  /** Whether requests can pass uninspected, because nothing is being recorded and no fault is pending. */
   get isIdle(): boolean {
     return (
       !this.#isNoted &&
@@ -93,12 +102,12 @@ export abstract class Run {
     );
   }
 
-  /** See `AwaitedFailures.next`. */
+  /** See `PendingFaults.add`. */
   failNext(name: string, kind: FailureKind, count: number): NextFailure {
     return this.#awaited.next(name, kind, count);
   }
 
-  /** Notes what is about to pass, and says what is to happen to it instead. */
+  /** Records a request just before it is forwarded. Returns its entry, and the fault to apply, if any. */
   pass(request: Request): [entry: Entry, verdict?: Verdict] {
     const now = this.clock.now();
     if (this.isIdle) return [unnoted(request)];
@@ -110,7 +119,10 @@ export abstract class Run {
     return verdict === undefined ? [entry] : [entry, verdict];
   }
 
-  /** Tells of a failure when its outcome is known: the answer of a request that the member gets belongs to it. */
+  /**
+   * Calls `onEnd` once the fault's outcome is known. If the request reaches the member, the outcome
+   * includes its response.
+   */
   #tellOf(
     entry: Entry,
     { connection }: Asker,
@@ -132,7 +144,7 @@ export abstract class Run {
     connection.onGone(() => this.settled(entry));
   }
 
-  /** No more is to come of this request. */
+  /** Called when nothing more will happen to this request. */
   settled(entry: Entry): void {
     this.#unanswered.get(entry)?.();
     this.#unanswered.delete(entry);
@@ -191,7 +203,10 @@ export abstract class Run {
     return { kind, ...(ready && { ready }) };
   }
 
-  /** It has failed so only when somebody has come: its program may give up before. */
+  /**
+   * Holds the request. The fault counts as injected only if a competing request arrives in time,
+   * and before the application gives up.
+   */
   async #letOvertake(
     entry: Entry,
     { connection }: Asker,
@@ -204,17 +219,17 @@ export abstract class Run {
       entry.problem = `no other request ${until ?? 'wrote'} these keys while this one was delayed`;
   }
 
-  /** The program does not wait for the answer any more. */
+  /** Called when the application stops waiting for the response. */
   givenUp(entry: Entry): void {
     this.#overtaking.givenUp(entry);
   }
 
-  /** The server has served that read. */
+  /** Called after the server has served a read. */
   read({ keys }: Entry, { connection }: Asker): void {
     this.#overtaking.read(keys, connection);
   }
 
-  /** The server has changed these keys. */
+  /** Called after the server has changed these keys. */
   written(entry: Entry | undefined, keys: readonly KeyRange[]): Verdict | undefined {
     if (entry !== undefined) entry.wrote = keys;
     this.#overtaking.written(keys);
@@ -226,20 +241,26 @@ export abstract class Run {
     return this.#clients?.of(connection);
   }
 
-  /** A failure that began with an earlier request, and hits this one, too. */
+  /** Returns the fault that started with an earlier request and also affects this one, if any. */
   protected abstract lasting(request: Request): FailureKind | undefined;
 
-  /** What a fault needs and does not find at this request, which then passes. People pair the two by hand. */
+  /**
+   * Describes the precondition of the fault that this request lacks, if any. Such a request is
+   * forwarded normally. This can happen because users combine faults and requests by hand.
+   */
   protected abstract needs(kind: FailureKind, entry: Entry, asker: Asker): string | undefined;
 
-  /** Begins a failure. The request goes on when the result has resolved; where it rejects, there was no failure. */
+  /**
+   * Starts a fault. The request continues once the returned promise resolves. A rejection means
+   * that the fault was not injected.
+   */
   protected abstract prepare(
     kind: FailureKind,
     entry: Entry,
     asker: Asker,
   ): Promise<unknown> | undefined;
 
-  /** The outcome of that failure is known only when `onSettled` is called. */
+  /** Whether the fault's outcome is unknown until `onSettled` is called. */
   protected abstract isSettledLater(entry: Entry, kind: FailureKind | undefined): boolean;
 }
 

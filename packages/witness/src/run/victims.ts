@@ -1,29 +1,30 @@
-// Which processes may die for a request: those that the command has started, and never a test runner.
+// Decides which processes a kill fault may kill: only those that the test command started, and
+// never a test runner.
 import { basename } from 'node:path';
 import { parentOf, sessionOf } from '../machine/processes.js';
 import type { Process } from '../machine/processes.js';
 
 const interpreter = /^(python[\d.]*|node|java|ruby|bun|deno|(ba|da)?sh)$/;
-/** Options of interpreters whose value is a word of its own, and not the program. */
+/** Interpreter options whose value is a separate argument, which must not be mistaken for the program. */
 const withValue = /^(-r|--require|--import|--loader|-X|-W)$/;
 const javaWithValue =
   /^(-cp|-classpath|-p|--(class-path|(upgrade-)?module-path|add-(opens|exports|modules|reads)|patch-module|limit-modules|enable-native-access|source))$/;
-/** `Main`, `com.example.Main`, `module/com.example.Main` or `src/Main.java`. */
+/** Matches `Main`, `com.example.Main`, `module/com.example.Main` or `src/Main.java`. */
 const javaMain = /^([\w.]+\/)?(\w+\.)*[A-Z][\w$]*$|\.java$/;
 const runnerName =
   /^(py\.?test|unittest|vitest|jest|mocha|ava|tap|tox|ctest|gradlew?|mvnw?)\b|junit|surefire|gradle|plexus\.classworlds|^org\.(apache\.maven|mvndaemon)\.|\.test$|\.(test|spec)\.\w+$|^test_\w+\.py$|_test\.py$/i;
-/** Of `cargo test` and nextest. The hash changes with the compiler and its flags. */
+/** A test binary of `cargo test` or nextest. Its hash changes with the compiler and its flags. */
 const cargoTest = /((?:^|\/)deps\/[\w-]+)-[\da-f]{16}$/;
-/** Of `go test`, and of Rust's documentation tests. */
+/** A test binary of `go test`, or of Rust's documentation tests. */
 const testBinary = /\.test$|\/rustdoctest\w+\/rust_out$/;
-/** What `python -c` runs in a worker of pytest-xdist. */
+/** The script that a pytest-xdist worker runs with `python -c`. */
 const xdistWorker = 'import sys;exec(eval(sys.stdin.readline()))';
-/** Runners in JavaScript start workers of any name, and some give them a title. */
+/** JavaScript test runners start workers with arbitrary file names, and some set a process title. */
 const runnerPart = /\/node_modules\/(vitest|tinypool|jest[\w-]*|mocha|ava|tap)\/|^node \(vitest/;
 
 /**
- * The nearest process with that word, and what it has started for the request; parents come first. `processes` are the
- * client and its parents.
+ * Returns the PIDs from the nearest process whose command line contains `killText` down to the
+ * client, parents first. `processes` is the client followed by its ancestors.
  */
 export function victimsAmong(
   processes: readonly Process[],
@@ -36,14 +37,18 @@ export function victimsAmong(
   return victims.map(({ pid }) => pid).toReversed();
 }
 
-/** Without the command itself, which is our child. */
+/**
+ * Returns the processes that the test command started. The command itself, a child of this process,
+ * is excluded.
+ */
 function startedByCommand(processes: readonly Process[]): readonly Process[] {
   const ours = processes.findIndex(({ pid }) => pid === process.pid);
   if (ours !== -1) {
     const below = processes.slice(0, ours);
     return below.filter(({ pid }, i) => i < ours - 1 || isAdopted(pid));
   }
-  // One that went into the background has lost its parents, and is still in the session that the command leads.
+  // A process that went into the background has lost its parents, but is still in the session that
+  // the command leads.
   const stranger = processes.findIndex(({ pid }) => {
     const leader = sessionOf(pid);
     return leader === undefined || parentOf(leader) !== process.pid;
@@ -51,16 +56,22 @@ function startedByCommand(processes: readonly Process[]): readonly Process[] {
   return stranger === -1 ? processes : processes.slice(0, stranger);
 }
 
-/** Process 1 is also the parent of all that went into the background. They are in a session that the command leads. */
+/**
+ * Whether `child` is an orphan from a session that the command leads. If Corral is PID 1, it
+ * becomes the parent of every such background process.
+ */
 export function isAdopted(child: number): boolean {
   const leader = sessionOf(child);
   return leader !== undefined && leader !== child && parentOf(leader) === process.pid;
 }
 
-/** Tests whose clients live in the process of their runner would end with it, and tell nothing. */
+/**
+ * Test runners must not be killed: tests whose clients run in the runner's process would die with
+ * it, and report nothing.
+ */
 export function isTestRunner({ words }: Process, parent: Process | undefined): boolean {
   const [file = ''] = words;
-  // Compiled tests often start their own binary once more, as the program.
+  // A compiled test often runs its own binary again as the application. That child is not a runner.
   if (testBinary.test(file) || cargoTest.test(file)) return parent?.words[0] !== file;
   if (words.includes(xdistWorker) || file.startsWith('[pytest-xdist ')) return true;
   const program = programOf(words);
@@ -68,7 +79,10 @@ export function isTestRunner({ words }: Process, parent: Process | undefined): b
   return isNodeTest || runnerName.test(basename(program)) || runnerPart.test(program);
 }
 
-/** The file that runs, or the script, module or class that its interpreter runs. Other words may be any paths. */
+/**
+ * Returns the executable or, for an interpreter, the script, module or class that it runs. Other
+ * arguments are ignored, because they may be arbitrary paths.
+ */
 export function programOf([file = '', ...words]: readonly string[]): string {
   if (!interpreter.test(basename(file))) return file.replace(cargoTest, '$1');
   if (basename(file) === 'java') return javaProgramOf(words) ?? file;
@@ -79,7 +93,10 @@ export function programOf([file = '', ...words]: readonly string[]): string {
   return isText ? file : (words[at] ?? file);
 }
 
-/** Build tools put a time or a random number into the names of the jars and argument files that they write. */
+/**
+ * Strips the timestamps and random numbers that build tools put in the names of generated jars and
+ * argument files.
+ */
 function javaProgramOf(words: readonly string[]): string | undefined {
   const operands = words.flatMap((one, i) => {
     if (one.startsWith('-') || javaWithValue.test(words[i - 1] ?? '')) return [];

@@ -1,11 +1,14 @@
-// Tests how the operator of a run is found, and which of its requests are worth a failure.
+// Tests how a run's operator is identified, and which of its requests are selected for faults.
 import { describe, expect, it } from 'vitest';
 import { learn } from '../../src/index.js';
 import { casesOf, isOfTest, rolesOf } from '../../src/kubernetes/index.js';
 import type { KubernetesSeen } from '../../src/kubernetes/index.js';
 import { keysOf, phraseOf, readRequest, sortOf } from '../../src/kubernetes/names/requests.js';
 
-/** Each line is `PROGRAM/AGENT METHOD PATH`; programs whose name ends in `.test` are test runners. */
+/**
+ * Builds the recorded requests of a run. Each line is `PROGRAM/AGENT METHOD PATH`. Programs whose
+ * name ends in `.test` are test runners.
+ */
 function run(text: string): readonly KubernetesSeen[] {
   const lines = text.trim().split('\n');
   return lines.map((line, at) => {

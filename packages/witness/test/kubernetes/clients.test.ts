@@ -1,4 +1,4 @@
-// Watches over WebSocket and repeated headers, through the proxy to a mock API server.
+// Tests WebSocket watches and repeated headers, sent through the proxy to a mock API server.
 import { once } from 'node:events';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { connect } from 'node:http2';
@@ -22,7 +22,7 @@ const pods = '/api/v1/namespaces/default/pods';
 const watchName = 'watch pods in default';
 const protobuf = { headers: { accept: 'application/vnd.kubernetes.protobuf' } };
 const warnings = ['299 - "a, b"', '299 - "c"'];
-/** From kube-apiserver 1.34 over WebSocket. */
+/** Events recorded from kube-apiserver 1.34 over WebSocket. */
 const recorded = {
   added:
     'CgVBRERFRBKtAQqqAWs4cwAKDAoCdjESBlNlY3JldBKRAQqGAQoBYRIAGgdkZWZhdWx0IgAqJDM0NGI0NjEwLWU2NDUtNDcxMS05NTcwLTQwOWE4MTZhNGEwNzIDMjAwOABCCAiL17/ZBhAAigE8Cgd1bmtub3duEgZVcGRhdGUaAnYxIggIi9e/2QYQADIIRmllbGRzVjE6DwoNeyJmOnR5cGUiOnt9fUIAGgZPcGFxdWUaACIA',
@@ -34,7 +34,6 @@ let clock: ManualClock;
 let witness: KubernetesWitness;
 let url: string;
 let heard: IncomingMessage[];
-/** The server's ends. */
 let sockets: WebSocket[];
 let server: ReturnType<typeof createServer>;
 
@@ -128,7 +127,7 @@ describe('a watch over WebSocket', () => {
     await expect.poll(() => got).toEqual([added]);
     expect(witness.seen[1]?.text).toBe(`${watchName}: added a`);
 
-    // With this version, the message is as long as the recorded one.
+    // A version of this length makes the error message as long as the recorded one.
     const version = '9'.repeat(24);
     witness.failNext('*: added b', 'watch-expired');
     sockets[0]!.send(eventOf('b', version));
@@ -313,7 +312,7 @@ it.each(['exec?command=ls', 'attach', 'portforward', 'log?follow=true', 'proxy/a
 
 describe('repeated headers pass unchanged in both directions', () => {
   const repeated = { 'impersonate-group': ['a', 'b, c'], 'impersonate-extra-scopes': ['x', 'y'] };
-  // The types of ws know no lists.
+  // The types of `ws` do not allow arrays as header values.
   const options = { headers: repeated } as unknown as ClientOptions;
   const valuesIn = (raw: readonly string[]): string[] =>
     raw.filter((_, i) => i % 2 === 1 && raw[i - 1]!.toLowerCase() === 'warning');

@@ -1,4 +1,4 @@
-// What clients of both versions of HTTP see through the witness, before a played API server.
+// Tests what HTTP/1.1 and HTTP/2 clients observe through the proxy, in front of a mock API server.
 import { once } from 'node:events';
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { connect } from 'node:http2';
@@ -47,7 +47,7 @@ let clock: ManualClock;
 let witness: KubernetesWitness;
 let url: string;
 let direct: string;
-/** What the server was asked, and by whom. */
+/** The requests that the mock server has received, each with its user. */
 let heard: string[];
 let watches: ServerResponse[];
 let server: ReturnType<typeof createServer>;
@@ -243,7 +243,7 @@ describe.each([
     sendEvent('b', '6');
     const got = await text(body);
     const old = await ask('GET', `${url}?watch=1&resourceVersion=5`);
-    // Read at once: on Node 24 an HTTP/2 stream that has closed can no longer be read.
+    // Read immediately, because on Node 24 a closed HTTP/2 stream can no longer be read.
     const refusal = kind === 'watch-expired' ? await text(old.body) : '';
     const fresh = await ask('GET', `${url}?watch=1&resourceVersion=6`);
 

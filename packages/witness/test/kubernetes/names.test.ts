@@ -1,4 +1,4 @@
-// The names of requests to an API server, and the events of its watches.
+// Tests the names of API server requests, and the parsing of watch events.
 import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { eventsIn } from '../../src/kubernetes/names/events.js';

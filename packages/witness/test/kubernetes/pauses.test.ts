@@ -1,4 +1,4 @@
-// When a request of the test is held, and for how long.
+// Tests when a request from the test is held, and for how long.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import type { Failure } from '../../src/index.js';
@@ -14,7 +14,7 @@ const stacks = ['Get', 'Update', 'Delete'].map((method) => [
   `client.${method}`,
 ]);
 
-/** An operator that watches, in the process of its test. */
+/** Starts a run whose operator has an open watch, and runs in the test's process. */
 async function begin(options: { pause?: Pause; failure?: Failure } = {}) {
   const clock = new ManualClock();
   const test: { phase: Phase; isSending: boolean } = { phase: 'body', isSending: false };
@@ -34,7 +34,7 @@ async function begin(options: { pause?: Pause; failure?: Failure } = {}) {
     isConditional: false,
     changeObject: () => Promise.resolve(),
   });
-  /** Gives how long the request was held. */
+  /** Sends a request, and returns how long it was held. */
   const send = async (sender: 'test' | 'operator', method: string, path: string) => {
     test.isSending = sender === 'test';
     const question = questionOf(method, path);

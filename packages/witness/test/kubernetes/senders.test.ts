@@ -1,4 +1,4 @@
-// Who sent a request, by the stacks of the test while the request is held.
+// Tests how a request's sender is identified from the test's stack traces while the request is held.
 import { systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { readRequest } from '../../src/kubernetes/names/requests.js';
@@ -6,7 +6,7 @@ import { Senders } from '../../src/kubernetes/run/senders.js';
 
 const pod = (method: string) => readRequest(method, '/api/v1/namespaces/default/pods/a')!;
 
-/** A goroutine that waits for a response in this method of a client. */
+/** Returns the stack of a goroutine that waits for a response in this client method. */
 function waitingIn(method: string): readonly string[] {
   return [
     'net/http.(*Client).do',
@@ -20,7 +20,7 @@ function waitingIn(method: string): readonly string[] {
 const typed = (name: string): readonly string[] =>
   waitingIn(`sigs.k8s.io/controller-runtime/pkg/client.(*typedClient).${name}`);
 
-/** Each look shows the next of these stacks, and the last one from then on. */
+/** Each inspection returns the next of `stacks`. The last one is repeated. */
 function sendersWith(...stacks: readonly (readonly string[])[]) {
   const looks = { count: 0 };
   const senders = new Senders(systemClock, () => {

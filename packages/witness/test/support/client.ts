@@ -1,4 +1,4 @@
-// Calls of the v3 API by @grpc/grpc-js, the client that programs for Node use.
+// A v3 API test client based on @grpc/grpc-js, the gRPC library that Node applications use.
 import { Client, Metadata, credentials } from '@grpc/grpc-js';
 import type {
   ChannelCredentials,
@@ -16,7 +16,7 @@ type Types = { readonly request: MessageType<object>; readonly response: Message
 
 export type Chat<Name extends RpcName> = {
   send(request: RequestOf<Name>): void;
-  /** All that came by now. */
+  /** The responses received so far. */
   readonly got: readonly ResponseOf<Name>[];
   readonly ended: Promise<StatusObject>;
   readonly stream: ClientDuplexStream<object, object>;
@@ -25,12 +25,12 @@ export type Chat<Name extends RpcName> = {
 export class GrpcClient {
   readonly #client: Client;
 
-  /** With `tls` it speaks TLS. (PEM) */
+  /** Uses TLS if `tls` is given (in PEM format). */
   constructor(
     url: string,
     tls?: { readonly ca: string; readonly cert?: string; readonly key?: string },
   ) {
-    // Each has a connection of its own.
+    // Give each client its own connection.
     const options = { 'grpc.use_local_subchannel_pool': 1 };
     this.#client = new Client(
       new URL(url).host,

@@ -1,4 +1,5 @@
-// Runs its arguments as the command of a search with `--kill program.sh`, and prints what became of the first request.
+// Runs its arguments as the test command of a search with `--kill program.sh`, and prints which
+// fault the first request got.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { systemClock } from '@corral/kit';

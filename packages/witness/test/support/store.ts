@@ -1,4 +1,4 @@
-// Stores for tests: a member in the process of the test, and a real etcd where one is installed.
+// Stores for tests: an in-process member, and a real etcd if one is installed.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
@@ -63,7 +63,10 @@ async function startReal(): Promise<TestStore> {
   return { url, stop };
 }
 
-/** A member serves before the list of members has its address, which may be port 0. */
+/**
+ * Waits until the member list has the member's client URL. A member starts serving before it
+ * publishes that URL, which may have port 0.
+ */
 async function untilPublished(url: string): Promise<void> {
   const isUp = async (): Promise<true | undefined> => {
     const answer = await rawFetch(`${url}/v2/members`).catch(() => undefined);

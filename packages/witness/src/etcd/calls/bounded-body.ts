@@ -1,4 +1,5 @@
-// Collects a message in order to inspect it. A larger one is only forwarded: the server has its own limits.
+// Buffers messages for inspection, up to a size limit. Larger messages are forwarded uninspected,
+// since the server enforces its own limits.
 
 /** etcd accepts requests of 1.5 MiB by default, and recommends at most 10 MiB. */
 export const inspectedBytesMax = 64 * 1024 * 1024;
@@ -13,7 +14,7 @@ export class BoundedBody {
     else this.#pieces = [];
   }
 
-  /** Undefined above the limit. The next piece starts a new message. */
+  /** Returns the buffered message, or undefined if it exceeded the limit. The next chunk starts a new message. */
   take(): string | undefined {
     const text =
       this.#bytes > inspectedBytesMax ? undefined : Buffer.concat(this.#pieces).toString();
@@ -23,10 +24,13 @@ export class BoundedBody {
   }
 }
 
-/** Feeds a parser of a stream of messages, until one of them exceeds the limit. The rest is not inspected. */
+/**
+ * Feeds chunks to a message parser until one message exceeds the limit. The rest of the stream is
+ * not inspected.
+ */
 export class BoundedStream<Message> {
   #parse: ((piece: Buffer) => readonly Message[]) | undefined;
-  /** Since the last complete message. */
+  /** Bytes received since the last complete message. */
   #bytes = 0;
 
   constructor(parse: (piece: Buffer) => readonly Message[]) {
@@ -35,7 +39,7 @@ export class BoundedStream<Message> {
 
   read(piece: Buffer): readonly Message[] {
     this.#bytes += piece.length;
-    // This also frees what the parser has buffered.
+    // Dropping the parser also frees its buffered data.
     if (this.#bytes > inspectedBytesMax) this.#parse = undefined;
     const messages = this.#parse?.(piece) ?? [];
     if (messages.length > 0) this.#bytes = 0;

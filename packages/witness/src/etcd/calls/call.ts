@@ -1,4 +1,4 @@
-// What the witness makes of the messages of one call of the v3 API, however they are carried.
+// Observes the messages of one v3 API call, whether it arrives over gRPC or through the JSON gateway.
 import type { RpcName } from '@corral/etcd3';
 import { needOf } from '../names/needs.js';
 import { changesOf, keysAskedFor } from '../names/v3-keys.js';
@@ -13,11 +13,11 @@ import type { EtcdRun } from '../run/run.js';
 import { Renewals } from './renewals.js';
 import { Watches } from './watches.js';
 
-/** Gets each message just before it is passed on; a verdict says what is to happen instead. */
+/** Receives each message just before it is forwarded. Returning a `FaultAction` injects a fault instead. */
 export interface Call {
   request(message: object): Verdict | undefined;
   response(message: object): Verdict | undefined;
-  /** With a code of gRPC; undefined: without an answer. */
+  /** Called when the call ends. `code` is the gRPC status code, or undefined if there was no response. */
   ended(code: number | undefined, message: string): void;
 }
 

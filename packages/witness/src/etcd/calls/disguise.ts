@@ -1,4 +1,5 @@
-// Where members say that clients find them, in answers to clients: behind the witness, too.
+// Rewrites the members' client URLs in responses, so that clients that discover members keep using
+// the proxy.
 import type { Member, RpcName } from '@corral/etcd3';
 
 const withMembers: ReadonlySet<RpcName> = new Set<RpcName>([
@@ -14,9 +15,8 @@ export function tellsMembers(name: RpcName): boolean {
 }
 
 export class Disguise {
-  /** Clients are to know the members by the addresses that these tell. */
+  /** True if there are no members to map, so clients see the URLs that the members advertise. */
   readonly isNone: boolean;
-  /** Of the witness, by the origins of the members. */
   readonly #urls: ReadonlyMap<string, string>;
 
   constructor(members: readonly string[] = [], urls: readonly string[] = []) {
@@ -24,7 +24,10 @@ export class Disguise {
     this.#urls = new Map(members.map((member, index) => [originOf(member), urls[index] ?? '']));
   }
 
-  /** Changes the addresses of each member. One that is not known by its address gets one that no other has. */
+  /**
+   * Maps each member's client URLs to proxy URLs. A member with unrecognized URLs gets a proxy URL
+   * that no other member uses.
+   */
   addresses(members: readonly (readonly string[])[]): readonly (readonly string[])[] {
     if (this.isNone) return members;
     const known = members.map((urls) => {
@@ -32,7 +35,7 @@ export class Disguise {
     });
     const free = [...this.#urls.values()].filter((url) => !known.flat().includes(url));
     return known.map((urls, index) => {
-      // A member that has not started has none.
+      // A member that has not started yet has no client URLs, and gets none.
       if (urls.length > 0 || members[index]?.length === 0) return [...new Set(urls)];
       const [next] = free.splice(0, 1);
       return next === undefined ? [] : [next];

@@ -1,23 +1,23 @@
-// One exchange of HTTP/1.1 as the witness sees it.
+// The interface for observing one HTTP/1.1 request and its response.
 import type { Failure } from '@corral/etcd3';
 import type { Verdict } from '../../run/run.js';
 import type { Caller } from '../run/caller.js';
 import { BoundedBody } from './bounded-body.js';
 
-/** Gets each part of the bodies just before it is passed on; a verdict says what is to happen instead. */
+/** Receives each body chunk just before it is forwarded. Returning a `FaultAction` injects a fault instead. */
 export interface Exchange {
   request(body: Buffer, isLast: boolean): Verdict | undefined;
   response(status: number, body: Buffer, isLast: boolean): Verdict | undefined;
-  /** Changes the whole body of the answer, which waits for that. */
+  /** Transforms the response body. If set, the response is buffered until it is complete. */
   readonly rewrite: ((body: string) => string) | undefined;
-  /** The body of a response with that error, where the API has gRPC's errors. */
+  /** Formats the body of an error response. Only APIs that use gRPC errors implement this. */
   bodyOf?(error: Failure): string;
 }
 
-/** Its token is the value of the Authorization header. */
+/** The method, URL and source of a request. `token` is the value of its Authorization header. */
 export type RequestLine = Caller & { readonly method: string; readonly url: URL };
 
-/** Puts text together that comes in pieces, and gives its lines when they are whole. */
+/** Splits a stream of chunks into complete, non-empty lines. */
 export class Lines {
   readonly #begun = new BoundedBody();
 

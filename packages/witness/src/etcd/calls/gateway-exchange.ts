@@ -1,4 +1,4 @@
-// A call of the v3 API through the JSON gateway.
+// Observes a v3 API call made through the JSON gateway.
 import { readJson, readJsonMessages, readJsonResult, rpcs } from '@corral/etcd3';
 import {
   rpcsByGatewayPath,
@@ -30,7 +30,6 @@ export class GatewayExchange implements Exchange {
   readonly #requests: BoundedStream<object>;
   readonly #lines = new Lines();
   readonly #answer = new BoundedBody();
-  /** Of the request. */
   #bytes = 0;
 
   constructor(name: RpcName, line: RequestLine, run: EtcdRun, disguise: Disguise) {
@@ -54,7 +53,7 @@ export class GatewayExchange implements Exchange {
     let verdict: Verdict | undefined;
     this.#bytes += body.length;
     const messages = [...(readable(() => this.#requests.read(body)) ?? [])];
-    // An empty body is a message of zeros.
+    // An empty body means a message whose fields all have their default values.
     const isEmpty = isLast && this.#bytes === 0;
     if (isEmpty) messages.push(readJson(this.#request, ''));
     for (const message of messages) {
@@ -85,7 +84,7 @@ export class GatewayExchange implements Exchange {
     return this.#isStream ? writeJsonStreamFailure(error) : writeJsonFailure(error);
   }
 
-  /** The lines of a stream. */
+  /** Parses a streaming response, which has one result or error per line. */
   #results(body: Buffer, isLast: boolean): Verdict | undefined {
     let verdict: Verdict | undefined;
     for (const line of this.#lines.read(body, isLast)) {

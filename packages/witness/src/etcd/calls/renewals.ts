@@ -1,4 +1,5 @@
-// The renewals on one stream. Each is a request of its own, answered in its turn.
+// Observes a lease keep-alive stream. Each renewal counts as a separate request, and responses
+// arrive in request order.
 import { refusalOf } from '../names/v3-answers.js';
 import type { ResponseOf } from '../names/v3-answers.js';
 import { phraseOf } from '../names/v3-requests.js';

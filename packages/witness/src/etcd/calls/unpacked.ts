@@ -1,9 +1,10 @@
-// Messages that cannot be read pass like all others: the one who gets them says what is wrong.
+// Decompresses messages for inspection. An unreadable message is still forwarded, so that its
+// recipient reports the error.
 import { gunzipSync } from 'node:zlib';
 import { readable } from '../../machine/readable.js';
 import { inspectedBytesMax } from './bounded-body.js';
 
-/** Undefined for a message that is not gzip, or that expands beyond the limit. */
+/** Returns undefined if the message is not valid gzip, or expands beyond the size limit. */
 export function unpacked(message: Buffer): Buffer | undefined {
   return readable(() => gunzipSync(message, { maxOutputLength: inspectedBytesMax }));
 }

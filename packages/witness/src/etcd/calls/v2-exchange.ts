@@ -1,4 +1,4 @@
-// A request about keys over the v2 API, and the events of one that waits for them.
+// Observes a v2 keys API request and, if it is a watch, its events.
 import { oneKey } from '../../names/key-ranges.js';
 import type { KeyRange } from '../../names/key-ranges.js';
 import { refusalOf } from '../names/v3-answers.js';
@@ -22,7 +22,7 @@ type Answer = {
 };
 
 const keysPath = '/v2/keys';
-/** Error codes of a condition: the value, the index or the existence of a key is another one. */
+/** The v2 error codes for a failed precondition on a key's value, index or existence. */
 const unmet: ReadonlySet<number> = new Set([101, 105]);
 
 export class V2Exchange implements Exchange {
@@ -43,7 +43,8 @@ export class V2Exchange implements Exchange {
 
   request(body: Buffer, isLast: boolean): Verdict | undefined {
     const { searchParams } = this.#line.url;
-    // Events are named by the request that has asked for them.
+    // Watches are tracked even while the run is idle, because later events are named after their
+    // watch request.
     if (this.#run.isIdle && searchParams.get('wait') !== 'true') return undefined;
     this.#body.push(body);
     const text = isLast ? this.#body.take() : undefined;
@@ -104,7 +105,7 @@ export class V2Exchange implements Exchange {
     return verdict;
   }
 
-  /** Keys of the two APIs have nothing to do with each other. */
+  /** The key with `/v2/keys` as a prefix, because v2 and v3 have separate keyspaces. */
   get #range(): KeyRange {
     return oneKey(`${keysPath}/${this.#key}`);
   }

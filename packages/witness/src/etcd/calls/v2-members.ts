@@ -1,4 +1,4 @@
-// Answers of the v2 API that say where the members are.
+// Rewrites the member URLs in responses from `/v2/members` and `/v2/machines`.
 import type { Disguise } from './disguise.js';
 import type { Exchange } from './exchange.js';
 

@@ -1,4 +1,4 @@
-// The watches on one stream, and their events.
+// Observes the watches on one watch stream, and their events.
 import { refusalOf } from '../names/v3-answers.js';
 import type { ResponseOf } from '../names/v3-answers.js';
 import { rangeOf } from '../names/v3-keys.js';
@@ -16,7 +16,7 @@ type Begun = { readonly range: Range; readonly entry: Entry };
 export class Watches {
   readonly #run: EtcdRun;
   readonly #asker: Caller;
-  /** Asked for, and answered in this order. */
+  /** Watches that the server has not confirmed yet. It confirms them in request order. */
   readonly #begun: Begun[] = [];
   readonly #watches = new Map<number, Begun>();
   #isNew = true;
@@ -30,7 +30,8 @@ export class Watches {
     const { createRequest } = message as RequestOf<'watch'>;
     if (createRequest === undefined) return undefined;
     const phrase = watchPhrase(createRequest);
-    // etcd ends an open stream only after three election timeouts without a leader, which is longer than the fault.
+    // Only a new stream needs a leader. etcd closes an open stream after three election timeouts
+    // without a leader, which is longer than the fault lasts.
     const need = this.#isNew && this.#asker.wantsLeader ? 'hasleader' : undefined;
     this.#isNew = false;
     const [entry, verdict] = this.#run.pass({
@@ -56,10 +57,10 @@ export class Watches {
     }
     const watch = this.#watches.get(watchId);
     if (canceled && watch !== undefined) {
-      // Without a reason, the program itself has ended it.
+      // A cancellation without a reason was requested by the application itself.
       if (compactRevision > 0) watch.entry.answer = 'refused: its first revision is compacted';
       else if (cancelReason !== '') watch.entry.answer = refusalOf(cancelReason);
-      // One stream may have watches for as long as its program runs.
+      // Forget canceled watches, because a stream may stay open for as long as the application runs.
       this.#watches.delete(watchId);
     }
     if (watch === undefined) return undefined;

@@ -1,9 +1,9 @@
-// Where a member listens.
+// Parses a member's client URL into a host and port.
 import { WitnessError } from '../../run/witness-error.js';
 
 export type Address = { readonly url: string; readonly host: string; readonly port: number };
 
-/** Throws WitnessError. */
+/** Throws `WitnessError` if `member` is not an http URL. */
 export function addressOf(member: string): Address {
   const url = URL.canParse(member) ? new URL(member) : undefined;
   if (url?.protocol === 'http:') {

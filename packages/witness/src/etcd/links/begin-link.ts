@@ -1,11 +1,11 @@
-// Tells by the first bytes of a connection which protocol it speaks.
+// Detects the HTTP version of a connection from its first bytes, and starts the matching relay.
 import type { Disguise } from '../calls/disguise.js';
 import type { EtcdRun } from '../run/run.js';
 import { Http1Link } from './http1-link.js';
 import { Http2Link } from './http2-link.js';
 import type { Pair } from './pair.js';
 
-/** With it begins what every client of HTTP/2 says first, and no method of HTTP/1.1. */
+/** The start of the HTTP/2 client preface. No HTTP/1.1 method starts with these letters. */
 const beginning = 'PRI';
 
 export function beginLink(pair: Pair, run: EtcdRun, disguise: Disguise): void {

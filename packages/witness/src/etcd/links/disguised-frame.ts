@@ -1,4 +1,4 @@
-// A frame with the members of the cluster, whose addresses are those of the witness.
+// Rewrites an HTTP/2 DATA frame that contains the member list, so that it has the proxy's URLs.
 import { rpcs } from '@corral/etcd3';
 import type { Member, MessageType, RpcName } from '@corral/etcd3';
 import { frameFlag, buildFrame, frameType } from '@corral/grpc/http2';
@@ -7,7 +7,7 @@ import { tellsMembers } from '../calls/disguise.js';
 import type { Disguise } from '../calls/disguise.js';
 import { unpacked } from '../calls/unpacked.js';
 
-/** Undefined: the frame is to pass as it is. */
+/** Returns undefined if the frame should be forwarded unchanged. */
 export function disguised(
   name: RpcName,
   flags: number,

@@ -1,4 +1,4 @@
-// One call of gRPC through the witness: what has passed of it, and what does not pass any more.
+// The proxy's state for one gRPC call: what it has forwarded so far, and what it must drop.
 import { rpcs } from '@corral/etcd3';
 import type { RpcName } from '@corral/etcd3';
 import { MessageSplitter } from '@corral/grpc/messages';
@@ -12,15 +12,18 @@ export class GrpcStream {
   readonly id: number;
   readonly name: RpcName;
   readonly contentType: string;
-  /** While a fault holds a request: each takes up a frame that the client has sent after it. */
+  /**
+   * Set while a fault holds the request. Each callback processes one frame that the client has sent
+   * in the meantime.
+   */
   waiting: (() => void)[] | undefined;
-  /** The answer does not reach the client. */
+  /** Whether the response is being dropped instead of forwarded to the client. */
   isLosing = false;
-  /** The client has its end: nothing of it passes any more. */
+  /** Whether the call has ended for the client. No further frames are forwarded. */
   isOver = false;
-  /** The client has the head of the answer. */
+  /** Whether the response headers have been forwarded to the client. */
   hasHead = false;
-  /** The client sends nothing more. */
+  /** Whether the client has finished sending. */
   isHalfClosed = false;
   readonly #call: Call;
   readonly #sent = messageStream();

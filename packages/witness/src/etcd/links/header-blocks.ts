@@ -1,5 +1,5 @@
-// The header blocks that one side sends. They pass as they came until one is left out: those that follow may refer to
-// it, so they are written anew.
+// Tracks the HTTP/2 header blocks that one side sends. Blocks are forwarded unchanged until one is
+// withheld. Later blocks may refer to its HPACK table entries, so from then on they are re-encoded.
 import {
   HpackDecoder,
   frameFlag,
@@ -11,7 +11,7 @@ import {
 } from '@corral/grpc/http2';
 import { TooLargeError } from '@corral/kit';
 
-/** The greatest table that a side may use for the blocks that we read: the size at the start of a connection. */
+/** The largest HPACK table that either side may use. This is the initial size on a new connection. */
 export const tableBytesMax = 4_096;
 const listBytesMax = 16 * 1024 * 1024;
 
@@ -34,10 +34,13 @@ export class HeaderBlocks {
   readonly #decoder = new HpackDecoder({ tableBytesMax, listBytesMax });
   #begun: Begun | undefined;
   #isOneMissing = false;
-  /** The other side wants a smaller table, and ends the connection unless the next block says that it has one. */
+  /**
+   * Whether the receiver has asked for a smaller HPACK table. It closes the connection unless the
+   * next block announces the new size.
+   */
   isTableLowered = false;
 
-  /** Takes HEADERS or CONTINUATION, and its part of the block. The last part gives the block. */
+  /** Adds a HEADERS or CONTINUATION frame and its header block fragment. Returns the block once it is complete. */
   read(id: number, flags: number, frame: Buffer, part: Buffer): Block | undefined {
     const endsStream = (flags & frameFlag.endStream) !== 0;
     const begun = (this.#begun ??= { id, endsStream, frames: [], parts: [], bytes: 0 });
@@ -52,21 +55,21 @@ export class HeaderBlocks {
     return { id: begun.id, endsStream: begun.endsStream, frames: begun.frames, fields };
   }
 
-  /** The frames by which a block is passed on now. */
+  /** Returns the frames that forward `block` right away. */
   pass(block: Block): readonly Buffer[] {
     return this.#isOneMissing ? this.#written(block) : block.frames;
   }
 
-  /** The frames by which it may be passed on behind later ones, or never. */
+  /** Withholds `block`, and returns frames that are safe to send after later blocks, or not at all. */
   keepBack(block: Block): readonly Buffer[] {
     this.#isOneMissing = true;
     return this.#written(block);
   }
 
-  /** A block of the witness's own, in one frame, in the place of one of this side. */
+  /** Returns the frames for a single-frame block that the proxy created, and sends on behalf of this side. */
   own(frame: Buffer): readonly Buffer[] {
     if (!this.isTableLowered) return [frame];
-    // The other side's table is empty after it, so later blocks must not refer to it.
+    // This block empties the receiver's table, so later blocks must not refer to that table.
     this.#isOneMissing = true;
     return withoutTable([frame]);
   }
@@ -76,7 +79,7 @@ export class HeaderBlocks {
   }
 }
 
-/** The same block, which first says that its table has the size 0. (RFC 7541, 4.2 and 6.3) */
+/** Prefixes the block with an HPACK update that sets the table size to 0 (RFC 7541, 4.2 and 6.3). */
 function withoutTable([first, ...more]: readonly Buffer[]): readonly Buffer[] {
   if (first === undefined) return [];
   const [flags, id] = [first.readUInt8(4), first.readUInt32BE(5)];
@@ -93,7 +96,7 @@ function withoutTable([first, ...more]: readonly Buffer[]): readonly Buffer[] {
   ];
 }
 
-/** Frames that refer to no table. */
+/** Encodes a block as frames that do not refer to the HPACK dynamic table. */
 function written({ id, endsStream, fields }: Block): readonly Buffer[] {
   const frames = headerFrames(fields.map(({ name, value }) => [name, value] as const));
   for (const frame of frames) writeStreamId(frame, 0, id);

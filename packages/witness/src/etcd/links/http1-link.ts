@@ -1,5 +1,5 @@
-// A connection of HTTP/1.1 through the witness. Bytes pass as they are; only the last part of a message waits until
-// it is judged.
+// Relays an HTTP/1.1 connection. Bytes are forwarded unchanged, but the last part of each message
+// waits until the proxy has decided whether to inject a fault.
 import type { Failure } from '@corral/etcd3';
 import type { Disguise } from '../calls/disguise.js';
 import type { Exchange, RequestLine } from '../calls/exchange.js';
@@ -12,17 +12,17 @@ import { Http1Reader } from './http1-reader.js';
 import type { Head, Piece } from './http1-reader.js';
 import type { Pair } from './pair.js';
 
-/** A request that has no whole answer yet. */
+/** A request whose response is not complete yet. */
 type Open = {
   readonly method: string;
-  /** Undefined: it passes without a look at it. */
+  /** Undefined if the request is forwarded without inspection. */
   readonly exchange: Exchange | undefined;
-  /** The member has some of it. */
+  /** Whether any part of the request has been forwarded to the member. */
   isSent: boolean;
-  /** Its answer does not reach the client. */
+  /** Whether the response is being dropped instead of forwarded to the client. */
   isLosing: boolean;
   status: number;
-  /** An answer that is to be changed. */
+  /** The parts of a response that is buffered for rewriting. */
   readonly answer: Piece[];
 };
 
@@ -30,13 +30,13 @@ export class Http1Link {
   readonly #pair: Pair;
   readonly #run: EtcdRun;
   readonly #disguise: Disguise;
-  /** In the order in which they came, and are answered. */
+  /** Pending requests in arrival order, which is also the order of their responses. */
   readonly #open: Open[] = [];
-  /** What the client has sent behind a request that waits for a failure. */
+  /** Data that the client sent while a fault was holding an earlier request. */
   #waiting: Piece[] | undefined;
-  /** The client gets nothing more. */
+  /** Once true, nothing more is forwarded to the client. */
   #isOver = false;
-  /** Both sides speak another protocol by now. */
+  /** Whether the connection has switched to another protocol (status 101). */
   #isUpgraded = false;
 
   constructor(pair: Pair, run: EtcdRun, disguise: Disguise) {
@@ -65,12 +65,12 @@ export class Http1Link {
         return;
       }
     } catch {
-      // What cannot be read is no HTTP, and a member would end the connection, too.
+      // The data is not valid HTTP. A member would close the connection too.
       this.#pair.destroy();
     }
   }
 
-  /** False: it has thrown, and the connection is gone. */
+  /** Runs `handle`. If it throws, reports the error, destroys the connection and returns false. */
   #step(handle: () => void): boolean {
     try {
       handle();
@@ -116,7 +116,7 @@ export class Http1Link {
     this.#pair.send(this.#pair.member, piece.raw);
   }
 
-  /** This piece completes a request that is to fail. */
+  /** Injects a fault into the request that `part` completes. */
   #failRequest(piece: Piece, open: Open, { kind, ready, error }: Verdict): void {
     if (kind === 'answer-lost') {
       open.isLosing = true;
@@ -138,7 +138,10 @@ export class Http1Link {
     }
   }
 
-  /** Answers in place of the member, who may know of the request: then the connection is of no more use. */
+  /**
+   * Sends a 503 response on behalf of the member. If the member has received part of the request,
+   * the connection cannot be reused and is closed.
+   */
   #refuse(piece: Piece, open: Open, error: Failure): void {
     const body = open.exchange?.bodyOf?.(error) ?? '';
     const keeps = piece.isLast && !open.isSent && this.#open.length === 1;
@@ -204,7 +207,7 @@ function statusOf(first: string): number {
   return Number(first.split(' ')[1]);
 }
 
-/** A whole answer with another body. */
+/** Reassembles a complete response with a rewritten body and a matching Content-Length. */
 function rewritten(pieces: readonly Piece[], rewrite: (body: string) => string): Buffer {
   const body = rewrite(Buffer.concat(pieces.map((piece) => piece.body)).toString());
   const [head = ''] = pieces[0]?.raw.toString('latin1').split('\r\n\r\n') ?? [];

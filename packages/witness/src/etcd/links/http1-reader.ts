@@ -1,24 +1,23 @@
-// Finds the heads, bodies and ends of messages in one direction of a connection of HTTP/1.1 (RFC 9112), whose bytes
-// then pass as they came.
+// Finds the message boundaries in one direction of an HTTP/1.1 connection (RFC 9112). It keeps the
+// raw bytes, so that they can be forwarded unchanged.
 import { TooLargeError } from '@corral/kit';
 
 export type Head = {
-  /** Request line or status line. */
+  /** The request line or status line. */
   readonly first: string;
-  /** Names in lower case; of equal ones the last. */
+  /** Keyed by lowercase name. If a header is repeated, the last value wins. */
   readonly headers: ReadonlyMap<string, string>;
 };
 
-/** A part of one message. */
 export type Piece = {
-  /** The bytes as they came. */
+  /** The bytes exactly as received. */
   readonly raw: Buffer;
-  /** With the piece that completes it. */
+  /** Set only on the part that completes the message's head. */
   readonly head: Head | undefined;
-  /** What the piece has of the body, without the lines around chunks. */
+  /** The body bytes in this part, without the framing of chunked encoding. */
   readonly body: Buffer;
   readonly isLast: boolean;
-  /** What came with it, and belongs to what follows. */
+  /** Bytes that arrived in the same chunk, but belong to whatever follows this part. */
   readonly rest: Buffer;
 };
 
@@ -28,16 +27,15 @@ const headBytesMax = 1024 * 1024;
 const lineFeed = 10;
 
 export class Http1Reader {
-  /** What there is of a head. */
   #begun = noBytes;
   #chunks: Chunks | undefined;
-  /** Of the body, where it has no chunks. Infinity: until the connection ends. */
+  /** The bytes left in a body that is not chunked. Infinity means that the body ends with the connection. */
   #left = 0;
   #isInBody = false;
   readonly #hasBody: (head: Head) => boolean;
   readonly #lengthWithout: number;
 
-  /** `hasBody` is asked for each head; `defaultBodyLength` is how long a body is whose head does not say so. */
+  /** `hasBody` is called for each message head. `defaultBodyLength` applies if the head specifies no length. */
   constructor(hasBody: (head: Head) => boolean, lengthWithout: number) {
     this.#hasBody = hasBody;
     this.#lengthWithout = lengthWithout;
@@ -83,7 +81,7 @@ export class Http1Reader {
     return this.#readBody(head, end + headEnd.length, bytes);
   }
 
-  /** The body begins at `from`. */
+  /** Reads the body bytes that begin at offset `start`. */
   #readBody(head: Head | undefined, from: number, bytes: Buffer): Piece {
     let body: Buffer;
     let end: number;
@@ -101,13 +99,13 @@ export class Http1Reader {
   }
 }
 
-/** A chunked body. */
+/** Decodes a body with chunked transfer encoding. */
 class Chunks {
   #next: 'size' | 'bytes' | 'end' | 'trailer' = 'size';
   #left = 0;
   #line = '';
 
-  /** What there is of the body from `from` on, and where this ends. */
+  /** Decodes `bytes` from offset `start`. Returns the body data and the offset at which reading stopped. */
   read(bytes: Buffer, from: number): { body: Buffer; end: number; isLast: boolean } {
     const parts: Buffer[] = [];
     let at = from;
@@ -134,7 +132,7 @@ class Chunks {
     return { body: parts.length > 1 ? Buffer.concat(parts) : first, end: at, isLast };
   }
 
-  /** True for the last line. */
+  /** Handles one framing line. Returns true if it ends the body. */
   #take(line: string): boolean {
     if (this.#next === 'trailer') return line === '';
     if (this.#next === 'end') {

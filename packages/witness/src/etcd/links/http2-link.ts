@@ -1,5 +1,6 @@
-// A connection of HTTP/2 through the witness. Frames pass as they are: deadlines, cancelling, flow control and
-// pings are between the program and the member. Only the last frame of a message waits until it is judged.
+// Relays an HTTP/2 connection. Frames are forwarded unchanged, so deadlines, cancellation, flow
+// control and pings work end to end. Only the last frame of each message waits until the proxy has
+// decided whether to inject a fault.
 import { failures, rpcs } from '@corral/etcd3';
 import type { Failure, RpcName } from '@corral/etcd3';
 import {
@@ -34,19 +35,22 @@ const rpcOfPath: ReadonlyMap<string, RpcName> = new Map(
   (Object.keys(rpcs) as RpcName[]).map((name) => [rpcs[name].path, name]),
 );
 
-/** No side may ask the other one for more than the witness reads. */
+/** Upper bounds for SETTINGS values, so that neither side allows the other to send more than the proxy can read. */
 const limits: ReadonlyMap<number, number> = new Map([
   [settingId.headerTableSize, tableBytesMax],
   [settingId.maxFrameSize, 16_384],
 ]);
 
-/** A fault ends a call as a member that stops does. The text stays exact: Go's client maps it to `ErrStopped`. */
+/**
+ * Faults fail a call with the error of a member that is shutting down. The text must stay exact,
+ * because the Go client maps it to `ErrStopped`.
+ */
 const stopped: Failure = failures.serverStopped;
 
-/** The names of errors that a side causes by breaking the protocol. */
+/** The names of the errors that are thrown when a peer violates the protocol. */
 const ofPeers: ReadonlySet<string> = new Set(['ConnectionError', 'HpackError']);
 
-/** A frame, whose payload lies in `bytes` from `begin` to `end`. */
+/** An HTTP/2 frame. Its payload is the range of `bytes` from `start` to `end`. */
 type Frame = {
   readonly type: number;
   readonly flags: number;
@@ -62,15 +66,21 @@ export class Http2Link {
   readonly #disguise: Disguise;
   readonly #fromClient = new HeaderBlocks();
   readonly #fromMember = new HeaderBlocks();
-  /** Frames that leave together. */
+  /** Outgoing frames, which `#flush` writes in one batch. */
   #toClient: Uint8Array[] = [];
   #toMember: Uint8Array[] = [];
   readonly #streams = new Map<number, GrpcStream>();
-  /** Bytes that the client got beyond those of the member, who must not hear of them. */
+  /**
+   * Bytes that rewriting added to the member's responses. They are deducted from the client's
+   * window updates, because the member never sent them.
+   */
   #unasked = 0;
-  /** The connection ends with the next frames that leave. */
+  /** Whether to close the connection after the next flush. */
   #isStopping = false;
-  /** The member's first frame has come. No frame may reach the client before that one. (RFC 9113, 3.4) */
+  /**
+   * Whether the member's first frame has arrived. No other frame may reach the client before it
+   * (RFC 9113, 3.4).
+   */
   #hasPreface = false;
 
   constructor(pair: Pair, run: EtcdRun, disguise: Disguise) {
@@ -94,7 +104,7 @@ export class Http2Link {
     pair.member.on('data', (chunk: Buffer) => this.#read(member, chunk));
   }
 
-  /** Ends all calls and the connection, as a member does that stops. */
+  /** Fails all open calls and closes the connection, like a member that is shutting down. */
   stop(): void {
     this.#toClient.push(goAway());
     for (const stream of this.#streams.values()) {
@@ -109,12 +119,12 @@ export class Http2Link {
     if (!this.#pair.client.writableEnded) this.#step(() => reader.read(chunk));
   }
 
-  /** Handles frames, and sends what comes of them. */
+  /** Runs `handle` and flushes the frames that it queued. If it throws, destroys the connection. */
   #step(handle: () => void): void {
     try {
       handle();
     } catch (error) {
-      // What cannot be read is no HTTP/2, and a member would end the connection, too.
+      // A protocol error is not a bug in the proxy, and a member would close the connection too.
       const isOfPeer =
         error instanceof TooLargeError || (error instanceof Error && ofPeers.has(error.name));
       if (!isOfPeer) this.#run.broke(error);
@@ -155,13 +165,13 @@ export class Http2Link {
     }
   }
 
-  /** The client wants no answer any more. */
+  /** The client has canceled the call. */
   #giveUp(stream: GrpcStream): void {
     stream.ended(undefined);
     this.#forget(stream);
   }
 
-  /** One side has ended it, perhaps while a fault holds its request. */
+  /** Removes a stream that either side has ended. A fault may still be holding its request. */
   #forget(stream: GrpcStream): void {
     stream.isOver = true;
     this.#streams.delete(stream.id);
@@ -205,7 +215,7 @@ export class Http2Link {
     }
   }
 
-  /** What the client has just sent completes a request that is to fail. */
+  /** Injects a fault into the request that `frame` completes. */
   #failRequest(frame: Frame, stream: GrpcStream, { kind, ready, error }: Verdict): void {
     if (kind === 'answer-lost' && rpcs[stream.name].streams === 'none') {
       stream.isLosing = true;
@@ -291,7 +301,7 @@ export class Http2Link {
     }
   }
 
-  /** The client gets a failure in place of all that is still to come, and the member hears that nobody waits. */
+  /** Sends the client `failure` instead of the rest of the response, and cancels the call on the member. */
   #end(stream: GrpcStream, failure: Failure, ready?: Promise<unknown>): void {
     if (stream.isOver) return;
     stream.isOver = true;
@@ -310,7 +320,7 @@ export class Http2Link {
     else void ready.then(() => this.#step(tell));
   }
 
-  /** Data that goes no further is no longer under way for the side that sent it. */
+  /** Returns the flow-control credit for a dropped DATA frame to its sender. */
   #creditClient(frame: Frame): void {
     if (frame.end > frame.begin) this.#toClient.push(credit(0, frame));
   }
@@ -319,13 +329,13 @@ export class Http2Link {
     if (frame.end > frame.begin) this.#toMember.push(credit(0, frame));
   }
 
-  /** The client got so many bytes more than the member had sent. */
+  /** Corrects flow control after a rewritten frame has grown by `addedBytes`, which may be negative. */
   #balance(more: number): void {
     if (more < 0) this.#toMember.push(uint32Frame(frameType.windowUpdate, 0, -more));
     else this.#unasked += more;
   }
 
-  /** The client takes more data on the connection. */
+  /** Forwards the client's connection-level WINDOW_UPDATE, minus the bytes that the proxy added. */
   #widen(frame: Frame): void {
     const bytes = frame.bytes.readUInt32BE(frame.begin);
     const unasked = Math.min(bytes, this.#unasked);
@@ -337,7 +347,10 @@ export class Http2Link {
   }
 }
 
-/** It names the highest stream there can be, so no client takes a call for unprocessed and retries it unasked. */
+/**
+ * The frame names the highest possible stream ID, so that no client treats a call as unprocessed
+ * and retries it automatically.
+ */
 function goAway(): Buffer {
   const head = Buffer.alloc(8);
   head.writeUInt32BE(2 ** 31 - 1);
@@ -353,7 +366,7 @@ function dataOf({ flags, bytes, begin, end }: Frame): Buffer {
   return bytes.subarray(data.begin, data.end);
 }
 
-/** The part of a header block, without its priority. */
+/** Returns the header block fragment of a frame, without the priority fields. */
 function headersOf(frame: Frame): Buffer {
   if (frame.type === frameType.continuation) return dataOf({ ...frame, flags: 0 });
   const part = dataOf(frame);

@@ -1,4 +1,4 @@
-// A port of loopback in front of one member. It refuses connections whenever the member does.
+// A loopback port that forwards to one member. It refuses connections whenever the member does.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
@@ -12,29 +12,32 @@ import { turnAway } from './turn-away.js';
 import { nextPort } from '../../machine/ports.js';
 
 const host = '127.0.0.1';
-/** How often a member that is down is asked. */
+/** How often to check whether a member that is down has come back. */
 const askMs = 20;
 
 export type MemberProxyOptions = {
   readonly clock: Clock;
   readonly member: Address;
-  /** Gets each connection of a client, and the one to the member that belongs to it. */
+  /** Called with each client connection, paired with its connection to the member. */
   readonly onPair: (pair: Pair) => void;
-  /** Asked for each connection; false resets it. */
+  /** Called for each new connection. If it returns false, the connection is reset. */
   readonly admits?: () => boolean;
-  /** Undefined: clients speak plainly, as the member does. */
+  /** If undefined, clients connect without TLS, as they would to the member. */
   readonly tls: Tls | undefined;
 };
 
-/** PEM. */
+/** The proxy's TLS settings, in PEM format. */
 export type Tls = {
   readonly cert: string;
   readonly key: string;
-  /** Clients are asked for a certificate of this CA, and need none. */
+  /** The proxy requests a client certificate signed by this CA, but does not require one. */
   readonly ca: string;
 };
 
-/** A client that knows both speaks to the JSON gateway, which members have without TLS over HTTP/1.1 alone. */
+/**
+ * HTTP/1.1 is preferred, because a client that offers both protocols wants the JSON gateway.
+ * Without TLS, members serve the gateway only over HTTP/1.1.
+ */
 const protocols = ['http/1.1', 'h2'];
 
 export class MemberProxy {
@@ -45,13 +48,13 @@ export class MemberProxy {
   readonly #admits: () => boolean;
   readonly #pairs = new Set<Pair>();
   #server: Server | undefined;
-  /** It begins to listen, which takes a moment. */
+  /** Pending while the server is starting to listen. */
   #opening: Promise<void> | undefined;
   #port = 0;
   #isShut = false;
   #isMemberDown = false;
   #isClosed = false;
-  /** The connection by which the proxy knows that the member is there. */
+  /** An idle connection to the member, used to detect when the member goes down. */
   #watching: Socket | undefined;
   #watched: Promise<void> | undefined;
 
@@ -85,18 +88,17 @@ export class MemberProxy {
     return !this.#isMemberDown;
   }
 
-  /** Ends all connections. */
   clear(): void {
     for (const pair of this.#pairs) pair.destroy();
   }
 
-  /** Refuses connections until it is opened again. */
+  /** Closes or reopens the port. While it is closed, connections are refused. */
   shut(isShut: boolean): void {
     this.#isShut = isShut;
     this.#follow();
   }
 
-  /** Resolves when it takes connections, or does not, as the member does now. */
+  /** Probes the member, and resolves once the port accepts or refuses connections accordingly. */
   async follow(): Promise<void> {
     const socket = connect(this.#member);
     this.#noteMember(await isTaken(socket));
@@ -119,13 +121,13 @@ export class MemberProxy {
     this.#server = server;
   }
 
-  /** Listens, or does not, as it should by now. */
+  /** Starts or stops listening to match the current state. */
   #follow(): void {
     if (this.#opening !== undefined) return;
     const isOpen = !this.#isShut && !this.#isMemberDown && !this.#isClosed;
     if (isOpen && this.#server === undefined) {
       this.#opening = this.#listen()
-        // Somebody may have the port for a moment.
+        // Another process may hold the port briefly, so wait and retry.
         .catch(() => this.#clock.sleep(askMs))
         .then(() => {
           this.#opening = undefined;
@@ -137,7 +139,7 @@ export class MemberProxy {
     }
   }
 
-  /** Also takes connections that were made to another port. */
+  /** Proxies a client connection, which may have been accepted on another port. */
   accept(wire: Socket): void {
     if (!this.#admits()) {
       turnAway(wire);
@@ -162,13 +164,13 @@ export class MemberProxy {
     client.resume();
   }
 
-  /** The member has ended a connection: is it still there? */
+  /** Checks whether the member is still up after it has closed a connection. */
   async #askMember(): Promise<boolean> {
     if (!this.#isMemberDown && !this.#isClosed) await this.follow();
     return !this.#isMemberDown;
   }
 
-  /** Holds a connection of its own, which ends when the member does. */
+  /** Keeps a connection to the member open, and probes the member again whenever that connection closes. */
   async #watchMember(): Promise<void> {
     while (!this.#isClosed) {
       const socket = connect(this.#member);
@@ -186,7 +188,7 @@ export class MemberProxy {
   }
 }
 
-/** False: the connection was refused. */
+/** Resolves to false only if the connection is refused. */
 function isTaken(socket: Socket): Promise<boolean> {
   return new Promise((resolve) => {
     socket.once('connect', () => resolve(true));

@@ -1,4 +1,5 @@
-// Two connections that are one to their ends: what one of them sends, how fast, and how it ends, holds for the other.
+// Joins a client socket and a member socket into one connection. Data, backpressure and the way of
+// closing propagate from each to the other.
 import type { Socket } from 'node:net';
 import { resetConnection } from '@corral/kit';
 import type { Connection } from '../../run/clients.js';
@@ -7,7 +8,7 @@ import type { Ports } from '../../machine/processes.js';
 type Ends = {
   readonly client: Socket;
   readonly member: Socket;
-  /** Carries the client's connection: with TLS another socket than `client`. */
+  /** The TCP socket underneath `client`. The two differ only with TLS. */
   readonly wire: Socket;
 };
 
@@ -15,18 +16,18 @@ export class Pair implements Connection {
   readonly client: Socket;
   readonly member: Socket;
   readonly #wire: Socket;
-  /** The member's. */
+  /** The member's client URL. */
   readonly url: string;
   readonly ports: Ports;
-  /** Calls back when the client has ended its connection. */
+  /** Calls `callback` when the client closes its connection. */
   readonly onGone = (callback: () => void): void => {
-    // The end comes first, and the rest only when the member has ended its side, too.
+    // 'end' fires first. 'close' follows only after the member has closed its side too.
     for (const event of ['end', 'close']) this.client.once(event, callback);
   };
 
   /**
-   * `onMemberEnd` resolves when the client may hear that the member has ended the connection, and says whether the
-   * member is still there.
+   * `onMemberEnd` is called when the member closes the connection. The client is notified only
+   * after it resolves, and its result says whether the member is still up.
    */
   constructor({ client, member, wire }: Ends, url: string, onMemberEnd: () => Promise<boolean>) {
     this.client = client;
@@ -34,7 +35,7 @@ export class Pair implements Connection {
     this.#wire = wire;
     this.url = url;
     this.ports = { client: wire.remotePort ?? 0, ours: wire.localPort ?? 0 };
-    // A connection that fails is reset, one that ends is ended.
+    // Propagate an error as a reset, and a clean close as a clean close.
     client.on('error', () => resetConnection(member));
     client.on('end', () => member.end());
     client.on('close', () => member.destroy());
@@ -44,13 +45,16 @@ export class Pair implements Connection {
     member.on('drain', () => client.resume());
   }
 
-  /** Sends to one of them; the other one waits while this one takes no more. */
+  /** Writes to one of the two sockets. If its buffer is full, pauses the other socket until it drains. */
   send(to: Socket, bytes: Uint8Array): void {
     if (to.destroyed || to.writableEnded || to.write(bytes)) return;
     (to === this.client ? this.member : this.client).pause();
   }
 
-  /** A member that was killed has not said that it ends TLS. */
+  /**
+   * Ends the client's side. With TLS, resets it if the member is down, because a killed member
+   * sends no close_notify alert.
+   */
   #endClient(isMemberThere: boolean): void {
     const { client } = this;
     if (client === this.#wire || isMemberThere) client.end();
@@ -59,7 +63,7 @@ export class Pair implements Connection {
     }
   }
 
-  /** The client still gets what was sent to it. */
+  /** Closes the connection after the client has received all pending data. */
   end(): void {
     this.client.end().resume();
     this.member.destroy();

@@ -1,8 +1,11 @@
-// Ends a connection that was accepted although the server is meant to be down.
+// Rejects a connection that was accepted although the server should appear to be down.
 import type { Socket } from 'node:net';
 import { resetConnection } from '@corral/kit';
 
-/** Only when the client has spoken: `fetch` of Node 20 never settles if its first connection is reset before that. */
+/**
+ * Resets the connection only after the client has sent data. In Node 20, `fetch` never settles if
+ * its first connection is reset earlier.
+ */
 export function turnAway(wire: Socket): void {
   wire.on('error', () => wire.destroy());
   wire.once('end', () => wire.destroy());

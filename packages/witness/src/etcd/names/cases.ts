@@ -1,4 +1,5 @@
-// Which failures are worth a run: one for each kind and class of requests, the best first.
+// Chooses the faults to try against etcd: one for each fault kind and class of similar requests,
+// most promising first.
 import type { Failure, FailureKind, Sort } from '../../names/seen.js';
 import type { EtcdSeen as Seen } from './seen.js';
 import type { Parts } from '../../names/phrase.js';
@@ -9,25 +10,31 @@ import { isWithinReach, overtakenWithin } from '../../names/races.js';
 import type { Vocabulary } from '../../names/vocabulary.js';
 import { Names } from '../../names/vocabulary.js';
 
-/** A rival comes soon, and a long run has many requests. */
+/**
+ * Limits the search for a competing request. Competing requests are close together, and a long run
+ * has many requests.
+ */
 const lookedAtMost = 1_000;
 
 type Candidate = {
   readonly name: string;
   readonly group: string;
   readonly sort: Sort;
-  /** All requests of that name. */
+  /** All requests that have this name. */
   readonly all: Seen[];
 };
 
-/** The cases to try, in the order of their worth, from a plain run. */
+/** Returns the faults to try, most promising first, based on the requests of a baseline run. */
 export function casesOf(run: readonly Seen[], vocabulary: Vocabulary): readonly Failure[] {
   return allClassesIn(run, vocabulary)
     .flatMap(({ failures }) => failures.slice(0, 1))
     .concat({ name: '', count: 1, kind: 'late-start' });
 }
 
-/** Other requests of the same classes, for time that is left: those of the smallest classes come first. */
+/**
+ * Returns faults for the remaining requests of each class, to try if time is left. The smallest
+ * classes come first.
+ */
 export function similarCasesOf(run: readonly Seen[], vocabulary: Vocabulary): readonly Failure[] {
   return allClassesIn(run, vocabulary)
     .filter(({ isWhole }) => isWhole)
@@ -35,7 +42,7 @@ export function similarCasesOf(run: readonly Seen[], vocabulary: Vocabulary): re
     .flatMap(({ failures }) => failures.slice(1));
 }
 
-/** All orders that another request could change. */
+/** Returns an `overtaken` fault for every request that could race with another one. */
 export function racesOf(run: readonly Seen[], vocabulary: Vocabulary): readonly Failure[] {
   return racesIn(namedIn(run, vocabulary)).flatMap(({ failures }) => failures);
 }
@@ -46,9 +53,10 @@ function allClassesIn(run: readonly Seen[], vocabulary: Vocabulary): readonly Cl
 }
 
 /**
- * Writes of keys that were read before, and watches, where another request writes such a key later: with another order
- * the program may lose that write. Or where another client reads it later, and might have acted had it come first.
- * Rivals that write come first, and of them the nearest, since it comes again most surely.
+ * Finds the writes and watches of previously read keys that race with a later request. If the later
+ * request writes one of the keys, the application may lose that write when the order changes. If it
+ * is a read by another client, that client might have acted differently had it come first. Races
+ * with a write sort first, closest first, because a close write is the most likely to recur.
  */
 function racesIn({ requests: named, root }: Named): readonly Class[] {
   const counts = new Map<string, number>();
@@ -82,12 +90,14 @@ function racesIn({ requests: named, root }: Named): readonly Class[] {
 }
 
 /**
- * The next write of such a key. Or that of a client who read the key and went elsewhere: without this write it would
- * have written the same one, as when two book the same room.
+ * Returns the next write to one of the request's keys. Failing that, returns the next write by a
+ * client that read such a key and then wrote elsewhere. Without this request, that client would
+ * have written the same key, as when two people book the same room.
  */
 function rivalOf({ sort, keys = [], client }: Seen, later: readonly Seen[]): Seen | undefined {
   const isSame = (some: readonly KeyRange[] = []): boolean => haveCommonKeys(some, keys);
-  // A run may end before its last answers come.
+  // A run may end before its last responses arrive, so a write without a response counts as writing
+  // its keys.
   const writer = later.find((one) =>
     isSame(one.answer === undefined && one.sort === 'write' ? one.keys : one.wrote),
   );
@@ -102,8 +112,9 @@ function rivalOf({ sort, keys = [], client }: Seen, later: readonly Seen[]): See
 }
 
 /**
- * Check, then act: the next read of a written key by another client. A client may have the letter of one that has
- * disconnected, so the same check over another connection counts, too.
+ * Finds a check-then-act race: the next read of a written key by another client. A client may reuse
+ * the letter of one that has disconnected, so repeating `precedingRead` over another connection
+ * also counts.
  */
 function readerOf(write: Seen, check: Seen, later: readonly Seen[]): Seen | undefined {
   const isOfAnother = ({ client, connection, text }: Seen): boolean =>
@@ -118,7 +129,7 @@ function isReadOf(keys: readonly KeyRange[], { sort, keys: read = [] }: Seen): b
 
 type Named = {
   readonly requests: readonly { readonly seen: Seen; readonly parts: Parts }[];
-  /** The folder that the program has for itself; see `findRootDir`. */
+  /** The application's own key prefix; see `findRootDir`. */
   readonly root: string;
 };
 
@@ -147,7 +158,7 @@ function classesIn({ requests: named, root }: Named): readonly Class[] {
 
 type Class = {
   readonly failures: readonly Failure[];
-  /** Others may show what the first one does not. */
+  /** Whether the other faults of the class may reveal a bug that the first one does not. */
   readonly isWhole: boolean;
 };
 
@@ -160,10 +171,11 @@ function classesOf({ kind, suits, ofSorts }: Kind, all: readonly Candidate[]): r
   return [...groups.values()].map((members) => ({
     isWhole: ofSorts !== true,
     failures: members
-      // The more often a name comes, the surer it comes again.
+      // Frequent names come first, because they are the most likely to recur.
       .toSorted((a, b) => b.all.length - a.all.length)
       .map(({ name, sort, all: same }): Failure => {
-        // With the first renewal a program has no key yet that would go with its lease.
+        // Prefer the second renewal: at the first, the application has no key yet that would expire
+        // with the lease.
         const count = sort === 'renewal' ? Math.min(same.length, 2) : same.findIndex(suits) + 1;
         return { name, count, kind };
       }),
@@ -175,21 +187,21 @@ const requests: readonly Sort[] = ['read', 'write'];
 type Kind = {
   readonly kind: FailureKind;
   readonly suits: (seen: Seen) => boolean;
-  /** One for all reads and one for all writes are enough. */
+  /** If true, one fault per request type (read, write and so on) is enough. */
   readonly ofSorts?: boolean;
 };
 
 const isMortal = ({ sort, isKillable }: Seen): boolean => sort === 'write' && isKillable === true;
 
-/** A watch, too: changes that come before it begins must not be lost. */
+/** Watches count too, because an application must not miss changes made before its watch starts. */
 const startsOutage = ({ sort }: Seen): boolean => requests.includes(sort) || sort === 'watch';
 
 const kinds: readonly Kind[] = [
-  // They come where somebody has asked for them.
+  // Requests are killable only if the user asked for process kills.
   { kind: 'killed-before', suits: isMortal },
   { kind: 'killed-after', suits: isMortal },
   { kind: 'answer-lost', suits: ({ sort }) => requests.includes(sort) },
-  // For a read, a program cannot tell the two apart.
+  // Only writes: for a read, the application cannot tell `refused` from `answer-lost`.
   { kind: 'refused', suits: ({ sort }) => sort === 'write' },
   {
     kind: 'lease-expired',
@@ -198,7 +210,7 @@ const kinds: readonly Kind[] = [
   { kind: 'watch-ended', suits: ({ sort }) => sort === 'event' },
   { kind: 'renewal-lost', suits: ({ sort }) => sort === 'renewal', ofSorts: true },
   { kind: 'watch-compacted', suits: ({ sort, isV2 }) => sort === 'event' && isV2 !== true },
-  // A watch has to go on at another member.
+  // Events count too, because the watch has to resume on another member.
   {
     kind: 'leader-killed',
     suits: ({ sort }) => requests.includes(sort) || sort === 'event',
@@ -208,7 +220,10 @@ const kinds: readonly Kind[] = [
   { kind: 'unavailable', suits: startsOutage, ofSorts: true },
 ];
 
-/** The same for requests whose names differ in digits, or only behind the first part of a key in the root. */
+/**
+ * Requests share a group key if their names differ only in digits, or only after the first key
+ * segment below `root`.
+ */
 function groupOf(sort: Sort, parts: Parts, root: string): string {
   const first = (key: string): string => {
     const below = key.startsWith(root) ? key.slice(root.length) : key;
@@ -217,7 +232,10 @@ function groupOf(sort: Sort, parts: Parts, root: string): string {
   return `${sort} ${withKeys(parts, first).join('').replace(/\d+/g, '*')}`;
 }
 
-/** The folder that a program has for itself: it holds all keys, and folders among them. */
+/**
+ * Returns the application's own key prefix: the directory that contains all keys, provided that it
+ * has subdirectories. Otherwise returns ''.
+ */
 function rootOf(keys: readonly string[]): string {
   const folders = keys.filter((key) => key.includes('/')).map((key) => key.split('/').slice(0, -1));
   const [first = []] = folders;

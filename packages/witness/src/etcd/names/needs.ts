@@ -1,14 +1,16 @@
-// What a request needs from the leader.
+// Classifies requests by how they depend on the leader.
 import type { RpcName } from '@corral/etcd3';
 import type { RequestOf } from './v3-requests.js';
 
 /**
- * `hasleader`: it starts a call with that metadata, and is refused without a leader. `read-index`: a linearizable read.
- * `leader`: it waits for one.
+ * How a request depends on the leader:
+ * - `hasleader`: it starts a call with that metadata, and is rejected if there is no leader.
+ * - `read-index`: it is a linearizable read.
+ * - `leader`: it blocks until there is a leader.
  */
 export type Need = 'hasleader' | 'read-index' | 'leader';
 
-/** Of a request without the `hasleader` metadata. Undefined: a member serves it by itself. */
+/** Classifies a request that has no `hasleader` metadata. Returns undefined if a member can serve it locally. */
 export function needOf(name: RpcName, request: object): Need | undefined {
   switch (name) {
     case 'range':

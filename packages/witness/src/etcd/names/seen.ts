@@ -1,16 +1,16 @@
-// The witness notes these facts of requests to etcd alone.
+// The etcd-specific fields of a recorded request.
 import type { Seen } from '../../names/seen.js';
 
-/** The answer to a request whose condition was not met. */
+/** The response summary for a request whose condition was not met. */
 export const conditionUnmet = 'condition did not hold';
 
 export type EtcdSeen = Seen & {
-  /** How many leases the program held then. */
+  /** The number of leases that the application held at the time of the request. */
   readonly leases?: number;
-  /** A write that was applied, and put a key, after an injected expiry had taken a key from its client. */
+  /** Whether this request put a key after its client had lost a key to an injected lease expiry. */
   readonly isAfterLeaseLoss?: boolean;
-  /** The number of its connection, from 1 in each run. */
+  /** The number of the connection that carried the request. Numbering starts at 1 in each run. */
   readonly connection?: number;
-  /** It came over the v2 API, whose events cannot be compacted away. */
+  /** Whether the request used the v2 API, whose events cannot be compacted. */
   readonly isV2?: boolean;
 };

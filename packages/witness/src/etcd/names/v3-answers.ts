@@ -1,4 +1,4 @@
-// Answers of the v3 API in a few words.
+// Summarizes v3 API responses in a few words.
 import type { MessageOf, RpcName, rpcs } from '@corral/etcd3';
 import type { RequestOf } from './v3-requests.js';
 import { conditionUnmet } from './seen.js';
@@ -6,7 +6,7 @@ import { isRead } from './v3-requests.js';
 
 export type ResponseOf<Name extends RpcName> = MessageOf<(typeof rpcs)[Name]['response']>;
 
-/** `condition did not hold`, `no such key`, `taken` */
+/** Returns a summary such as `condition did not hold`, `no such key` or `taken` (a write was applied). */
 export function answerOf(name: RpcName, request: object, response: object): string {
   switch (name) {
     case 'range': {

@@ -1,4 +1,4 @@
-// The keys that requests of the v3 API are about, and those that they have changed.
+// Extracts the keys that a v3 request refers to, and the keys that it changed.
 import type { MessageOf, RpcName, requestOp, responseOp } from '@corral/etcd3';
 import { oneKey } from '../../names/key-ranges.js';
 import type { KeyRange } from '../../names/key-ranges.js';
@@ -8,7 +8,10 @@ import type { RequestOf } from './v3-requests.js';
 type Operation = MessageOf<typeof requestOp>;
 type Result = MessageOf<typeof responseOp>;
 
-/** What a request may change, or reads where it changes nothing. A condition alone counts for neither. */
+/**
+ * Returns the keys that a request may change or, if it is read-only, the keys that it reads. Keys
+ * that appear only in a condition are ignored.
+ */
 export function keysAskedFor(name: RpcName, request: object): readonly KeyRange[] {
   if (name === 'put') return [oneKey((request as RequestOf<'put'>).key)];
   if (name === 'range' || name === 'deleteRange') return [rangeOf(request as Range)];
@@ -27,10 +30,13 @@ function askedBy(operation: Operation): readonly KeyRange[] {
   return range === undefined ? [] : [rangeOf(range)];
 }
 
-/** A put with its lease (0: none; `kept`: the one that the key has), or a delete. */
+/**
+ * A put or a delete. `lease` is the put's lease ID (0 for none), `kept` if the key keeps its lease,
+ * or `deleted`.
+ */
 export type Change = { readonly keys: KeyRange; readonly lease: bigint | 'kept' | 'deleted' };
 
-/** What it has changed, by its response. */
+/** Returns the changes that a request made, according to its response. */
 export function changesOf(name: RpcName, request: object, response: object): readonly Change[] {
   switch (name) {
     case 'put': {
@@ -81,7 +87,7 @@ function changedBy(
     : [];
 }
 
-/** As messages have it. */
+/** A key range as it appears in v3 messages. */
 export type Range = { readonly key: string; readonly rangeEnd: string };
 
 export function rangeOf({ key, rangeEnd }: Range): KeyRange {

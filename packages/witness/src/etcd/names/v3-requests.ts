@@ -1,4 +1,5 @@
-// Requests of the v3 API in words: the call, its condition and its keys, without values and revisions.
+// Builds readable labels for v3 requests from the call, its condition and its keys. Values and
+// revisions are omitted.
 import type { MessageOf, RpcName, requestOp, txnRequest, compare } from '@corral/etcd3';
 import { rpcs } from '@corral/etcd3';
 import { Phrase } from '../../names/phrase.js';
@@ -8,7 +9,7 @@ type Operation = MessageOf<typeof requestOp>;
 type Txn = MessageOf<typeof txnRequest>;
 type Condition = MessageOf<typeof compare>;
 
-/** `Txn: if queue/0 is unchanged: delete queue/0` */
+/** Returns a label such as `Txn: if queue/0 is unchanged: delete queue/0`. */
 export function phraseOf(name: RpcName, request: object): Phrase {
   const phrase = new Phrase();
   switch (name) {
@@ -27,7 +28,7 @@ export function phraseOf(name: RpcName, request: object): Phrase {
 
 type Range = { readonly key: string; readonly rangeEnd: string };
 
-/** One key, or what a range covers. */
+/** Appends a single key, or a description of the range. */
 export function sayRange(phrase: Phrase, { key, rangeEnd }: Range): Phrase {
   if (rangeEnd === '') return phrase.key(key);
   if (rangeEnd === '\0') {
@@ -37,7 +38,7 @@ export function sayRange(phrase: Phrase, { key, rangeEnd }: Range): Phrase {
   return phrase.say('all from ').key(key).say(' to ').key(rangeEnd);
 }
 
-/** The first key behind all that begin with `prefix`. */
+/** Returns the first key that sorts after all keys that start with `prefix`. */
 function endOfPrefix(prefix: string): string {
   const short = prefix.replace(/\u00ff+$/, '');
   return short.slice(0, -1) + String.fromCharCode(short.charCodeAt(short.length - 1) + 1);
@@ -85,7 +86,7 @@ function sayOperations(phrase: Phrase, operations: readonly Operation[]): void {
   }
 }
 
-/** By the name of the call, with what it is about. */
+/** Appends the RPC's method name and the key, name or lease that the request refers to. */
 function sayOther(phrase: Phrase, name: RpcName, request: object): Phrase {
   phrase.say(rpcs[name].path.split('/')[2] ?? name);
   const {
@@ -105,7 +106,7 @@ function sayOther(phrase: Phrase, name: RpcName, request: object): Phrase {
   return phrase;
 }
 
-/** As etcdctl shows it, and as locks have it in their keys. */
+/** Formats a lease ID in hexadecimal, as etcdctl prints it and as it appears in lock keys. */
 export function leaseText(id: bigint): string {
   return id.toString(16);
 }
@@ -116,7 +117,7 @@ const reads: ReadonlySet<RpcName> = new Set<RpcName>([
   ...(['roleGet', 'roleList', 'leader', 'observe'] as const),
 ]);
 
-/** Whether it leaves the store as it is. */
+/** Whether the request leaves the store unchanged. */
 export function isRead(name: RpcName, request: object): boolean {
   return name === 'txn' ? isReadTxn(request as Txn) : reads.has(name);
 }

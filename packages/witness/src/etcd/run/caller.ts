@@ -1,9 +1,9 @@
-// Who sends a request to etcd, and how.
+// Describes the sender of an etcd request, and how the request was sent.
 import type { Asker } from '../../run/entry.js';
 
 export type Caller = Asker & {
-  /** It speaks HTTP/1.1, where one client has many connections to a member. */
+  /** Whether the request uses HTTP/1.1, where one client has a pool of connections to each member. */
   readonly isPooled: boolean;
-  /** Its call has the metadata `hasleader: true`. */
+  /** Whether the call has the metadata `hasleader: true`. */
   readonly wantsLeader: boolean;
 };

@@ -1,5 +1,5 @@
-// The time in which `no-leader` leaves the cluster without a leader, and what etcd does with requests meanwhile.
-// (etcd 3.5, v3rpc/interceptor.go and v3_server.go)
+// Simulates the leaderless period of the `no-leader` fault, and how etcd treats requests during it
+// (etcd 3.5, v3rpc/interceptor.go and v3_server.go).
 import { failures } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
 import { outageMs } from '../../run/run.js';
@@ -10,9 +10,9 @@ const kind = 'no-leader';
 
 export class Election {
   readonly #clock: Clock;
-  /** Resolves when there is a leader again. */
+  /** Resolves when the cluster has a leader again. Undefined outside of an outage. */
   #won: Promise<void> | undefined;
-  /** URLs of the members that have asked for a read index. */
+  /** The URLs of the members that have requested a read index during this outage. */
   readonly #reading = new Set<string>();
 
   constructor(clock: Clock) {
@@ -30,13 +30,14 @@ export class Election {
     });
   }
 
-  /** Undefined: the member serves the request by itself. */
+  /** Decides what happens to a request during the outage. Returns undefined if the member can serve it normally. */
   verdictOn(need: Need | undefined, member: string): Verdict | undefined {
     const ready = this.#won;
     if (ready === undefined || need === undefined) return undefined;
     if (need === 'hasleader') return { kind, error: failures.noLeader };
     if (need === 'leader' || this.#reading.has(member)) return { kind, ready };
-    // A member asks for one read index at a time. The new leader fails that one, and serves the reads queued after it.
+    // A member requests one read index at a time. After the election, that read fails, and the
+    // reads queued behind it succeed.
     this.#reading.add(member);
     return { kind, ready, error: failures.leaderChanged };
   }

@@ -1,4 +1,5 @@
-// Which clients lost a key to an injected lease expiry, and which of their writes were applied afterwards.
+// Tracks which clients lost a key to an injected lease expiry, and which of their writes were
+// applied afterward.
 import { haveCommonKeys } from '../../names/key-ranges.js';
 import type { KeyRange } from '../../names/key-ranges.js';
 import type { Entry } from '../../run/entry.js';
@@ -9,21 +10,24 @@ type Attached = { readonly keys: KeyRange; readonly lease: bigint; readonly owne
 
 export class LeaseLosses {
   #attached: readonly Attached[] = [];
-  /** Undefined before the expiry. */
+  /** The revoked leases. Undefined until the expiry has been injected. */
   #revoked: ReadonlySet<bigint> | undefined;
   readonly #owners = new WeakMap<Entry, string>();
-  /** They lost a key, and have attached none since. */
+  /** Clients that lost a key, and have not attached a key to a lease since. */
   readonly #losers = new Set<string>();
-  /** Requests that reached the store after the expiry. One that was in flight may have been applied before it. */
+  /**
+   * Requests that reached the store after the expiry. Requests in flight are excluded, because they
+   * may have been applied before it.
+   */
   readonly #late = new WeakSet<Entry>();
 
-  /** `owner` tells the client that sends it from all others. */
+  /** Records that a request was sent. `owner` uniquely identifies the sending client. */
   sent(entry: Entry, owner: string): void {
     this.#owners.set(entry, owner);
     if (this.#revoked !== undefined) this.#late.add(entry);
   }
 
-  /** `expire` gives the leases that it revoked, and `heldRequest` goes to the store after that. */
+  /** Runs `expire`, which returns the leases that it revoked. `heldRequest` is forwarded to the store afterward. */
   async follow(expire: () => Promise<ReadonlySet<bigint>>, held: Entry): Promise<void> {
     const before = new Set(this.#attached);
     const revoked = await expire();
@@ -32,7 +36,7 @@ export class LeaseLosses {
       if (revoked.has(lease)) this.#losers.add(owner);
     }
     this.#attached = this.#attached.filter(({ lease }) => !revoked.has(lease));
-    // A quick client has a new lease before the last revocation is acknowledged.
+    // A fast client may attach a key to a new lease before the last revocation is acknowledged.
     for (const one of this.#attached) if (!before.has(one)) this.#losers.delete(one.owner);
     this.#late.add(held);
   }
@@ -45,7 +49,8 @@ export class LeaseLosses {
       this.#attached = this.#attached.filter((one) => !haveCommonKeys([one.keys], [keys]));
       if (lease === 'deleted' || lease === 0n) continue;
       this.#attached = [...this.#attached, { keys, lease, owner }];
-      // The store takes no put with an expired lease: it came just before the expiry, or the lease is a new one.
+      // The store rejects a put with an expired lease, so either this put came just before the
+      // expiry, or its lease is new.
       if (this.#revoked?.has(lease) === true && !this.#late.has(entry)) {
         this.#losers.add(owner);
         return;

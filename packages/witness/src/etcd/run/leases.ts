@@ -1,23 +1,23 @@
-// The leases that the program was granted, by which keys may be named.
+// Tracks the leases granted to the application. Their IDs may appear in key names.
 import { leaseText } from '../names/v3-requests.js';
 import type { Store } from './store.js';
 
-/** Most leases end by themselves, and nobody tells. With more than that, the oldest are forgotten. */
+/** Most leases expire without the proxy noticing. Above this limit, the oldest are forgotten. */
 const leasesMax = 10_000;
-/** Ways to write one. */
+/** The number of ways to format a lease ID: decimal, hex and zero-padded hex. */
 const textsOfOne = 3;
 
 export class Leases {
   readonly #store: Store;
   readonly #held = new Set<bigint>();
-  /** As keys have them. Those of leases that are gone stay. */
+  /** Lease IDs as they may appear in keys. IDs stay in this set after their lease has ended. */
   readonly #texts = new Set<string>();
 
   constructor(store: Store) {
     this.#store = store;
   }
 
-  /** How many the program holds. */
+  /** The number of leases that the application holds. */
   get size(): number {
     return this.#held.size;
   }
@@ -38,15 +38,15 @@ export class Leases {
     this.#held.delete(id);
   }
 
-  /** The key with `{lease}` in place of each of them. */
+  /** Replaces each known lease ID in `key` with `{lease}`. */
   hide(key: string): string {
     if (this.#texts.size === 0) return key;
     const hidden = (digits: string): string => (this.#texts.has(digits) ? '{lease}' : digits);
-    // Shorter ones are chosen by programs, and mean other things as well.
+    // IDs shorter than 8 digits are chosen by applications, and could be any other number in a key.
     return key.replace(/\d{8,}/g, hidden).replace(/[\da-f]{8,}/gi, hidden);
   }
 
-  /** Revokes all of them, and gives the ids of those that it ended. Rejects where that is none. */
+  /** Revokes all leases, and returns the IDs of those that were still alive. Rejects if no lease was revoked. */
   async expire(token: string | undefined): Promise<ReadonlySet<bigint>> {
     const revoked = new Set<bigint>();
     const outcomes = await Promise.allSettled(
@@ -61,7 +61,7 @@ export class Leases {
   }
 }
 
-/** As the newest of at most `max`. */
+/** Adds `value` as the newest element, and evicts the oldest ones beyond `max`. */
 function addLast<T>(all: Set<T>, one: T, max: number): void {
   all.delete(one);
   all.add(one);

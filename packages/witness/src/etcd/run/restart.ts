@@ -1,4 +1,5 @@
-// The time in which `unavailable` takes all members away, as when they restart together.
+// The period during which the `unavailable` fault makes all members unreachable, as if they
+// restarted together.
 import type { Clock } from '@corral/kit';
 import { outageMs } from '../../run/run.js';
 
@@ -21,7 +22,7 @@ export class Restart {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Gives the function that removes the listener. */
+  /** Registers a listener for the start of the outage. Returns a function that removes it. */
   onBegin(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);

@@ -1,4 +1,5 @@
-// A run of a program that speaks with etcd: its leases, and failures that are done to the store.
+// One run of an application that uses etcd. Tracks its leases, and injects the faults that act on
+// the store.
 import { errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { withKeys } from '../../names/phrase.js';
@@ -34,7 +35,7 @@ export class EtcdRun extends Run {
 
   constructor(clock: Clock, store: Store, run: RunOptions = {}) {
     const expires = run.failure?.kind === 'lease-expired';
-    // Only their processes tell reliably which client lost a lease.
+    // Only a process lookup reliably identifies which client lost a lease.
     super(clock, etcdctl, expires ? { ...run, clients: { ...run.clients, isNamed: true } } : run);
     this.#losses = expires ? new LeaseLosses() : undefined;
     this.#store = store;
@@ -55,13 +56,13 @@ export class EtcdRun extends Run {
     const facts = { connection, leases: this.leases.size, isV2: request.isV2 ?? false };
     const [entry, found] = super.pass({ ...request, parts, facts });
     this.#losses?.sent(entry, this.#ownerOf(request.asker));
-    // A fault at an event ends its watch, also where it then misses.
+    // A fault on a watch event always ends the watch, even if the fault itself cannot be injected.
     if (entry.sort === 'event') void found?.ready?.then(() => (entry.failure ??= 'watch-ended'));
     const verdict = found?.kind === 'no-leader' ? this.#withoutLeader(entry, request) : found;
     return verdict === undefined ? [entry] : [entry, verdict];
   }
 
-  /** The store has applied a request of the v3 API. */
+  /** Called after the store has applied a v3 request. */
   applied(entry: Entry | undefined, changes: readonly Change[]): Verdict | undefined {
     if (entry !== undefined) this.#losses?.applied(entry, changes);
     return this.written(
@@ -70,7 +71,7 @@ export class EtcdRun extends Run {
     );
   }
 
-  /** Holds an event back until no watch can get it any more. */
+  /** Holds back a watch event until the store has been compacted past its revision. */
   compact(entry: Entry, revision: number, token: string | undefined): Verdict {
     const compacted = this.#store.compactPast(revision, token);
     const ready = compacted
@@ -133,7 +134,8 @@ export class EtcdRun extends Run {
 
   #withoutLeader(entry: Entry, { need, asker }: EtcdRequest): Verdict | undefined {
     const verdict = this.#election.verdictOn(need, asker.connection.url);
-    // A search counts only requests that feel it; `getOngoingFault` marks those that follow.
+    // A search counts only the requests that the outage affects. `getOngoingFault` marks the later
+    // ones.
     if (verdict === undefined && this.#isSearched) delete entry.failure;
     if (verdict?.error !== undefined) {
       void Promise.resolve(verdict.ready).then(() => this.settled(entry));

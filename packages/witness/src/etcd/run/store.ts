@@ -1,4 +1,5 @@
-// The witness itself acts on the store: it ends leases, compacts, and has the leader killed.
+// The actions that the proxy itself performs on the store: revoking leases, compacting, and having
+// the leader killed.
 import { request as httpRequest } from 'node:http';
 import type { Rpc, RpcName, Sparse } from '@corral/etcd3';
 import { failures, readJson, rpcs, writeJson } from '@corral/etcd3';
@@ -6,16 +7,19 @@ import { errorMessage } from '@corral/kit';
 import type { RequestOf } from '../names/v3-requests.js';
 import type { ResponseOf } from '../names/v3-answers.js';
 
-/** Kills the leader of the cluster when a request is about to reach `member`, a client URL; resolves when it is dead. */
+/**
+ * Kills the cluster's leader just before a request reaches `member` (a client URL). Resolves once
+ * the leader is dead.
+ */
 export type KillLeader = (member: string) => Promise<unknown>;
 
 export class Store {
-  /** Client URLs, which may change. */
+  /** Returns the members' client URLs, which may change over time. */
   readonly #members: () => readonly string[];
   readonly #killLeader: KillLeader;
-  /** Client URLs of servers that the program has started itself. They are not members. */
+  /** The client URLs of etcd servers that the application started itself. They are not cluster members. */
   readonly ownServers = new Set<string>();
-  /** The server whose message is being read: a fault that this message triggers acts there. */
+  /** The server whose message is being processed. A fault that this message triggers acts on that server. */
   current = '';
 
   constructor(members: () => readonly string[], killLeader: KillLeader) {
@@ -28,7 +32,7 @@ export class Store {
     throw new Error('the tests started this etcd themselves, so Corral does not kill its leader');
   }
 
-  /** False: it had ended by itself. */
+  /** Revokes a lease. Returns false if it had already expired. */
   async revoke(id: bigint, token: string | undefined): Promise<boolean> {
     try {
       await this.#ask(this.#servers(), 'leaseRevoke', { id }, token);
@@ -39,14 +43,14 @@ export class Store {
     }
   }
 
-  /** Compacts so far that no watch can begin at `revision`. */
+  /** Compacts the store so that no watch can start at `revision`. */
   async compactPast(revision: number, token: string | undefined): Promise<void> {
     const key = 'corral/witness';
     const servers = this.#servers();
     const { header } = await this.#ask(servers, 'range', { key, countOnly: true }, token);
     let newest = header?.revision ?? 0;
     if (newest <= revision) {
-      // Only a later change makes a revision one of the past.
+      // Compaction keeps the latest revision, so advance the revision with a temporary key first.
       await this.#ask(servers, 'put', { key }, token);
       const deleted = await this.#ask(servers, 'deleteRange', { key }, token);
       newest = deleted.header?.revision ?? 0;
@@ -58,7 +62,7 @@ export class Store {
     return this.ownServers.has(this.current) ? [this.current] : this.#members();
   }
 
-  /** Asks the servers in turn until one answers. */
+  /** Sends the request to each server in turn until one responds. */
   async #ask<Name extends RpcName>(
     servers: readonly string[],
     name: Name,

@@ -1,5 +1,6 @@
-// The way from the witness to a real API server. The witness has no key for a client's certificate, so it checks the
-// certificate itself, and names the user in headers that the server believes of it alone.
+// The proxy's client for the real API server. The proxy lacks the private keys of client
+// certificates, so it verifies them itself and passes the user name in headers. The server trusts
+// these headers only from the proxy.
 import { once } from 'node:events';
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { Agent, request } from 'node:https';
@@ -11,11 +12,11 @@ import type { Headers } from './headers.js';
 export type User = { readonly name: string; readonly groups: readonly string[] };
 
 export type ApiServerAddress = {
-  /** On 127.0.0.1. */
+  /** The server's port on 127.0.0.1. */
   readonly port: number;
-  /** Has signed the certificate of the server, and `front`. PEM. */
+  /** The CA that signed both the server's certificate and `front`, in PEM format. */
   readonly ca: string;
-  /** The server trusts it by `frontProxyFlags`. */
+  /** The proxy's client certificate, which the server trusts because of `frontProxyFlags`. */
   readonly front: Certificate;
 };
 
@@ -23,11 +24,11 @@ export type Sent = {
   readonly method: string;
   readonly target: string;
   readonly headers: Headers;
-  /** Undefined: the request has a token, or nothing. */
+  /** The user from the client certificate. Undefined if the request has a token or no credentials. */
   readonly user: User | undefined;
 };
 
-/** With them an API server takes the word of the witness for who asks. `caFile` holds `ca`. */
+/** Returns the flags that make an API server trust the proxy's user headers. `caFile` must contain `ca`. */
 export function trustingFlags(caFile: string): Readonly<Record<string, string>> {
   return {
     'requestheader-client-ca-file': caFile,
@@ -36,9 +37,12 @@ export function trustingFlags(caFile: string): Readonly<Record<string, string>> 
   };
 }
 
-/** Clients may not name users by themselves; and events have to be readable, so nothing is compressed. */
+/**
+ * Request headers that are not forwarded. Clients must not set their own user headers, and
+ * responses must be uncompressed so that the proxy can read events.
+ */
 const keptBack = /^(x-remote-|(host|expect|content-length|accept-encoding)$)/;
-/** The server ends idle connections after 90 s, and a request must not meet that. */
+/** Shorter than the server's idle timeout of 90 s, so that no request uses a connection that is being closed. */
 const idleMs = 30_000;
 const somebodyElse: User = { name: 'corral', groups: ['system:masters'] };
 
@@ -55,11 +59,11 @@ export class ApiServer {
     this.#trusted = new Agent({ ...common, ...front });
   }
 
-  /** Resolves with the head of the answer. */
+  /** Sends a request, and resolves once the response headers have arrived. */
   async send(sent: Sent, body: Buffer, signal?: AbortSignal): Promise<IncomingMessage> {
     const options = this.optionsOf(sent, { 'content-length': body.length });
     const asked = request({ ...options, ...(signal && { signal }) }).end(body);
-    // The reader of the answer hears of later errors.
+    // Errors after that point are reported to whoever reads the response.
     asked.on('error', () => undefined);
     const [answer] = (await once(asked, 'response')) as [IncomingMessage];
     return answer;
@@ -82,7 +86,7 @@ export class ApiServer {
     };
   }
 
-  /** Changes an annotation, so that the object has another version. Throws where the server refuses that. */
+  /** Changes an annotation to give the object a new resource version. Throws if the server rejects the patch. */
   async changeObject(path: string): Promise<void> {
     this.#changes += 1;
     const metadata = { annotations: { 'corral/changed': String(this.#changes) } };

@@ -1,4 +1,4 @@
-// One request on its way through the witness to an API server, and what a failure does to it and to its answer.
+// Forwards one request to the API server, and applies any fault to the request or its response.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { TooLargeError, collectLimited, systemErrorCode } from '@corral/kit';
 import type { Entry } from '../../run/entry.js';
@@ -19,7 +19,7 @@ export type Way = Pick<Question, 'connection' | 'user' | 'isDirect'> & {
   readonly run: KubernetesRun;
   readonly server: ApiServer;
   readonly transport: Transport;
-  /** The operator loses the server, for as long as a restart takes. */
+  /** Cuts the operator off from the server for the duration of a simulated restart. */
   readonly restart: () => void;
 };
 
@@ -27,9 +27,9 @@ export class Exchange {
   readonly #sent: Sent;
   readonly #response: ServerResponse;
   readonly #way: Way;
-  /** The client waits for nothing more. */
+  /** Aborted when the client stops waiting for the response. */
   readonly #gone = new AbortController();
-  /** It is the operator's, and breaks off with a restart. */
+  /** Whether this is a request of the operator, which a simulated restart aborts. */
   mayFail = false;
 
   constructor(sent: Sent, response: ServerResponse, way: Way) {
@@ -39,7 +39,10 @@ export class Exchange {
     response.once('close', () => this.#gone.abort());
   }
 
-  /** Never rejects: where the server or the client breaks off, the other one sees the same. */
+  /**
+   * Forwards the request. Never rejects: if the server or the client disconnects, the other side is
+   * disconnected too.
+   */
   async pass(request: IncomingMessage): Promise<void> {
     const { method, target } = this.#sent;
     try {
@@ -59,7 +62,7 @@ export class Exchange {
     }
   }
 
-  /** The stream ends without a proper end; with HTTP/1.1, the connection. */
+  /** Aborts the response stream. With HTTP/1.1, this closes the connection. */
   cut(): void {
     this.#response.destroy(Object.assign(new Error('cut'), { code: 'ECONNRESET' }));
   }
@@ -95,7 +98,7 @@ export class Exchange {
     try {
       await verdict?.ready;
       if (this.#failsAtOnce(entry, verdict)) return;
-      // Its client has left while it was held back.
+      // The client disconnected while a fault was holding the request.
       if (verdict?.ready !== undefined && this.#gone.signal.aborted) return;
       if (entry.sort === 'watch') await this.#watch(question, entry, body);
       else await this.#ask(question, entry, body);
@@ -104,7 +107,7 @@ export class Exchange {
     }
   }
 
-  /** True: the server hears nothing of the request. */
+  /** Injects the faults that keep a request from reaching the server. Returns true if it injected one. */
   #failsAtOnce({ failure }: Entry, verdict: Verdict | undefined): boolean {
     if (verdict === undefined) return false;
     if (failure === 'refused') inject(this.#response, unavailable);
@@ -117,14 +120,15 @@ export class Exchange {
 
   async #ask({ asked }: Question, entry: Entry, body: Buffer): Promise<void> {
     const { run, server } = this.#way;
-    // The server finishes a write that it has begun, whether or not the client waits.
+    // No abort signal: the server finishes a write that it has started, even if the client stops
+    // waiting.
     const answered = server.send(this.#sent, body);
     if (entry.failure === 'stale-cache') run.makeStale(asked.resource, answered);
     const answer = await answered;
     const code = answer.statusCode ?? 0;
     entry.answer = answerOf(asked, code);
     const isWritten = entry.sort === 'write' && code < 300;
-    // The name of what was created is in the answer alone, so it overtakes nobody.
+    // Only the response has the created object's name, so this write cannot release a delayed request.
     const keys = asked.verb === 'create' && asked.name === undefined ? [created] : entry.keys;
     const death = isWritten ? run.written(entry, keys) : undefined;
     if (death !== undefined || entry.failure === 'answer-lost') {
@@ -174,11 +178,14 @@ export class Exchange {
   }
 }
 
-/** Errors of sockets and streams have a code. So do Node's complaints about our arguments, which have these classes. */
+/**
+ * Socket and stream errors have a code. So do Node's invalid-argument errors, but those are a
+ * `TypeError` or `RangeError`.
+ */
 function isOfConnection(error: unknown): boolean {
   const isMisuse = error instanceof TypeError || error instanceof RangeError;
   return !isMisuse && systemErrorCode(error) !== undefined;
 }
 
-/** A key that no object has. */
+/** A range that matches no object. */
 const created = { from: '', to: '' };

@@ -1,4 +1,5 @@
-// A port at which clients take the witness for an API server: TLS with their certificates, HTTP/1.1 and HTTP/2.
+// A proxy port that acts as an API server to clients. It serves HTTP/1.1 and HTTP/2 over TLS, and
+// accepts client certificates.
 import { once } from 'node:events';
 import { createServer as createHttp1 } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -25,15 +26,15 @@ export type FrontOptions = {
   readonly server: ApiServerAddress;
   readonly host: string;
   readonly port: number;
-  /** As clients expect it of their server. */
+  /** The server certificate that clients expect. */
   readonly certificate: Certificate;
-  /** Has signed the certificates of users. PEM. */
+  /** The CA that signed the users' client certificates, in PEM format. */
   readonly clientCa?: string | undefined;
-  /** No request fails here. */
+  /** If true, no faults are injected on this port. */
   readonly isDirect?: boolean;
 };
 
-/** As an API server allows them. */
+/** The same limit on concurrent streams as an API server has. */
 const streamsMax = 1_000;
 
 export class Front {
@@ -44,7 +45,7 @@ export class Front {
   readonly #server: ApiServer;
   readonly #listener: Server;
   readonly #sockets = new Set<Duplex>();
-  /** Each with what resolves when it is over. */
+  /** The exchanges in flight, each with a promise that resolves when it finishes. */
   readonly #exchanges = new Map<Exchange, Promise<unknown>>();
   #away: Timer | undefined;
 
@@ -73,19 +74,18 @@ export class Front {
     return `https://${this.#options.host}:${this.#options.port}`;
   }
 
-  /** Also ends a restart early. */
+  /** Starts listening. This also ends a simulated restart early. */
   async listen(): Promise<void> {
     this.#away?.cancel();
     const { host, port } = this.#options;
     if (!this.#listener.listening) await once(this.#listener.listen({ host, port }), 'listening');
   }
 
-  /** Ends all connections. */
   clear(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** Resolves when the server has answered the writes that are under way, whose clients may be gone. */
+  /** Resolves once the server has responded to all writes in flight, even those whose clients have disconnected. */
   async drained(): Promise<void> {
     await Promise.all(this.#exchanges.values());
   }
@@ -101,14 +101,17 @@ export class Front {
     this.clear();
   }
 
-  /** Connections are refused for a while. Where the test needs this port, the operator's requests alone break off. */
+  /**
+   * Simulates a restart by refusing connections for a while. If the test uses this port too, only
+   * aborts the operator's requests.
+   */
   #restart(run: KubernetesRun): void {
     if (run.hasTestBeside) {
       for (const exchange of this.#exchanges.keys()) if (exchange.mayFail) exchange.cut();
       return;
     }
     this.#shut();
-    // Where somebody has taken the port meanwhile, the next run says so.
+    // If another process has taken the port in the meantime, the next run reports the error.
     this.#away = this.#clock.setTimer(outageMs, () => void this.listen().catch(() => undefined));
   }
 
@@ -133,7 +136,7 @@ export class Front {
       else this.#serve(sent, request, response, connection, upgrade);
     };
     if (socket.alpnProtocol === 'h2') {
-      // Its requests and responses are made to stand for those of HTTP/1.1.
+      // Node's HTTP/2 compatibility API lets the HTTP/1.1 handler serve these requests too.
       const settings = { maxConcurrentStreams: streamsMax };
       createHttp2({ settings })
         .on('request', onRequest as () => void)
@@ -172,7 +175,7 @@ export class Front {
   }
 }
 
-/** `unknown`: it has a certificate, which the CA has not signed. */
+/** Returns the user in the client certificate, or `unknown` if the CA did not sign it or it names no user. */
 function userOf(socket: TLSSocket): User | 'unknown' | undefined {
   const { subject } = socket.getPeerCertificate() as {
     subject?: { CN?: string; O?: string | string[] };
@@ -192,7 +195,7 @@ function credentialsOf({ headers }: Sent): string | undefined {
   return firstOf(headers, 'authorization') ?? tokenInProtocols(headers);
 }
 
-/** Only to tell callers apart: the server checks tokens. */
+/** The name only serves to tell callers apart, so the token is not verified here. The server verifies it. */
 function nameOfUser(sent: Sent): string | undefined {
   const [, claims = ''] = credentialsOf(sent)?.split('.') ?? [];
   const account = readable(

@@ -1,16 +1,17 @@
-// Headers on their way through the proxy. Node joins repeated ones with commas, which makes one group of two.
+// Prepares headers for forwarding. Node joins repeated headers with commas, which would merge two
+// user groups into one.
 
-/** By name in lower case. A repeated header has a list of values. */
+/** Headers by lowercase name. A repeated header has an array of values. */
 export type Headers = Readonly<Record<string, string | string[]>>;
 
-/** They are about one connection. */
+/** Hop-by-hop headers and HTTP/2 pseudo-headers, which apply to one connection only. */
 const hopHeaders =
   /^(:|(connection|keep-alive|proxy-connection|te|transfer-encoding|upgrade|http2-settings)$)/;
-/** HTTP allows one value for each of them, and Node's HTTP/2 throws on a second one. */
+/** Headers that HTTP allows only once. Node's HTTP/2 module throws on a second value. */
 const singleValued =
   /^(access-control-(allow-credentials|max-age|request-method)|age|(proxy-)?authorization|content-(encoding|language|length|location|md5|range|type)|date|dnt|etag|expires|from|host|if-.+|last-modified|location|max-forwards|range|referer|retry-after|tk|upgrade-insecure-requests|user-agent|x-content-type-options)$/;
 
-/** Those of a message that are meant for its final recipient. */
+/** Returns the headers that are meant for the message's final recipient. */
 export function headersOf({ rawHeaders }: { readonly rawHeaders: readonly string[] }): Headers {
   const headers = new Map<string, string | string[]>();
   for (let i = 0; i < rawHeaders.length; i += 2) {
@@ -23,7 +24,7 @@ export function headersOf({ rawHeaders }: { readonly rawHeaders: readonly string
   return Object.fromEntries(headers);
 }
 
-/** The value that an API server reads of a header that it expects once. */
+/** Returns the first value of a header, which is the one that an API server uses if it expects only one. */
 export function firstOf(headers: Headers, name: string): string | undefined {
   return [headers[name] ?? []].flat()[0];
 }

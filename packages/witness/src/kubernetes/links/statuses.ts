@@ -1,4 +1,4 @@
-// The witness gives these answers in place of an API server, in the server's own words.
+// The error responses that the proxy sends on behalf of an API server, with the server's own wording.
 import { STATUS_CODES } from 'node:http';
 import type { ServerResponse } from 'node:http';
 import { marked } from '../../names/seen.js';
@@ -24,7 +24,7 @@ export const tooMany: Status = {
 };
 export const unauthorized: Status = { code: 401, reason: 'Unauthorized', message: 'Unauthorized' };
 
-/** Clients read JSON whatever they have asked for. */
+/** Sends a Status response. Clients accept it as JSON, whichever content type they requested. */
 export function answerWith(response: ServerResponse, status: Status): void {
   const { code, details } = status;
   const retry = details && { 'retry-after': String(details.retryAfterSeconds) };
@@ -32,24 +32,27 @@ export function answerWith(response: ServerResponse, status: Status): void {
   response.end(`${JSON.stringify(objectOf(status))}\n`);
 }
 
-/** The same for a fault, whose message says that it was injected. */
+/** Like `sendStatus`, but marks the message as an injected fault. */
 export function inject(response: ServerResponse, status: Status): void {
   answerWith(response, { ...status, message: marked(status.message) });
 }
 
-/** For a watch from a version before `oldest`. */
+/** Returns the 410 status for a watch that starts at a resource version before `oldest`. */
 export function expired({ query }: Asked, oldest: bigint): Status {
   const message = `too old resource version: ${query.get('resourceVersion') ?? ''} (${oldest})`;
   return { message, reason: 'Expired', code: 410 };
 }
 
-/** The last event of a watch. In protocol buffers it lacks the length that precedes it in an HTTP body. */
+/**
+ * Encodes the ERROR event that ends a watch. The protobuf form omits the length prefix that it
+ * would have in an HTTP body.
+ */
 export function errorEventOf(status: Status, encoding: 'json' | 'protobuf'): Buffer {
   if (encoding === 'json') {
     return Buffer.from(`${JSON.stringify({ type: 'ERROR', object: objectOf(status) })}\n`);
   }
   const { message, reason, code } = status;
-  // The messages Status, Unknown and WatchEvent of k8s.io/apimachinery.
+  // These are the Status, Unknown and WatchEvent messages of k8s.io/apimachinery.
   const metadata = field(1, field(1), field(2), field(3));
   const texts = [field(2, 'Failure'), field(3, message), field(4, reason)];
   const raw = field(2, metadata, ...texts, varint(6 << 3), varint(code));
@@ -57,7 +60,7 @@ export function errorEventOf(status: Status, encoding: 'json' | 'protobuf'): Buf
   return Buffer.concat([field(1, 'ERROR'), field(2, field(1, 'k8s\0', ...unknown))]);
 }
 
-/** A length-delimited field of protocol buffers. */
+/** Encodes a length-delimited protobuf field. */
 function field(number: number, ...parts: readonly (Buffer | string)[]): Buffer {
   const content = Buffer.concat(parts.map((part) => Buffer.from(part)));
   return Buffer.concat([varint((number << 3) | 2), varint(content.length), content]);
@@ -72,7 +75,7 @@ function objectOf(status: Status): object {
   return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', ...status };
 }
 
-/** An answer in a few words. */
+/** Summarizes a response in a few words. */
 export function answerOf({ verb }: Asked, code: number): string {
   if (code === 409 && verb === 'create') return '409 Already Exists';
   if (code >= 300) return `${code} ${STATUS_CODES[code] ?? ''}`.trim();

@@ -1,4 +1,5 @@
-// How responses and the events of a watch travel between server and client, and how they do in plain HTTP.
+// The interface for relaying responses and watch events from the server to the client, and its
+// plain HTTP implementation.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { waitForDrain } from '@corral/kit';
@@ -9,23 +10,23 @@ import { headersOf } from './headers.js';
 import { errorEventOf } from './statuses.js';
 import type { Status } from './statuses.js';
 
-/** A watch that the server has responded to. The client knows nothing of that before `start`. */
+/** A watch that the server has responded to. Nothing is sent to the client until `start` is called. */
 export interface OpenWatch<Event extends WatchEvent = WatchEvent> {
   readonly code: number;
-  /** Throws where the server's connection breaks. */
+  /** Iterating throws if the connection to the server breaks. */
   readonly events: AsyncIterable<Event>;
   begin(): void;
   send(event: Event): Promise<void>;
-  /** Ends the client's watch properly. */
+  /** Ends the client's watch cleanly. */
   end(): void;
 }
 
-/** `signal` ends the request to the server. */
+/** Relays one request. In each method, `signal` aborts the request to the server. */
 export interface Transport {
-  /** Passes the request and its response on, without a look at them. */
+  /** Forwards the request and its response without inspecting them. */
   pass(body: Buffer, gone: AbortSignal): Promise<void>;
   watch(body: Buffer, gone: AbortSignal): Promise<OpenWatch>;
-  /** Accepts a watch in place of the server, and ends it with that error as its only event. */
+  /** Accepts a watch on behalf of the server, and ends it with `status` as its only event. */
   failWatch(status: Status): void;
 }
 

@@ -1,4 +1,4 @@
-// Passes an upgraded connection on byte for byte, as exec, attach, port-forward and logs need it.
+// Tunnels an upgraded connection byte for byte, as exec, attach, port-forward and logs require.
 import { ServerResponse } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
@@ -9,13 +9,13 @@ import { headersOf } from './headers.js';
 /** A request to switch protocols. */
 export type Upgrade = {
   readonly request: IncomingMessage;
-  /** What the client has sent after the request. */
+  /** Data that the client sent after the request headers. */
   readonly head: Buffer;
-  /** For any status but 101. The connection ends with it. */
+  /** Used to respond with any status other than 101. Finishing it closes the connection. */
   readonly response: ServerResponse;
 };
 
-/** Node's server has left the connection of `request` to us. */
+/** Wraps an upgrade request, whose socket Node's HTTP server no longer manages. */
 export function upgradeOf(request: IncomingMessage, head: Buffer): Upgrade {
   const { socket } = request;
   const response = new ServerResponse(request);

@@ -1,4 +1,5 @@
-// Watches over WebSocket, as fabric8 opens them. Each message is one event: JSON as text, other encodings as binary.
+// Relays watches over WebSocket, which the fabric8 client uses. Each message is one event: text for
+// JSON, binary for other encodings.
 import type { IncomingMessage } from 'node:http';
 import { isWebSocketRequest } from '@corral/kit';
 import { WebSocket, WebSocketServer, createWebSocketStream } from 'ws';
@@ -16,17 +17,20 @@ import type { Upgrade } from './tunnel.js';
 
 type Message = WatchEvent & { readonly isBinary: boolean };
 
-/** Browsers cannot set Authorization, so the server takes a token as a subprotocol, too. */
+/** Browsers cannot set the Authorization header, so the server also accepts a token as a subprotocol. */
 const bearerPrefix = 'base64url.bearer.authorization.k8s.io.';
 const httpToken = /^[\w!#$%&'*+.^`|~-]+$/;
-/** RFC 6455, 7.4.1. The last two are never sent: a close frame without a code, and no close frame. */
+/**
+ * Close codes (RFC 6455, 7.4.1). The last two are never sent: they mean a close frame without a
+ * code, and no close frame at all.
+ */
 const closeCodes = { normal: 1000, none: 1005, broken: 1006 };
-/** An API server compresses nothing, and limits the size of objects by itself. */
+/** An API server uses no compression, and limits the size of objects itself. */
 const settings = { perMessageDeflate: false, maxPayload: 0 };
-/** The client of a watch has nothing to send. */
+/** A generous limit, since the client of a watch has nothing to send. */
 const clientMessageBytesMax = 64 * 1024 * 1024;
 
-/** False also for a malformed handshake, which the server is to refuse in its own words. */
+/** Also returns false for a malformed handshake, so that the server rejects it with its own error. */
 export function isWebSocketWatch(request: IncomingMessage, sent: Sent): boolean {
   const { method, target, headers } = sent;
   const asked = readRequest(method, target);
@@ -69,7 +73,7 @@ function protocolsOf(headers: Headers): string[] {
 }
 
 function connect(sent: Sent, server: ApiServer, gone: AbortSignal): WebSocket {
-  // Each of the two connections has a handshake of its own.
+  // Drop the client's handshake headers, because the upstream connection does its own handshake.
   const passed = Object.entries(sent.headers).filter(
     ([name]) => !name.startsWith('sec-websocket-'),
   );
@@ -82,7 +86,7 @@ function connect(sent: Sent, server: ApiServer, gone: AbortSignal): WebSocket {
     agent,
     headers,
     finishRequest(request) {
-      // As a part of the URL it would be normalized.
+      // Set the path directly, because it would be normalized as part of the URL.
       request.path = sent.target;
       request.end();
     },
@@ -103,9 +107,10 @@ function watch(upgrade: Upgrade, upstream: WebSocket): Promise<OpenWatch> {
 }
 
 function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
-  // From the start: the first events may have come with the handshake. Text arrives as strings.
+  // Start reading now, because the first events may have arrived with the handshake. Text messages
+  // arrive as strings.
   const messages = createWebSocketStream(upstream, { readableObjectMode: true });
-  // Its reader gets the error, also if that comes before the first read.
+  // The reader of the stream still gets the error, even if it occurs before the first read.
   messages.on('error', () => undefined);
   let client: WebSocket | undefined;
   let closed: { readonly code: number; readonly reason?: Buffer } | undefined;
@@ -122,7 +127,7 @@ function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
       throw broken(cause);
     }
     if (closed === undefined || closed.code === closeCodes.broken) throw broken();
-    // A watch that a fault has ended never gets here.
+    // Pass on the server's close code. A watch that a fault has ended never gets here.
     ending = closed;
   }
 
@@ -142,7 +147,10 @@ function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
   };
 }
 
-/** Undefined where the client has left, or was refused for its key. Pings get their pongs from `ws`. */
+/**
+ * Completes the client's handshake. Returns undefined if the client has disconnected or its key was
+ * invalid. `ws` responds to pings itself.
+ */
 function accept({ request, head }: Upgrade, protocol: string | undefined): WebSocket | undefined {
   const handleProtocols = (): string | false => protocol || false;
   let client: WebSocket | undefined;
@@ -160,7 +168,7 @@ function accept({ request, head }: Upgrade, protocol: string | undefined): WebSo
   return client;
 }
 
-/** With a code, as errors of connections have it: it is no bug of the proxy. */
+/** The ECONNRESET code marks this as a connection error, so that it is not reported as a bug in the proxy. */
 function broken(cause?: unknown): Error {
   const error = new Error('the WebSocket connection to the API server failed', { cause });
   return Object.assign(error, { code: 'ECONNRESET' });

@@ -1,4 +1,4 @@
-// Which failures of an API server are worth a run, the best first.
+// Chooses the faults to try against a Kubernetes API server, most promising first.
 import { haveCommonKeys } from '../../names/key-ranges.js';
 import type { Failure, FailureKind } from '../../names/seen.js';
 import { Names } from '../../names/vocabulary.js';
@@ -12,24 +12,24 @@ import { isOfInformer } from './times.js';
 
 export type Cases = {
   readonly cases: readonly Failure[];
-  /** Of other requests of the same classes. */
+  /** Faults for the remaining requests of the same classes. */
   readonly similar: readonly Failure[];
   readonly races: readonly Failure[];
-  /** Names of requests that may be the test's, since it uses the same client. */
+  /** The names of requests that may come from the test, because it shares a client with the operator. */
   readonly shared: ReadonlySet<string>;
 };
 
-/** With the name and count that it has where the test's requests are spared. */
+/** A request with the name and count that it has once the test's requests are excluded. */
 type Request = KubernetesSeen;
 
 type Kind = {
   readonly kind: FailureKind;
   readonly suits: (request: Request) => boolean;
-  /** One for all reads and one for all writes are enough. */
+  /** If true, one fault per request type (read, write and so on) is enough. */
   readonly ofSorts?: boolean;
 };
 
-/** From runs without a failure. */
+/** Selects faults based on the requests of the baseline runs. */
 export function casesOf(
   runs: readonly (readonly KubernetesSeen[])[],
   vocabulary: Vocabulary,
@@ -39,12 +39,13 @@ export function casesOf(
   const numbered = runs.map((run) => ofOperator(run, names, roles));
   const idOf = ({ name, count }: Request): string => `${name}#${count}`;
   const ids = numbered.map((run) => new Set(run.map(idOf)));
-  // An operator reconciles as often as it finds time: only what came in each run comes again.
+  // How often an operator reconciles depends on timing, so only requests that occurred in every run
+  // are expected to recur.
   const sure = (numbered.at(-1) ?? []).filter((one) => ids.every((run) => run.has(idOf(one))));
   const all = sure.filter((one) => !isAside(one) && !isSetUp(one, sure));
   const shared = all.filter((one) => isInDoubt(one, sure, roles));
   const cleanUpAt = cleanUpIn(runs.at(-1) ?? [], all, shared);
-  // Few checks follow a fault in the clean-up.
+  // Faults during cleanup come last, because few assertions follow them.
   const isCleanUp = ({ at }: Request): boolean => at >= cleanUpAt;
   const requests = all.filter((one) => !isCleanUp(one));
   const kinds = kindsFor(all, shared.length > 0);
@@ -63,7 +64,10 @@ export function casesOf(
   };
 }
 
-/** When the clean-up began. Where nobody tells the phases, it is the last deletes through a shared client. */
+/**
+ * Returns when the test's cleanup started. If no phases were recorded, the cleanup is taken to be
+ * the final deletes through a shared client.
+ */
 function cleanUpIn(
   run: readonly KubernetesSeen[],
   requests: readonly Request[],
@@ -76,7 +80,7 @@ function cleanUpIn(
   return shared.find(({ at }) => at > (lastWork?.at ?? Infinity))?.at ?? Infinity;
 }
 
-/** It came through a client that the test uses, too, and nothing tells who sent it. */
+/** Whether the request came through a client that the test uses too, and its sender could not be identified. */
 export function isInDoubt(
   request: KubernetesSeen,
   seen: readonly KubernetesSeen[],
@@ -103,8 +107,8 @@ function ofOperator(
 }
 
 /**
- * In the process of the test, envtest has the operator's client, too. An operator asks for nothing before it fills its
- * cache.
+ * Whether envtest sent the request during setup. In the test's process, envtest shares the
+ * operator's client, but an operator sends nothing before it fills its cache.
  */
 function isSetUp(request: Request, all: readonly Request[]): boolean {
   const fills = ({ verb }: Request): boolean => verb === 'list' || verb === 'watch';
@@ -129,12 +133,15 @@ function kindsFor(requests: readonly Request[], isShared: boolean): readonly Kin
     { kind: 'watch-expired', suits: isEvent },
     { kind: 'watch-ended', suits: isEvent, ofSorts: true },
     { kind: 'throttled', suits: isAnswered, ofSorts: true },
-    // The test would lose its server, too.
+    // With a shared client, a restart would cut off the test too.
     { kind: 'restarted', suits: (one) => isWrite(one) && !isShared, ofSorts: true },
   ];
 }
 
-/** Takes the first request of each class, and the last one: after that, no other reconciliation repairs what went wrong. */
+/**
+ * Groups faults by class, and picks each class's first and last request. The last one matters
+ * because no later reconciliation repairs the damage.
+ */
 function classesOf(
   { kind, suits, ofSorts = false }: Kind,
   requests: readonly Request[],
@@ -147,7 +154,10 @@ function classesOf(
   });
 }
 
-/** By classes: writes of an object that somebody else writes later. Those whose rival was nearest come first. */
+/**
+ * Finds writes to an object that another sender writes later, grouped by class. Within a class, the
+ * closest races come first.
+ */
 function racesIn(
   requests: readonly Request[],
   run: readonly KubernetesSeen[],
@@ -159,7 +169,7 @@ function racesIn(
       one.client !== request.client || (shared.includes(request) && one.class !== request.class);
     if (request.sort !== 'write' || !request.isOfOne) return [];
     const rival = run.find(
-      // A write that is held until the clean-up only shows that the test does not wait for it.
+      // Holding a write until the cleanup would only show that the test does not wait for that write.
       (one) =>
         one.at > at &&
         one.phase !== 'clean-up' &&

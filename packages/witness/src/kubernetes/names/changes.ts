@@ -1,10 +1,10 @@
-// What a run did to the objects of an API server.
+// The changes that a run made to an API server's objects.
 
 export type ObjectChange = {
-  /** Wall time in milliseconds. */
+  /** Wall-clock time in milliseconds. */
   readonly at: number;
   readonly type: 'created' | 'changed' | 'deleted';
-  /** As the server stores it, in JSON; for `deleted`, as it was last. */
+  /** The object as the server stores it in JSON. For `deleted`, its last state. */
   readonly object: {
     readonly apiVersion: string;
     readonly kind: string;

@@ -1,10 +1,10 @@
-// Cuts the response of a watch into its events, in JSON and in protocol buffers, and reads whom each is about.
+// Splits a JSON or protobuf watch response into events, and reads which object each event refers to.
 import { readable } from '../../machine/readable.js';
 
 export type WatchEvent = {
-  /** As they came. */
+  /** The event's bytes exactly as received. */
   readonly bytes: Buffer;
-  /** `ADDED`, `MODIFIED`, `DELETED`, `BOOKMARK` or `ERROR`; empty where it cannot be read. */
+  /** `ADDED`, `MODIFIED`, `DELETED`, `BOOKMARK` or `ERROR`. Empty if the event cannot be parsed. */
   readonly type: string;
   readonly name?: string | undefined;
   readonly namespace?: string | undefined;
@@ -13,13 +13,13 @@ export type WatchEvent = {
 
 type Told = Omit<WatchEvent, 'bytes'>;
 type Encoding = {
-  /** Of the first event; undefined while it is not whole. */
+  /** Returns the length of the first event in `bytes`, or undefined if that event is incomplete. */
   readonly lengthOf: (bytes: Buffer) => number | undefined;
   readonly read: (event: Buffer) => Told;
 };
 
 const lengthBytes = 4;
-/** `k8s\0` stands before an object. */
+/** The length of the `k8s\0` prefix of an encoded object. */
 const magicBytes = 4;
 
 const json: Encoding = {
@@ -41,7 +41,7 @@ const protobuf: Encoding = {
 };
 
 function readProtobuf(event: Buffer): Told {
-  // Every kind of object has its metadata in the first field.
+  // Every object kind has its metadata in field 1.
   const metadata = fieldOf(fieldOf(fieldOf(event, 2, 1)?.subarray(magicBytes), 2), 1);
   const textOf = (number: number): string | undefined =>
     fieldOf(metadata, number)?.toString() || undefined;
@@ -69,13 +69,13 @@ export async function* eventsIn(
   if (rest.length > 0) yield { bytes: rest, type: '' };
 }
 
-/** A message of a WebSocket is one whole event, with no length before it. */
+/** Parses a WebSocket message, which holds one complete event without a length prefix. */
 export function eventInMessage(bytes: Buffer, isBinary: boolean): WatchEvent {
   const read = isBinary ? readProtobuf : json.read;
   return { bytes, ...(readable(() => read(bytes)) ?? { type: '' }) };
 }
 
-/** The bytes of the field with that number, and of the next number within those. */
+/** Returns the bytes of a nested protobuf field. `numbers` is the path of field numbers that leads to it. */
 function fieldOf(message: Buffer | undefined, ...numbers: readonly number[]): Buffer | undefined {
   const [wanted, ...deeper] = numbers;
   if (message === undefined || wanted === undefined) return message;
@@ -91,7 +91,8 @@ function fieldOf(message: Buffer | undefined, ...numbers: readonly number[]): Bu
   while (at < message.length) {
     const tag = varint();
     const value = varint();
-    // These messages have numbers and bytes alone.
+    // These messages have only varint and length-delimited fields, and a varint has already been
+    // consumed.
     if ((tag & 7) !== 2) continue;
     if (tag >>> 3 === wanted) return fieldOf(message.subarray(at, at + value), ...deeper);
     at += value;

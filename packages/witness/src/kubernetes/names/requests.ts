@@ -1,4 +1,4 @@
-// Reads and names a request to an API server. Method and path tell it all, so no body is decoded.
+// Parses and labels API server requests. The method and URL are enough, so bodies are never decoded.
 import { oneKey } from '../../names/key-ranges.js';
 import type { KeyRange } from '../../names/key-ranges.js';
 import { Phrase } from '../../names/phrase.js';
@@ -8,12 +8,12 @@ export type Verb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch' | 'd
 
 export type Asked = {
   readonly verb: Verb;
-  /** With its group, whatever the version: `deployments.apps`. */
+  /** The resource with its API group but without the version, such as `deployments.apps`. */
   readonly resource: string;
   readonly namespace: string | undefined;
   readonly name: string | undefined;
   readonly subresource: string | undefined;
-  /** Of the object, without a subresource. */
+  /** The object's URL path, without any subresource. */
   readonly path: string;
   readonly query: URLSearchParams;
 };
@@ -26,10 +26,10 @@ const writes: Readonly<Record<string, Verb>> = {
 };
 const resourcePath =
   /^(?<api>\/api\/[^/]+|\/apis\/(?<group>[^/]+)\/[^/]+)(?<watch>\/watch)?\/(?<rest>.+?)\/?$/;
-/** Those of a namespace itself, which stand where resources within it do. */
+/** The subresources of a namespace. In a path, they take the position of a namespaced resource. */
 const ofNamespace = ['status', 'finalize'];
 
-/** Undefined for what is about no objects: discovery, health, schemas. */
+/** Returns undefined for requests that are not about objects, such as discovery, health checks and schemas. */
 export function readRequest(method: string, target: string): Asked | undefined {
   const at = target.includes('?') ? target.indexOf('?') : target.length;
   const { api, group, watch, rest } = resourcePath.exec(target.slice(0, at))?.groups ?? {};
@@ -60,7 +60,7 @@ export function sortOf({ verb, query }: Asked): Sort {
   return verb === 'get' || verb === 'list' || query.has('dryRun') ? 'read' : 'write';
 }
 
-/** `create configmap in default`, `update status of deployment web`, `list pods`. */
+/** Returns a label such as `create configmap in default`, `update status of deployment web` or `list pods`. */
 export function phraseOf({ verb, resource, namespace, name, subresource }: Asked): Phrase {
   const [plural = ''] = resource.split('.');
   const phrase = new Phrase().say(
@@ -73,7 +73,7 @@ export function phraseOf({ verb, resource, namespace, name, subresource }: Asked
   return namespace === undefined ? phrase : phrase.say(' in ').key(namespace);
 }
 
-/** As people do, it leaves out the namespace `default`. */
+/** Appends the object's name and namespace. As is customary, the `default` namespace is omitted. */
 export function sayObject(phrase: Phrase, name: string, namespace: string | undefined): Phrase {
   phrase.key(name);
   return namespace === undefined || namespace === 'default'
@@ -81,7 +81,7 @@ export function sayObject(phrase: Phrase, name: string, namespace: string | unde
     : phrase.say(' in ').key(namespace);
 }
 
-/** The objects that it is about, as keys. */
+/** Returns the objects that a request refers to, as key ranges. */
 export function keysOf({
   resource,
   namespace,
@@ -89,11 +89,14 @@ export function keysOf({
 }: Pick<Asked, 'resource' | 'namespace' | 'name'>): readonly KeyRange[] {
   if (name !== undefined) return [oneKey(`${resource}/${namespace ?? ''}/${name}`)];
   const folder = namespace === undefined ? resource : `${resource}/${namespace}`;
-  // The character behind the slash.
+  // '0' is the character after '/', so this range covers everything under the prefix.
   return [{ from: `${folder}/`, to: `${folder}0` }];
 }
 
-/** By the rules of English: discovery would tell it, but late for a new kind, and names have to be alike in each run. */
+/**
+ * Uses English plural rules instead of discovery. Discovery lags behind for a new kind, and names
+ * must be the same in every run.
+ */
 function singularOf(plural: string): string {
   if (plural === 'endpoints') return plural;
   if (plural.endsWith('ies')) return `${plural.slice(0, -3)}y`;

@@ -1,31 +1,40 @@
-// Which clients of a run are the operator, and which the test.
+// Determines which clients in a run belong to the operator, and which to the test.
 import { isAside, mayBeTest } from './seen.js';
 import type { Caller, Facts, KubernetesSeen } from './seen.js';
 
-/** Names of callers. */
+/** The callers of a run by role. The arrays hold caller names. */
 export type Roles = {
   readonly operators: readonly string[];
-  /** Those of them through which the test asks, too, as with envtest's one configuration for both. */
+  /** The operator's callers that the test uses too, as when both use envtest's single client configuration. */
   readonly shared: readonly string[];
   readonly others: readonly string[];
-  /** Also for a caller that no run has shown, as one whose user is made up anew each time. */
+  /** Also works for a caller that no run has recorded, such as one whose user name is generated anew each time. */
   readonly isOperator: (caller: Caller) => boolean;
-  /** An operator runs in the test's process, so what the test does not send there is the operator's, by any client. */
+  /**
+   * Whether the operator runs in the test's process. If so, every request from that process that
+   * the test did not send is the operator's, whichever client it uses.
+   */
   readonly isInTest?: boolean;
 };
 
 export type Hints = {
-  /** The test has asked where nothing fails. */
+  /** Whether the test has used the direct, fault-free port. */
   readonly usesDirect: boolean;
-  /** A part of the names of the operator's callers. */
+  /** A substring of the names of the operator's callers. */
   readonly word?: string | undefined;
 };
 
-/** Of client-go, fabric8, the Java client, kube-rs and Node's clients. Each helper of a test may make a client with it. */
+/**
+ * The default user agents of client-go, fabric8, the Java client, kube-rs and Node's clients. Any
+ * test helper may create a client with one of them.
+ */
 const defaultAgent =
   /kubernetes\/[^/\s]+$|^fabric8-kubernetes-client|^Kubernetes Java Client|^OpenAPI-Generator|^node(-fetch.*)?$|^$/;
 
-/** From requests without a failure. An operator is known by its watches of whole kinds. */
+/**
+ * Infers the roles from requests recorded without a fault. An operator is recognized by its watches
+ * of entire kinds.
+ */
 export function rolesOf(all: readonly KubernetesSeen[], { usesDirect, word }: Hints): Roles {
   const seen = all.filter(({ isSpared }) => isSpared !== true);
   const callersOf = (some: readonly Facts[]): readonly Caller[] => [
@@ -35,7 +44,7 @@ export function rolesOf(all: readonly KubernetesSeen[], { usesDirect, word }: Hi
   const isOperator = (caller: Caller): boolean => {
     if (word !== undefined) return caller.name.includes(word);
     if (watchers.length === 0) return usesDirect || !(caller.isTest || isKubectl(caller));
-    // In a process of its own it may write by another client than the one that watches.
+    // An operator in its own process may write through a different client than the one that watches.
     return watchers.some((one) =>
       one.isTest ? one.name === caller.name : one.program === caller.program && !caller.isTest,
     );
@@ -44,7 +53,8 @@ export function rolesOf(all: readonly KubernetesSeen[], { usesDirect, word }: Hi
   const testers = callersOf(seen.filter((one) => one.sort === 'write' && !isAside(one))).filter(
     (one) => !isOperator(one),
   );
-  // Another user alone is no sign: tests of rights have one beside their usual client.
+  // A different user alone proves nothing, because permission tests use a second user besides their
+  // usual client.
   const hasOwnAgent = ({ program, agent }: Caller): boolean =>
     !defaultAgent.test(agent) &&
     testers.some((one) => one.program === program && one.agent !== agent && !isKubectl(one));
@@ -60,14 +70,17 @@ export function rolesOf(all: readonly KubernetesSeen[], { usesDirect, word }: Hi
   };
 }
 
-/** An operator reads from its cache, so whoever gets single objects through a shared client is the test. */
+/**
+ * Whether the test sent the request. An operator reads from its cache, so a `get` through a shared
+ * client is attributed to the test.
+ */
 export function isOfTest(roles: Roles, { caller, verb, sender }: Facts): boolean {
   const { isOperator, shared, isInTest = false } = roles;
   if (sender !== undefined) return sender === 'test' || !(isInTest || isOperator(caller));
   return !isOperator(caller) || (verb === 'get' && shared.includes(caller.name));
 }
 
-/** `kubectl wait` watches, too. */
+/** Excludes kubectl, because `kubectl wait` also opens watches. */
 function isInformer({ sort, isOfOne, caller }: KubernetesSeen): boolean {
   return sort === 'watch' && !isOfOne && !isKubectl(caller);
 }

@@ -1,40 +1,43 @@
-// The witness notes these facts of requests to an API server alone.
+// The Kubernetes-specific fields of a recorded request.
 import type { Seen } from '../../names/seen.js';
 import type { Verb } from './requests.js';
 
 export type Caller = {
-  /** The same in each run: program, user and user agent, as `manager as admin (manager/v0.0.0)`. */
+  /** The program, user and user agent, such as `manager as admin (manager/v0.0.0)`. It is the same in every run. */
   readonly name: string;
   readonly program: string;
   readonly agent: string;
-  /** Its process is a test runner, or the command itself. */
+  /** Whether the caller's process is a test runner, or the test command itself. */
   readonly isTest: boolean;
 };
 
-/** The name of a program where the system does not tell the process of a connection. */
+/** The program name used if the operating system does not reveal which process owns a connection. */
 export const unknownProgram = 'a program';
 
 export type Phase = 'set-up' | 'body' | 'clean-up';
 
 export type Facts = {
   readonly caller: Caller;
-  /** Where the test's process could be asked. */
+  /** Who sent the request. Set only if the test's process could be inspected. */
   readonly sender?: 'test' | 'operator';
-  /** Of the test at that time, where its process could be asked. */
+  /** The test's phase at the time of the request. Set only if the test's process could be inspected. */
   readonly phase?: Phase;
   readonly verb: Verb;
   readonly resource: string;
-  /** Alike for requests that differ only in the object: `update deployments.apps/status`, `ADDED pods`. */
+  /**
+   * The same for requests that differ only in the object, such as `update deployments.apps/status`
+   * or `ADDED pods`.
+   */
   readonly class: string;
-  /** It names one object. */
+  /** Whether the request names a single object. */
   readonly isOfOne: boolean;
-  /** A write that the server refuses when the object has changed since it was read. */
+  /** Whether this is a write that the server rejects if the object has changed since it was read. */
   readonly isConditional: boolean;
 };
 
 export type KubernetesSeen = Seen &
   Facts & {
-    /** When its response or its watch ended, like `at`. */
+    /** When the response or the watch ended, on the same time axis as `at`. */
     readonly endedAt?: number;
   };
 
@@ -42,12 +45,12 @@ export function mayBeTest({ isTest, program }: Caller): boolean {
   return isTest || program === unknownProgram;
 }
 
-/** envtest installs and removes these. */
+/** Whether the resource is a CRD or webhook configuration, which envtest installs and removes. */
 export function isOfEnvtest({ resource }: Pick<Facts, 'resource'>): boolean {
   return /^(customresourcedefinitions\.|\w+webhookconfigurations\.)/.test(resource);
 }
 
-/** Events and leases are written beside the work, by clients of their own. */
+/** Whether the resource is an Event or a Lease. Separate clients write these, independently of reconciliation. */
 export function isAside({ resource }: Pick<Facts, 'resource'>): boolean {
   return ['events', 'events.events.k8s.io', 'leases.coordination.k8s.io'].includes(resource);
 }

@@ -1,13 +1,17 @@
-// What the requests of a run tell about its course. Times are milliseconds since its start.
+// Derives a run's timeline from its recorded requests. Times are in milliseconds since the start of
+// the run.
 import { outageMs } from '../../run/run.js';
 import { isAside, isOfEnvtest } from './seen.js';
 import type { KubernetesSeen } from './seen.js';
 
-/** So long the events of a kind stay behind the answer to a write. */
+/** How long the `stale-cache` fault delays a kind's watch events after the response to a write. */
 export const staleMs = 500;
 const retryAfterMs = 1_000;
 
-/** From when on the operator saw the server as it was again: Infinity while a watch is not back, 0 without a fault. */
+/**
+ * Returns when the operator's view of the server was accurate again. Returns Infinity while a watch
+ * has not resumed, and 0 if no fault was injected.
+ */
 export function faultEndIn(seen: readonly KubernetesSeen[]): number {
   const hit = seen.findLast(({ failure }) => failure !== undefined);
   if (hit === undefined) return 0;
@@ -26,14 +30,20 @@ export function faultEndIn(seen: readonly KubernetesSeen[]): number {
   );
 }
 
-/** When the operator's last watch ended: Infinity while it has one, or has had none. */
+/**
+ * Returns when the operator's last watch ended. Returns Infinity if a watch is still open, or if
+ * there never was one.
+ */
 export function watchesEndIn(seen: readonly KubernetesSeen[]): number {
   const watches = seen.filter(({ sort, isOfOne }) => sort === 'watch' && !isOfOne);
   if (watches.length === 0) return Infinity;
   return watches.reduce((last, { endedAt = Infinity }) => Math.max(last, endedAt), 0);
 }
 
-/** A watch, one of its events, or the list that fills a cache before the first watch of its kind. */
+/**
+ * Whether the request is a watch, a watch event, or the list that fills a cache before the first
+ * watch of its kind.
+ */
 export function isOfInformer(request: KubernetesSeen, seen: readonly KubernetesSeen[]): boolean {
   const { verb, resource, at, caller } = request;
   if (verb !== 'list') return verb === 'watch';
@@ -42,12 +52,15 @@ export function isOfInformer(request: KubernetesSeen, seen: readonly KubernetesS
   );
   const watch = alike.find(({ sort }) => sort === 'watch');
   if (watch === undefined || watch.at < at) return false;
-  // Only the last list that got through fills the cache: an earlier one may be the test's.
+  // Only the last successful list fills the cache. An earlier one may come from the test.
   const later = alike.filter((one) => one.verb === 'list' && one.at > at && one.at < watch.at);
   return later.length <= (request.failure === undefined ? 0 : 1);
 }
 
-/** The applied writes that are known to be the test's. They are its steps, and the same in each run. */
+/**
+ * Returns the applied writes that are known to come from the test. They mark the test's steps, and
+ * are the same in every run.
+ */
 export function testWritesIn(seen: readonly KubernetesSeen[]): readonly KubernetesSeen[] {
   return seen.filter(
     (one) =>

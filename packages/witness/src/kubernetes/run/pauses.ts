@@ -1,20 +1,29 @@
-// Makes a test wait for its operator, by holding one of the test's requests until the operator has nothing left to do.
+// Makes a test wait for its operator by holding one of the test's requests until the operator is idle.
 import type { Clock } from '@corral/kit';
 import { isAside } from '../names/seen.js';
 import type { Facts, KubernetesSeen } from '../names/seen.js';
 import { faultEndIn, testWritesIn, watchesEndIn } from '../names/times.js';
 
-/** The test waits before its last checks. */
+/** A pause before the test's final assertions. */
 export type Pause = {
-  /** At its first read after so many of its writes, and after the fault. Earlier steps keep their pace, and their races. */
+  /**
+   * The pause starts at the test's first read after this many writes, and after the fault. Earlier
+   * steps keep their timing, and therefore their races.
+   */
   readonly afterWrites: number;
-  /** Until the operator has sent nothing for this long. */
+  /** The pause ends once the operator has sent nothing for this long. */
   readonly quietMs: number;
 };
 
-/** Before its clean-up every test waits this long for a quiet operator, so that the objects of runs can be compared. */
+/**
+ * Before its cleanup, every test waits until the operator has been quiet for this long, so that the
+ * objects of different runs are comparable.
+ */
 export const settledMs = 300;
-/** Some operators are never quiet, and some never resume a watch. */
+/**
+ * Limits how much longer than `quietMs` a pause may take. Some operators are never quiet, and some
+ * never resume a watch.
+ */
 const overtimeMs = { brief: 1_500, long: 6_000 };
 const pollMs = 25;
 
@@ -44,7 +53,7 @@ export class Pauses {
     this.#hasFault = hasFault;
   }
 
-  /** Resolves when this request of the test may pass. */
+  /** Resolves when this request from the test may be forwarded. */
   async before(request: Facts, isWrite: boolean): Promise<void> {
     if (isAside(request)) return;
     const startsCleanUp = isWrite && request.phase === 'clean-up' && !this.#isCleaningUp;
@@ -61,7 +70,7 @@ export class Pauses {
   #isDue({ afterWrites }: Pause): boolean {
     const { seen } = this.#run;
     if (this.#hasFault && seen.every(({ failure }) => failure === undefined)) return false;
-    // Without an operator so far, this is still the set-up.
+    // Until the operator has opened a watch, the test is still in its setup.
     return seen.some(({ sort }) => sort === 'watch') && testWritesIn(seen).length >= afterWrites;
   }
 
@@ -78,7 +87,7 @@ export class Pauses {
   #busyUntil(): number {
     const { seen } = this.#run;
     const faultEnd = faultEndIn(seen);
-    // A manager without watches has been stopped, unless the fault has ended them.
+    // A manager whose watches have all ended has been stopped, unless the fault ended them.
     const isStopped = faultEnd < Infinity && watchesEndIn(seen) < Infinity;
     if (isStopped || seen.every(({ sort }) => sort !== 'watch')) return -Infinity;
     const endOf = ({ sort, at, endedAt = Infinity }: KubernetesSeen): number =>

@@ -1,4 +1,4 @@
-// A run of an operator: who calls, and the failures that last longer than their request.
+// One run of an operator. Identifies the callers, and tracks the faults that outlast a single request.
 import type { Clock } from '@corral/kit';
 import { fixedPortsOf } from '../../machine/processes.js';
 import type { FailureKind } from '../../names/seen.js';
@@ -18,47 +18,53 @@ import type { Pause } from './pauses.js';
 import { Senders } from './senders.js';
 import type { Look, Origin } from './senders.js';
 
-/** A manager opens its ports while it starts, so they are looked for more than once. */
+/**
+ * How often to scan for the operator's listening ports. One scan is not enough, because a manager
+ * opens its ports while it starts.
+ */
 const portsEveryMs = 250;
 const kubectl = /(^|\/)(kubectl|curl)$/;
 
 export type KubernetesRunOptions = RunOptions & {
-  /** Requests of the test, which never fail. */
+  /** Returns true for the test's requests, which are exempt from faults. */
   readonly spares?: ((request: Facts) => boolean) | undefined;
-  /** Asks the test's process what the test is doing. */
+  /** Inspects the test's process to find out what the test is doing. */
   readonly look?: Look | undefined;
   readonly pause?: Pause | undefined;
 };
 
-/** One request, with all that its failure may need. */
+/** A request, with everything that injecting a fault into it may require. */
 export type Question = Asker & {
   readonly asked: Asked;
   readonly user: string | undefined;
   readonly agent: string;
-  /** It came to the address where nothing fails. */
+  /** Whether the request arrived at the direct, fault-free port. */
   readonly isDirect: boolean;
   readonly isConditional: boolean;
-  /** Changes its object as somebody else. */
+  /** Modifies the request's object as another user, to cause a conflict. */
   readonly changeObject: () => Promise<unknown>;
 };
 
 export class KubernetesRun extends Run {
-  /** The test has asked where nothing fails. */
+  /** Whether the test has used the direct, fault-free port. */
   usesDirect = false;
-  /** The test has asked where the operator does. */
+  /** Whether the test has sent requests to the same port as the operator. */
   hasTestBeside = false;
-  /** Ports at which the operator listens, and which the system has not chosen. Only runs without a fault look for them. */
+  /** The ports that the operator listens on, except for ephemeral ones. Only runs without a fault scan for them. */
   readonly fixedPorts = new Set<number>();
   readonly #spares: (request: Facts) => boolean;
   readonly #senders: Senders | undefined;
   readonly #pauses: Pauses;
   readonly #origins = new WeakMap<Question, Origin>();
   readonly #letters = new Map<string, string>();
-  /** By resource: resolves when its events flow again. */
+  /** For each resource, a promise that resolves when its watch events may flow again. */
   readonly #stale = new Map<string, Promise<unknown>>();
-  /** By resource: watches from before that version are too old. */
+  /** For each resource, the oldest version from which a watch may start. */
   readonly #expired = new Map<string, bigint>();
-  /** Resources that the operator may cache. It acts on its list, perhaps before its watch has begun. */
+  /**
+   * Resources that the operator may be caching. A list counts too, because the operator may act on
+   * it before its watch starts.
+   */
   readonly #cached = new Set<string>();
   #awayUntil = -Infinity;
   #portsDueAt: number;
@@ -73,7 +79,10 @@ export class KubernetesRun extends Run {
     this.#portsDueAt = isNoted && failure === undefined ? 0 : Infinity;
   }
 
-  /** Comes before `interceptRequest`: finds out who sent the request, and may hold one of the test. */
+  /**
+   * Identifies the request's sender, and may hold the request if it is the test's. Call this before
+   * `interceptRequest`.
+   */
   async admit(question: Question): Promise<void> {
     if (this.isIdle) return;
     const { asked, connection, isDirect } = question;
@@ -90,7 +99,7 @@ export class KubernetesRun extends Run {
 
   override givenUp(entry: Entry): void {
     super.givenUp(entry);
-    // A held request hears of the end of its connection, too.
+    // This is called again when the connection of a held request closes, so keep the first end time.
     if (!('endedAt' in entry)) Object.assign(entry, { endedAt: this.elapsedMs });
   }
 
@@ -98,7 +107,10 @@ export class KubernetesRun extends Run {
     return super.isIdle && this.clock.now() >= this.#awayUntil;
   }
 
-  /** Without an entry for what the test reads: it polls, and that explains nothing. */
+  /**
+   * Records a request and decides on its fault. The test's reads get no entry, because they are
+   * only polling and explain nothing.
+   */
   ask(question: Question): [entry?: Entry, verdict?: Verdict] {
     const { asked, isDirect } = question;
     const { verb, resource, subresource = '' } = asked;
@@ -115,7 +127,10 @@ export class KubernetesRun extends Run {
     return this.pass({ ...request, asker: question, client, facts });
   }
 
-  /** An event of the watch that `call` began is about to reach the operator. */
+  /**
+   * Records an event of the watch that `call` started, just before it reaches the operator, and
+   * decides on its fault.
+   */
   tell(
     question: Question,
     { type, name, namespace }: WatchEvent,
@@ -124,30 +139,30 @@ export class KubernetesRun extends Run {
     if (name === undefined || !['ADDED', 'MODIFIED', 'DELETED'].includes(type)) return [];
     const phrase = phraseOf(asked).say(`: ${type.toLowerCase()} `);
     sayObject(phrase, name, asked.namespace === undefined ? namespace : undefined);
-    // The phase is that in which the watch began.
+    // Omit the phase, which dates from the start of the watch and not from this event.
     const { phase: _, ...facts } = this.#factsOf(question, `${type} ${asked.resource}`);
     const client = this.#clientOf(question, facts);
     const keys = keysOf({ resource: asked.resource, namespace, name });
     return this.pass({ phrase, keys, sort: 'event', asker: question, client, facts });
   }
 
-  /** Events of that resource wait from now on, until `staleMs` after `pendingResponse` has settled. */
+  /** Holds back the resource's watch events until `staleMs` after `pendingResponse` has settled. */
   makeStale(resource: string, answered: Promise<unknown>): void {
     const late = (): Promise<void> => this.clock.sleep(staleMs);
     this.#stale.set(resource, answered.then(late, late));
   }
 
-  /** Resolves when events of that resource may pass. */
+  /** Resolves when the resource's watch events may be forwarded. */
   async caughtUp(resource: string): Promise<void> {
     await this.#stale.get(resource);
   }
 
-  /** The server has forgotten what came before that event. */
+  /** Simulates that the server has discarded the history before this event. */
   expire(resource: string, { resourceVersion = '' }: WatchEvent): void {
     if (/^\d+$/.test(resourceVersion)) this.#expired.set(resource, BigInt(resourceVersion));
   }
 
-  /** For a watch that wants to go on from a version which the server has forgotten: the oldest one that it knows. */
+  /** If the watch wants to resume from a discarded version, returns the oldest version that is still available. */
   oldestBehind({ resource, query }: Asked): bigint | undefined {
     const from = query.get('resourceVersion') ?? '';
     if (!/^[1-9]\d*$/.test(from) || query.get('sendInitialEvents') === 'true') return undefined;
@@ -203,7 +218,7 @@ export class KubernetesRun extends Run {
   }
 
   #callerOf({ user, agent, isDirect }: Question, connection: Connection): Caller {
-    // Its process is of no interest, and takes milliseconds to find.
+    // Skip the process lookup, which takes milliseconds and is not needed for the direct port.
     if (isDirect) return { name: 'the test', program: '', agent, isTest: true };
     const { program = unknownProgram, isTest = false } = this.clientOf(connection) ?? {};
     const words = [
@@ -215,7 +230,7 @@ export class KubernetesRun extends Run {
     return { name: words.filter(Boolean).join(' '), program, agent, isTest };
   }
 
-  /** A client of HTTP/1.1 has many connections, and one letter. */
+  /** Assigns letters by caller and not by connection, because an HTTP/1.1 client has many connections. */
   #clientOf({ connection, isDirect }: Question, { caller, sender }: Facts): Client {
     const name = sender === 'test' ? 'the test' : caller.name;
     const letter = this.#letters.get(name) ?? letterOf(this.#letters.size);

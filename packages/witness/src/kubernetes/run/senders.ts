@@ -1,31 +1,38 @@
-// Who sent a request, where test and operator share one process and one client. Nothing on the wire tells them apart,
-// but the sender waits for its response: while the request is held, the stacks of the test show whether it is the one.
+// Identifies who sent a request when the test and the operator share a process and a client.
+// Nothing on the wire tells them apart. But the sender blocks on the response, so while the request
+// is held, the test's stack traces show whether the test sent it.
 import type { Clock } from '@corral/kit';
 import type { Asked, Verb } from '../names/requests.js';
 import type { Facts, Phase } from '../names/seen.js';
 
-/** What the test's own code is doing, at a moment after the call. Undefined where that cannot be known now. */
+/**
+ * Samples what the test's own code is doing, at some moment after the call. Resolves to undefined
+ * if that cannot be determined right now.
+ */
 export type Look = () => Promise<Activity | undefined>;
 
 type Activity = {
   readonly phase: Phase;
-  /** The functions of each thread of the test, the innermost first. */
+  /** The function names on each of the test's threads, innermost first. */
   readonly stacks: readonly (readonly string[])[];
 };
 
 export type Origin = Pick<Facts, 'sender' | 'phase'>;
 
-/** After so many equal reads of the test, the next one is taken for its polling: each look pauses the process. */
+/**
+ * After this many identical reads by the test, further ones are assumed to be its polling. This
+ * saves inspections, which pause the process.
+ */
 const pollsLeast = 3;
-/** Now and then it is checked all the same, since the operator may begin to read that object. */
+/** Polling is still inspected now and then, because the operator may start to read the same object. */
 const pollsPerLook = 8;
-/** The test may be waiting for another request, which is soon over. */
+/** An inspection is repeated because the test may be waiting for a different request that is about to finish. */
 const looksMost = 5;
 const betweenLooksMs = 20;
 
 const inClientGo = /client-go\/rest\.\(\*Request\)\./;
 const inHttp = /^net\/http\.\(\*Client\)\.do$/;
-/** By the beginning of the name of the client's method. */
+/** Maps the prefix of a client method's name to its API verb. */
 const methods: readonly (readonly [RegExp, Verb])[] = [
   [/^get/i, 'get'],
   [/^list/i, 'list'],
@@ -39,13 +46,12 @@ const methods: readonly (readonly [RegExp, Verb])[] = [
 export class Senders {
   readonly #clock: Clock;
   readonly #look: Look;
-  /** By target: how often the test has read it, or -Infinity once the operator has. */
+  /** For each target, how often the test has read it, or -Infinity once the operator has read it. */
   readonly #polls = new Map<string, number>();
-  /** How many requests of each verb have come. */
+  /** The number of requests received for each verb. */
   readonly #arrived = new Map<Verb, number>();
-  /** Requests of the test that wait for the end of a pause. */
+  /** The test's requests that are waiting for a pause to end. */
   readonly #held = new Set<{ readonly verb: Verb }>();
-  /** Of the test's last request. */
   #testVerb: Verb | undefined;
 
   constructor(clock: Clock, look: Look) {
@@ -53,7 +59,10 @@ export class Senders {
     this.#look = look;
   }
 
-  /** The request has to be held until this resolves. In doubt it is the test's, which only costs a fault. */
+  /**
+   * Identifies the sender. The caller must hold the request until this resolves. An ambiguous
+   * request is attributed to the test, which at worst skips a fault.
+   */
   async originOf(asked: Asked): Promise<Origin> {
     const { verb, path, query } = asked;
     const target = `${verb} ${path}?${query.toString()}`;
@@ -70,7 +79,10 @@ export class Senders {
     return origin;
   }
 
-  /** The thread that waits for a held request of the test has not sent those that come meanwhile. */
+  /**
+   * Marks a request of the test as held until `released` resolves. The thread that waits for it
+   * cannot have sent the requests that arrive in the meantime.
+   */
   async whileHeld(verb: Verb, released: Promise<void>): Promise<void> {
     const request = { verb };
     this.#held.add(request);
@@ -92,10 +104,11 @@ export class Senders {
         if (at !== -1) awaited.splice(at, 1);
       }
       const isSame = awaited.includes(verb);
-      // Tests hardly watch, and managers begin to while the test sends its first requests.
+      // Tests rarely watch, whereas managers start their watches while the test sends its first
+      // requests.
       const mayBeSame = awaited.includes('any') && verb !== 'watch';
       if (!isSame && !mayBeSame) return { sender: 'operator', phase };
-      // Reads go first, so that the test gets on where its stack names no verb.
+      // If the stack shows no verb, release reads first, so that the test can make progress.
       const isClear = isSame ? !mayBeOther && arrived === this.#arrived.get(verb) : isRead;
       if (isClear || looks === looksMost) return { sender: 'test', phase };
       if (!isSame) await this.#clock.sleep(betweenLooksMs);
@@ -103,7 +116,10 @@ export class Senders {
   }
 }
 
-/** The verb of the request for whose response this thread waits. */
+/**
+ * Returns the verb of the request that this thread is waiting for, `any` if the verb is unknown, or
+ * undefined if there is none.
+ */
 function awaitedIn(stack: readonly string[]): Verb | 'any' | undefined {
   const at = stack.findLastIndex((name) => inClientGo.test(name));
   if (at === -1) return stack.some((name) => inHttp.test(name)) ? 'any' : undefined;
