@@ -1,8 +1,8 @@
-// dist/built-page.js, which tools/bundle-page.js makes of src/page.
+// Types for dist/built-page.js, which tools/bundle-page.js generates from src/page.
 export const page: {
-  /** The whole page: nothing else is loaded. */
+  /** The complete HTML document. It loads no other files. */
   readonly html: string;
-  /** Its script and its style as a Content-Security-Policy names them. */
+  /** The Content-Security-Policy source expressions that allow the inline script and style. */
   readonly scriptSource: string;
   readonly styleSource: string;
 };

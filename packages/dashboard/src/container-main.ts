@@ -1,6 +1,6 @@
-// The first process of a container that is a whole cluster: three members, each at a port of its own, and the page
-// with its HTTP API. Docker's `stop` ends all of it at once: what was acknowledged is on the disk, so a container that
-// is started again goes on with it.
+// The entry point (PID 1) of the all-in-one container. It runs three members, each on its own port,
+// and the dashboard with its HTTP API. `docker stop` terminates everything at once. Acknowledged
+// writes are already on disk, so a restarted container still has them.
 import { randomBytes } from 'node:crypto';
 import { Cluster } from '@corral/cluster';
 import { errorMessage } from '@corral/kit';
@@ -11,7 +11,7 @@ const pagePort = 8080;
 const home = '/var/lib/corral';
 
 async function main(environment: NodeJS.ProcessEnv): Promise<void> {
-  // As the first process it would ignore them.
+  // PID 1 ignores these signals unless it installs handlers.
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => process.exit(0));
   const { CORRAL_TOKEN: token = randomBytes(16).toString('base64url') } = environment;
   if (!/^[\w-]+$/.test(token))
@@ -29,7 +29,7 @@ async function main(environment: NodeJS.ProcessEnv): Promise<void> {
       cloudConfigs: {},
       ignoreUnknown: false,
       openDoors,
-      // As `docker run -e CORRAL_FROM=` gives it.
+      // `docker run -e CORRAL_FROM=` sets an empty string, which counts as unset.
       from: from || undefined,
     },
     onProgress(progress) {
@@ -37,7 +37,8 @@ async function main(environment: NodeJS.ProcessEnv): Promise<void> {
     },
   });
   await cluster.requests.watch();
-  // Only now, since the health check asks here: a write was proven.
+  // Start the dashboard last, because the container's health check queries it. By now the cluster
+  // has accepted a write.
   const options = { source: cluster, token, environment, hasAnyName: true };
   await startDashboard({ ...options, host: '0.0.0.0', port: pagePort });
   console.log(`store  ${openDoors.map(({ port }) => `http://${host}:${port}`).join()}`);

@@ -1,4 +1,4 @@
-// The names that other packages may use.
+// The package's public API.
 export { startDashboard } from './server/server.js';
 export type { DashboardOptions, RunningDashboard } from './server/server.js';
 export type { Source } from './server/source.js';

@@ -1,13 +1,17 @@
-// The dashboard of one cluster as a child of its keeper, which listens and hands each connection over:
+// Runs one cluster's dashboard as a child process of the cluster's daemon. The daemon owns the
+// listening socket and passes each connection to the child.
 //
-//   main.js HOME NAME       with an IPC channel, and the page's token in CORRAL_PAGE_TOKEN
-//   parent -> 'connection', with an accepted socket that has not been read (`pauseOnConnect`). From the first
-//             moment on: what comes before the server is ready waits.
-//   child  -> { idleAfter: N }       no connection was open for a minute, and N have come in all. If the parent has
-//             sent N, nothing is on its way: it disconnects, and starts another child for the next connection.
-//             If it has sent more, it does nothing, and is told again.
+// Usage: `main.js HOME NAME`, with an IPC channel and the dashboard's token in CORRAL_PAGE_TOKEN.
 //
-// The child ends as soon as the channel closes.
+// The parent sends 'connection' with an accepted, unread socket (`pauseOnConnect`). It may do so
+// from the start, since sockets that arrive before the server is ready are queued.
+//
+// The child sends `{ idleAfter: N }` after a minute without open connections, where N counts all
+// connections received. If the parent has sent N, none is in transit, so it disconnects and starts
+// a new child for the next connection. If it has sent more, it does nothing, and the child reports
+// again later.
+//
+// The child exits as soon as the channel closes.
 import { Cluster, pageTokenVariable } from '@corral/cluster';
 import { errorMessage, systemClock } from '@corral/kit';
 import { serveHandedOver } from './server/handed-over.js';
@@ -24,7 +28,7 @@ async function main([home, name]: readonly string[]): Promise<void> {
   const source = Cluster.attach(home, name);
   const app = dashboardServer({ source, token, environment });
   await app.ready();
-  // Node keeps messages until somebody listens.
+  // Node buffers IPC messages until a listener is added, so no early connection is lost.
   serveHandedOver(app.server, process, { clock: systemClock, idleMs });
 }
 

@@ -1,5 +1,5 @@
-// The cloud-configs of a cluster for machines that apply them: the files of its user, with the store as a
-// container in a unit of their own, since machines of today have no etcd2. Pure.
+// Exports a cluster as cloud-config files. Each is the user's original file plus a unit that runs
+// the store in a container, because current machines no longer ship etcd2.
 import { quoteUnitFileWord, shellQuote } from '@corral/kit';
 import { Scalar, YAMLMap, YAMLSeq, isMap, isSeq, parseAllDocuments } from 'yaml';
 import { copyKeysUsage, omitData } from './etcd-keys.js';
@@ -12,10 +12,13 @@ import { apiSettings, clientUrl, membersOf, proxiesOf } from './store-settings.j
 const storeUnit = 'etcd2.service';
 const dataFolder = '/var/lib/etcd2';
 
-/** One file for all nodes that have the same one. */
+/** Nodes that have the same cloud-config, and therefore share one exported file. */
 type Group = { readonly file: string; readonly nodes: readonly [ExportedNode, ...ExportedNode[]] };
 
-/** A file without its heading. `discoveryUsage` tells people how its machines find each other. */
+/**
+ * An exported file without its header. `discoveryUsage` holds the instructions for how the machines
+ * find each other.
+ */
 type Body = {
   readonly text: string;
   readonly finding: readonly string[];
@@ -96,13 +99,16 @@ function usage(
   ];
 }
 
-/** The command knows no address by itself, and takes them from its environment. */
+/**
+ * Returns placeholder assignments for the address variables that `text` uses. coreos-cloudinit
+ * cannot detect addresses itself, and reads them from its environment.
+ */
 function addressesIn(text: string): string {
   const used = new Set(text.match(/\$(public|private)_ipv[46]/g));
   return [...used].map((one) => `COREOS_${one.slice(1).toUpperCase()}=ADDRESS `).join('');
 }
 
-/** The first line tells what kind of file it is. */
+/** Inserts `header` after the first line, which must stay first because it identifies the file type. */
 function withHeading(text: string, head: string): string {
   const [first = '', ...lines] = text.split('\n');
   return [first, head.trimEnd(), ...lines].join('\n');
@@ -121,9 +127,9 @@ function textFor(cluster: ExportedCluster, { file, nodes: [node] }: Group): Body
     ],
   });
   if (!/^#cloud-config\b/.test(node.cloudConfig)) return asIs('it is not a cloud-config');
-  // All scalars stay as they are written: `0644`, `on`, `1.10`.
+  // The failsafe schema preserves scalars as they were written, such as `0644`, `on` and `1.10`.
   const options = { schema: 'failsafe', uniqueKeys: false } as const;
-  // The first one counts for coreos-cloudinit, too.
+  // Like coreos-cloudinit, use only the first YAML document.
   const [document] = parseAllDocuments(node.cloudConfig, options);
   const coreos = document?.get('coreos');
   if (document === undefined || !isMap(coreos)) return asIs('it has no coreos section');
@@ -151,7 +157,10 @@ function textFor(cluster: ExportedCluster, { file, nodes: [node] }: Group): Body
   return { text: document.toString({ lineWidth: 0 }), finding, missing };
 }
 
-/** Started by the file, which has no text for them. */
+/**
+ * Returns an omission for units that the file lists without content, and that must therefore exist
+ * on the machine.
+ */
 function missingUnits(coreos: YAMLMap, file: string): Omission[] {
   const units = coreos.get('units');
   const names = (isSeq(units) ? units.items : []).flatMap((unit) => {
@@ -175,7 +184,7 @@ function storeUnitIn(coreos: YAMLMap): YAMLMap {
   return unit;
 }
 
-/** False when the file has one already. */
+/** Sets the unit's content and starts it. Returns false if the unit already has content. */
 function addContent(unit: YAMLMap, content: string): boolean {
   if (unit.has('content')) return false;
   unit.set('command', 'start');
@@ -183,7 +192,10 @@ function addContent(unit: YAMLMap, content: string): boolean {
   return true;
 }
 
-/** Behind the others, as on the nodes of the cluster: it wins over the section etcd2. */
+/**
+ * Appends a drop-in with `settings`. As on the cluster's nodes it comes last, so it overrides the
+ * `etcd2` section.
+ */
 function addDropIn(unit: YAMLMap, settings: readonly (readonly [string, string])[]): void {
   const lines = settings.map(
     ([name, value]) => `Environment=${quoteUnitFileWord(`${name}=${value}`)}\n`,
@@ -208,7 +220,10 @@ function blockOf(text: string): Scalar {
   return block;
 }
 
-/** cloudinit gives it the section etcd2 as variables; the container gets each by its name. */
+/**
+ * Returns the unit that runs the store in a container. coreos-cloudinit passes the `etcd2` section
+ * to the unit as environment variables, which the unit forwards to the container by name.
+ */
 function unitOf(cluster: ExportedCluster, node: ExportedNode): string {
   const { name, store, token } = cluster;
   const hasData = node.role === 'member' && dataToMount(cluster) !== undefined;
@@ -236,7 +251,7 @@ function unitOf(cluster: ExportedCluster, node: ExportedNode): string {
     'host',
     '--env-file',
     '/run/etcd2.variables',
-    // Docker Hub may have an image of this name, by somebody else.
+    // Never pull Corral's image. Someone else may have published one with the same name on Docker Hub.
     ...(store.kind === 'corral' ? ['--pull', 'never'] : []),
     ...mounts.flatMap((mount) => ['--volume', unitWord(mount)]),
     unitWord(store.image),
@@ -258,7 +273,7 @@ RestartSec=10
 `;
 }
 
-/** systemd reads `%` and `$` in a command. */
+/** Quotes an argument for a unit's command line, in which systemd expands `%` and `$`. */
 function unitWord(text: string): string {
   return shellQuote(text).replaceAll('%', '%%').replaceAll('$', '$$$$');
 }

@@ -1,18 +1,25 @@
-// How the members of a file for Docker Compose come to their data: as a mount, or by commands for people. Pure.
+// Provides the initial data to the members in a Compose file, either as a mount or as restore
+// commands for the user to run.
 import { shellQuote } from '@corral/kit';
 import { serviceName, value } from './compose-text.js';
 import type { ExportedCluster, ExportedNode } from './exported-cluster.js';
 import { dataToMount, initialDataFolder, keepFolder, restoreCommand } from './initial-data.js';
 import { dataFolder, initialCluster, membersOf, peerUrl } from './store-settings.js';
 
-/** A line of `volumes`, or nothing. The short form has no way to write a colon. */
+/**
+ * Returns the `volumes` entry that mounts `dir` into a member, or an empty string. It uses the long
+ * syntax because the short one cannot express a colon in a path.
+ */
 export function dataMount(node: ExportedNode, folder: string | undefined): string {
   if (node.role !== 'member' || folder === undefined) return '';
   const target = `target: ${initialDataFolder}, read_only: true`;
   return `      - { type: bind, source: ${value(folder)}, ${target} }\n`;
 }
 
-/** Before the first start. `composeCommand`: that of Docker Compose for this file. */
+/**
+ * Returns the instructions about the initial data that apply before the first start.
+ * `composeCommand` is the Docker Compose command for this file.
+ */
 export function dataUsage(cluster: ExportedCluster, command: string): readonly string[] {
   const { data } = cluster;
   if (data === undefined) return [];
@@ -30,7 +37,10 @@ export function dataUsage(cluster: ExportedCluster, command: string): readonly s
   return ['', 'Before the first start, restore the data of each member:', ...restores];
 }
 
-/** Run in a container with the volume of the member and the exported folder. */
+/**
+ * Returns the command that restores a member's data. It must run in a container that mounts the
+ * member's volume and the exported directory.
+ */
 export function restoreMember(cluster: ExportedCluster, node: ExportedNode): string {
   return restoreCommand(cluster, `${initialDataFolder}/snapshot.db`, {
     name: node.name,

@@ -1,14 +1,18 @@
-// Text that files for Docker Compose and for Docker Swarm have in common: they share a format. Pure.
+// YAML fragments shared by the Docker Compose and Docker Swarm writers, whose files have the same
+// format.
 import type { ExportedCluster, ExportedNode } from './exported-cluster.js';
 import { membersOf, proxiesOf, storeCommand, storeEnvironment } from './store-settings.js';
 import type { Environment } from './store-settings.js';
 import { tlsNames } from './tls-names.js';
 import { scalar } from './yaml-text.js';
 
-/** Services find each other by their names, in which Swarm wants no dot. */
+/**
+ * Returns the service name of a node, which is also its host name on the network. Swarm does not
+ * allow dots in it.
+ */
 export const serviceName = ({ name }: ExportedNode): string => name.replaceAll('.', '-');
 
-/** As Docker reads it: it puts variables into the place of `$NAME`. */
+/** Formats a YAML value for a Compose file. `$` is escaped, because Docker would substitute `$NAME`. */
 export function value(text: string): string {
   return scalar(text.replaceAll('$', '$$$$'));
 }
@@ -22,21 +26,26 @@ export const logging = `  logging:
     options: { max-size: 10m, max-file: "3" }
 `;
 
-/** The key of a service and of its volume: a node may be called "on" or "1e3". */
+/**
+ * Returns the YAML key of a node's service and volume. It may need quotes, because a node can be
+ * named "on" or "1e3".
+ */
 export const serviceKey = (node: ExportedNode): string => scalar(serviceName(node));
 
-/** The volume of a member on its machine. */
+/** Returns the name of a member's Docker volume on its machine. */
 export const volumeName = ({ token }: ExportedCluster, { name }: ExportedNode): string =>
   `${token}-${name}`;
 
-/** The volumes of the members. */
 export function volumes(cluster: ExportedCluster): string {
   return membersOf(cluster)
     .map((node) => `  ${serviceKey(node)}:\n    name: ${value(volumeName(cluster, node))}\n`)
     .join('');
 }
 
-/** `clientHostNames`: what clients call the machines. */
+/**
+ * Returns the instructions for providing certificates. `clientHostNames` describes the names by
+ * which clients reach the machines.
+ */
 export function tlsUsage(cluster: ExportedCluster, also: string): readonly string[] {
   const files = [...tlsNames(cluster).values()];
   if (files.length === 0) return [];
@@ -48,7 +57,10 @@ export function tlsUsage(cluster: ExportedCluster, also: string): readonly strin
   ];
 }
 
-/** Settings that all members share, and all proxies: `x-member`, `x-proxy`. Empty where each has one node. */
+/**
+ * Returns the `x-member` and `x-proxy` blocks, which hold the settings that all nodes of a role
+ * share. A role with a single node has no block.
+ */
 export function sharedBlocks(cluster: ExportedCluster): string {
   return [membersOf(cluster), proxiesOf(cluster)]
     .map((nodes) => {
@@ -61,7 +73,7 @@ export function sharedBlocks(cluster: ExportedCluster): string {
     .join('');
 }
 
-/** `command` and `environment` of a service; `extraSettings` are settings that no other node has. */
+/** Returns the `entrypoint` and `environment` keys of a service. `extraSettings` apply to this node only. */
 export function storeLines(
   cluster: ExportedCluster,
   node: ExportedNode,

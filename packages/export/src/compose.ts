@@ -1,5 +1,6 @@
-// A cluster for Docker Compose: all nodes on one machine, each with a volume that keeps its name. The file
-// says no `version`: docker-compose 1.27 and later need none, and newer ones warn of it. Pure.
+// Exports a cluster for Docker Compose. All nodes run on one machine, and each member has a volume
+// with a fixed name. The file has no `version` key, because docker-compose 1.27 and later do not
+// need it and newer releases warn about it.
 import { dataMount, dataUsage } from './compose-data.js';
 import {
   list,
@@ -79,14 +80,20 @@ function service(cluster: ExportedCluster, node: ExportedNode): string {
   ].join('');
 }
 
-/** Clients that ask for the members are in containers or on the machine: each finds one way to every member. */
+/**
+ * Advertises two URLs for a member, because clients that request the member list run either in
+ * containers or on the machine. Each kind of client can reach one of the URLs.
+ */
 function addresses(cluster: ExportedCluster, node: ExportedNode): Environment {
   const outside = { ...node, clientPorts: [hostPort(cluster, node)] };
   const urls = [clientUrl(node, serviceName(node)), clientUrl(outside, hostHere(node))];
   return { ETCD_ADVERTISE_CLIENT_URLS: urls.join(',') };
 }
 
-/** 2379, 2389, 2399: all of them are ports of one machine. */
+/**
+ * Returns the published port of a node (2379, 2389, 2399 and so on). The ports differ because all
+ * nodes share one machine.
+ */
 function hostPort({ nodes }: ExportedCluster, node: ExportedNode): number {
   return 2379 + 10 * nodes.indexOf(node);
 }

@@ -1,10 +1,10 @@
-// How exported keys come into members of a real etcd that run already, as commands for people. Each part begins
-// with an empty line. Pure.
+// Instructions for loading exported keys into running members of a real etcd. Each block of
+// instructions starts with an empty line.
 import { shellQuote } from '@corral/kit';
 import type { ExportedCluster, Omission } from './exported-cluster.js';
 import { importCommand } from './initial-data.js';
 
-/** Keys of the v2 API, which no real etcd begins with. */
+/** Returns the instructions for importing v2 keys, which a real etcd cannot load at startup. */
 export function importUsage(cluster: ExportedCluster, endpoint: string): readonly string[] {
   if (cluster.store.kind === 'corral') return [];
   const command = importCommand(cluster, endpoint);
@@ -18,7 +18,10 @@ export function importUsage(cluster: ExportedCluster, endpoint: string): readonl
   ];
 }
 
-/** Keys of both APIs, for engines without a step in which a member could restore a snapshot. */
+/**
+ * Returns the instructions for copying v2 and v3 keys, for targets that have no step in which a
+ * member could restore a snapshot.
+ */
 export function copyKeysUsage(cluster: ExportedCluster, endpoint: string): readonly string[] {
   const { name, data, store } = cluster;
   if (store.kind === 'corral') return [];
@@ -32,7 +35,7 @@ export function copyKeysUsage(cluster: ExportedCluster, endpoint: string): reado
   return [...(data?.hasSnapshot === true ? mirrored : []), ...importUsage(cluster, endpoint)];
 }
 
-/** Goes with `copyKeysUsage`. */
+/** Returns the omission that accompanies `copyKeysUsage`: members of a real etcd start empty. */
 export function omitData({ store, data }: ExportedCluster): readonly Omission[] {
   if (store.kind === 'corral' || data === undefined) return [];
   if (data.hasSnapshot !== true && data.v2Keys === undefined) return [];

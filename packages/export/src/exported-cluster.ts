@@ -1,57 +1,66 @@
-// A cluster as it is written for other machines: what its nodes are and what their stores are told,
-// without addresses of the machine that it was tried on.
+// The input and output types of the writers. An exported cluster describes its nodes and their
+// store settings, without any address of the host that it ran on.
 
-/** Members run our store, or an etcd that is not ours. */
+/** The store that the members run: Corral's or a real etcd. */
 export type ExportedStore = {
   readonly kind: 'corral' | 'etcd';
-  /** As an engine is asked for it: `corral/etcd2:0.2.0`. */
+  /** The container image reference, such as `corral/etcd2:0.2.0`. */
   readonly image: string;
-  /** Our own is told to serve it; a real etcd always does. */
   readonly servesV2: boolean;
+  /** Corral's store must be configured to serve the v3 API. A real etcd always serves it. */
   readonly servesV3: boolean;
-  /** It takes no URL of a discovery service, as etcd from 3.7 on. */
+  /** Whether the store does not accept a discovery URL, as in etcd 3.7 and later. */
   readonly lacksDiscovery?: boolean;
 };
 
-/** Files of certificates and keys, as the cloud-config names them. */
+/** The paths of certificate and key files, as given in the cloud-config. */
 export type TlsFiles = {
   readonly certificate?: string;
   readonly key?: string;
   readonly trustedCa?: string;
-  /** Others have to show a certificate. */
+  /** Whether connecting clients or peers must present a certificate. */
   readonly checksClients: boolean;
 };
 
 export type ExportedNode = {
   readonly name: string;
-  /** A member votes and holds the data; a proxy passes requests on to the members. */
+  /** A member votes and stores the data. A proxy forwards requests to the members. */
   readonly role: 'member' | 'proxy';
   readonly clientPorts: readonly number[];
-  /** None of a proxy. */
+  /** Empty for a proxy. */
   readonly peerPorts: readonly number[];
   /**
-   * Further settings of its store, by variables of etcd: `ETCD_HEARTBEAT_INTERVAL`. Neither names nor URLs,
-   * neither ways to find the others nor files.
+   * Additional store settings by etcd variable name, such as `ETCD_HEARTBEAT_INTERVAL`. Names,
+   * URLs, discovery settings and file paths are excluded.
    */
   readonly settings: Readonly<Record<string, string>>;
-  /** Those that the cluster was asked for besides its cloud-configs, also where their values name files. */
+  /**
+   * The settings that were requested for the cluster outside its cloud-configs, including those
+   * whose values are file paths.
+   */
   readonly asked?: Readonly<Record<string, string>>;
-  /** Where a machine keeps its data, and its log if that is elsewhere. Absent: the usual folder. */
+  /**
+   * The data directory on a machine, and the WAL directory if it is separate. Absent if the default
+   * directory is used.
+   */
   readonly dataFolders?: readonly string[];
-  /** Absent where clients speak plain HTTP. */
+  /** Absent if clients use plain HTTP. */
   readonly clientTls?: TlsFiles;
   readonly peerTls?: TlsFiles;
-  /** As its user wrote it, with its variables. */
+  /** The cloud-config as the user wrote it, with its variables unexpanded. */
   readonly cloudConfig: string;
 };
 
-/** The new cluster begins with them. */
+/** The data that the new cluster starts with. */
 export type InitialData = {
-  /** As the file for the engine names it: `./data`, or absolute. */
+  /** The data directory as the exported file refers to it, such as `./data` or an absolute path. */
   readonly folder: string;
-  /** For a real etcd: there is a `snapshot.db` of the v3 API. */
+  /** For a real etcd: whether the directory contains `snapshot.db`, a v3 snapshot. */
   readonly hasSnapshot?: boolean;
-  /** For a real etcd: there is a `v2-keys.json`. Its hidden keys have to be named. */
+  /**
+   * For a real etcd: set if the directory contains `v2-keys.json`. The `hidden` keys must be named
+   * explicitly to be imported.
+   */
   readonly v2Keys?: { readonly hidden: readonly string[] };
 };
 
@@ -59,34 +68,38 @@ export type ExportedCluster = {
   readonly name: string;
   readonly store: ExportedStore;
   /**
-   * The name and a time, as `default-mjf3k2a1`. No other cluster has it, whatever its name: it is the
-   * `initial-cluster-token`, and the data lie under it on the machines.
+   * The cluster name plus a timestamp, such as `default-mjf3k2a1`, so that it differs even between
+   * clusters of the same name. It is the `initial-cluster-token`, and also names the data on the
+   * machines.
    */
   readonly token: string;
   readonly nodes: readonly ExportedNode[];
-  /** Absent: it begins empty. */
+  /** Absent if the cluster starts empty. */
   readonly data?: InitialData;
-  /** Units, users and the like of the cloud-configs: a machine has them, a container of the store has not. */
+  /**
+   * The parts of the cloud-configs, such as units and users, that apply to a machine but not to a
+   * store container.
+   */
   readonly machineParts: readonly Omission[];
-  /** Parts that no engine can be told of; each writer adds its own. */
+  /** The parts that no export target supports. Each writer adds its own omissions to these. */
   readonly omissions: readonly Omission[];
 };
 
-/** Something that the new cluster does not have, said in the file and to the person. */
+/** Something that the export does not carry over. It is listed in the file and printed for the user. */
 export type Omission = {
-  /** `fleet.service on n1 n2 n3` */
+  /** The omitted item, such as `fleet.service on n1 n2 n3`. */
   readonly what: string;
   readonly why: string;
   readonly instead?: string;
 };
 
 export type ExportedFile = {
-  /** Relative: `compose.yaml`. */
+  /** A relative path, such as `compose.yaml`. */
   readonly name: string;
   readonly text: string;
 };
 
-/** Pure. The first file is the one that the engine is given. */
+/** A pure function that exports a cluster. The first file is the one to pass to the deployment tool. */
 export type Writer = (cluster: ExportedCluster) => {
   readonly files: readonly [ExportedFile, ...ExportedFile[]];
   readonly omissions: readonly Omission[];

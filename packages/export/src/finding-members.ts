@@ -1,5 +1,6 @@
-// How the members of exported cloud-configs find each other: by a discovery service of their owner, since the
-// public one is deprecated, or by a list where the store knows no discovery. Pure.
+// Configures how the members in exported cloud-configs find each other. They use the user's own
+// discovery service, because the public one is deprecated, or a static member list if the store
+// does not support discovery.
 import { Scalar, isScalar } from 'yaml';
 import type { YAMLMap } from 'yaml';
 import type { ExportedCluster, ExportedNode, Omission } from './exported-cluster.js';
@@ -8,7 +9,7 @@ import { membersOf, peerUrl } from './store-settings.js';
 const publicHost = 'discovery.etcd.io';
 const ownService = 'DISCOVERY:8087';
 
-/** Changes the section etcd2 for new machines; gives what people have to do for it, as lines. */
+/** Rewrites the `etcd2` section for new machines, and returns the instructions that the user must follow. */
 export function findMembersAnew(
   section: YAMLMap,
   cluster: ExportedCluster,
@@ -19,7 +20,7 @@ export function findMembersAnew(
   if (isScalar(list)) list.comment = changeAddresses;
   if (pairOf(section, 'discovery') === undefined) return [];
   if (cluster.store.lacksDiscovery === true) return listMembers(section, cluster, node);
-  // The token of a cluster that is there leads new machines to the old members.
+  // Replace the token, because that of the existing cluster would lead new machines to the old members.
   set(section, 'discovery', `http://${ownService}/TOKEN`, ' CHANGE');
   return [
     '',
@@ -31,7 +32,10 @@ export function findMembersAnew(
   ];
 }
 
-/** Units and files of the user stay as they are. */
+/**
+ * Returns an omission if `text` still mentions the public discovery service. The user's units and
+ * files are not rewritten.
+ */
 export function publicServiceIn(text: string, file: string): readonly Omission[] {
   if (!text.includes(publicHost)) return [];
   const instead = "use your own service instead, such as Corral's discovery-service";
@@ -40,7 +44,11 @@ export function publicServiceIn(text: string, file: string): readonly Omission[]
 
 const changeAddresses = ' CHANGE: the addresses of your machines';
 
-/** Machines share a file, so each is named by its address. etcd wants its own URLs to be those of the list. */
+/**
+ * Replaces discovery with a static `initial-cluster`. The machines share one file, so each member
+ * is named after its address. etcd requires the peer URLs that a member advertises to match those
+ * in the list.
+ */
 function listMembers(
   section: YAMLMap,
   cluster: ExportedCluster,
@@ -66,7 +74,11 @@ function listMembers(
   ];
 }
 
-/** The usual files say in a comment where tokens come from. The comment on the first key is that of the map. */
+/**
+ * Removes comment lines that mention the public discovery service, as the common example files do.
+ * `section` itself is included, because the parser attaches a comment above the first key to the
+ * map.
+ */
 function dropPublicComments(section: YAMLMap): void {
   const parts = section.items.flatMap(({ key, value }) => [key, value]).filter(isScalar);
   const kept = (text?: string | null): string | null =>
@@ -80,7 +92,7 @@ function dropPublicComments(section: YAMLMap): void {
   }
 }
 
-/** coreos-cloudinit takes `_` for `-`. */
+/** Finds a key in `section`. Like coreos-cloudinit, it treats `_` as `-`. */
 function pairOf(section: YAMLMap, name: string): YAMLMap['items'][number] | undefined {
   return section.items.find(({ key }) => String(key).replaceAll('_', '-') === name);
 }

@@ -1,9 +1,12 @@
-// The comment that a file begins with: what it is, how to start it, and what it lacks.
+// The comment at the top of an exported file: what the file is, how to start it, and what it omits.
 import type { ExportedCluster, Omission } from './exported-cluster.js';
 import { membersOf, proxiesOf } from './store-settings.js';
 import { comment } from './yaml-text.js';
 
-/** `targetName` is a name for people; `usageLines` say how to use the file. Ends with a line of its own. */
+/**
+ * Returns the header comment, ending in a newline. `targetName` is the display name of the export
+ * target, and `usageLines` explain how to use the file.
+ */
 export function heading(
   cluster: ExportedCluster,
   engine: string,
@@ -35,7 +38,7 @@ export function describeOmission({ what, why, instead }: Omission): string {
   return `${what}: ${why}${instead === undefined ? '' : `; ${instead}`}`;
 }
 
-/** Beside the image in every file for containers. */
+/** Returns the comment that accompanies the image in a Compose or Swarm file. */
 export function imageHint({ store }: ExportedCluster): string {
   return store.kind === 'corral'
     ? 'Build it with "corral image build etcd2". For other machines: docker save IMAGE | ssh MACHINE docker load'

@@ -1,16 +1,18 @@
-// How an engine asks the store of a node whether it is well. The images have no shell. Pure.
+// The container health check for a node's store. It uses the exec form, because the images have no
+// shell.
 import { memberProbePath } from '@corral/kit';
 import type { ExportedCluster } from './exported-cluster.js';
 import { clientPort, membersOf } from './store-settings.js';
 import { tlsFolder, tlsNames } from './tls-names.js';
 
 /**
- * `quorum`: the node can write. `process`: it answers at all, which is what an engine has to ask that ends
- * nodes which are not well.
+ * Returns the health check command. The `quorum` check passes if the node can write. The `process`
+ * check passes if it responds at all, and is the one to use with an orchestrator that kills
+ * unhealthy containers.
  */
 export function healthCheck(cluster: ExportedCluster, of: 'quorum' | 'process'): readonly string[] {
   if (cluster.store.kind === 'corral') {
-    // Any other request may wait for the member's first quorum.
+    // Use the probe path, because any other request may block until the member first has a quorum.
     const path = of === 'quorum' ? [] : [memberProbePath];
     return ['CMD', '/usr/bin/node', '/usr/lib/corral/health.mjs', 'etcd2', ...path];
   }

@@ -1,4 +1,4 @@
-// The names that other packages may use.
+// The public API of the package.
 export { writers } from './writers.js';
 export { describeOmission } from './heading.js';
 export type {

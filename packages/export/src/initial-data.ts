@@ -1,25 +1,26 @@
-// How the members of a new cluster come to the data that were exported with it. Corral's store begins with them
-// by itself; a real etcd needs its own `etcdctl snapshot restore` before, and keys of the v2 API afterwards.
+// Provides the exported data to the members of a new cluster. Corral's store loads it at startup. A
+// real etcd needs `etcdctl snapshot restore` before it starts, and an import of the v2 keys
+// afterwards.
 import { shellQuote } from '@corral/kit';
 import type { ExportedCluster, ExportedStore } from './exported-cluster.js';
 
-/** Where members of Corral's store find them. */
+/** The directory in the container where Corral's store finds the initial data. */
 export const initialDataFolder = '/initial-data';
 
-/** For engines that start no container whose mounted folder is gone. */
+/** A notice for targets that refuse to start a container whose mounted directory is missing. */
 export const keepFolder =
   'Keep that directory: no member starts without it. Before you delete it, remove the lines in this file that mount it.';
 
-/** Data that the store reads when it begins. */
+/** Returns the directory to mount if the store loads initial data at startup, which only Corral's does. */
 export function dataToMount({ store, data }: ExportedCluster): string | undefined {
   return store.kind === 'corral' ? data?.folder : undefined;
 }
 
-/** Their folder on a machine that runs one member. */
+/** Returns the directory for the initial data on a machine that runs a member. */
 export const dataOnMachine = ({ token }: ExportedCluster): string =>
   `/var/lib/${token}-initial-data`;
 
-/** For people: the data have to be on each machine before its member starts. */
+/** Returns the command with which the user copies the data to a machine before its member starts. */
 export function copyCommand(cluster: ExportedCluster, folder: string): string {
   return `scp -r ${shellQuote(folder)} MACHINE:${dataOnMachine(cluster)}`;
 }
@@ -31,7 +32,7 @@ export type RestoreSettings = {
   readonly initialCluster: string;
 };
 
-/** Makes the folder of a member, of the file at `snapshot`. */
+/** Returns the command that creates a member's data directory from the file at `snapshot`. */
 export function restoreCommand(
   { store, token }: ExportedCluster,
   snapshot: string,
@@ -56,10 +57,13 @@ export function restoreCommand(
   return words.map(shellQuote).join(' ');
 }
 
-/** From etcd 3.6 on, which has no v2 API, `etcdctl` restores nothing. */
+/** Since etcd 3.6, which is also when the v2 API was removed, only `etcdutl` can restore a snapshot. */
 const restorer = ({ servesV2 }: ExportedStore): string => (servesV2 ? 'etcdctl' : 'etcdutl');
 
-/** Writes the keys of the v2 API through the member at `endpoint`; undefined where there are none. */
+/**
+ * Returns the command that imports the v2 keys through the member at `endpoint`, or `undefined` if
+ * there are none.
+ */
 export function importCommand({ data }: ExportedCluster, endpoint: string): string | undefined {
   if (data?.v2Keys === undefined) return undefined;
   const hidden = data.v2Keys.hidden.flatMap((key) => ['--hidden', key]);

@@ -1,5 +1,5 @@
-// A cluster as objects of Kubernetes: a StatefulSet of members, the services that lead to them, and the
-// budget that keeps their quorum.
+// Exports a cluster as Kubernetes objects: a StatefulSet of members, the Services that route to
+// them, and a PodDisruptionBudget that protects their quorum.
 import { shellQuote } from '@corral/kit';
 import { copyKeysUsage, omitData } from './etcd-keys.js';
 import type { ExportedCluster, ExportedNode, Omission, Writer } from './exported-cluster.js';
@@ -40,15 +40,18 @@ export const kubernetes: Writer = (cluster) => {
 };
 
 /**
- * The name of all that is made: a service begins with a letter and has no underscore. The service "kubernetes" leads to
- * Kubernetes itself.
+ * Returns the base name of all generated objects. A Service name must start with a letter and
+ * contain no underscore, and "kubernetes" is taken by the Service of the API server.
  */
 function objectName(cluster: string): string {
   const name = cluster.replaceAll('_', '-').replace(/-+$/, '');
   return /^[a-z]/.test(name) && name !== 'kubernetes' ? name : `etcd-${name}`;
 }
 
-/** Volumes outlive the StatefulSet, and the next one of its name would take them by the name of the claim. */
+/**
+ * Names the volume claim after the unique token. Volumes outlive a StatefulSet, so a later one of
+ * the same name would otherwise reuse them.
+ */
 const claimOf = ({ token }: ExportedCluster): string => objectName(token);
 
 function omitNames(members: readonly ExportedNode[], name: string): readonly Omission[] {
@@ -75,7 +78,10 @@ function omitProxies(cluster: ExportedCluster): readonly Omission[] {
   ];
 }
 
-/** All pods of a StatefulSet are alike. */
+/**
+ * Returns an omission for each setting that differs between members, because all pods of a
+ * StatefulSet are identical.
+ */
 function omitDifferences(members: readonly ExportedNode[]): readonly Omission[] {
   const [first, ...others] = members;
   const variables = new Set(members.flatMap(({ settings }) => Object.keys(settings)));
@@ -123,7 +129,7 @@ function usage(cluster: ExportedCluster, member: ExportedNode): readonly string[
   ];
 }
 
-/** Pods wait for them in their volumes. */
+/** Returns the instructions for copying the initial data into the volumes, where the pods wait for it. */
 function dataUsage(cluster: ExportedCluster, name: string): readonly string[] {
   const folder = dataToMount(cluster);
   if (folder === undefined) return [];
@@ -142,7 +148,7 @@ function dataUsage(cluster: ExportedCluster, name: string): readonly string[] {
 
 const hostOfPod = (name: string, number: number): string => `${name}-${number}.${name}-peers`;
 
-/** Pods do not start without their certificates. */
+/** Returns the instructions for creating the TLS Secret, without which the pods do not start. */
 function secretUsage(cluster: ExportedCluster, name: string): readonly string[] {
   const given = [...tlsNames(cluster)].map(
     ([path, file]) => `  --from-file=${shellQuote(`${file}=${path}`)}`,
@@ -151,7 +157,8 @@ function secretUsage(cluster: ExportedCluster, name: string): readonly string[] 
   const pods = membersOf(cluster).map((_, i) => hostOfPod(name, i));
   return [
     '',
-    // Node takes no wildcard with a single label behind it, and etcd looks for the address of whoever calls.
+    // The names are listed in full, because Node rejects a wildcard followed by a single label, and
+    // etcd resolves them to check the address of a connecting peer.
     'The certificates must be valid for all of these names, and for members that are added later:',
     [name, ...pods, 'localhost'].join(' '),
     `kubectl create secret generic ${name}-tls \\`,
@@ -159,7 +166,10 @@ function secretUsage(cluster: ExportedCluster, name: string): readonly string[] 
   ];
 }
 
-/** Members of a real etcd would have to restore a snapshot before their first start, and only then. */
+/**
+ * Returns the instructions for copying keys into a running real etcd. Restoring a snapshot is not
+ * used, because it would have to happen before the first start and only then.
+ */
 function copyKeys(cluster: ExportedCluster, member: ExportedNode): readonly string[] {
   const port = 12_379;
   const usage = copyKeysUsage(
@@ -269,7 +279,7 @@ ${placement(name)}${waitForData(cluster)}      containers:
 ${container(cluster, member, count)}${tlsNames(cluster).size === 0 ? '' : certificates(name)}${volumeClaim(cluster)}`;
 }
 
-/** Members lie on machines of their own, and in zones of their own where there are enough. */
+/** Schedules each member on its own machine, and in its own zone if there are enough zones. */
 function placement(name: string): string {
   return `      affinity:
         podAntiAffinity:
@@ -347,7 +357,7 @@ const dataMount = (cluster: ExportedCluster): string => `            - name: ${c
 
 function environment(cluster: ExportedCluster, member: ExportedNode, count: number): string {
   const name = objectName(cluster.name);
-  // Kubernetes reads $(NAME) in a value, and $$ as one $.
+  // Kubernetes expands $(NAME) in a value, and reads $$ as a single $.
   const literal = (text: string): string => text.replaceAll('$', '$$$$');
   const settings = Object.fromEntries(
     Object.entries(member.settings).map(([variable, value]) => [variable, literal(value)]),
@@ -365,7 +375,7 @@ function environment(cluster: ExportedCluster, member: ExportedNode, count: numb
     .join('');
 }
 
-/** The mount of the container, and the volume of the pod behind it. */
+/** Returns the container's TLS volume mount, followed by the pod volume that backs it. */
 function certificates(name: string): string {
   return `            - name: tls
               mountPath: ${tlsFolder}
@@ -380,7 +390,7 @@ function certificates(name: string): string {
 
 function readinessProbe(member: ExportedNode): string {
   const port = clientPort(member);
-  // A probe has no certificate to show.
+  // An HTTP probe cannot present a client certificate.
   if (member.clientTls?.checksClients === true) {
     return `            tcpSocket:\n              port: ${port}\n`;
   }

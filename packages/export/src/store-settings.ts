@@ -1,16 +1,19 @@
-// The environment of a node's store where nodes have names that lead to them: the same in
-// every engine for containers. Pure.
+// Computes the environment variables of a node's store for targets where nodes reach each other by
+// host name. All container targets share them.
 import type { ExportedCluster, ExportedNode, TlsFiles } from './exported-cluster.js';
 import { dataToMount, initialDataFolder } from './initial-data.js';
 import { tlsFolder, tlsNames } from './tls-names.js';
 
 export type Environment = Readonly<Record<string, string>>;
 
-/** How others reach a node: `n1`, or `n1.store.example`. */
+/** Returns the host name at which others reach a node, such as `n1` or `n1.store.example`. */
 export type HostOf = (node: ExportedNode) => string;
 
-/** A folder below the volume: etcd wants it closed to others, and some volumes begin with a folder of their own. */
 export const volumeFolder = '/var/lib/etcd';
+/**
+ * The data directory is a subdirectory of the volume. etcd requires it to be inaccessible to other
+ * users, and some volumes start out with a directory in them.
+ */
 export const dataFolder = `${volumeFolder}/data`;
 
 export const membersOf = ({ nodes }: ExportedCluster): readonly ExportedNode[] =>
@@ -31,7 +34,10 @@ export function clientUrl(node: ExportedNode, host: string): string {
   return `${node.clientTls === undefined ? 'http' : 'https'}://${host}:${clientPort(node)}`;
 }
 
-/** The machine itself, as certificates name it. */
+/**
+ * Returns the host name of the local machine. With TLS it is `localhost`, which is the name that
+ * certificates list.
+ */
 export function hostHere({ clientTls }: ExportedNode): string {
   return clientTls === undefined ? '127.0.0.1' : 'localhost';
 }
@@ -40,14 +46,17 @@ export function peerUrl(node: ExportedNode, host: string): string {
   return `${node.peerTls === undefined ? 'http' : 'https'}://${host}:${peerPort(node)}`;
 }
 
-/** `name=url` of all members, as `initial-cluster` has them. */
+/** Returns the `initial-cluster` value, with `name=url` for each member. */
 export function initialCluster(cluster: ExportedCluster, hostOf: HostOf): string {
   return membersOf(cluster)
     .map((node) => `${node.name}=${peerUrl(node, hostOf(node))}`)
     .join(',');
 }
 
-/** A proxy of a real etcd has its command alone. */
+/**
+ * Returns the environment of a node's store. It is empty for the proxy of a real etcd, which
+ * `storeCommand` configures instead.
+ */
 export function storeEnvironment(
   cluster: ExportedCluster,
   node: ExportedNode,
@@ -79,7 +88,7 @@ export function storeEnvironment(
   };
 }
 
-/** Both stores serve one API by themselves, and the other one when they are told. */
+/** Enables the API that the store does not serve by default: v2 for a real etcd, and v3 for Corral's store. */
 export function apiSettings({ store }: ExportedCluster): Environment {
   if (store.kind === 'etcd') return store.servesV2 ? { ETCD_ENABLE_V2: 'true' } : {};
   return store.servesV3 ? { ETCD_ENABLE_V3: 'true' } : {};
@@ -102,7 +111,10 @@ function tlsSettings(
   };
 }
 
-/** Absent where the image's own command is right. Proxies of a real etcd pass connections on. */
+/**
+ * Returns the `etcd gateway` command for the proxy of a real etcd, and otherwise `undefined` to use
+ * the image's default command.
+ */
 export function storeCommand(
   cluster: ExportedCluster,
   node: ExportedNode,

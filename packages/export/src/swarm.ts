@@ -1,6 +1,7 @@
-// A cluster for Docker Swarm: each member is a service of its own, which a label pins to the machine that has
-// its volume. Services find each other by name on an overlay network. Swarm names a container to the others as
-// soon as it is healthy, so health must not wait for a quorum. Pure.
+// Exports a cluster for Docker Swarm. Each member is a separate service, which a node label pins to
+// the machine that has its volume. Services find each other by name on an overlay network. Swarm
+// resolves a container's name only once it is healthy, so the health check must not wait for a
+// quorum.
 import { shellQuote } from '@corral/kit';
 import { dataMount, restoreMember } from './compose-data.js';
 import {
@@ -47,12 +48,13 @@ ${secrets(cluster)}`,
   return { files: [{ name: 'stack.yaml', text }], omissions };
 };
 
-/** The label of machines, which has to begin with a letter. */
+/** Returns the node label that pins members to machines. A label must start with a letter. */
 const labelOf = ({ token }: ExportedCluster): string => `etcd-${token}`;
 
 /**
- * A machine has one value of a label, so no two proxies share one. A preference to spread would not part them:
- * it counts the tasks of one service.
+ * Returns the node label for proxies. A machine has only one value per label, so no two proxies
+ * share a machine. A spread preference would not separate them, because it only counts the tasks of
+ * a single service.
  */
 const proxyLabelOf = (cluster: ExportedCluster): string => `${labelOf(cluster)}-proxy`;
 
@@ -93,7 +95,7 @@ function labelCommands(label: string, nodes: readonly ExportedNode[]): readonly 
   );
 }
 
-/** Effects that people would not expect of a file that they have not written. */
+/** Returns warnings about side effects that a user would not expect from a generated file. */
 function warnings({ store, nodes: [node] }: ExportedCluster): readonly string[] {
   const isOpen = node !== undefined && node.clientTls?.checksClients !== true;
   return [
@@ -155,7 +157,10 @@ x-deploy: &deploy
 `;
 }
 
-/** A real etcd answers only when it has found the others, and they find it only when it is healthy. */
+/**
+ * Disables the health check for a real etcd. It responds only after it has found its peers, and
+ * they can resolve its name only once it is healthy.
+ */
 function health(cluster: ExportedCluster): string {
   if (cluster.store.kind === 'etcd') {
     return '  # Swarm only resolves the names of healthy containers, and etcd must resolve its peers to become healthy.\n  healthcheck: { disable: true }\n';
@@ -183,7 +188,8 @@ function service(cluster: ExportedCluster, node: ExportedNode): string {
     files.length === 0 ? '' : `    secrets:\n${mounted.join('')}`,
     isMember ? `    volumes:\n      - ${value(`${serviceName(node)}:${volumeFolder}`)}\n` : '',
     dataMount(node, data),
-    // A port of the very machine, so that clients can tell the members apart.
+    // Publish the port in host mode, on the member's own machine, so that clients can address each
+    // member separately.
     isMember
       ? `    ports:\n      - { target: ${port}, published: ${port}, protocol: tcp, mode: host }\n`
       : '',

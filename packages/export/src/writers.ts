@@ -1,4 +1,4 @@
-// The writers by the name that people give them: `corral export compose`.
+// The writers by target name, as in `corral export compose`.
 import { cloudConfig } from './cloud-config.js';
 import { compose } from './compose.js';
 import type { Writer } from './exported-cluster.js';

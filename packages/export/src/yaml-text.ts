@@ -1,8 +1,11 @@
-// Pieces of YAML text. Files for people have comments and an order of their own, so they are written and
-// not dumped.
+// Helpers for writing YAML by hand. Exported files are meant to be read, and need comments and a
+// specific order, so they are not produced by a serializer.
 import { escapeControls } from '@corral/kit';
 
-/** A value as YAML 1.1 and 1.2 read it back: the very same text, whatever it looks like. */
+/**
+ * Formats a string so that both YAML 1.1 and 1.2 parse it back as the same string, even if it looks
+ * like another type.
+ */
 export function scalar(text: string): string {
   const isPlain =
     /^[A-Za-z/](?:[\w./=-]|:(?=[\w/]))*$/.test(text) &&
@@ -10,11 +13,17 @@ export function scalar(text: string): string {
   return isPlain ? text : JSON.stringify(text).replace(notInYaml, escaped);
 }
 
-/** JSON has them as they are. YAML takes some for ends of lines or refuses them, and some turn text round. */
+/**
+ * Characters that JSON.stringify leaves unescaped, but that YAML treats as line breaks or rejects,
+ * or that reverse the text direction.
+ */
 const notInYaml = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069\ufeff]/g;
 const escaped = (one: string): string => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
-/** Each line of `text` as a comment, indented as the lines beside it. Names in it may have codes for a terminal. */
+/**
+ * Formats each line of `text` as a comment at `indent`. Control characters are escaped, because
+ * names in the text may contain terminal escape sequences.
+ */
 export function comment(text: string, indent = ''): string {
   return text
     .split(/\r\n|[\r\n\u0085\u2028\u2029]/)

@@ -67,7 +67,7 @@ test('coreos-cloudinit takes the files, with a store that the machine lacks', ()
     if (data.kind !== 'cloud-config') throw new Error(data.kind);
     const unit = data.config.units.find(({ name }) => name === 'etcd2.service');
     expect(unit).toMatchObject({ command: 'start' });
-    // Docker Hub may have an image of the same name, by somebody else.
+    // Someone else may have published an image with the same name on Docker Hub.
     expect(unit?.content).toMatch(/ --pull never .* corral\/etcd2:0123456789ab\n/);
     expect(data.config.etcd2).toContainEqual({
       variable: 'ETCD_DISCOVERY',

@@ -1,4 +1,4 @@
-// Clusters as writers get them.
+// Sample clusters as input for the writers.
 import type { ExportedCluster, ExportedNode } from '../src/index.js';
 
 export function node(name: string, change: Partial<ExportedNode> = {}): ExportedNode {
@@ -39,7 +39,7 @@ const certificates = {
   trustedCa: '/etc/ssl/etcd/ca.pem',
 };
 
-/** Clients have to show a certificate, and members have not. */
+/** A real etcd cluster with TLS that requires client certificates, but not peer certificates. */
 export const withTls = cluster({
   store: etcd,
   nodes: ['n1', 'n2', 'n3', 'n4', 'n5'].map((name) =>

@@ -1,4 +1,4 @@
-// The text for Docker Compose and Docker Swarm, as YAML reads it.
+// Tests the Docker Compose and Docker Swarm files by parsing their YAML.
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { writers } from '../src/index.js';
@@ -32,7 +32,7 @@ function written(
   return { text, file: parse(text, { merge: true, version: '1.1' }) as Compose };
 }
 
-/** People run the commands of a file from top to bottom. */
+/** Asserts that `fragments` appear in this order, because users run the commands in a file from top to bottom. */
 function expectInOrder(text: string, pieces: readonly string[]): void {
   const places = pieces.map((piece) => text.indexOf(piece));
   expect(places).not.toContain(-1);
@@ -44,7 +44,7 @@ it('each member has its name, its volume and a port of the machine', () => {
 
   expect(services['n2']?.environment).toMatchObject({
     ETCD_NAME: 'n2',
-    // Clients that ask for the members are in containers, or on the machine.
+    // Two URLs are advertised, because clients run either in containers or on the machine.
     ETCD_ADVERTISE_CLIENT_URLS: 'http://n2:2379,http://127.0.0.1:2389',
     ETCD_INITIAL_CLUSTER: 'n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380',
     ETCD_INITIAL_CLUSTER_TOKEN: 'try-1',
@@ -54,7 +54,7 @@ it('each member has its name, its volume and a port of the machine', () => {
   expect(Object.values(services).map(({ ports }) => ports)).toEqual(
     [2379, 2389, 2399, 2409].map((port) => [`127.0.0.1:${port}:2379`]),
   );
-  // Another cluster may have the same name, and must not get the data.
+  // Volume names contain the token, so that another cluster of the same name does not get this data.
   const names = ['try-1-n1', 'try-1-n2', 'try-1-n3'];
   expect(Object.values(volumes)).toEqual(names.map((name) => ({ name })));
 });
@@ -84,7 +84,7 @@ it('members begin with data: ours by themselves, a real etcd by commands', () =>
   });
   expect(ours['n1']?.environment).toMatchObject({ ETCD_INITIAL_DATA: '/initial-data' });
   expect(ours['w1']?.volumes).toBeUndefined();
-  // An engine starts no container whose mounted folder is gone.
+  // Docker does not start a container whose mounted directory is missing.
   expect(written(cluster({ data: { folder: './d' } })).text).toContain('Keep that directory');
   expect(file.services['n1']?.environment).not.toHaveProperty('ETCD_INITIAL_DATA');
   expect(text).toContain(
@@ -92,7 +92,7 @@ it('members begin with data: ours by themselves, a real etcd by commands', () =>
   );
   expect(text).toContain("import --snap ./d/v2-keys.json --hidden '/_a b'\n");
   expectInOrder(text, ['snapshot restore', 'up -d ', 'import --snap']);
-  // From etcd 3.6 on, etcdctl restores nothing.
+  // Since etcd 3.6, only etcdutl can restore a snapshot.
   const newer = { ...etcd, image: 'quay.io/coreos/etcd:v3.6.1', servesV2: false };
   expect(written(cluster({ store: newer, data })).text).toContain('n2 etcdutl snapshot restore');
 });
@@ -146,10 +146,12 @@ it('Swarm keeps each member on the machine with its label, and asks none for a q
   });
   expect(JSON.stringify(services['n2']?.healthcheck)).toContain('/debug/member');
   expect(volumes['n2']).toEqual({ name: 'try-1-n2' });
-  // Members of another stack have the same names: each stack has a network of its own.
+  // The network has no fixed name, so each stack gets its own. Members of another stack may have
+  // the same service names.
   expect(networks?.['store']).not.toHaveProperty('name');
 
-  // A port of a machine is open to others, and its engine looks for the image elsewhere.
+  // The file warns that the published port is open to others, and that Docker looks for the image
+  // in a registry.
   const warnings = ['Port 2379 is open to anyone', 'DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1'];
   for (const warning of warnings) expect(text).toContain(warning);
   expect(written(withTls, 'swarm').text).not.toMatch(/is open|OFFLINE/);
@@ -199,7 +201,8 @@ it('Swarm keeps proxies apart by one label, of which a machine has one value', (
     expect(file.services[name]).toMatchObject({ deploy: { placement } });
     expectInOrder(text, [`--label-add etcd-try-1-proxy=${name} MACHINE-${i + 1}`, 'stack deploy']);
   }
-  // It counts the tasks of one service, and each node is a service of its own.
+  // A spread preference would not help: it counts the tasks of one service, and each node is a
+  // separate service.
   expect(text).not.toContain('spread');
   expect(written(cluster({ nodes: [node('n1')] }), 'swarm').text).not.toMatch(/prox/i);
 });

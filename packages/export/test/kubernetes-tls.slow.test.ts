@@ -1,5 +1,6 @@
-// Members in Kubernetes with certificates that name what the exported file says: by the rules of Node, as our store
-// dials, and by those of a real etcd, which also asks the DNS who calls.
+// Tests that a certificate with the names listed in the exported Kubernetes file is accepted. It
+// must pass Node's host name check, which Corral's store uses, and that of a real etcd, which also
+// looks up a connecting peer in DNS.
 import { spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -20,7 +21,7 @@ const exported = cluster({
   nodes: ['n1', 'n2', 'n3'].map((name) => node(name, { clientTls: tls, peerTls: tls })),
 });
 
-/** The certificate that the comment asks for, in a folder of its own. */
+/** Issues a certificate, in a temporary directory, for the names that the exported file asks for. */
 function certified() {
   const folder = mkdtempSync(join(tmpdir(), 'corral-export-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
@@ -59,7 +60,10 @@ it.runIf(hasOpenssl)('Node takes the certificate for each member and for the ser
   }
 });
 
-/** A network of its own, where the DNS answers as that of Kubernetes. */
+/**
+ * A script that runs three etcd members and a client in a separate network namespace, with a DNS
+ * server that imitates that of Kubernetes.
+ */
 const pods = `
 ip link set lo up
 mount --bind "$1/resolv.conf" /etc/resolv.conf
@@ -73,7 +77,7 @@ until etcdctl --endpoints https://try-1.try-peers:2379 --cacert "$1/ca.crt" --ce
   put /a b 2>>"$1/client.log"; do :; done
 `;
 const tools = ['etcd', 'etcdctl', 'ip', 'unshare'];
-// Ours are first on the PATH of npm.
+// Use the system directories, because npm puts Corral's own etcd and etcdctl first on PATH.
 const environment = { PATH: [...systemBinDirs, dirname(process.execPath)].join(':') };
 const mayUnshare = spawnSync('unshare', ['-Urmn', 'true']).status === 0;
 const missing = tools.filter((name) => findTool(name, environment) === undefined);

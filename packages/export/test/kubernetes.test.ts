@@ -14,7 +14,7 @@ function objectsOf(exported: ExportedCluster): readonly Fields[] {
   });
 }
 
-/** `spec/ports/0` of an object; undefined where there is no such thing. */
+/** Returns the value at a path such as `spec/ports/0`, or `undefined` if there is none. */
 function at(object: unknown, path: string): unknown {
   let inner = object;
   for (const key of path.split('/')) inner = (inner as Fields | undefined)?.[key];
@@ -88,11 +88,11 @@ test('text of people stays text', () => {
     'etcd-3-of-them-peers',
     'etcd-3-of-them',
   ]);
-  // Programs in pods reach Kubernetes itself by the service of this name.
+  // The Service named "kubernetes" is how pods reach the API server.
   expect(at(objectsOf(cluster({ name: 'kubernetes' }))[0], 'metadata/name')).toBe(
     'etcd-kubernetes',
   );
-  // Kubernetes makes one $ of two.
+  // Kubernetes reads $$ as a single $.
   expect(environmentOf(odd)).toMatchObject({
     ETCD_CORS: 'a: b # $$(POD_NAME) $$$$\n- c',
   });
@@ -128,7 +128,10 @@ test('names what the pods do not have', () => {
   for (const { what } of omissions) expect(files[0].text).toContain(`# - ${what}`);
 });
 
-/** The folder of the npm package `kubernetes-models`: the published schema, as functions. */
+/**
+ * The directory of the npm package `kubernetes-models`, which provides the published schema as
+ * validation functions.
+ */
 const schemas = process.env['CORRAL_TEST_KUBERNETES'] ?? '';
 if (schemas === '') {
   console.log(
@@ -151,7 +154,10 @@ describe.skipIf(schemas === '')('the schema of Kubernetes', () => {
     return validate(watched(object, '', unread)) ? [...unread] : validate.errors;
   }
 
-  /** The schema takes unknown fields, but asks for none of them. */
+  /**
+   * Wraps `value` in proxies that remove a path from `unreadPaths` when it is read. The schema
+   * accepts unknown fields but never reads them, so the remaining paths are the unknown ones.
+   */
   function watched(value: unknown, path: string, unread: Set<string>): unknown {
     if (typeof value !== 'object' || value === null) return value;
     const fields = Object.entries(value).map(([key, inner]) => {
@@ -189,7 +195,8 @@ test('members wait until their data are in their volumes', () => {
   expect(mounts.find(({ subPath }) => subPath === 'initial-data')?.['mountPath']).toBe(
     environmentOf(cluster({ data }))['ETCD_INITIAL_DATA'],
   );
-  // A rollout ends only when the members have their data.
+  // The copy commands must come before `kubectl rollout status`, which finishes only when the
+  // members have their data.
   expect(kubernetes(cluster({ data })).files[0].text).toMatch(
     /corral image build etcd2[^]*kubectl apply[^]*kubectl cp '.\/old data' \$pod:[^]*kubectl rollout/,
   );

@@ -1,4 +1,4 @@
-// What holds for the files of all writers.
+// Tests properties that the output of every writer must have.
 import { expect, it } from 'vitest';
 import { writers } from '../src/index.js';
 import { cluster, etcd } from './clusters.js';

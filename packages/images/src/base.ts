@@ -1,4 +1,5 @@
-// An image with Node and apt to build on, where a registry or someone else made one.
+// Pulls and inspects a base image: an existing image with Node and apt, on which Corral's images
+// can be built.
 import type Docker from 'dockerode';
 import { ClusterError, shellQuote } from '@corral/kit';
 import { createContainer } from './engine/create.js';
@@ -12,13 +13,15 @@ import { inspectImage } from './stored.js';
 export type Base = {
   readonly name: string;
   readonly id: string;
-  /** Where its Node is. */
   readonly node: string;
 };
 
 const nodePlaces = ['/usr/bin/node', '/usr/local/bin/node'];
 
-/** Throws ClusterError E_IMAGE_MISSING when it is not there, E_IMAGE_BUILD when it has no Node. */
+/**
+ * Finds the ID and the Node binary of a local base image. Throws ClusterError E_IMAGE_MISSING if
+ * the image is absent, and E_IMAGE_BUILD if it has no Node.
+ */
 export async function readBase(engine: Engine, name: string): Promise<Base> {
   const image = await inspectImage(engine, name);
   if (image === undefined) {
@@ -44,7 +47,10 @@ export async function readBase(engine: Engine, name: string): Promise<Base> {
   );
 }
 
-/** Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW with what the registry or the engine said. */
+/**
+ * Pulls a base image. Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW with the message from the
+ * registry or the Docker daemon.
+ */
 export async function pullBase(
   engine: Engine,
   name: string,
@@ -75,7 +81,7 @@ export async function pullBase(
 async function isIn(container: Docker.Container, path: string): Promise<boolean> {
   try {
     const answer = (await container.infoArchive({ path })) as NodeJS.ReadableStream;
-    // Unread it would hold its connection, and with that this process.
+    // An unread response would keep its connection open, which would keep this process alive.
     answer.resume();
     return true;
   } catch (error) {

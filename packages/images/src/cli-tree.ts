@@ -1,5 +1,6 @@
-// What the cli image holds of this installation: the compiled packages, the libraries they need when
-// they run, and what images are named by, so that `corral` in it finds the node image of this tree.
+// Lists the files of this installation that go into the cli image: the compiled packages, their
+// runtime dependencies, and the inputs of the image content hashes. With those inputs, `corral`
+// inside the image finds the node image of the same source tree.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { bundlers, filesBelow, isPackage, packagesOf } from './sources.js';
@@ -16,10 +17,13 @@ type LockEntry = {
   readonly bin?: Readonly<Record<string, string>>;
 };
 
-/** Types, maps and papers of libraries are left out; so are parts that are built for one machine. */
+/**
+ * Matches files that the image does not need: type declarations, source maps, docs, tests, and
+ * native addons, which are built for one platform.
+ */
 const unwanted = /\.(map|[cm]?ts|md|node|markdown)$|\/(test|tests|docs|\.github)\//;
 
-/** Paths are below the folder of the installation. */
+/** Returns the files and symlinks to copy, with paths relative to `installDir`. */
 export function cliTree(folder: string): {
   readonly files: readonly SourceFile[];
   readonly links: readonly TreeLink[];
@@ -45,7 +49,8 @@ export function cliTree(folder: string): {
     }
   }
   for (const path of librariesOf(packages, lock)) {
-    // Those that are nested in it are listed by themselves, if they are required.
+    // Skip the library's nested node_modules. Nested libraries that are required have their own
+    // entry in this loop.
     files.push(
       ...wantedBelow(folder, path).filter((file) => !file.path.startsWith(`${path}/node_modules/`)),
     );
@@ -53,13 +58,16 @@ export function cliTree(folder: string): {
   return { files, links };
 }
 
-/** The directories of the libraries that the packages require, directly or not. Optional ones are left out. */
+/**
+ * Returns the directories of the third-party libraries that `packages` depend on, directly or
+ * transitively. Optional dependencies are excluded.
+ */
 function librariesOf(packages: readonly string[], { packages: entries }: Lock): readonly string[] {
   const found = new Set(packages.map((name) => `packages/${name}`));
-  // What is added meanwhile is visited, too.
+  // A Set iterator also visits the entries that are added during the loop.
   for (const from of found) {
     for (const name of Object.keys(entries[from]?.dependencies ?? {})) {
-      // As Node resolves it: in the nearest node_modules.
+      // Resolve the dependency as Node does, in the nearest node_modules directory.
       let above = from;
       while (above !== '.' && !(join(above, 'node_modules', name) in entries))
         above = dirname(above);
@@ -70,14 +78,15 @@ function librariesOf(packages: readonly string[], { packages: entries }: Lock): 
   return [...found].filter((path) => path.includes('node_modules/')).sort();
 }
 
-/** The package has everything in `dist`. */
+/** Lists the files of the packaged `corral`, which has all of its code in `dist`. */
 function packageTree(folder: string): ReturnType<typeof cliTree> {
   const files = ['package.json', 'docker', 'dist'].flatMap((path) => wantedBelow(folder, path));
   const links = readdirSync(join(folder, 'dist/bin')).map((name) => ({
     path: `node_modules/.bin/${name}`,
     to: `../../dist/bin/${name}`,
   }));
-  // The commands of a release archive run the Node beside them.
+  // The commands in a release archive run the bundled `node/bin/node`, so link that path to the
+  // image's Node.
   const node = 'node/bin/node';
   if (existsSync(join(folder, node))) links.push({ path: node, to: '/usr/bin/node' });
   return { files, links };

@@ -1,4 +1,5 @@
-// The build context of an image as a tar stream: sources, bundles of our programs, the Node binary.
+// Writes the build context of an image as a tar stream: the source files, the bundles of Corral's
+// programs, and the Node binary.
 import { createReadStream, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -14,7 +15,7 @@ import { contextFiles, dockerfileFor, filesBelow, isOfPrograms, isPackage } from
 import { startTool } from './tool.js';
 import type { Environment } from './tool.js';
 
-/** What programs expect of any system, and an image that starts from nothing lacks. */
+/** Files that programs expect on any system, but that an image built from scratch lacks. */
 const bareSystem = {
   '/etc/passwd': 'root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n',
   '/etc/group': 'root:x:0:\nnogroup:x:65534:\n',
@@ -24,12 +25,15 @@ const bareSystem = {
 const programsFolder = 'programs';
 
 /**
- * Programs, as tools/bundle.js makes them, in `programs` of a folder; dispose removes what was made for this
- * one use.
+ * Programs bundled by tools/bundle.js, in the `programs` subdirectory of `dir`. Disposing removes
+ * the directory if it was created for this build.
  */
 export type Bundles = { readonly folder: string } & Disposable;
 
-/** Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW with what the bundler said. */
+/**
+ * Bundles the named programs, unless the installation ships them prebuilt. Throws ClusterError
+ * E_IMAGE_BUILD or E_DISK_LOW with the bundler's output.
+ */
 export async function bundlePrograms(
   names: readonly string[],
   options: {
@@ -56,22 +60,24 @@ export async function bundlePrograms(
 }
 
 /**
- * Writes the context to `pack` and ends it. With `base` the image has a Node of its own; without,
- * this machine's goes in, and for components, which start from nothing, what it is linked with.
+ * Writes the build context to `pack` and finalizes it. A `base` image provides its own Node.
+ * Otherwise the host's Node binary is added, along with its shared libraries for component images,
+ * which are built from scratch.
  */
 export async function writeContext(
   pack: Pack,
   options: {
     readonly target: ImageTarget;
     readonly folder: string;
-    /** The folder of the bundles; undefined for an image that has none. */
+    /** The directory of the bundles, or `undefined` if the image has none. */
     readonly bundles: string | undefined;
     readonly binary: NodeBinary | undefined;
     readonly base: Base | undefined;
   },
 ): Promise<void> {
   const { target, folder, bundles, binary, base } = options;
-  // One time for all: the store's bundle is taken while nothing beside it is newer.
+  // All entries get the same mtime, because the store's bundle is used only if no file next to it
+  // is newer.
   const mtime = new Date();
   const put = (path: string, bytes: Buffer | string, mode = 0o644): void => {
     pack.entry({ name: path, mode, mtime }, bytes as string);
@@ -106,7 +112,7 @@ export async function writeContext(
 }
 
 async function putFile(pack: Pack, name: string, path: string): Promise<void> {
-  // With its time: what Node compiled here counts for the same file only.
+  // Preserve the mtime, because code that Node compiled on the host is valid only for the same file.
   const { size, mtime } = statSync(path);
   await pipeline(createReadStream(path), pack.entry({ name, size, mtime, mode: 0o755 }));
 }

@@ -1,4 +1,4 @@
-// One build on the engine: context in, image out, the failing step's own words in the error.
+// Runs one image build on the Docker daemon. If a step fails, its output is included in the error.
 import { ClusterError } from '@corral/kit';
 import { pack as newPack } from './tar.js';
 import type { Pack } from './tar.js';
@@ -9,12 +9,12 @@ import { buildError } from './room.js';
 import { removeNameless } from './stored.js';
 
 export type EngineBuild = {
-  /** A stage of the Dockerfile. */
+  /** The Dockerfile stage to build. */
   readonly target: string;
   readonly tags: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
   readonly buildArguments: Readonly<Record<string, string>>;
-  /** Writes the build context and ends it. */
+  /** Writes the build context to `pack` and finalizes it. */
   readonly writeContext: (pack: Pack) => Promise<void>;
   readonly signal?: AbortSignal | undefined;
   readonly onLine?: ((line: string) => void) | undefined;
@@ -22,12 +22,16 @@ export type EngineBuild = {
 
 const logLinesMax = 20;
 
-/** Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. A build that fails or is given up leaves nothing behind. */
+/**
+ * Builds and tags an image. Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. A failed or aborted
+ * build leaves no partial image behind.
+ */
 export async function buildOnEngine(engine: Engine, build: EngineBuild): Promise<void> {
   const { target, tags, signal } = build;
   const [first = '', ...more] = tags;
   const pack = newPack();
-  // A context that cannot be written is the cause; what the engine says of the rest is not.
+  // If writing the context fails, report that error. The Docker daemon's complaint about the
+  // truncated context is only a consequence.
   let broken: unknown;
   const written = build.writeContext(pack).catch((error: unknown) => {
     broken = error;
@@ -60,7 +64,7 @@ export async function buildOnEngine(engine: Engine, build: EngineBuild): Promise
   }
 }
 
-/** The last lines of a build, and the layer that it came to. */
+/** Keeps the last lines of a build's output, and the ID of the last layer that was built. */
 class BuildLog {
   readonly lines: string[] = [];
   readonly #onLine: ((line: string) => void) | undefined;
@@ -71,7 +75,7 @@ class BuildLog {
   }
 
   take(stream: string): void {
-    // Steps that write to stderr come in red.
+    // Strip the ANSI color codes that Docker adds to the stderr of a step.
     for (const text of stream.replace(/\u001b\[[\d;]*m/g, '').split('\n')) {
       if (text.trim() === '') continue;
       this.#layer = /^ ---> ([0-9a-f]{12})$/.exec(text)?.[1] ?? this.#layer;
@@ -81,7 +85,7 @@ class BuildLog {
     }
   }
 
-  /** The engine keeps the layers of a build that failed as an image without a name. */
+  /** Removes the untagged image in which the Docker daemon keeps the layers of a failed build. */
   async removeUnfinished(engine: Engine): Promise<void> {
     if (this.#layer !== undefined) await removeNameless(engine, this.#layer);
   }

@@ -1,14 +1,18 @@
-// What an engine says while it works on an image: JSON objects, one a line, cut anywhere into pieces;
-// an object with an error is the end of the work, though the answer itself was a success.
+// Parses the progress stream that the Docker daemon sends during an image operation: one JSON
+// object per line, split into arbitrary chunks. An object with an error means that the operation
+// failed, even though the HTTP status was a success.
 export type EngineLine = {
   readonly stream?: string;
   readonly status?: string;
   readonly error?: string;
-  /** Newer engines say it here alone. */
+  /** Newer Docker daemons report an error only in this field. */
   readonly errorDetail?: { readonly message?: string };
 };
 
-/** Throws Error with the engine's sentence when the work failed. */
+/**
+ * Calls `onMessage` for each progress message. Throws an Error with the Docker daemon's message if
+ * the operation failed.
+ */
 export async function followEngine(
   answer: NodeJS.ReadableStream,
   onLine: (line: EngineLine) => void,

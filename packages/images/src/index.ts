@@ -1,5 +1,5 @@
-// Images by the content they are made of: which one belongs to this very tree, and how it gets onto
-// the engine.
+// The public API of the package. Images are tagged with a hash of their content, so this module can
+// find the images of the current source tree and build those that are missing.
 import { systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
@@ -47,28 +47,29 @@ export type BuiltImage = {
   readonly reference: string;
   readonly id: string;
   readonly bytes: number;
-  /** It was there already. */
+  /** Whether the image already existed and was not rebuilt. */
   readonly cached: boolean;
 };
 
 export type BuildOptions = {
-  /** All when left out. */
+  /** The images to build. Defaults to all of them. */
   readonly targets?: readonly ImageTarget[];
-  /** For the tools that are run: PATH, TMPDIR, http_proxy. This process's own when left out. */
+  /** The environment of the build tools (PATH, TMPDIR, http_proxy). Defaults to `process.env`. */
   readonly environment?: Environment;
-  /** Where tools are looked for beside PATH; the folders of system programs when left out. */
+  /** Directories to search for tools in addition to PATH. Defaults to the system's bin directories. */
   readonly systemFolders?: readonly string[];
-  /** A mirror of Debian; Debian's own when left out. */
+  /** The URL of a Debian mirror. Defaults to the official one. */
   readonly mirror?: string | undefined;
-  /** An image with Node and apt to start from, instead of a Debian made here. */
+  /** An image with Node and apt to build on, instead of bootstrapping Debian on the host. */
   readonly base?: string | undefined;
   /**
-   * True fetches the base image first (node:24-bookworm-slim unless named), false never asks a registry.
-   * Left out, one is asked where this machine has nothing that makes a Debian.
+   * If true, the base image is pulled first (node:24-bookworm-slim unless `base` is set). If false,
+   * no registry is contacted. By default, a registry is used only if the host has no tool to
+   * bootstrap Debian.
    */
   readonly pull?: boolean | undefined;
   readonly onStep?: (step: BuildStep) => void;
-  /** Each line that a tool or a step of the build says. */
+  /** Called with each line of output from a tool or a build step. */
   readonly onLine?: (line: string) => void;
   readonly signal?: AbortSignal | undefined;
 };
@@ -80,7 +81,10 @@ type Builder = {
   readonly base: Base | undefined;
 };
 
-/** The node image of this very tree: `corral/node:` and twelve digits of its content. */
+/**
+ * Returns the reference of the node image for the current source tree: `corral/node:` followed by
+ * the 12-digit content hash.
+ */
 export function nodeImageReference(): string {
   return imageReference('node');
 }
@@ -89,7 +93,10 @@ export function imageReference(target: ImageTarget): string {
   return `${repositoryOf(target)}:${contentHash(target, installationFolder())}`;
 }
 
-/** The reference of the node image for this very tree, if the engine has it. */
+/**
+ * Returns the reference of the node image for the current source tree, or `undefined` if the Docker
+ * daemon does not have it.
+ */
 export async function findNodeImage(engine: Engine): Promise<string | undefined> {
   const content = contentHash('node', installationFolder());
   const there = await inspectCurrent(engine, 'node', content);
@@ -97,8 +104,8 @@ export async function findNodeImage(engine: Engine): Promise<string | undefined>
 }
 
 /**
- * Builds what is not there yet. Throws ClusterError E_IMAGE_BUILD, E_IMAGE_MISSING (the base image)
- * or E_DISK_LOW.
+ * Builds the requested images that do not exist yet. Throws ClusterError E_IMAGE_BUILD, E_DISK_LOW,
+ * or E_IMAGE_MISSING for a missing base image.
  */
 export async function buildImages(
   engine: Engine,
@@ -140,7 +147,7 @@ async function buildOne(builder: Builder, target: ImageTarget): Promise<BuiltIma
     await engine.docker.getImage(reference).tag({ repo: repositoryOf(target), tag: 'latest' });
     return { target, reference, id: there.id, bytes: there.bytes, cached: true };
   }
-  // What cannot work is found out before anything is made.
+  // Check the prerequisites first, so that a build that cannot succeed creates nothing.
   const binary = base === undefined ? await readNodeBinary() : undefined;
   const root = madeOnRoot(target) ? await rootFor(builder, target) : undefined;
   await checkRoom(engine, { makesRoot: root?.make !== undefined });
@@ -166,13 +173,17 @@ async function buildOne(builder: Builder, target: ImageTarget): Promise<BuiltIma
       onLine: options.onLine,
     }),
   );
-  // Built anew on another base under the same name: the one before has lost its name.
+  // The image was rebuilt on a different base under the same tag, which left the previous image
+  // untagged.
   if (there !== undefined) await removeNameless(engine, there.id);
   const image = await engine.docker.getImage(reference).inspect();
   return { target, reference, id: image.Id, bytes: image.Size, cached: false };
 }
 
-/** The system that an image is made on, and how to make it where it is not there. */
+/**
+ * Returns the reference of the root image (the Debian system) that `target` is built on. `create`
+ * builds that image, and is `undefined` if it already exists.
+ */
 async function rootFor(
   { engine, folder, options, base }: Builder,
   target: ImageTarget,

@@ -1,5 +1,5 @@
-// Whether a registry is needed: the images that are wanted stand on a Debian that is not there, and no
-// tool on this machine makes one.
+// Decides whether a build needs a registry. It does if a requested image needs a Debian root image
+// that does not exist, and the host has no tool to bootstrap one.
 import type { Engine } from './engine/engine.js';
 import { madeOnRoot } from './names.js';
 import type { ImageTarget } from './names.js';
@@ -15,11 +15,12 @@ export async function lacksMaker(
   how: {
     readonly mirror?: string | undefined;
     readonly environment?: Environment | undefined;
-    /** Where tools are looked for beside PATH. */
+    /** Directories to search for tools in addition to PATH. */
     readonly systemFolders?: readonly string[];
   },
 ): Promise<boolean> {
-  // A registry's image takes its packages elsewhere: that is no answer to somebody who names a mirror.
+  // A base image from a registry would install its packages from elsewhere, ignoring the mirror
+  // that the user asked for.
   if (how.mirror !== undefined) return false;
   const lacking = await Promise.all(
     targets.filter(madeOnRoot).map(async (target) => {

@@ -1,4 +1,4 @@
-// The images of Corral by name, their tags and their labels.
+// The names, tags and labels of Corral's images.
 import { componentImages, builtinPrograms, programNamesIn } from '@corral/kit';
 import type { BuiltinProgram } from '@corral/kit';
 
@@ -6,18 +6,24 @@ export const imageTargets = ['node', ...componentImages, 'cli', 'cluster'] as co
 
 export type ImageTarget = (typeof imageTargets)[number];
 
-/** Of images alone: containers inherit these labels, so none may mean "node of a cluster". */
+/**
+ * Labels for images. Containers inherit the labels of their image, so none of these may be used to
+ * identify a cluster node.
+ */
 export const imageLabel = 'io.corral.image';
 export const contentLabel = 'io.corral.image.content';
 export const baseLabel = 'io.corral.image.base';
 
-/** What `--pull` fetches when no base image is named. */
+/** The base image that `--pull` fetches if none is named. */
 export const defaultBase = 'node:24-bookworm-slim';
 
-/** The bare Debian that a node image is made from has this name beside those of the targets. */
+/**
+ * The name of the root image, the minimal Debian that the node image is built on. It is used
+ * alongside the target names.
+ */
 export const rootName = 'root';
 
-/** An image holds them as one file each. */
+/** Returns the programs that an image contains, each bundled as one file. */
 export function programsOf(target: ImageTarget): readonly string[] {
   if (target === 'node') return programNamesIn('everywhere');
   return builtinPrograms.flatMap(({ name, image, aloneIn }: BuiltinProgram) =>
@@ -25,12 +31,12 @@ export function programsOf(target: ImageTarget): readonly string[] {
   );
 }
 
-/** It has this installation itself. */
+/** Whether the image contains a copy of this Corral installation. */
 export function hasInstallation(target: ImageTarget): boolean {
   return target === 'cli' || target === 'cluster';
 }
 
-/** On a Debian; the others start from nothing, or from a base image. */
+/** Whether the image is built on a Debian root image. The others are built from scratch or on a base image. */
 export function madeOnRoot(target: ImageTarget): boolean {
   return target === 'node' || target === 'cli';
 }
@@ -39,6 +45,6 @@ export function repositoryOf(name: ImageTarget | typeof rootName): string {
   return `corral/${name}`;
 }
 
-/** For a machine that cannot make images. */
+/** The remedy suggested on a host that cannot build images. */
 export const loadElsewhere =
   'corral image load FILE.tar  # create it on another machine with: docker save -o FILE.tar corral/node:latest';

@@ -1,19 +1,25 @@
-// The Node binary that images get: the one that runs this program, if it needs nothing that a bare
-// Debian lacks.
+// Inspects the Node binary that is copied into images. It is the one that runs this process, and it
+// must need only libraries that a minimal Debian has.
 import { execFile } from 'node:child_process';
 import { realpathSync } from 'node:fs';
 import { ClusterError } from '@corral/kit';
 
-/** What every Debian has; see ldd(1) of a Node that was built by nodejs.org. */
+/** Matches the shared libraries that every Debian has. See the ldd(1) output for a Node build from nodejs.org. */
 const usual = /^(linux-vdso|linux-gate|ld-linux.*|lib(c|stdc\+\+|gcc_s|m|dl|pthread))\.so(\.\d+)*$/;
 
 export type NodeBinary = {
   readonly path: string;
-  /** The loader and the libraries: where the binary looks for them, and the files behind. */
+  /**
+   * The dynamic loader and the shared libraries. `path` is where the binary looks for one, and
+   * `file` is that path with symlinks resolved.
+   */
   readonly libraries: readonly { readonly path: string; readonly file: string }[];
 };
 
-/** Throws ClusterError E_IMAGE_BUILD when the binary needs other libraries. */
+/**
+ * Lists the shared libraries of a Node binary. Throws ClusterError E_IMAGE_BUILD if it needs any
+ * that a minimal Debian lacks.
+ */
 export async function readNodeBinary(binary: string = process.execPath): Promise<NodeBinary> {
   const output = await new Promise<string>((resolve, reject) => {
     execFile('ldd', [binary], (error, stdout, stderr) => {
@@ -34,7 +40,10 @@ export async function readNodeBinary(binary: string = process.execPath): Promise
 
 const baseRemedies = ['corral image build --pull  # uses a Node image from the registry'] as const;
 
-/** The paths in the output of ldd(1). Pure. Throws ClusterError E_IMAGE_BUILD. */
+/**
+ * Returns the library paths in the output of ldd(1). Throws ClusterError E_IMAGE_BUILD for a
+ * missing or nonstandard library.
+ */
 export function librariesOf(output: string, binary: string): readonly string[] {
   const paths: string[] = [];
   const foreign: string[] = [];

@@ -1,18 +1,21 @@
-// Whether there is room for an image: asked before anything is made, and heard in what those say who
-// ran out of it all the same.
+// Checks for enough disk space before a build starts, and recognizes a full disk in the output of a
+// build that ran out of space anyway.
 import { statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
 
 const mebibyte = 1_048_576;
-/** Programs and Node, with the context that the engine unpacks first. */
+/** Space for the programs and Node, including the build context that the Docker daemon unpacks first. */
 const imageBytes = 400 * mebibyte;
-/** A Debian with an engine in it. */
+/** Space for a Debian root image with Docker installed. */
 const rootBytes = 700 * mebibyte;
 const remedies = ['corral image rm --all', 'corral gc'] as const;
 
-/** Throws ClusterError E_DISK_LOW. Of an engine on another machine nothing is known. */
+/**
+ * Throws ClusterError E_DISK_LOW if there is too little space for a build. The disk of a remote
+ * Docker daemon cannot be checked.
+ */
 export async function checkRoom(
   engine: Engine,
   { makesRoot }: { readonly makesRoot: boolean },
@@ -25,7 +28,10 @@ export async function checkRoom(
   requireRoom(folder, await freeBytes(folder), imageBytes + (makesRoot ? rootBytes : 0));
 }
 
-/** E_DISK_LOW where what was `output` tells of a full disk, else E_IMAGE_BUILD as it is given. */
+/**
+ * Returns an E_DISK_LOW error with cleanup remedies if `output` mentions a full disk, and otherwise
+ * E_IMAGE_BUILD with `options` unchanged.
+ */
 export function buildError(
   message: string,
   said: string,
@@ -36,7 +42,7 @@ export function buildError(
   return new ClusterError('E_DISK_LOW', message, { ...options, remedies: [...remedies, 'df -h'] });
 }
 
-/** Exported for its test. */
+/** Throws ClusterError E_DISK_LOW if the free space is known and too small. Exported for tests. */
 export function requireRoom(folder: string, free: number | undefined, wanted: number): void {
   if (free === undefined || free >= wanted) return;
   const [have, need] = [free, wanted].map((bytes) => Math.round(bytes / mebibyte));
@@ -47,7 +53,10 @@ export function requireRoom(folder: string, free: number | undefined, wanted: nu
   );
 }
 
-/** Undefined where it cannot be known: the engine may keep its folder to itself. */
+/**
+ * Returns `undefined` if the free space is unknown, for example because only the Docker daemon may
+ * access its directory.
+ */
 async function freeBytes(folder: string): Promise<number | undefined> {
   try {
     const { bavail, bsize } = await statfs(folder);

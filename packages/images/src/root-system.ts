@@ -1,6 +1,7 @@
-// The Debian that the node and cli images are made from, without a registry: mmdebstrap, else debootstrap,
-// makes it from a Debian mirror, and the engine takes it over as it comes. Named by what it is made of, so
-// that it is made once.
+// Builds the root image, the Debian system under the node and cli images, without a registry.
+// mmdebstrap (or else debootstrap) bootstraps it from a Debian mirror, and the Docker daemon
+// imports the output as a stream. The tag is a hash of the inputs, so each variant is built only
+// once.
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { chmodSync, mkdirSync } from 'node:fs';
@@ -21,12 +22,12 @@ import type { Environment, RunningTool, ToolEnd, ToolRequest } from './tool.js';
 
 const suite = 'bookworm';
 const defaultMirror = 'http://deb.debian.org/debian';
-/** What no node needs; a third of the size. */
+/** Directories under /usr/share that no node needs. They make up a third of the size. */
 const leftOut = ['doc', 'man', 'locale', 'info', 'lintian', 'doc-base'];
 
 export type RootSystem = {
   readonly packages: readonly string[];
-  /** A mirror of Debian; undefined: Debian's own, with its updates. */
+  /** The URL of a Debian mirror, or `undefined` for the official mirror including its updates. */
   readonly mirror: string | undefined;
 };
 
@@ -38,14 +39,17 @@ export type MakeOptions = {
 
 export type Maker = { readonly name: 'mmdebstrap' | 'debootstrap'; readonly path: string };
 
-/** The tag of the image with this system. */
+/** Returns the reference of the root image for a package list and mirror. */
 export function rootReference({ packages, mirror }: RootSystem): string {
   const hash = createHash('sha256');
   hash.update([suite, process.arch, mirror ?? '', ...packages].join('\n'));
   return `${repositoryOf(rootName)}:${hash.digest('hex').slice(0, 12)}`;
 }
 
-/** Throws ClusterError E_IMAGE_BUILD where none can be made; names the tool. Does nothing yet. */
+/**
+ * Picks the tool to bootstrap Debian with, without running it. Throws ClusterError E_IMAGE_BUILD,
+ * naming the tool to install, if none is usable.
+ */
 export function chooseMaker(
   environment: Environment | undefined,
   uid: number = process.getuid?.() ?? 0,
@@ -72,13 +76,13 @@ export function chooseMaker(
   return { name: 'debootstrap', path: debootstrap };
 }
 
-/** The tag of the image with these packages on a base image. */
+/** Returns the reference of the root image that has `packages` installed on top of `base`. */
 export function rootOnBaseReference(packages: readonly string[], base: Base): string {
   const hash = createHash('sha256').update([base.id, ...packages].join('\n'));
   return `${repositoryOf(rootName)}:${hash.digest('hex').slice(0, 12)}`;
 }
 
-/** Installs the packages on a base image. Throws ClusterError E_IMAGE_BUILD. */
+/** Builds a root image by installing packages on a base image. Throws ClusterError E_IMAGE_BUILD. */
 export async function installOnBase(
   engine: Engine,
   wanted: {
@@ -110,8 +114,8 @@ export async function installOnBase(
 }
 
 /**
- * Makes the system and gives it to the engine under its tag. Throws ClusterError E_IMAGE_BUILD or
- * E_DISK_LOW.
+ * Bootstraps a Debian system and imports it into the Docker daemon as the root image. Throws
+ * ClusterError E_IMAGE_BUILD or E_DISK_LOW.
  */
 export async function makeRootImage(
   engine: Engine,
@@ -120,7 +124,7 @@ export async function makeRootImage(
   options: MakeOptions,
 ): Promise<void> {
   const folder = makeTempDir();
-  // apt fetches as a user of its own.
+  // apt downloads as a separate user, which needs access to this directory.
   chmodSync(folder, 0o755);
   try {
     const running =
@@ -145,7 +149,8 @@ function startMmdebstrap(
     '--format=tar',
     ...included(system),
     ...exclude,
-    // The image is written once and thrown away when that fails: no file need reach the disk.
+    // Skip fsync. The image is written once and discarded on failure, so no file needs to reach the
+    // disk.
     '--dpkgopt=force-unsafe-io',
     suite,
     '-',
@@ -158,7 +163,10 @@ function included({ packages }: RootSystem): readonly string[] {
   return packages.length === 0 ? [] : [`--include=${packages.join(',')}`];
 }
 
-/** Scripts of packages look for what Debian has, not for what a user put in front of it. */
+/**
+ * Runs a command with only the system directories on PATH. Package scripts expect Debian's
+ * programs, not those that the user has put ahead of them.
+ */
 function maker(options: MakeOptions, words: readonly string[]): ToolRequest {
   return { ...options, program: 'env', words: [`PATH=${systemBinDirs.join(':')}`, ...words] };
 }
@@ -187,8 +195,9 @@ async function startDebootstrap(
 }
 
 /**
- * The engine reads while the tool writes, from its first byte on: an engine gives up a request that says
- * nothing for minutes. What a tool that failed wrote does not become an image.
+ * Streams the tool's output into the Docker daemon as an image. The request starts only with the
+ * first byte, because the daemon drops a request that is silent for minutes. The output of a failed
+ * tool does not become an image.
  */
 async function importImage(
   engine: Engine,
@@ -198,7 +207,7 @@ async function importImage(
 ): Promise<void> {
   const { stdout } = running;
   const body = new PassThrough();
-  // Nobody reads it where nothing was made.
+  // If the tool produced no output, the stream has no reader to handle its error.
   body.on('error', () => undefined);
   const end = running.ended.then((ended) => {
     if (ended.code === 0) body.end();
@@ -216,7 +225,7 @@ async function importImage(
     return sendImport(engine, body, { repo, tag }).then(
       () => undefined,
       (error: unknown) => {
-        // The tool ends by itself once somebody takes the rest.
+        // Drain the remaining output so that the tool can exit.
         stdout.unpipe(body);
         stdout.resume();
         return error;

@@ -1,6 +1,7 @@
-// What a node ships, a container as well as a folder with processes: CoreOS's unit files and a few others.
+// The files that every node ships with, whether it is a container or a directory with processes:
+// CoreOS's unit files and a few others.
 
-/** The CoreOS whose ways a node follows: scripts compare it. */
+/** The CoreOS release that a node imitates. Scripts compare against this version. */
 const release = '1185.3.0';
 
 export const shippedUnits: Readonly<Record<string, string>> = {
@@ -24,7 +25,7 @@ TimeoutStartSec=0
 [Install]
 WantedBy=multi-user.target
 `,
-  // Units of the user's may need the store by the name that it had in etcd 0.4's time.
+  // User units may depend on the store under its etcd 0.4 unit name.
   'etcd.service': `[Unit]
 Description=etcd 0.4 (provided by etcd2)
 Requires=etcd2.service
@@ -58,7 +59,7 @@ RestartSec=10s
 WantedBy=multi-user.target
 `,
   'update-engine.service': standIn('Update Engine', 'shim: use "corral upgrade" to update nodes'),
-  // A flanneld in /opt/bin is its user's, and goes before ours.
+  // /opt/bin comes first on PATH, so a flanneld that the user installs there overrides Corral's.
   'flanneld.service': `[Unit]
 Description=Network fabric for containers
 After=etcd2.service
@@ -116,7 +117,10 @@ DISTRIB_DESCRIPTION="CoreOS ${release} (Corral node)"
   '/etc/motd': `CoreOS ${release} (Corral node)\n`,
 };
 
-/** What others wait for, or what a cloud-config starts by habit, where a node has no use for it. */
+/**
+ * Returns a no-op unit for a service that a node does not need, but that other units wait for or
+ * cloud-configs commonly start.
+ */
 function standIn(description: string, why: string): string {
   return `[Unit]
 Description=${description} (${why})

@@ -1,5 +1,6 @@
-// What images are made of: the files of docker/, the texts that every node ships, and the compiled
-// programs, found in the installation that this module is part of. Their content names the image.
+// Collects the inputs of an image from the Corral installation that contains this module: the files
+// in docker/, the files that every node ships, and the compiled programs. A hash of these inputs is
+// the image's tag.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,7 +10,7 @@ import { hasInstallation, madeOnRoot, programsOf } from './names.js';
 import type { ImageTarget } from './names.js';
 import { stagesFor } from './stages.js';
 
-/** A file of an image or a build context; its path has no slash in front. */
+/** A file in an image or a build context. `path` has no leading slash. */
 export type SourceFile = {
   readonly path: string;
   readonly bytes: Buffer;
@@ -17,12 +18,15 @@ export type SourceFile = {
   readonly mode: number;
 };
 
-/** What makes files of our programs. */
+/** The scripts that bundle Corral's programs. */
 export const bundlers = ['bundle', 'bundle-plugins', 'compile-program'].map(
   (name) => `tools/${name}.js`,
 );
 
-/** The folder that holds docker/, and compiled code. Throws ClusterError E_IMAGE_BUILD. */
+/**
+ * Returns the nearest directory at or above `startDir` that contains docker/Dockerfile. It also
+ * holds the compiled code. Throws ClusterError E_IMAGE_BUILD if there is none.
+ */
 export function installationFolder(from: string = import.meta.dirname): string {
   for (let folder = from; ; folder = dirname(folder)) {
     if (existsSync(join(folder, 'docker', 'Dockerfile'))) return folder;
@@ -37,12 +41,12 @@ export function installationFolder(from: string = import.meta.dirname): string {
   }
 }
 
-/** The Dockerfile, down to what `target` needs. */
+/** Returns the Dockerfile, reduced to the stages that `target` needs. */
 export function dockerfileFor(target: ImageTarget, folder: string): string {
   return stagesFor(readFileSync(join(folder, 'docker', 'Dockerfile'), 'utf8'), target);
 }
 
-/** Everything of the build context but programs and the Node binary. */
+/** Returns the files of the build context, except for the programs and the Node binary. */
 export function contextFiles(target: ImageTarget, folder: string): readonly SourceFile[] {
   const docker = join(folder, 'docker');
   if (target === 'node') {
@@ -59,12 +63,15 @@ export function contextFiles(target: ImageTarget, folder: string): readonly Sour
   }
   if (target === 'cli') return [];
   if (target === 'cluster') return [...filesBelow(docker, 'cluster'), clusterEntry(folder)];
-  // It is no server, and so has no health check.
+  // cloudinit is not a server, so its image has no health check.
   if (target === 'cloudinit') return entries(target);
   return [...filesBelow(docker, 'component'), ...entries(target)];
 }
 
-/** Twelve hex digits: the same for the same content, whenever and wherever it was written. */
+/**
+ * Returns a 12-digit hex hash of the image's inputs. It does not depend on when or where the files
+ * were written.
+ */
 export function contentHash(target: ImageTarget, folder: string): string {
   const hash = createHash('sha256');
   const add = (name: string, bytes: Buffer | string, mode = 0): void => {
@@ -78,12 +85,15 @@ export function contentHash(target: ImageTarget, folder: string): string {
   return hash.digest('hex').slice(0, 12);
 }
 
-/** The package `corral` brings its programs as images take them; a clone makes them. */
+/**
+ * Whether this is the packaged `corral`, which ships prebuilt bundles, as opposed to a clone, which
+ * has to build them.
+ */
 export function isPackage(folder: string): boolean {
   return !existsSync(join(folder, 'tools', 'bundle.js'));
 }
 
-/** The code that an image of `target` is made of. */
+/** Returns the paths of the code files that determine the content of an image. */
 function codeFiles(target: ImageTarget, folder: string): readonly string[] {
   if (isPackage(folder)) {
     if (hasInstallation(target)) return compiledFiles(folder, 'dist');
@@ -98,15 +108,16 @@ function codeFiles(target: ImageTarget, folder: string): readonly string[] {
   ];
 }
 
-/** Whether a path in a directory of bundles belongs to a program of `target`. */
+/** Whether `path`, relative to the directory of bundles, belongs to one of the programs of `target`. */
 export function isOfPrograms(target: ImageTarget, path: string): boolean {
   return programsOf(target).some((name) => path === `${name}.mjs` || path.startsWith(`${name}/`));
 }
 
-/** The packages of a clone whose code is in an image of `target`; sorted. */
+/** Returns the sorted names of the workspace packages whose code is in the image of `target`. */
 export function packagesOf(target: ImageTarget, folder: string): readonly string[] {
   const programs = programsOf(target);
-  // `corral` starts our programs on process nodes.
+  // An image with the installation needs all built-in programs, because `corral` starts them on
+  // process nodes.
   const own = builtinPrograms.filter(
     ({ name }) => hasInstallation(target) || programs.includes(name),
   );
@@ -114,10 +125,10 @@ export function packagesOf(target: ImageTarget, folder: string): readonly string
   return withNeeds([...tools, ...own.map((one) => one.package)], folder);
 }
 
-/** Also the packages of ours that these depend on; sorted. */
+/** Returns `packages` and the workspace packages that they depend on, sorted. */
 function withNeeds(packages: readonly string[], folder: string): readonly string[] {
   const found = new Set(packages);
-  // What is added meanwhile is visited, too.
+  // A Set iterator also visits the entries that are added during the loop.
   for (const name of found) {
     const manifest = readFileSync(join(folder, 'packages', name, 'package.json'), 'utf8');
     const { dependencies = {} } = JSON.parse(manifest) as { readonly dependencies?: object };
@@ -129,14 +140,17 @@ function withNeeds(packages: readonly string[], folder: string): readonly string
   return [...found].sort();
 }
 
-/** The Debian packages that `target` needs beyond a minimal system, whose shell and utilities are enough for the cli. */
+/**
+ * Returns the Debian packages that `target` needs on top of a minimal system. The cli image needs
+ * none, because the minimal shell and utilities are enough.
+ */
 export function debianPackages(target: ImageTarget, folder: string): readonly string[] {
   if (target !== 'node') return [];
   const text = readFileSync(join(folder, 'docker', 'packages.txt'), 'utf8');
   return text.split('\n').filter((line) => line !== '');
 }
 
-/** What tsc wrote, without the store's own bundle, which is made of the rest. */
+/** Lists the JavaScript files that tsc wrote. The store's bundle is skipped, because it is derived from them. */
 function compiledFiles(folder: string, path: string): string[] {
   let entries;
   try {
@@ -169,18 +183,21 @@ function shipped(): readonly SourceFile[] {
   }));
 }
 
-/** Starts the first process of a cluster in one container. */
+/** Returns the entrypoint script of the cluster image, which runs a whole cluster in one container. */
 function clusterEntry(folder: string): SourceFile {
   const main = isPackage(folder)
     ? 'dist/container.js'
     : 'packages/dashboard/dist/container-main.js';
-  // The program itself takes seconds to load.
+  // Print a message first, because the program takes seconds to load.
   const told = 'Booting a three-member cluster; this takes a few seconds';
   const text = `#!/usr/bin/node\nconsole.log('${told}');\nimport('/opt/corral/${main}');\n`;
   return { path: 'entries/corral-cluster', bytes: Buffer.from(text), mode: 0o755 };
 }
 
-/** They start a component; there is no shell in its image. */
+/**
+ * Returns the scripts that start a component's programs. They are Node scripts because a component
+ * image has no shell.
+ */
 function entries(target: ImageTarget): readonly SourceFile[] {
   return programsOf(target).map((program) => ({
     path: `entries/${program === 'etcd2' ? 'etcd' : program}`,
@@ -189,7 +206,7 @@ function entries(target: ImageTarget): readonly SourceFile[] {
   }));
 }
 
-/** The files at or below `path`, sorted; links are not followed and there are none. */
+/** Reads the files at or below `path`, in sorted order. The tree is expected to contain no symlinks. */
 export function filesBelow(
   folder: string,
   path: string,
@@ -199,7 +216,7 @@ export function filesBelow(
   const found = statSync(place);
   if (!found.isDirectory()) {
     if (!wanted(path)) return [];
-    // Only what Git keeps of a mode, so that a umask changes nothing.
+    // Keep only the executable bit, as Git does, so that the result does not depend on the umask.
     const mode = (found.mode & 0o100) === 0 ? 0o644 : 0o755;
     return [{ path, bytes: readFileSync(place), mode }];
   }

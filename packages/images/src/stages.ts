@@ -1,7 +1,8 @@
-// A Dockerfile cut down to one target. Engines without BuildKit run every stage above the target,
-// needed or not. (docs.docker.com, Dockerfile reference: FROM, COPY --from)
+// Reduces a Dockerfile to the stages of one target. Without BuildKit, Docker runs every stage that
+// precedes the target, whether it is needed or not. See FROM and COPY --from in the Dockerfile
+// reference at docs.docker.com.
 
-/** What stands before the first stage, and the stages that `target` is made from. Pure. */
+/** Returns the text before the first stage, followed by `target` and the stages that it depends on. */
 export function stagesFor(dockerfile: string, target: string): string {
   const [head = '', ...rest] = dockerfile.split(/^(?=FROM )/m);
   const stages = rest.map((text) => {

@@ -1,5 +1,6 @@
-// The images of Corral that an engine holds: listed, removed, taken from an archive. They are known
-// by label and name: an image that someone made from one of ours is not ours.
+// Lists, removes and loads Corral's images on the Docker daemon. An image counts as Corral's only
+// if both its label and its name match, because a user's image that is derived from Corral's
+// inherits the label.
 import type { Readable } from 'node:stream';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
@@ -10,16 +11,17 @@ import type { ImageTarget } from './names.js';
 import { contentHash, installationFolder } from './sources.js';
 
 export type StoredImage = {
-  /** A target, or "root": the bare system that node images are made on. */
+  /** The image target, or "root" for the minimal Debian that node images are built on. */
   readonly name: string;
   readonly id: string;
-  /** Its tags, sorted: corral/NAME:TAG. */
+  /** The image's tags in the form corral/NAME:TAG, sorted. */
   readonly references: readonly string[];
+  /** The content hash from the image's label, if it has one. */
   readonly content: string | undefined;
   readonly bytes: number;
-  /** ISO 8601. */
+  /** The creation time in ISO 8601 format. */
   readonly createdAt: string;
-  /** It is what this very tree would build. */
+  /** Whether the current source tree would build this same image. */
   readonly current: boolean;
 };
 
@@ -33,14 +35,14 @@ export type InspectedImage = {
   readonly labels: Readonly<Record<string, string>>;
 };
 
-/** Undefined when the engine has no such image. */
+/** Returns `undefined` if the Docker daemon has no such image. */
 export async function inspectImage(
   engine: Engine,
   reference: string,
 ): Promise<InspectedImage | undefined> {
   try {
     const found = await engine.docker.getImage(reference).inspect();
-    // An image without labels has null there, whatever the types say.
+    // `Labels` is null for an image without labels, although the types say otherwise.
     const config = found.Config as { readonly Labels?: Record<string, string> | null } | null;
     return { id: found.Id, bytes: found.Size, labels: config?.Labels ?? {} };
   } catch (error) {
@@ -50,8 +52,9 @@ export async function inspectImage(
 }
 
 /**
- * The image that this very tree would build. One that came by `docker save corral/NAME:latest` has lost
- * the name that tells this, not the label: it gets its name back.
+ * Inspects the image that the current source tree would build. An image transferred with
+ * `docker save corral/NAME:latest` has lost its content hash tag but not its label, so this
+ * function restores the tag.
  */
 export async function inspectCurrent(
   engine: Engine,
@@ -67,25 +70,26 @@ export async function inspectCurrent(
   return latest;
 }
 
-/** Removes an image that has no name left, if nothing uses it. */
+/** Removes an image if it has no tags and nothing uses it. */
 export async function removeNameless(engine: Engine, id: string): Promise<void> {
   try {
     const image = engine.docker.getImage(id);
     const { RepoTags: tags } = await image.inspect();
     if (tags.length === 0) await image.remove();
   } catch {
-    // It is used by another image or a container, or gone: either way it is no leftover of ours.
+    // The image is gone, or another image or a container uses it. Either way there is nothing to
+    // clean up.
   }
 }
 
-/** Sorted by name, newest first. */
+/** Lists Corral's images, sorted by name and then newest first. */
 export async function listImages(engine: Engine): Promise<readonly StoredImage[]> {
   const found = await engine.docker.listImages({ filters: { label: [imageLabel] } });
   const images = found.flatMap((image): StoredImage[] => {
     const labels = image.Labels as Readonly<Record<string, string>>;
     const name = labels[imageLabel] ?? '';
     const tags = (image.RepoTags as readonly string[] | null) ?? [];
-    // Podman names the place of images that came from no registry.
+    // Podman prefixes images that did not come from a registry with "localhost/".
     const own = tags.map((tag) => tag.replace(/^localhost\//, ''));
     const references = own.filter((tag) => tag.startsWith('corral/')).sort();
     if (references.length === 0) return [];
@@ -109,9 +113,9 @@ export async function listImages(engine: Engine): Promise<readonly StoredImage[]
 }
 
 /**
- * Removes all images, or those that are named: by target, by tag, by reference. Those that others
- * are made on go last. Throws ClusterError E_IMAGE_MISSING where a name fits none, E_FAILED where a
- * container uses one.
+ * Removes all of Corral's images, or those named by target, tag or reference. Root images go last,
+ * because the others are built on them. Throws ClusterError E_IMAGE_MISSING if a name matches no
+ * image, and E_FAILED if a container uses one.
  */
 export async function removeImages(
   engine: Engine,
@@ -141,7 +145,7 @@ export async function removeImages(
   return removed;
 }
 
-/** Takes images from an archive of `docker save`. Throws ClusterError E_FAILED when it is none. */
+/** Loads images from a `docker save` archive. Throws ClusterError E_FAILED if the input is not such an archive. */
 export async function loadImage(
   engine: Engine,
   archive: Readable,
@@ -164,7 +168,10 @@ export async function loadImage(
   return loaded;
 }
 
-/** By its tag, or by its label, which gives the tag back that `docker save` left behind. */
+/**
+ * Whether a loaded image matches the current source tree, by its tag or its label. A match by label
+ * also restores the content hash tag that `docker save` omitted.
+ */
 async function isCurrent(engine: Engine, reference: string): Promise<boolean> {
   const [, name = '', tag = ''] = /^corral\/([^:]+):(.*)$/.exec(reference) ?? [];
   const target = imageTargets.find((one) => one === name);
@@ -190,7 +197,7 @@ function isNamed(image: StoredImage, name: string): boolean {
   );
 }
 
-/** Undefined where this tree builds no such image, or nothing at all. */
+/** Returns `undefined` if `name` is not an image target, or if this installation cannot build images. */
 function currentContent(name: string): string | undefined {
   const target = imageTargets.find((one) => one === name);
   if (target === undefined) return undefined;

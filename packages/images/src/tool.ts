@@ -1,5 +1,5 @@
-// Runs one program of the build: its last lines are kept for the error, its whole group ends when
-// the build is given up.
+// Runs an external tool for a build. The last lines of its output are kept for error messages, and
+// its process group is killed if the build is aborted.
 import { spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { systemClock } from '@corral/kit';
@@ -9,17 +9,17 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 export type ToolRequest = {
   readonly program: string;
   readonly words: readonly string[];
-  /** This process's own when left out. */
+  /** Defaults to `process.env`. */
   readonly environment?: Environment | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Called with each line of what it says on stderr (and on stdout, unless that is taken). */
+  /** Called with each line of stderr, and of stdout unless the caller reads that itself. */
   readonly onLine?: ((line: string) => void) | undefined;
 };
 
 export type ToolEnd = {
-  /** Null when it could not be started, or a signal ended it. */
+  /** The exit code, or `null` if the tool could not be started or was killed by a signal. */
   readonly code: number | null;
-  /** The last lines it said. */
+  /** The last lines of output. */
   readonly log: readonly string[];
 };
 
@@ -28,13 +28,17 @@ export type RunningTool = { readonly stdout: Readable; readonly ended: Promise<T
 const logLinesMax = 20;
 const killAfterMs = 5_000;
 
-/** Never rejects; with `exposeStdout` the caller reads stdout, else it is part of the log. */
+/**
+ * Starts a tool. The `exited` promise never rejects. With `exposeStdout` the caller reads stdout,
+ * and otherwise it goes into the log.
+ */
 export function startTool(
   request: ToolRequest,
   options: { readonly takeStdout: boolean } = { takeStdout: false },
 ): RunningTool {
   const log: string[] = [];
-  // A group of its own: these programs start others, and Ctrl-C must not reach them past us.
+  // Use a separate process group. These tools start child processes, and Ctrl-C must reach them
+  // only through this process.
   const child = spawn(request.program, [...request.words], {
     ...(request.environment && { env: { ...request.environment } }),
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -44,7 +48,7 @@ export function startTool(
     try {
       if (child.pid !== undefined) process.kill(-child.pid, signal);
     } catch {
-      // It has ended by itself.
+      // The process group has already exited.
     }
   };
   let timer: { cancel(): void } | undefined;
@@ -56,7 +60,7 @@ export function startTool(
     let rest = '';
     stream.setEncoding('utf8');
     stream.on('data', (text: string) => {
-      // A progress line is overwritten in place: only its last state counts.
+      // A progress line overwrites itself with carriage returns, so only its final state is logged.
       const lines = (rest + text).split(/\r?\n/);
       rest = lines.pop() ?? '';
       for (const line of lines) {

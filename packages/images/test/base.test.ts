@@ -11,7 +11,10 @@ const container = {
   'DELETE /containers/c1': { status: 204, json: undefined },
 };
 
-/** To this engine alone: other tests of this process may have connections, too. */
+/**
+ * Counts only the connections to this fake engine, because other tests in this process may have
+ * connections too.
+ */
 function busyConnections({ engine }: FakeEngine): number {
   const { port } = new URL(engine.address);
   const hosts = Object.entries(globalAgent.sockets).filter(([name]) => name.includes(`:${port}:`));
@@ -50,7 +53,7 @@ describe('a base image', () => {
 
     expect(base).toEqual({ name: 'mine:1', id: 'sha256:b', node: '/usr/local/bin/node' });
     expect(fake.words.at(-1)).toBe('DELETE /containers/c1');
-    // An answer that nobody reads holds the connection, and the program with it.
+    // An unread response would keep its connection open, and with it the process.
     await poll(() => (busyConnections(fake) === 0 ? true : undefined), {
       clock: systemClock,
       what: 'all answers to be read',

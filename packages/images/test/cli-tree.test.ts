@@ -1,4 +1,4 @@
-// What the cli image holds is enough to run: of every library the file that a program gets.
+// Tests that the cli image contains enough files to run, such as the entry point of every library.
 import { readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';

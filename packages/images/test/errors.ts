@@ -1,7 +1,7 @@
-// What a test expects to be thrown.
+// A helper for tests that expect a ClusterError.
 import { ClusterError } from '@corral/kit';
 
-/** The ClusterError of `action`; anything else fails the test. */
+/** Returns the ClusterError that `action` throws. Any other outcome fails the test. */
 export async function clusterErrorOf(work: () => unknown): Promise<ClusterError> {
   try {
     await work();

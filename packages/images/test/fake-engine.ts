@@ -1,5 +1,5 @@
-// A Docker engine of a test: an HTTP server that answers what the test says and writes down what it
-// was asked. Only what images need.
+// A fake Docker daemon: an HTTP server that sends scripted responses and records the requests. It
+// covers only what this package needs.
 import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { once } from 'node:events';
@@ -8,26 +8,26 @@ import Docker from 'dockerode';
 import type { Engine } from '../src/engine/engine.js';
 
 export type Asked = {
-  /** METHOD PATH, without the query. */
+  /** The method and path, without the query, such as "POST /build". */
   readonly what: string;
   readonly query: Readonly<Record<string, string>>;
   readonly body: Buffer;
-  /** The body came to its end. */
+  /** Whether the whole body was received. */
   readonly complete: boolean;
 };
 
 export type Answer =
   | { readonly status?: number; readonly json: unknown }
-  /** Lines of JSON objects, as of a build. */
+  /** A stream of JSON lines, as sent during a build. */
   | { readonly lines: readonly unknown[] }
-  /** Nothing is answered. */
+  /** Never responds. */
   | 'silence'
-  /** The connection ends while the body is still on its way. */
+  /** Closes the connection before the request body has been read. */
   | 'hangs up';
 
 export class FakeEngine implements AsyncDisposable {
   readonly asked: Asked[] = [];
-  /** How many there were, whether anything was asked or not. */
+  /** The number of accepted connections, including those without a request. */
   connections = 0;
   readonly engine: Engine;
   readonly #server: ReturnType<typeof createServer>;
@@ -44,10 +44,13 @@ export class FakeEngine implements AsyncDisposable {
     };
   }
 
-  /** `responses` by METHOD and PATH, or with ?path=; what is not there is answered with 404. */
+  /**
+   * Starts the server. `responses` is keyed by "METHOD /path", optionally followed by "?path=...".
+   * Any other request gets a 404.
+   */
   static async start(answers: Readonly<Record<string, Answer>>): Promise<FakeEngine> {
     const server = createServer();
-    // Connections end when the asking side is done with them.
+    // Disable the idle timeout, so that only the client closes connections.
     server.keepAliveTimeout = 0;
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -59,7 +62,7 @@ export class FakeEngine implements AsyncDisposable {
     return fake;
   }
 
-  /** What was asked, as METHOD PATH. */
+  /** The method and path of each recorded request. */
   get words(): readonly string[] {
     return this.asked.map(({ what }) => what);
   }

@@ -1,5 +1,5 @@
-// An installation of Corral as small as images can be made of: the real docker/ folder, and compiled
-// packages of one file each. Gone when the scope ends.
+// The smallest Corral installation from which images can be built: the real docker/ directory, and
+// compiled packages of one file each. It is deleted when disposed.
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -8,7 +8,7 @@ import { bundlers, installationFolder } from '../src/sources.js';
 
 export function smallInstallation(): {
   readonly folder: string;
-  /** Writes a file below the folder. */
+  /** Writes a file at `path`, relative to `dir`. */
   readonly put: (path: string, text: string) => void;
 } & Disposable {
   const folder = mkdtempSync(join(tmpdir(), 'corral-installation-'));

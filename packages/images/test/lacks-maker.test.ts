@@ -1,4 +1,4 @@
-// When a registry is asked without being named.
+// Tests when a build falls back to a registry although the user did not ask for one.
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ it('a node image needs one where no tool makes a Debian', async () => {
   chmodSync(join(PATH, 'mmdebstrap'), 0o755);
 
   expect(without).toBe(true);
-  // It would not be asked: the error says what is missing.
+  // Pulling would ignore the mirror, so the build reports the missing tool instead.
   expect(withMirror).toBe(false);
   expect(await lacksMaker(fake.engine, ['node'], folder, how)).toBe(false);
 });
@@ -45,7 +45,7 @@ it('images that stand on nothing need none, and neither does one whose Debian is
 
   expect(await lacksMaker(fake.engine, ['etcd2'], folder, how)).toBe(false);
   expect(await lacksMaker(fake.engine, ['node'], folder, how)).toBe(false);
-  // Its Debian is another one.
+  // The cli image needs a different root image, which does not exist.
   expect(await lacksMaker(fake.engine, ['node', 'cli'], folder, how)).toBe(true);
 });
 

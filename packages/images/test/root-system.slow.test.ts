@@ -18,7 +18,10 @@ import { FakeEngine } from './fake-engine.js';
 const system = { packages: ['systemd', 'curl'], mirror: undefined };
 const environment = { PATH: process.env['PATH'] };
 
-/** A folder with one program that stands for mmdebstrap or debootstrap; gone with the scope. */
+/**
+ * Creates a temporary directory with a shell script that fakes mmdebstrap or debootstrap. The
+ * directory is deleted when disposed.
+ */
 function fakeTool(
   name: Maker['name'],
   script: string,
@@ -127,7 +130,7 @@ describe('making a system', () => {
 
     const made = makeRootImage(fake.engine, system, tool.maker, { environment, onLine: heard });
     await making;
-    // Connections come in the order in which they were made.
+    // Connections are accepted in order, so after this ping any earlier connection has been counted.
     await fake.engine.docker.ping().catch(() => undefined);
     const before = fake.connections;
     writeFileSync(join(tool.folder, 'made'), '');

@@ -12,7 +12,7 @@ const hashes = (folder: string): readonly string[] =>
 
 const withStore = ['node', 'etcd2', 'discovery-service', 'kv-raft', 'cli', 'cluster'] as const;
 
-/** The targets whose content a change makes another. */
+/** Applies `change` to a test installation, and returns the targets whose content hash changed. */
 function changedBy(change: (put: (path: string, text: string) => void, folder: string) => void): {
   readonly targets: readonly ImageTarget[];
 } {
@@ -23,7 +23,7 @@ function changedBy(change: (put: (path: string, text: string) => void, folder: s
   return { targets: imageTargets.filter((_target, i) => before[i] !== after[i]) };
 }
 
-/** The package itself, and all of ours that it needs. */
+/** Returns the package `name` and all workspace packages that it depends on. */
 function packagesOf(name: string, found = new Set<string>()): ReadonlySet<string> {
   found.add(name);
   const manifest = join(installationFolder(), 'packages', name, 'package.json');

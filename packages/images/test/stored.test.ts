@@ -27,7 +27,8 @@ const listed = {
         Labels: { 'io.corral.image': 'node', 'io.corral.image.content': current },
       }),
       image('etcd2', ['corral/etcd2:latest']),
-      // Made from one of ours by someone else, and what a failed build left.
+      // These two are not Corral's: a user's image derived from the node image, and the leftover of
+      // a failed build.
       image('node', ['mine:1']),
       image('node', null),
     ],
@@ -109,7 +110,7 @@ describe('removing images', () => {
 });
 
 describe('loading an archive', () => {
-  /** An engine that loads corral/node:latest, an image of the tree with this content. */
+  /** Returns the responses of a Docker daemon that loads corral/node:latest with the content hash `content`. */
   const loads = (content: string): Parameters<typeof FakeEngine.start>[0] => {
     const labels = { 'io.corral.image': 'node', 'io.corral.image.content': content };
     return {

@@ -1,4 +1,4 @@
-// The frame around every view: the name of the cluster, the navigation, and the verdict.
+// The layout around every view: the cluster's name, the navigation bar and the verdict banner.
 import { signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
@@ -21,7 +21,7 @@ type View = {
 
 const overview: View = { hash: '', title: 'Overview', Content: Overview };
 
-/** In the order of the navigation; each has its name in the address behind the hash. */
+/** The views in navigation order. The URL fragment selects the view with that `hash`. */
 const views: readonly View[] = [
   overview,
   { hash: 'keys', title: 'Keys', Content: Keys },
@@ -86,7 +86,7 @@ function viewOf(hash: string): View {
   return views.find((view) => `#${view.hash}` === hash) ?? overview;
 }
 
-/** The validator of cloud-configs, a page of its own. */
+/** Embeds the cloud-config validator, which is a separate page. */
 function CloudConfig() {
   return <iframe class="validator" src="cloud-config/" title="Cloud-config validator" />;
 }

@@ -1,4 +1,5 @@
-// The page's beginning: the news flow into the state, and everything is drawn from there.
+// The entry point of the web app. It feeds the server's updates into the shared state, and renders
+// the UI from that state.
 import type { ClusterNews } from '@corral/cluster';
 import { effect } from '@preact/signals';
 import { render } from 'preact';
@@ -11,9 +12,12 @@ import { events, lost, now, takeNews } from './common/state.js';
 import { tabTitle } from './verdict/verdict.js';
 
 let waiting: ClusterNews[] = [];
-/** Too short to notice. */
+/** Updates are collected for this long before they are rendered. The delay is too short to notice. */
 const gatherMs = 40;
-/** After a reload thousands come at once: as long as they do, they are drawn rarely. */
+/**
+ * A reload delivers thousands of updates at once. While they keep arriving, a batch is extended to
+ * at most this many delays, which saves renders.
+ */
 const roundsMax = 10;
 
 function gather(known: number, rounds: number): void {
@@ -37,7 +41,7 @@ follow(() => `api/v1/events?after=${events.value.at(-1)?.id ?? 0}`, {
   onLost: (reason) => (lost.value = reason),
 });
 
-/** The title of a hidden tab goes on telling the verdict. */
+/** A hidden tab polls the status at this interval, so that its title keeps showing the verdict. */
 const hiddenMs = 10_000;
 
 const isHidden = (): boolean => document.hidden;
@@ -46,7 +50,7 @@ async function askUnseen(): Promise<void> {
   if (!isHidden()) return;
   try {
     const answer = await ask<Standing>('api/v1/status');
-    // Newer news come as soon as the tab is shown.
+    // If the tab became visible during the request, the event stream delivers newer data.
     if (!isHidden()) return;
     takeNews([{ kind: 'status', ...answer }]);
     lost.value = null;

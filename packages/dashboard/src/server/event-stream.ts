@@ -1,5 +1,6 @@
-// Server-sent events that a slow reader cannot make pile up: what is stale is replaced, not queued, and a stream
-// with too much unread ends. A browser then connects again, and asks for what came after its last event.
+// Sends server-sent events with bounded buffering. For a slow client, a newer message can replace a
+// stale one, and a stream with too much unsent data is closed. The browser then reconnects and
+// resumes after its last event.
 import { Readable } from 'node:stream';
 import type { Clock } from '@corral/kit';
 import type { FastifyReply } from 'fastify';
@@ -7,27 +8,30 @@ import { refusalOf } from './refusals.js';
 
 export type Message = {
   readonly data: unknown;
-  /** By which a reader goes on after a pause. */
+  /** The event ID, which a client uses to resume after a reconnection. */
   readonly id?: number;
-  /** An unread message is replaced by the next one of its kind. */
+  /** A coalescing key. This message replaces an unsent message with the same key. */
   readonly replaces?: string;
 };
 
 export type StreamOptions = {
   readonly clock: Clock;
-  /** A source that has more than a slow reader takes waits, or ends where it cannot wait. */
+  /**
+   * What to do when the client is too slow: `wait` pauses the source, and `end` closes the stream,
+   * for a source that cannot be paused.
+   */
   readonly whenFull: 'wait' | 'end';
 };
 
-/** A comment keeps the connection open, and finds readers that are gone. */
+/** A periodic comment line keeps the connection open, and detects clients that have gone away. */
 const commentMs = 15_000;
 const retryMs = 1_000;
 const unreadMax = 20_000;
 const unreadLengthMax = 4 * 1024 * 1024;
 
 /**
- * Sends what `subscribe` gives until the reader goes. An error is told as the last message, of the type `body`:
- * browsers do not ask again after any other status than 200.
+ * Streams the messages from `subscribe` until the client disconnects. An error is sent as a final
+ * message of type `body`, because browsers do not reconnect after a status other than 200.
  */
 export function sendEvents(
   reply: FastifyReply,
@@ -67,17 +71,20 @@ async function fill(
 }
 
 class Unread {
-  /** In the order in which they are sent. A message that may be replaced has its kind as key. */
+  /**
+   * The unsent chunks, in order. A replaceable message is stored under its coalescing key, and any
+   * other under a sequence number.
+   */
   readonly #texts = new Map<string | number, string>();
   #added = 0;
-  /** All texts together. */
+  /** The total length of all queued chunks. */
   #length = 0;
   hasEnded = false;
   #wake: () => void = () => undefined;
   #onRoom: () => void = () => undefined;
 
   constructor() {
-    // Opens the stream before there is anything to tell.
+    // Send something right away, so that the stream opens before the first message.
     this.#push(`retry: ${retryMs}\n\n`);
   }
 
@@ -85,7 +92,7 @@ class Unread {
     return this.#texts.size >= unreadMax || this.#length >= unreadLengthMax;
   }
 
-  /** Resolves when all is read, or the stream has ended. */
+  /** Resolves when the queue is empty or the stream has ended. */
   async room(): Promise<void> {
     if (this.hasEnded) return;
     await new Promise<void>((resolve) => {
@@ -115,7 +122,7 @@ class Unread {
 
   async *texts(): AsyncGenerator<string> {
     for (;;) {
-      // This goes on with messages that are added meanwhile.
+      // A Map iterator also visits entries that are added during the iteration.
       for (const [key, text] of this.#texts) {
         this.#drop(key);
         yield text;

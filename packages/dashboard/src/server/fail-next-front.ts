@@ -1,4 +1,5 @@
-// The HTTP API of a cluster at another address, where `fail-next` is about another witness than that of its members.
+// Serves a cluster's HTTP API on a second port. The `fail-next` routes go to a different fault
+// proxy than the members' one, and all other requests are forwarded to the dashboard.
 import { request as httpRequest } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream';
@@ -11,7 +12,7 @@ import { guard, takeEmptyBodies } from './guard.js';
 import { bodyBytesMax } from './refusals.js';
 import type { Source } from './source.js';
 
-/** Gives the address in place of `page`, which is that of the cluster's page. */
+/** Starts the server, and returns a URL to use instead of `page`, which is the URL of the cluster's dashboard. */
 export async function startFailNextFront(options: {
   readonly page: string;
   readonly requests: Source['requests'];

@@ -1,4 +1,5 @@
-// Lets the next request of a program fail, and tells when it has. Tests in any language ask for it.
+// The `fail-next` routes, which inject a fault into an application's next matching request and
+// report when it was hit. Tests in any language can call them.
 import { requestFailureKinds } from '@corral/cluster';
 import type { FailureOrder } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
@@ -39,7 +40,7 @@ export function failNextRoutes(
   });
 }
 
-/** Throws ClusterError E_CONFIG. */
+/** Validates the body of a POST. Throws a `ClusterError` with code E_CONFIG if it is invalid. */
 function readFailure(body: unknown, kinds: Kinds): FailureOrder {
   const { name, kind: word, count: given = 1 } = fieldsOf(body, example);
   if (typeof name !== 'string' || name === '') {
@@ -54,7 +55,7 @@ function readFailure(body: unknown, kinds: Kinds): FailureOrder {
   throw new ClusterError('E_CONFIG', '"count" must be 1 or more: 1 is the next request');
 }
 
-/** Throws ClusterError E_USAGE. */
+/** Parses the `waitMs` query parameter. Throws a `ClusterError` with code E_USAGE if it is invalid. */
 function readWait(given: unknown = '0'): number {
   const waitMs = typeof given === 'string' && /^\d{1,15}$/.test(given) ? Number(given) : Infinity;
   if (waitMs <= waitMsMax) return waitMs;

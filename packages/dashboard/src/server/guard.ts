@@ -1,5 +1,6 @@
-// Lets in those who know the token, and no page of another origin. Any page that a browser shows may send
-// requests to this machine, so a POST must come from our own page or from no page at all.
+// Access control. Requests must carry the token, and must not come from another origin. Any website
+// can make the browser send requests to the host, so a write must come from the dashboard itself or
+// from a non-browser client.
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { checkHostAndOrigin } from '@corral/kit';
 import { securityHeaders } from '@corral/validator';
@@ -13,7 +14,8 @@ export function guard(
   { token, hasAnyName = false }: { readonly token: string; readonly hasAnyName?: boolean },
 ): void {
   const expected = digest(token);
-  // Prints the address with the token. A container has a page alone, and no commands.
+  // The command that prints the URL with the token. The all-in-one container has the dashboard but
+  // no CLI.
   const remedy = hasAnyName ? 'docker logs CONTAINER' : 'corral open';
   const lost = `this URL does not contain the cluster's current token: run ${remedy} to get the correct URL`;
   const cure = (): string => `use the URL that ${remedy} prints`;
@@ -26,7 +28,7 @@ export function guard(
       return;
     }
     const [, given = ''] = request.url.split(/[/?]/, 2);
-    // Digests have one length, and the comparison takes one time.
+    // Compare digests, which have a fixed length, so that the comparison takes constant time.
     if (timingSafeEqual(digest(given), expected)) return;
     if (request.headers.accept?.includes('text/html') === true) {
       await reply.code(404).type('text/plain; charset=utf-8').send(`${lost}\n`);
@@ -40,7 +42,7 @@ export function guard(
   app.setErrorHandler((error, _request, reply) => refuse(reply, error));
 }
 
-/** Many clients name a content type for a request without a body. */
+/** Ignores the content type of a request without a body, since many clients set one anyway. */
 export function takeEmptyBodies(app: FastifyInstance): void {
   app.addHook('onRequest', ({ headers }, _reply, done) => {
     const { 'content-length': length = '0', 'transfer-encoding': encoding } = headers;
@@ -49,7 +51,10 @@ export function takeEmptyBodies(app: FastifyInstance): void {
   });
 }
 
-/** Browsers say where a request comes from, also where they leave out its origin. (Fetch Metadata) */
+/**
+ * Returns an error message for a cross-origin write. Browsers send `Sec-Fetch-Site` even when they
+ * omit `Origin` (see Fetch Metadata).
+ */
 function foreignWrite({ method, headers }: FastifyRequest): string | undefined {
   const site = headers['sec-fetch-site'];
   if (reading.includes(method) || site === undefined) return undefined;

@@ -1,16 +1,19 @@
-// A server that gets its connections from its parent process, and never listens.
+// Serves connections that the parent process passes over IPC. The server never listens itself.
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { PageIdle } from '@corral/cluster';
 import type { Clock, Timer } from '@corral/kit';
 
-/** The part of `process` that is needed. */
+/** The subset of `process` that is used here. */
 export type Parent = {
   on(event: 'message', listener: (message: unknown, handle: unknown) => void): unknown;
   readonly send?: ((message: PageIdle) => unknown) | undefined;
 };
 
-/** Serves what comes. When no connection was open for `idleMs`, the parent is told how many had come. */
+/**
+ * Hands each incoming connection to `server`. After `idleMs` without an open connection, reports
+ * the number of connections received so far to the parent.
+ */
 export function serveHandedOver(
   server: Server,
   parent: Parent,
@@ -30,7 +33,7 @@ export function serveHandedOver(
   parent.on('message', (message, handle) => {
     if (message !== 'connection') return;
     taken += 1;
-    // A client that leaves on the way arrives as nothing.
+    // The handle is undefined if the client disconnected while the socket was in transit.
     const socket = handle as Socket | undefined;
     if (socket !== undefined) {
       open += 1;

@@ -1,18 +1,18 @@
-// The keys of the store, in both of its APIs: a request goes to a member as it came, and so does its answer.
+// Proxies v2 and v3 key requests to a member. Requests and responses pass through unchanged.
 import { request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Source } from './source.js';
 
-/** Members need no others. */
+/** The only request headers that a member needs. */
 const sent = ['accept', 'authorization', 'content-length', 'content-type', 'transfer-encoding'];
-/** These concern one connection. */
+/** Hop-by-hop headers, which apply to a single connection and are not forwarded. */
 const ownHeaders = ['connection', 'keep-alive', 'transfer-encoding'];
 
 export function keyRoutes(app: FastifyInstance, source: Source): void {
   app.register((keys, _options, done) => {
-    // A body is handed on unread.
+    // Leave the body unparsed, so that it can be streamed to the member.
     keys.removeAllContentTypeParsers();
     keys.addContentTypeParser('*', (_request, _body, end) => end(null));
     const to = (root: string) => (request: FastifyRequest, reply: FastifyReply) =>
@@ -33,7 +33,7 @@ async function forward(
   reply: FastifyReply,
 ): Promise<FastifyReply> {
   const path = request.url.replace(/^\/[^/]*\/api\/v1\/(keys|v3\/kv|v3\/watch)/, root);
-  // A name like `..` leads to what is no key.
+  // Reject a path in which `..` escapes from the keys API.
   if (!new URL(path, 'http://store').pathname.startsWith(root)) {
     reply.callNotFound();
     return reply;
@@ -45,14 +45,17 @@ async function forward(
     if (value !== undefined && !ownHeaders.includes(name)) reply.raw.setHeader(name, value);
   }
   reply.raw.writeHead(statusCode);
-  // The index from which a watch goes on is known before anything changes.
+  // Send the headers now, so that a watcher learns its starting index before the first event.
   reply.raw.flushHeaders();
   answer.on('error', () => reply.raw.destroy());
   answer.pipe(reply.raw);
   return reply;
 }
 
-/** Those of running nodes: the leader's first, since it needs no other member, and workers' proxies last. */
+/**
+ * Returns the client URLs of the running nodes. The leader comes first, because it needs no other
+ * member to respond, and the workers' proxies come last.
+ */
 async function storesOf(source: Source): Promise<readonly string[]> {
   const { nodes, leader } = await source.status({ units: false });
   const rank = ({ name, role }: (typeof nodes)[number]): number =>
@@ -63,7 +66,10 @@ async function storesOf(source: Source): Promise<readonly string[]> {
     .flatMap(({ clientUrls }) => clientUrls.find((url) => url.startsWith('http:')) ?? []);
 }
 
-/** The next one only where nobody listens: the others may have done what was asked. */
+/**
+ * Tries the endpoints in order, but moves on only after "connection refused". After any other
+ * error, the member may already have applied the request.
+ */
 async function askFirst(
   stores: readonly string[],
   path: string,
@@ -96,7 +102,8 @@ function askStore(
     const asked = httpRequest(url, { method: raw.method, headers, agent: false }, resolve);
     asked.on('error', reject);
     reply.raw.once('close', () => asked.destroy());
-    // Unread until a store takes it.
+    // Do not consume the body until a connection is established, so that it is still available for
+    // the next endpoint.
     asked.on('socket', (socket) => socket.once('connect', () => raw.pipe(asked)));
   });
 }

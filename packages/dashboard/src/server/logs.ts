@@ -1,4 +1,4 @@
-// The log of one unit on one, several or all nodes, line by line.
+// The logs route, which streams one unit's log lines from some or all nodes.
 import { UnitLogs } from '@corral/cluster';
 import type { LogLine, UnitLogsOptions } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
@@ -37,7 +37,7 @@ async function* lines(
   try {
     for (;;) {
       const lines = await logs.next();
-      // A line without a time is as old as nobody knows.
+      // A line without a timestamp has an unknown age, so `since` does not filter it out.
       for (const line of lines) {
         if (line.time === '' || line.time >= since) yield messageOf(line);
       }
@@ -52,17 +52,17 @@ async function* lines(
   }
 }
 
-/** Lines of a journal have more, which is for its reader alone. */
+/** Picks the public fields. Journal lines have further fields that only the journal reader uses. */
 function messageOf({ node, text, time }: LogLine): Message {
   return { data: { node, text, time } };
 }
 
-/** Throws ClusterError E_USAGE or E_UNKNOWN_NODE. */
+/** Throws a `ClusterError` with code E_USAGE or E_UNKNOWN_NODE if the query is invalid. */
 async function readQuery(
   { node, unit = 'etcd2', since, tail, follow }: Query,
   { source, environment }: LogContext,
 ): Promise<UnitLogsOptions> {
-  // With a slash it would name a file elsewhere.
+  // A unit name with a slash could point to a file in another directory.
   if (typeof unit !== 'string' || unit.includes('/')) {
     throw new ClusterError('E_USAGE', 'specify exactly one unit name, such as unit=etcd2');
   }

@@ -1,5 +1,5 @@
-// Figures for Prometheus: those of all nodes, and two about the cluster as a whole.
-// (Prometheus documentation, exposition formats, text version 0.0.4)
+// The Prometheus endpoint. It merges the metrics of all nodes and adds two cluster-wide metrics.
+// See "Exposition formats" in the Prometheus documentation, text format 0.0.4.
 import type { NodeStatus } from '@corral/cluster';
 import { lastIdOf } from '@corral/cluster/words';
 import { DurationHistogram, exponentialBuckets, renderMetricFamily } from '@corral/kit';
@@ -27,7 +27,7 @@ function upOf({ name, role, state }: NodeStatus): readonly [string, number] {
   return [`node="${name}",role="${role}"`, state === 'running' ? 1 : 0];
 }
 
-/** Nothing of a node that does not answer. */
+/** Fetches a node's metrics. Returns an empty list if the node does not respond. */
 async function figuresOf({
   name: node,
   state,
@@ -42,7 +42,7 @@ async function figuresOf({
   }
 }
 
-/** How long nobody led, for each change of the leader that the keeper remembers. */
+/** A histogram of the time without a leader, for each leader change in the daemon's event history. */
 class Failovers {
   readonly #source: Source;
   readonly #durations = new DurationHistogram(
@@ -57,7 +57,7 @@ class Failovers {
 
   async learn(): Promise<void> {
     const { events } = await this.#source.events(this.#last);
-    // Two may ask at a time.
+    // Filter again, because a concurrent scrape may have counted these events during the await.
     const news = events.filter(({ id }) => id > this.#last);
     this.#last = lastIdOf(news, this.#last);
     for (const event of news) {
@@ -78,8 +78,8 @@ type Family = { head: Map<string, string>; samples: string[] };
 export type NodeFigures = { readonly node: string; readonly text: string };
 
 /**
- * The figures of several nodes as one text: each name once with its type, and under it the lines of all nodes with
- * the label `node`.
+ * Merges the metrics of several nodes. Each metric family appears once with its HELP and TYPE
+ * lines, followed by every node's samples with a `node` label added.
  */
 export function mergeMetrics(members: readonly NodeFigures[]): readonly string[] {
   const families = new Map<string, Family>();
@@ -89,7 +89,7 @@ export function mergeMetrics(members: readonly NodeFigures[]): readonly string[]
     return found;
   };
   for (const { node, text } of members) {
-    // Behind its type come the lines of a histogram, which have longer names.
+    // A histogram's samples follow its TYPE line, and their names have suffixes such as `_bucket`.
     let current = '';
     for (const line of text.split('\n')) {
       const [, kind, described] = /^# (HELP|TYPE) ([\w:]+) /.exec(line) ?? [];

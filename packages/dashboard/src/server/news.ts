@@ -1,4 +1,4 @@
-// How things stand, once or as a stream with what happens.
+// The status route and the event stream.
 import type { ClusterNews } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import type { Clock } from '@corral/kit';
@@ -12,7 +12,7 @@ export function newsRoutes(app: FastifyInstance, source: Source, clock: Clock): 
   app.get('/api/v1/status', () => standing(source));
   app.get('/api/v1/events', (request, reply) => {
     const after = lastEvent(request);
-    // The keeper does not wait.
+    // The daemon's stream cannot be paused, so a slow client is disconnected.
     const options = { clock, whenFull: 'end' } as const;
     return sendEvents(reply, options, (signal) => messages(source.watch({ after, signal })));
   });
@@ -30,7 +30,10 @@ async function* messages(news: AsyncIterable<ClusterNews>): AsyncGenerator<Messa
   }
 }
 
-/** A browser that connects again names the last event that it got; its address is still that of the first time. */
+/**
+ * Returns the event ID to resume after. The header takes precedence, because a reconnecting browser
+ * sends Last-Event-ID but reuses the original URL.
+ */
 function lastEvent({ headers, query }: FastifyRequest): number | undefined {
   const given = headers['last-event-id'] ?? (query as { readonly after?: unknown }).after;
   if (given === undefined || given === '') return undefined;

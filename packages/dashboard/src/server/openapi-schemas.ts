@@ -1,4 +1,5 @@
-// The JSON of the HTTP API as JSON Schema: wire.ts for machines. Fields that a later version adds are no fault.
+// JSON Schemas for the HTTP API, mirroring the types in wire.ts. They allow additional fields,
+// which later versions may add.
 import { requestFailureKinds } from '@corral/cluster';
 import {
   linkFaultKinds,
@@ -22,7 +23,7 @@ export const ref = (name: string): Schema => ({ $ref: `#/components/schemas/${na
 export const orNull = (schema: Schema): Schema => ({ anyOf: [schema, { type: 'null' }] });
 const list = (items: Schema): Schema => ({ type: 'array', items });
 
-/** All fields are there, but for those whose name ends in `?`. */
+/** Builds an object schema. Every property is required unless its name ends in `?`. */
 function fields(described: Readonly<Record<string, Schema>>): Schema {
   const names = Object.keys(described);
   return {
@@ -37,7 +38,7 @@ function fields(described: Readonly<Record<string, Schema>>): Schema {
 const kind = (...words: readonly string[]): Schema => ({ enum: words });
 const links = { ...list(ref('Link')), minItems: 1 };
 
-/** A field of a fault that tells how much of it there is. */
+/** Returns the schema property for one of a link fault's numeric parameters, such as its delay. */
 function measured(name: keyof typeof measures): readonly [string, Schema] {
   const { isOptional, max } = measures[name];
   const schema = max === undefined ? amount : { ...amount, maximum: max };

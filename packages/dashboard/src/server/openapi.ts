@@ -1,4 +1,4 @@
-// The HTTP API for machines: OpenAPI 3.1, made of one line for each thing that can be asked.
+// The OpenAPI 3.1 document of the HTTP API, with one entry per route.
 import type { FastifyInstance } from 'fastify';
 import { orNull, ref, schemas } from './openapi-schemas.js';
 
@@ -29,7 +29,7 @@ function operation(summary: string, answer: Schema, more: Operation = {}): Opera
   return { summary, ...more, responses };
 }
 
-/** Each message has a JSON text as its `data`. */
+/** Describes a route that sends server-sent events, each with JSON as its `data`. */
 function stream(summary: string, message: string, more: Operation): Operation {
   const description =
     `Server-sent events. The data of each message is a ${message} as JSON. ` +

@@ -1,4 +1,5 @@
-// Breaking, mending, starting and stopping. Bodies are JSON, and checked here.
+// The routes that inject and heal faults, and start and stop nodes. Their JSON bodies are validated
+// here.
 import type { HealTarget, NodeAction } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import { readFault } from '@corral/trials';
@@ -42,7 +43,7 @@ function readOrder(body: unknown): FaultOrder {
   };
 }
 
-/** Without a body all faults end. */
+/** Parses the body of a heal request. A request without a body heals all faults. */
 function readTarget(body: unknown): HealTarget {
   if (body === undefined || body === null) return {};
   const { id, node } = fieldsOf(body, '{"id":1}, {"node":"n1"} or {}');

@@ -1,4 +1,5 @@
-// Things that live in the store: units of fleet, the reboot lock, and the seats of the discovery token.
+// Routes for state that is kept in etcd: fleet units, reboot locks, and the registrations of the
+// discovery token.
 import { ClientError, EtcdApiError } from '@corral/etcd-client';
 import { ClusterError, errorMessage, randomPrng } from '@corral/kit';
 import type { Clock } from '@corral/kit';
@@ -62,7 +63,7 @@ async function lockOf(
   }
 }
 
-/** Undefined where nodes found each other without a token. */
+/** Returns undefined if the cluster was bootstrapped without a discovery token. */
 async function discovery(source: Source): Promise<Discovery | undefined> {
   const { discovery: service } = await source.status({ units: false });
   if (service === null) return undefined;
@@ -87,7 +88,7 @@ type TokenNode = {
   }[];
 };
 
-/** A member registers as `name=url`, or with several urls as `name=url,name=url`. */
+/** A member registers as `name=url`, or as `name=url,name=url` if it has several URLs. */
 function seatOf({ key, value }: { readonly key: string; readonly value: string }) {
   const [first = ''] = value.split(',');
   const at = first.indexOf('=');

@@ -1,10 +1,10 @@
-// Errors as answers: the status that fits, and a body that a person can read.
+// Converts errors to HTTP responses with a matching status and a human-readable body.
 import { ClusterError, describeLimit, errorMessage } from '@corral/kit';
 import type { ClusterErrorCode, Remedy } from '@corral/kit';
 import type { FastifyError, FastifyReply } from 'fastify';
 import type { Refusal } from './wire.js';
 
-/** For JSON bodies. Requests for keys are streamed to a member, which has its own limit. */
+/** The size limit for JSON bodies. Key requests are streamed to a member, which has its own limit. */
 export const bodyBytesMax = 2 * 1024 * 1024;
 
 const statuses: Partial<Readonly<Record<ClusterErrorCode, number>>> = {
@@ -26,7 +26,7 @@ export function refusalOf(error: unknown): { readonly status: number; readonly r
     const { code: id, message, remedies } = error;
     return { status: statuses[id] ?? 500, refusal: { id, message, remedies } };
   }
-  // From the framework: the body is too large, or no JSON.
+  // Other errors normally come from Fastify, for example for a body that is too large or not JSON.
   const { statusCode: status = 500 } = error as Partial<FastifyError>;
   const id = status < 500 ? 'E_USAGE' : 'E_FAILED';
   const message =
@@ -41,7 +41,7 @@ export function refuse(reply: FastifyReply, error: unknown): FastifyReply {
   return reply.code(status).send(refusal);
 }
 
-/** For requests that are wrong in themselves. */
+/** Rejects a request that is forbidden or names something that does not exist. */
 export function refuseRequest(
   reply: FastifyReply,
   status: 403 | 404,

@@ -1,4 +1,5 @@
-// The page, the HTTP API behind it and the validator as one server, below the token of the cluster.
+// The server for the dashboard, its HTTP API and the cloud-config validator. All routes are under
+// the cluster's access token.
 import type { AddressInfo } from 'node:net';
 import { bracketHost, noSchemaController, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
@@ -20,25 +21,34 @@ import type { Source } from './source.js';
 
 export type DashboardOptions = {
   readonly source: Source;
-  /** Lets in; letters, digits, `-` and `_`. */
+  /** The access token, which may contain letters, digits, `-` and `_`. */
   readonly token: string;
-  /** Answers by every name, as a container does, whose networks name it. The token alone lets in. */
+  /**
+   * Accept any Host header, so that the token is the only check. A container needs this, because
+   * its networks choose its hostnames.
+   */
   readonly hasAnyName?: boolean;
   readonly clock?: Clock;
-  /** For programs that read a node's log: that of the person who looks. */
+  /**
+   * The environment for the programs that read a node's logs. Pass the environment of the user who
+   * opens the dashboard.
+   */
   readonly environment?: Readonly<Record<string, string | undefined>>;
 };
 
 export type RunningDashboard = {
-  /** With the token, and a slash at its end. */
+  /** The dashboard's URL, including the token and a trailing slash. */
   readonly url: string;
   close(): Promise<void>;
 };
 
-// The page shows the validator within itself.
+// The dashboard embeds the validator in an iframe.
 const policy = buildContentSecurityPolicy(page, ["frame-src 'self'"]);
 
-/** Listens itself. The keeper's child gets its connections otherwise: main.ts. */
+/**
+ * Starts the dashboard on its own listening socket. The daemon's child process in main.ts receives
+ * its connections over IPC instead.
+ */
 export async function startDashboard(
   options: DashboardOptions & { readonly host?: string; readonly port?: number },
 ): Promise<RunningDashboard> {
@@ -52,7 +62,10 @@ export async function startDashboard(
   };
 }
 
-/** Ready when its `ready()` has resolved. `onRoute` is told of all that it answers. */
+/**
+ * Creates the server without listening. It can serve requests once its `ready()` resolves.
+ * `onRoute` is called for every registered route.
+ */
 export function dashboardServer(
   options: DashboardOptions,
   onRoute: (route: RouteOptions) => void = () => undefined,
@@ -64,7 +77,8 @@ export function dashboardServer(
     bodyLimit: bodyBytesMax,
     exposeHeadRoutes: false,
   }) as unknown as FastifyInstance;
-  // A page of another origin can send text without asking first, but no JSON.
+  // Reject text/plain bodies. A page of another origin can send them without a CORS preflight,
+  // which JSON requires.
   app.removeContentTypeParser('text/plain');
   app.addHook('onRoute', onRoute);
   guard(app, options);

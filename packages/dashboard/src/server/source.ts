@@ -1,4 +1,4 @@
-// The cluster as the server sees it: the part of the library's `Cluster` that it needs.
+// The subset of the `Cluster` API that the dashboard server uses.
 import type { Cluster, Fleet, NextRequests } from '@corral/cluster';
 
 type Used =

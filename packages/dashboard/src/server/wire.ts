@@ -24,7 +24,7 @@ import type { Remedy } from '@corral/kit';
 import type { ClusterStatus } from '@corral/cluster';
 import type { FaultRecord, FaultSpec } from '@corral/trials';
 
-/** How things stand. */
+/** The cluster's status and its active faults. The OpenAPI schema is named `StatusResponse`. */
 export type Standing = {
   readonly status: ClusterStatus;
   readonly faults: readonly FaultRecord[];
@@ -32,30 +32,33 @@ export type Standing = {
 
 export type FaultOrder = {
   readonly spec: FaultSpec;
-  /** Heals by itself after so many milliseconds. */
+  /** Heal the fault automatically after this many milliseconds. */
   readonly forMs?: number;
 };
 
 export type Refusal = {
-  /** As commands print it: E_UNKNOWN_NODE. */
+  /** The error code that the CLI also prints, such as E_UNKNOWN_NODE. */
   readonly id: string;
   readonly message: string;
   readonly remedies: readonly Remedy[];
 };
 
-/** Machines that may reboot now: locksmith's lock, one for each group. '' are the machines without a group. */
+/** locksmith's reboot locks, one per group. Machines without a group use the group ''. */
 export type Locks = readonly {
   readonly group: string;
   readonly max: number;
-  /** `id` is that of a machine, which `node` names where it is one of the cluster. */
+  /**
+   * The machines that hold the lock. `id` is the machine ID, and `node` is the node's name if the
+   * machine belongs to this cluster.
+   */
   readonly holders: readonly {
     readonly id: string;
     readonly node: string | null;
-    /** ISO 8601; null for those that took the lock with a program that leaves no note. */
+    /** When the lock was acquired, in ISO 8601. Null if the program that acquired it did not record the time. */
     readonly since: string | null;
     readonly reason: string | null;
   }[];
-  /** Why the lock cannot be changed, and how to mend it. */
+  /** Explains why the lock cannot be changed and how to fix that. Null if there is no problem. */
   readonly problem: string | null;
 }[];
 
@@ -63,6 +66,6 @@ export type Discovery = {
   readonly url: string;
   readonly token: string;
   readonly size: number;
-  /** In the order in which they registered. */
+  /** The registered members, in registration order. */
   readonly seats: readonly { readonly id: string; readonly name: string; readonly url: string }[];
 };

@@ -1,4 +1,4 @@
-// The page as people use it, in a browser, over a cluster without processes.
+// Browser tests of the dashboard, backed by a fake cluster.
 import { ClusterError, poll, systemClock } from '@corral/kit';
 import { browserOptions, hasBrowserFor } from '@corral/kit/testing';
 import axe from 'axe-core';
@@ -15,7 +15,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
   let source: FakeSource;
   let server: RunningDashboard;
   let page: Page;
-  /** Requests to other servers, and what a script complained of. */
+  /** Requests to other origins, and console or page errors. */
   const wrong: string[] = [];
 
   beforeAll(async () => {
@@ -223,7 +223,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     for (const clickCount of [1, 2]) {
       await page.mouse.down({ clickCount });
       await page.mouse.up({ clickCount });
-      // The first click has done its work before the second one.
+      // Let the first click take effect before the second one.
       await told('n2 became leader, term 3').waitFor();
     }
     await button('Heal all').click();
@@ -251,7 +251,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
   });
 
   it('has no serious fault of access, light or dark, and fits a phone', async () => {
-    // The judge is a script that the page's own policy would refuse.
+    // The page's Content-Security-Policy would block the injected axe script.
     const judged = await open({ bypassCSP: true, viewport: { width: 360, height: 740 } });
     await judged.evaluate(axe.source);
     await source.inject({ kind: 'kill', node: 'n1' });
@@ -278,7 +278,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     await told(`n1 became leader, term ${longPastTerm}`).waitFor();
     await button('All').click();
     const devtools = await page.context().newCDPSession(page);
-    // Time of the processor, which other programs do not lengthen.
+    // Measure CPU time, which other processes on the machine do not inflate.
     await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
     const workedMs = async (): Promise<number> => {
       const { metrics } = await devtools.send('Performance.getMetrics');

@@ -1,4 +1,4 @@
-// Each click as a command, which the tool's own parser has to take.
+// Tests the CLI command that is shown for each dashboard action, and that the real CLI parses it.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -59,7 +59,7 @@ describe('the command that does the same', () => {
   it('is known to the tool', async () => {
     const home = mkdtempSync(join(tmpdir(), 'corral-commands-'));
     onTestFinished(() => rmSync(home, { recursive: true, force: true }));
-    // The command line has the dashboard among its parts, so that its types cannot be known here.
+    // The CLI depends on the dashboard, so it is imported dynamically and without its types.
     const name = '@corral/cli';
     const { runCommand } = (await import(name)) as { runCommand: RunCommand };
     for (const [order] of cases) {
@@ -74,7 +74,8 @@ describe('the command that does the same', () => {
         streams: { stdout: add, stderr: add },
         terminal: { colour: {}, width: 80 },
       });
-      // All words are understood before the cluster is looked for.
+      // The CLI parses all arguments before it looks up the cluster, so "no such cluster" shows
+      // that they were valid.
       expect({ code, said }).toEqual({
         code: 3,
         said: expect.stringContaining('"none"') as string,

@@ -1,4 +1,4 @@
-// How news change the state of the page, and how it draws figures.
+// Tests how updates change the dashboard's state, and how samples become chart data.
 import type { ClusterEvent, ClusterNews } from '@corral/cluster';
 import { beforeEach, expect, it } from 'vitest';
 import { seriesOf, timesOf } from '../../src/page/figures/series.js';

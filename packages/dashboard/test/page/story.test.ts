@@ -1,4 +1,4 @@
-// The words of the page for faults, elections and verdicts.
+// Tests the dashboard's descriptions of faults, elections and cluster health.
 import type { ClusterEvent, ElectionStep, Happening } from '@corral/cluster';
 import { linksBetween } from '@corral/trials';
 import type { Fault, FaultRecord } from '@corral/trials';

@@ -1,4 +1,4 @@
-// A test that the page has made of clicks, run by vitest on a real cluster.
+// Generates a test from recorded actions, and runs it with vitest on a real cluster.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -1,4 +1,4 @@
-// The text of a test that does what was done by hand.
+// Tests the source code that is generated from recorded actions.
 import { linksBetween } from '@corral/trials';
 import { expect, it } from 'vitest';
 import type { Order } from '../../src/page/orders/order.js';

@@ -1,4 +1,4 @@
-// Durations as people say them.
+// Tests the formatting of durations.
 import { expect, it } from 'vitest';
 import { duration, restOf } from '../../src/page/words/time.js';
 

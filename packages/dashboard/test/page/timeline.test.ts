@@ -1,4 +1,4 @@
-// Events as lanes, and what of them can be seen.
+// Tests the timeline's lanes, their layout as boxes, and the time range.
 import type { ClusterEvent, Happening } from '@corral/cluster';
 import { describe, expect, it } from 'vitest';
 import { boxesOf, lanesOf, withSteps } from '../../src/page/timeline/lanes.js';
@@ -50,7 +50,7 @@ describe('lanes', () => {
   });
 
   it('show faults from their beginning to their end, side by side where they overlap', () => {
-    // No end of the third is known, and it is not in force any more.
+    // The third fault is no longer active and has no recorded end.
     expect(spans(1)).toEqual(['n1 killed 100-200', 'n1 killed 300-300']);
     expect(spans(2)).toEqual(['n3 killed 150-Infinity']);
     expect(spans(3)).toEqual(['w1 was restarted 310-310']);

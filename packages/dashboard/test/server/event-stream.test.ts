@@ -1,4 +1,4 @@
-// A stream holds only so much for a reader that does not read.
+// Tests that an event stream buffers a limited amount for a client that does not read.
 import { EventEmitter } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '@corral/kit/testing';

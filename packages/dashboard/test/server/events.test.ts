@@ -1,4 +1,4 @@
-// The stream of news: what a reader gets, how it goes on after a pause, and what a slow one costs.
+// Tests the event stream: its messages, resuming after a reconnection, and slow clients.
 import type { ClusterNews } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
 import { ManualClock, rawFetch } from '@corral/kit/testing';
@@ -93,7 +93,7 @@ it('tells one who reads slowly the last status only, and each event', async () =
   for (let round = 1; round <= rounds; round += 1) {
     large.change({ timings: { total: round, steps: [] } });
     if (round % 100 === 0) large.tell({ kind: 'rollout', text: `round ${round}` });
-    // Lets the server write.
+    // Yield to the event loop, so that the server can write.
     await new Promise(setImmediate);
   }
 

@@ -1,4 +1,4 @@
-// The paths by which a test lets the next request of its program fail.
+// Tests the `fail-next` routes, which inject a fault into an application's next request.
 import { rawFetch } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startDashboard } from '../../src/index.js';
@@ -28,7 +28,7 @@ async function call(
 
 it('a failure has an id, by which it tells that it was taken back', async () => {
   const asked = await call('POST', '', order);
-  // It names a content type, and has no body.
+  // This request has a content type but no body.
   const [takenBack] = await call('DELETE', '');
   const later = await call('GET', '/1?waitMs=1000');
 

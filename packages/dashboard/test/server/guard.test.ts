@@ -1,4 +1,4 @@
-// Only those get an answer who know the token, and no page of another origin.
+// Tests access control. Requests need the token, and must not come from another origin.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
@@ -85,7 +85,7 @@ describe('a request', () => {
     await container.close();
 
     expect([known.status, foreign.status, validator.status]).toEqual([200, 403, 200]);
-    // Nobody runs `corral open` there.
+    // The container has no CLI, so the hint cannot be `corral open`.
     expect(lost.body).toContain('docker logs');
   });
 

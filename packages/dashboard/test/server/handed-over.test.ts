@@ -1,4 +1,4 @@
-// Connections that a parent hands over, and how it learns that none is needed any more.
+// Tests the handling of connections from the parent process, and the idle report.
 import { EventEmitter } from 'node:events';
 import { createServer } from 'node:http';
 import { Duplex } from 'node:stream';
@@ -30,7 +30,7 @@ it('says after a minute without an open connection how many have come', async ()
 
   socket.destroy();
   await clock.advance(59_000);
-  // One that was closed on its way.
+  // A connection that was closed in transit arrives without a handle.
   parent.emit('message', 'connection', undefined);
   await clock.advance(59_000);
   expect(parent.told).toEqual([]);

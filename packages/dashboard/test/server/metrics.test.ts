@@ -1,4 +1,4 @@
-// Figures for Prometheus, and the dashboard of Grafana that shows them.
+// Tests the Prometheus endpoint, and the Grafana dashboard that queries it.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';

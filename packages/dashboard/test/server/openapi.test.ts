@@ -1,4 +1,4 @@
-// The description of the HTTP API: it names what there is, and real answers are as it says.
+// Tests that the OpenAPI document matches the server's routes and responses.
 import { createRequire } from 'node:module';
 import type { RouteOptions } from 'fastify';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -19,7 +19,7 @@ type Checker = {
   errorsText(): string;
 };
 
-/** The one that comes with Fastify. */
+/** Load the copy of Ajv that Fastify depends on. */
 const { Ajv2020 } = createRequire(
   createRequire(createRequire(import.meta.url).resolve('fastify')).resolve('@fastify/ajv-compiler'),
 )('ajv/dist/2020.js') as { readonly Ajv2020: new (options: unknown) => Checker };
@@ -46,7 +46,7 @@ it('has each route, and no other', async () => {
   await app.close();
 
   const served = routes
-    // Leads to the page.
+    // This route only redirects to the dashboard.
     .filter(({ url }) => url !== '/:token')
     .flatMap(({ method, url }) =>
       [method].flat().map((one) => {

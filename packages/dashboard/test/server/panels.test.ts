@@ -1,4 +1,4 @@
-// Keys, logs, units, locks and the discovery token, with a real store behind a fake cluster.
+// Tests the routes for keys, logs, units, locks and discovery, with a real store behind a fake cluster.
 import { poll, randomPrng, systemClock } from '@corral/kit';
 import { rawFetch, connectionRefusedUrl } from '@corral/kit/testing';
 import { RebootLock } from '@corral/locksmith';
@@ -67,7 +67,8 @@ describe('keys', () => {
         timeoutMs: 10_000,
       });
     const gone = new AbortController();
-    // Kept and read, since Node ends an answer that nobody refers to.
+    // Keep a reference to the response and read it below. Node cancels a response that is garbage
+    // collected.
     const watched = await fetch(api('keys/never?wait=true'), { signal: gone.signal });
     await until('1');
     gone.abort();

@@ -1,4 +1,5 @@
-// The whole way, as a browser and curl go it: the keeper's listener, the server behind it, and a cluster of three.
+// End-to-end tests over HTTP, through the daemon's listener and the dashboard server to a real
+// three-node cluster.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,7 +43,7 @@ async function post(path: string, order: unknown): Promise<unknown> {
   return JSON.parse(answer.body);
 }
 
-/** Events after that one up to the first of a kind; then the reader goes. */
+/** Reads the events after ID `after`, up to and including the first one of `kind`, and then disconnects. */
 async function eventsUntil(
   kind: ClusterEvent['kind'],
   after: number,

@@ -1,4 +1,4 @@
-// The judge of accessibility, where a test has put it into a page.
+// Types for axe-core, the accessibility checker, which tests inject into the page.
 import type axe from 'axe-core';
 
 declare global {

@@ -1,4 +1,5 @@
-// The nodes of a fake cluster under faults: which are up, which hear each other, and which one leads. Pure.
+// Computes the effect of faults on a fake cluster: which nodes are up, which can reach each other,
+// and which one leads. Pure.
 import type { ClusterStatus, Fault, FaultRecord, NodeStatus } from '@corral/cluster';
 import { blockedLinks } from '@corral/trials/faults';
 
@@ -28,7 +29,10 @@ export function fakeNode(name: string, role: NodeStatus['role'], index: number):
   };
 }
 
-/** A leader stays while a majority hears it; else the first node leads that a majority hears. */
+/**
+ * The leader stays as long as it can reach a majority. Otherwise the first node that can reach a
+ * majority takes over.
+ */
 export function settledNodes(
   before: Pick<ClusterStatus, 'nodes' | 'leader'>,
   faults: readonly FaultRecord[],
@@ -77,7 +81,7 @@ function withFaults(node: NodeStatus, faults: readonly FaultRecord[]): NodeStatu
   return { ...node, state, faults: [...new Set(words)] };
 }
 
-/** As a status lists them at a node. */
+/** Returns the labels under which a node's status lists the fault. */
 function wordsOf(spec: Fault, node: string): readonly string[] {
   if ('node' in spec) return spec.node === node ? [spec.kind] : [];
   if (!('links' in spec)) return [];

@@ -1,5 +1,5 @@
-// A cluster without processes: it does what it is told at once, and tells of it as a keeper does. A test can also
-// put any status and any event into it.
+// A fake cluster without processes. It performs every action immediately and emits the same updates
+// as a daemon. Tests can also set any status and emit any event.
 import type {
   ClientOptions,
   ClusterEvent,
@@ -31,14 +31,17 @@ const startedAt = Date.parse('2026-01-01T12:00:00Z');
 export class FakeSource implements Source {
   readonly name = 'fake';
   readonly plan: ClusterPlan;
-  /** All that it has told: a keeper keeps it, too. A test can take the oldest away, and leave one. */
+  /**
+   * All emitted events, like the daemon's history. A test may remove the oldest ones, but must
+   * leave at least one.
+   */
   readonly told: ClusterEvent[] = [];
-  /** The logs of all nodes. A line that is added later is followed. */
+  /** The log lines of all nodes. Readers also receive lines that are appended later. */
   readonly logLines: LogLine[] = [];
   fleetStatus: FleetStatus = { nodes: [], units: [] };
-  /** The time of what happens next, in milliseconds since 1970. */
+  /** The timestamp of the next event, in Unix milliseconds. */
   at = startedAt;
-  /** Failures that wait for their request, and what has become of the others. */
+  /** All request faults by ID, both pending and finished. */
   readonly failures = new Map<number, NextFailure>();
   readonly requests: Source['requests'] = {
     fail: (order) => {
@@ -77,7 +80,7 @@ export class FakeSource implements Source {
     };
   }
 
-  /** How many watch it now. */
+  /** The number of active `watch` calls. */
   get watchers(): number {
     return this.#listeners.size;
   }
@@ -175,7 +178,7 @@ export class FakeSource implements Source {
     return Promise.resolve(new EtcdClient({ endpoints, timeoutMs }));
   }
 
-  /** Where the store of all nodes answers from now on. */
+  /** Points every node's client URL at `url`. */
   useStore(url: string): void {
     this.change({ nodes: this.#status.nodes.map((node) => ({ ...node, clientUrls: [url] })) });
   }
@@ -184,7 +187,7 @@ export class FakeSource implements Source {
     return { status: () => Promise.resolve(this.fleetStatus) };
   }
 
-  /** Only logs can be read. */
+  /** Returns a `NodeAccess` that supports only reading logs. */
   access({ name }: Pick<NodeStatus, 'name'>): NodeAccess {
     const lines = this.logLines;
     const logs: Pick<NodeAccess, 'node' | 'loggedUnits' | 'log'> = {
@@ -209,7 +212,7 @@ export class FakeSource implements Source {
     return logs as NodeAccess;
   }
 
-  /** Something happened. */
+  /** Records an event and sends it to all watchers. */
   tell(happening: Happening): ClusterEvent {
     const event = { ...happening, id: (this.told.at(-1)?.id ?? 0) + 1, at: this.at };
     this.told.push(event);
@@ -221,13 +224,13 @@ export class FakeSource implements Source {
     this.#say({ kind: 'rates', rates: { at: this.at, ...rates } });
   }
 
-  /** Another status, or a part of it, in place of the present one. */
+  /** Merges `status` into the current status and notifies the watchers. */
   change(status: Partial<ClusterStatus>): void {
     this.#status = { ...this.#status, ...status };
     this.#say({ kind: 'status', ...this.#standing() });
   }
 
-  /** As when its keeper ends. */
+  /** Fails all watches, as if the daemon had exited. */
   end(): void {
     this.#say(new ClusterError('E_KEEPER_GONE', 'no keeper runs for the cluster "fake"'));
   }

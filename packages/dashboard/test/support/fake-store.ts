@@ -1,4 +1,5 @@
-// A real store of one member for a fake cluster, with the seats of its discovery token.
+// Backs a fake cluster with a real single-member store, which also holds the registrations of its
+// discovery token.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// A cluster in which much has happened: 10,000 events, the last of them now.
+// Fills a fake cluster with a long history of 10,000 events that ends at the present.
 import type { FakeSource } from './fake-source.js';
 
 export const longPastTerm = 3_332;

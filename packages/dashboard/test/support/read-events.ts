@@ -1,4 +1,4 @@
-// Server-sent events as a program reads them that knows nothing of this server.
+// A minimal server-sent events client that shares no code with the server.
 
 export type StreamEvent = {
   readonly id: string | undefined;
@@ -6,7 +6,10 @@ export type StreamEvent = {
   readonly data: unknown;
 };
 
-/** Reads no faster than it is asked, and ends the request with `return()`. Comments have the type `comment`. */
+/**
+ * Yields the events of a stream, reading only on demand. `return()` ends the request. Comment lines
+ * have the type `comment`.
+ */
 export async function* readEvents(
   url: string,
   headers: Readonly<Record<string, string>> = {},
@@ -29,7 +32,7 @@ export async function* readEvents(
   }
 }
 
-/** Throws when the stream has ended. */
+/** Returns the next event. Throws if the stream has ended. */
 export async function nextOf(events: AsyncGenerator<StreamEvent>): Promise<StreamEvent> {
   const { value } = (await events.next()) as IteratorResult<StreamEvent, undefined>;
   if (value === undefined) throw new Error('the stream has ended');

@@ -1,4 +1,4 @@
-// A fake cluster's page for people who draw it: started by serve-fake.js.
+// Serves the dashboard of a fake cluster, for working on the UI. Started by serve-fake.js.
 import { randomPrng, systemClock } from '@corral/kit';
 import { RebootLock } from '@corral/locksmith';
 import { startDashboard } from '../../src/index.js';
@@ -6,7 +6,10 @@ import { FakeSource } from './fake-source.js';
 import { addStore } from './fake-store.js';
 import { giveLongPast } from './long-past.js';
 
-/** Gives the address. Figures go on, and a log has a line for each second. A large one has 60 nodes and a long past. */
+/**
+ * Starts the dashboard and returns its URL. The cluster emits a metrics sample and a log line every
+ * second. With `isLarge`, it has 60 nodes and a long event history.
+ */
 export async function serveFake(port: number, isLarge: boolean): Promise<string> {
   const source = new FakeSource(isLarge ? { central: 5, workers: 55 } : {});
   if (isLarge) giveLongPast(source, systemClock.wallTime());

@@ -1,5 +1,5 @@
-// Loads the client of the engine without the two parts that nothing here uses, ssh and BuildKit's gRPC:
-// they take two thirds of the time until the engine can be asked.
+// Loads dockerode with its SSH and BuildKit gRPC modules stubbed out. Corral uses neither, and
+// loading them takes two thirds of the time before the first request can be sent.
 import { Module, createRequire } from 'node:module';
 import type Docker from 'dockerode';
 

@@ -1,6 +1,6 @@
-// Containers and networks are made here. The engine's client would write all that it is given into the
-// address of the request, too: a cloud-config with its keys and passwords would stand in logs of
-// proxies, and a large one would be refused for its length.
+// Creates containers and networks. By default dockerode also copies all options into the request
+// URL. The keys and passwords of a cloud-config would then appear in proxy logs, and a large one
+// would exceed the URL length limit.
 import type Docker from 'dockerode';
 
 export function createContainer(
@@ -17,7 +17,7 @@ export function createNetwork(
   return docker.createNetwork(sent({}, body));
 }
 
-/** The client's own form for what goes into the address and what into the body; its types lack it. */
+/** Builds dockerode's form for separate query and body parameters, which its types do not declare. */
 function sent<T extends object>(address: Readonly<Record<string, string>>, body: Partial<T>): T {
   return { _query: address, _body: body } as unknown as T;
 }

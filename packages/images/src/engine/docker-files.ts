@@ -1,9 +1,10 @@
-// Reads the files of the docker command, whose location users choose with DOCKER_CONFIG and DOCKER_CERT_PATH.
+// Reads the Docker CLI's configuration and certificate files, whose location users choose with
+// DOCKER_CONFIG and DOCKER_CERT_PATH.
 import { ClusterError, TooLargeError, readLimitedSync } from '@corral/kit';
 
 const bytesMax = 16 * 1024 * 1024;
 
-/** Throws ClusterError E_NO_DOCKER for a file past the limit, and otherwise the system's error. */
+/** Throws ClusterError E_NO_DOCKER if the file exceeds the size limit. Other file system errors pass through. */
 export function readDockerFile(file: string): string {
   try {
     return readLimitedSync(file, bytesMax).toString('utf8');

@@ -1,20 +1,24 @@
-// DOCKER_HOST leads to the engine that makes nodes, or, as `corral env NODE` sets it, to one inside a node.
+// Interprets DOCKER_HOST. It points either to the Docker daemon that runs the nodes or, after
+// `corral env NODE`, to a daemon inside a node.
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** What DOCKER_HOST is as long as it leads to the engine inside a node; `corral env NODE` sets both. */
+/**
+ * The variable in which `corral env NODE` stores a copy of the DOCKER_HOST that it sets. While the
+ * two are equal, DOCKER_HOST points into a node.
+ */
 export const nodeEngineVariable = 'CORRAL_NODE_ENGINE';
 
-/** What DOCKER_HOST was before `corral env NODE` set it: nodes are made there. */
+/** The variable in which `corral env NODE` saves the previous DOCKER_HOST, which is where nodes are created. */
 export const outerEngineVariable = 'CORRAL_OUTER_ENGINE';
 
-/** DOCKER_HOST leads to the engine inside a node: nodes are not made there. */
+/** Whether DOCKER_HOST points to the Docker daemon inside a node, where no nodes should be created. */
 export function leadsIntoNode(environment: Environment): boolean {
   const host = environment['DOCKER_HOST'] ?? '';
   return host !== '' && host === environment[nodeEngineVariable];
 }
 
-/** DOCKER_HOST as the user set it; empty where it was not set. */
+/** Returns DOCKER_HOST as the user set it before any `corral env NODE`, or an empty string if it was unset. */
 export function outerDockerHost(environment: Environment): string {
   const name = leadsIntoNode(environment) ? outerEngineVariable : 'DOCKER_HOST';
   return environment[name] ?? '';

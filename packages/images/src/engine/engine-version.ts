@@ -1,15 +1,15 @@
-// Which release an engine is, and which API it speaks.
+// Queries the release and API versions of a Docker daemon.
 import type { IncomingMessage } from 'node:http';
 import type Docker from 'dockerode';
 
 export type Versions = {
   readonly version: string;
   readonly apiVersion: string;
-  /** Podman, which answers as Docker does, and takes some things in another way. */
+  /** Whether the engine is Podman, which serves the Docker API but handles some requests differently. */
   readonly isPodman: boolean;
 };
 
-/** What the client's types leave open. */
+/** The part of docker-modem that dockerode's types do not declare. */
 type Modem = {
   dial(
     options: object,
@@ -18,8 +18,8 @@ type Modem = {
 };
 
 /**
- * Docker's own engine says both in the head of an answer that costs it nothing. For the whole answer to
- * `version` it runs programs; it is for others.
+ * Docker reports both versions in the headers of the cheap `/_ping` response. `/version` makes the
+ * daemon run programs, so it is only the fallback for other engines.
  */
 export async function askVersions(docker: Docker): Promise<Versions> {
   const { server, 'api-version': apiVersion } = await headersOfPing(docker.modem as Modem);
@@ -27,13 +27,16 @@ export async function askVersions(docker: Docker): Promise<Versions> {
   if (version !== undefined && typeof apiVersion === 'string')
     return { version, apiVersion, isPodman: false };
   const whole = await docker.version();
-  // An engine may leave them out, whatever the types say.
+  // An engine may omit `Components`, although the types say otherwise.
   const parts = (whole.Components as typeof whole.Components | undefined) ?? [];
   const isPodman = parts.some(({ Name: name }) => name === 'Podman Engine');
   return { version: whole.Version, apiVersion: whole.ApiVersion, isPodman };
 }
 
-/** It differs between releases, and an engine can be told another. Only the whole answer has it. */
+/**
+ * Returns the oldest API version that the daemon accepts. It varies by release and can be
+ * configured, and only `/version` reports it.
+ */
 export async function askOldestApi(docker: Docker): Promise<string | undefined> {
   return (await docker.version()).MinAPIVersion;
 }
@@ -44,7 +47,7 @@ function headersOfPing(modem: Modem): Promise<IncomingMessage['headers']> {
     const options = { path: '/_ping', method: 'GET', isStream: true, statusCodes };
     modem.dial(options, (error, answer) => {
       if (error !== null) reject(error);
-      // Unread it would hold its connection.
+      // An unread response would keep its connection open.
       resolve(answer?.resume().headers ?? {});
     });
   });

@@ -1,5 +1,5 @@
-// The Docker engine: where it is looked for, whether it answers and may be used, and its errors in
-// our words. The only place that makes a connection; dockerode is loaded when one is asked for.
+// Connects to the Docker daemon, checks that it responds and is usable, and translates its errors.
+// This is the only module that opens a connection, and it loads dockerode on demand.
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
@@ -20,14 +20,17 @@ import type { EnginePlace, EngineSettings } from './places.js';
 
 export type Engine = {
   readonly docker: Docker;
-  /** How it was reached: unix:///var/run/docker.sock, tcp://HOST:PORT. */
+  /** The address that was connected to, such as unix:///var/run/docker.sock or tcp://HOST:PORT. */
   readonly address: string;
-  /** All else that it takes to reach it again; undefined where that is nothing. */
+  /** The other settings needed to reconnect, or `undefined` if there are none. */
   readonly settings?: EngineSettings | undefined;
   readonly version: string;
   readonly apiVersion: string;
   readonly isPodman: boolean;
-  /** On this machine: its folders are ours, and its bridges can be reached. */
+  /**
+   * Whether the daemon runs on the host, so that it shares the host's file system and its bridge
+   * networks are reachable.
+   */
   readonly isLocal: boolean;
 };
 
@@ -35,15 +38,16 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 type Attempt = EnginePlace & { readonly error: Error };
 
-/** A remedy for whoever has none. */
+/** The remedy suggested to users who have no usable Docker daemon. */
 export const withoutEngine = 'corral up --runtime process  # does not need Docker';
 
-/** The first API with private cgroup namespaces (engine 20.10). */
+/** The first API version with private cgroup namespaces (Docker 20.10). */
 const apiMin = '1.41';
 const answerMs = 5_000;
 
 /**
- * Tries DOCKER_HOST or the chosen context alone, as docker itself does, else the socket and the rootless socket.
+ * Connects to a Docker daemon. Like the Docker CLI, it tries only DOCKER_HOST or the selected
+ * context if there is one. Otherwise it tries the default socket and then the rootless socket.
  * Throws ClusterError E_NO_DOCKER, E_DOCKER_PERMISSION or E_DOCKER_OLD.
  */
 export async function connectEngine(environment: Environment): Promise<Engine> {
@@ -60,7 +64,10 @@ export async function connectEngine(environment: Environment): Promise<Engine> {
   throw noEngine(attempts, environment);
 }
 
-/** As `connectEngine`; undefined where none can be used. For `--runtime auto`, `ls` and `gc`. */
+/**
+ * Like `connectEngine`, but returns the ClusterError instead of throwing it. Used by
+ * `--runtime auto`, `ls` and `gc`.
+ */
 export async function findEngine(
   environment: Environment,
 ): Promise<
@@ -75,16 +82,16 @@ export async function findEngine(
   }
 }
 
-/** The status of an answer of the engine (404, 409, ...); undefined when it gave none. */
+/** Returns the HTTP status of a Docker API error, such as 404 or 409, or `undefined` if there was no response. */
 export function statusOf(error: unknown): number | undefined {
   const status = (error as { readonly statusCode?: unknown } | null)?.statusCode;
   return typeof status === 'number' ? status : undefined;
 }
 
-/** The engine's own sentence, without the client's prefix. */
+/** Returns the Docker daemon's error message without dockerode's prefix. */
 export function engineMessage(error: unknown): string {
   const { json } = (error ?? {}) as { readonly json?: { readonly message?: string } };
-  // Where the answer is a stream the client puts the sentence behind words of its own.
+  // For streamed responses there is no `json`, and dockerode puts its own prefix before the message.
   return (
     json?.message ??
     errorMessage(error)
@@ -94,19 +101,20 @@ export function engineMessage(error: unknown): string {
 }
 
 async function connectTo({ address, settings }: EnginePlace): Promise<Engine> {
-  // Where there is no socket nothing has to be loaded to know it.
+  // Check the socket first, to avoid loading dockerode when there is none.
   if (address.startsWith('unix://')) {
     accessSync(address.slice('unix://'.length), constants.R_OK | constants.W_OK);
   }
   const { loadClient } = await import('./client.js');
   const DockerClient = loadClient();
-  // The first question may not hang; later ones take as long as they take.
+  // Only the first request has a timeout. Later ones may take as long as they need.
   const connection = connectionOf(address, settings);
   const asking = new DockerClient({ ...connection, timeout: answerMs });
   const versions = await askVersions(asking);
   const { version, apiVersion, isPodman } = versions;
   checkAge(address, versions);
-  // Without a version an engine takes the newest that it has, and calls that deprecated.
+  // Always send an API version. Without one, the daemon uses its newest version and reports the
+  // request as deprecated.
   const spoken = settings?.['DOCKER_API_VERSION'] ?? apiVersion;
   if (spoken !== apiVersion) checkChosen(spoken, versions, await askOldestApi(asking));
   const docker = new DockerClient({ ...connection, version: `v${spoken}` });
@@ -132,7 +140,10 @@ function checkAge(address: string, { version, apiVersion }: Versions): void {
   }
 }
 
-/** The engine would refuse each later request, in words that do not name the variable. */
+/**
+ * Validates DOCKER_API_VERSION. Otherwise the daemon would reject every later request, with a
+ * message that does not mention the variable.
+ */
 function checkChosen(chosen: string, versions: Versions, oldest = apiMin): void {
   const { version, apiVersion, isPodman } = versions;
   const refuse = (why: string): never => {
@@ -144,18 +155,18 @@ function checkChosen(chosen: string, versions: Versions, oldest = apiMin): void 
   if (compareVersions(oldest, apiMin) > 0 && compareVersions(chosen, oldest) < 0)
     refuse(`Docker ${version} supports ${oldest} or later`);
   if (compareVersions(chosen, apiMin) < 0) refuse(`Corral needs ${apiMin} or later`);
-  // Podman is not known to refuse a later one.
+  // Podman is not known to reject a newer API version.
   if (!isPodman && compareVersions(chosen, apiVersion) > 0)
     refuse(`Docker ${version} supports ${apiVersion} at most`);
 }
 
-/** A socket, or a loopback address. */
+/** Whether `address` is a Unix socket or a loopback address. */
 function isLocalAddress(address: string): boolean {
   if (address.startsWith('unix:')) return true;
   return /^(127\.\d+\.\d+\.\d+|localhost|\[::1\])$/.test(new URL(address).hostname);
 }
 
-/** Every option is given: for one that is not, the client would read DOCKER_HOST by itself. */
+/** Returns dockerode options with every field set, because dockerode fills in missing ones from DOCKER_HOST. */
 function connectionOf(address: string, settings: EngineSettings = {}): Docker.DockerOptions {
   const plain = { protocol: 'http', ca: '', cert: '', key: '', pathPrefix: '' } as const;
   if (address.startsWith('unix://')) {
@@ -224,7 +235,7 @@ function describeOwner(path: string): string {
   return `owner ${uid}:${gid}, mode 0${(mode & 0o777).toString(8)}`;
 }
 
-/** Versions of the form 1.41, as numbers: 1.9 is before 1.41. */
+/** Compares versions such as 1.41 numerically, so that 1.9 is older than 1.41. */
 function compareVersions(a: string, b: string): number {
   const [left, right] = [a, b].map((text) => text.split('.').map(Number));
   for (let i = 0; i < 2; i += 1) {

@@ -1,5 +1,6 @@
-// Where an engine is looked for, by the rules of the docker command: what somebody has chosen is tried alone, and only
-// where nothing was chosen the usual sockets are.
+// Finds the endpoints at which to look for a Docker daemon, following the rules of the Docker CLI.
+// An endpoint that the user selected is the only one tried. The default sockets are tried only if
+// none was selected.
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -10,20 +11,26 @@ import { outerDockerHost } from './docker-host.js';
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export type EnginePlace = {
-  /** Which rule names it: DOCKER_HOST, "context x", "rootless socket", ... */
+  /** Where the address came from, such as "DOCKER_HOST", `context "x"` or "rootless socket". */
   readonly rule: string;
   readonly address: string;
-  /** How to talk there, in docker's own variables. */
+  /** The connection settings, as Docker environment variables. */
   readonly settings?: EngineSettings | undefined;
 };
 
-/** DOCKER_TLS_VERIFY or DOCKER_TLS, DOCKER_CERT_PATH, DOCKER_API_VERSION. */
+/**
+ * Connection settings by variable name: DOCKER_TLS_VERIFY or DOCKER_TLS, DOCKER_CERT_PATH and
+ * DOCKER_API_VERSION.
+ */
 export type EngineSettings = Readonly<Record<string, string>>;
 
 const knownAddress = /^(unix:\/\/\/|tcp:\/\/[^/]|http:\/\/[^/])/;
 const knownForms = 'only unix:// and tcp:// are supported';
 
-/** Throws ClusterError E_NO_DOCKER where what was chosen cannot be used. */
+/**
+ * Returns the endpoints to try, in order. Throws ClusterError E_NO_DOCKER if the selected host or
+ * context is unusable.
+ */
 export function placesToTry(
   environment: Environment,
   home: string = homeDirectory(),
@@ -49,7 +56,10 @@ export function placesToTry(
   return places.map((place) => ({ ...place, settings }));
 }
 
-/** Undefined where there are none. Only a TCP address may have TLS. */
+/**
+ * Returns the connection settings in `environment`, or `undefined` if there are none. TLS settings
+ * apply only to TCP addresses.
+ */
 function settingsOf(
   environment: Environment,
   address: string,
@@ -69,7 +79,10 @@ function settingsOf(
   return Object.keys(settings).length === 0 ? undefined : settings;
 }
 
-/** The endpoint of the context that DOCKER_CONTEXT or `docker context use` chose; undefined for the default one. */
+/**
+ * Returns the endpoint of the context selected by DOCKER_CONTEXT or `docker context use`, or
+ * `undefined` for the default context.
+ */
 function chosenContext(environment: Environment, home: string): EnginePlace | undefined {
   const folder = environment['DOCKER_CONFIG'] || join(home, '.docker');
   const name = environment['DOCKER_CONTEXT'] || currentContext(folder) || 'default';
@@ -111,13 +124,13 @@ function readEndpoint(file: string, refuse: (why: string) => never): Endpoint {
   }
 }
 
-/** Docker, too, takes a configuration that it cannot read for none. */
+/** Returns the context selected in config.json. Like Docker, it treats an unreadable file as no configuration. */
 function currentContext(folder: string): string | undefined {
   try {
     const text = readDockerFile(join(folder, 'config.json'));
     return (JSON.parse(text) as { readonly currentContext?: string }).currentContext;
   } catch (error) {
-    // An oversized file may be valid and choose another daemon.
+    // Do not ignore an oversized file, which may be valid and select another daemon.
     if (error instanceof ClusterError) throw error;
     return undefined;
   }

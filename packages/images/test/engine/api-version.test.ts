@@ -1,4 +1,5 @@
-// DOCKER_API_VERSION is held against the versions that the engine takes, before anything is done in it.
+// Tests that DOCKER_API_VERSION is checked against the versions that the daemon supports before it
+// is used.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -9,7 +10,10 @@ import { connectEngine } from '../../src/engine/engine.js';
 const docker29 = { Version: '29.0.0', ApiVersion: '1.52', MinAPIVersion: '1.44' };
 const podman = { Version: '4.3.1', ApiVersion: '1.41', Components: [{ Name: 'Podman Engine' }] };
 
-/** Docker's own engine names itself in the head of each answer. */
+/**
+ * Starts a fake engine on a Unix socket and returns its address. Unlike Podman, Docker identifies
+ * itself in the Server header of each response.
+ */
 async function engineOf(
   version: typeof docker29 | typeof podman,
   asked: string[] = [],

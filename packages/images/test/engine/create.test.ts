@@ -1,4 +1,4 @@
-// What is written into the address of a request is kept in logs, and its length has limits.
+// Tests that create options stay out of the request URL, which is logged and has a length limit.
 import { expect, it } from 'vitest';
 import { createContainer, createNetwork } from '../../src/engine/create.js';
 import { FakeEngine } from '../fake-engine.js';

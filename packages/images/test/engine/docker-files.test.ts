@@ -1,4 +1,4 @@
-// Docker's configuration files and certificates are read only up to a size limit.
+// Tests the size limit for Docker's configuration files and certificates.
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,10 @@ import { expect, it, onTestFinished } from 'vitest';
 import { connectEngine } from '../../src/engine/engine.js';
 import { placesToTry } from '../../src/engine/places.js';
 
-/** A new directory with a sparse file that is one byte too large, and the error for that file. */
+/**
+ * Creates a directory with a sparse file that is one byte too large. Returns the directory and the
+ * expected error message.
+ */
 function withOversized(name: string) {
   const directory = mkdtempSync(join(tmpdir(), 'corral-docker-files-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));

@@ -1,4 +1,4 @@
-// Where an engine is looked for, and what is said of one that cannot be used.
+// Tests where a Docker daemon is looked for, and the errors for one that cannot be used.
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -20,7 +20,7 @@ function folder(): string {
   return made;
 }
 
-/** Answers `version` and `info` as told. */
+/** Returns a handler that serves `responses` by URL suffix, such as "/version", and records the requested URLs. */
 function answering(answers: Record<string, unknown>, asked: string[] = []): RequestListener {
   return (request, response) => {
     asked.push(request.url ?? '');
@@ -30,7 +30,7 @@ function answering(answers: Record<string, unknown>, asked: string[] = []): Requ
   };
 }
 
-/** An engine on a socket. */
+/** Starts a fake Docker daemon on a Unix socket and returns its address. */
 async function fakeEngine(answers: Record<string, unknown>, asked?: string[]): Promise<string> {
   const path = join(folder(), 'docker.sock');
   const server = createServer(answering(answers, asked));
@@ -42,7 +42,10 @@ async function fakeEngine(answers: Record<string, unknown>, asked?: string[]): P
   return `unix://${path}`;
 }
 
-/** An engine that talks TLS alone, to clients with its certificates. Gives them, too. */
+/**
+ * Starts a fake Docker daemon that requires TLS and a client certificate. Returns the environment
+ * variables with its address and certificates.
+ */
 async function tlsEngine(answers: Record<string, unknown>): Promise<Record<string, string>> {
   const certificates = folder();
   const hosts = ['127.0.0.1'];
@@ -59,7 +62,7 @@ async function tlsEngine(answers: Record<string, unknown>): Promise<Record<strin
     answering(known.has(request.socket) ? answers : {})(request, response);
   });
   server.on('secureConnection', (socket) => {
-    // Empty where the client has shown none.
+    // The peer certificate is an empty object if the client sent none.
     if (Object.keys(socket.getPeerCertificate()).length > 0) known.add(socket);
   });
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
@@ -71,7 +74,7 @@ async function tlsEngine(answers: Record<string, unknown>): Promise<Record<strin
   return { DOCKER_HOST: `tcp://127.0.0.1:${port}`, DOCKER_CERT_PATH: certificates };
 }
 
-/** The home of a user with a context of Docker's that is called "far". */
+/** Creates a home directory with a Docker context named "far". */
 function homeWithContext(host = 'unix:///far.sock'): string {
   const home = folder();
   const id = createHash('sha256').update('far').digest('hex');
@@ -265,7 +268,10 @@ describe('an engine', () => {
   });
 });
 
-/** The built program as a user who may not look into a folder of root's. */
+/**
+ * Runs `script` in Node and returns its output. If the tests run as root, it runs as the user
+ * nobody, so that file permissions apply.
+ */
 function asNobody(script: string): string {
   const words = ['--input-type=module', '-e', script];
   const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};

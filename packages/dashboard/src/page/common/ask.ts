@@ -1,9 +1,10 @@
-// How the page speaks with its server. Paths are relative: the token is part of the page's own address.
+// The browser's client for the dashboard API. Paths are relative, because the access token is part
+// of the page's URL.
 import type { Remedy } from '@corral/kit/page';
 import type { Refusal } from '../../server/wire.js';
 import { standing } from './state.js';
 
-/** An answer that says no: its text is for the user. */
+/** An error response from the API. The message is written for the user. */
 export class Refused extends Error {
   readonly id: string;
   readonly remedies: readonly Remedy[];
@@ -15,7 +16,10 @@ export class Refused extends Error {
   }
 }
 
-/** The page's server ends with its cluster. */
+/**
+ * The error for an unreachable server. The dashboard server exits with its cluster, so the cluster
+ * is assumed to be gone.
+ */
 export function gone(): Refused {
   const name = standing.value?.status.name ?? 'default';
   return new Refused({
@@ -25,7 +29,10 @@ export function gone(): Refused {
   });
 }
 
-/** Rejects with Refused, or with the signal's reason. */
+/**
+ * Sends a request and returns the JSON response. Rejects with an `ApiError`, or with the signal's
+ * reason if it is aborted.
+ */
 export async function ask<T>(
   path: string,
   { method = 'GET', body, signal }: AskOptions = {},

@@ -1,4 +1,4 @@
-// The browser's time as a Clock.
+// A subset of `Clock`, implemented with the browser's timers.
 import type { Clock } from '@corral/kit';
 
 export type PageClock = Pick<Clock, 'wallTime' | 'setTimer' | 'every'>;

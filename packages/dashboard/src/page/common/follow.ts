@@ -1,5 +1,5 @@
-// Streams of the page's server, followed while somebody looks. A browser has six connections to one server for all of
-// its tabs, so a hidden tab gives its own back.
+// Subscribes to server-sent events while the tab is visible. A browser allows six connections per
+// server across all tabs, so a hidden tab closes its streams.
 import type { Refusal } from '../../server/wire.js';
 import { Refused, ask, gone } from './ask.js';
 import { pageClock } from './clock.js';
@@ -9,13 +9,17 @@ const retryMs = 1_000;
 export type Listener = {
   readonly onOpen: () => void;
   readonly onMessage: (json: string) => void;
-  /** There is no connection; a new one is tried until the address turns out to be an old one. */
+  /**
+   * Called when there is no connection. Reconnection attempts continue, unless the URL turns out to
+   * be outdated.
+   */
   readonly onLost: (reason: Refused) => void;
 };
 
 /**
- * Hands on the JSON of each message of a stream of server-sent events. `getPath` is asked at each connection: a browser
- * that connects again by itself would begin where it did at first. Gives what ends it.
+ * Passes the JSON of each server-sent event to `listener`, and returns a function that
+ * unsubscribes. `getPath` is called for every connection, because the browser's automatic
+ * reconnection would restart the stream at its original position.
  */
 export function follow(pathOf: () => string, listener: Listener): () => void {
   return whileSeen(() => {
@@ -28,7 +32,7 @@ export function follow(pathOf: () => string, listener: Listener): () => void {
       retry?.cancel();
       source.close();
     };
-    // A browser does not tell what it was answered.
+    // EventSource does not expose the error response, so a separate request finds the reason.
     const explain = async (): Promise<void> => {
       const reason = await reasonOfLoss();
       if (reason === undefined || isOpen || isOver) return;
@@ -52,7 +56,8 @@ export function follow(pathOf: () => string, listener: Listener): () => void {
         isOpen = false;
         retry = pageClock.setTimer(retryMs, connect);
         if (refusal !== undefined) listener.onLost(refusal);
-        // A stream that only breaks off mostly goes on at the next attempt.
+        // An interrupted stream usually resumes on the next attempt, so only a failure to connect
+        // is reported.
         else if (!wasOpen) void explain();
       };
     };
@@ -61,7 +66,10 @@ export function follow(pathOf: () => string, listener: Listener): () => void {
   });
 }
 
-/** Undefined where the server answers again. It refuses an address from before the last start of the cluster. */
+/**
+ * Requests the status to find out why a stream cannot connect. Returns undefined if the server
+ * responds normally. The server rejects a URL from before the cluster's last start.
+ */
 async function reasonOfLoss(): Promise<Refused | undefined> {
   try {
     await ask('api/v1/status');
@@ -71,7 +79,10 @@ async function reasonOfLoss(): Promise<Refused | undefined> {
   }
 }
 
-/** Begins whenever the tab is shown, and ends what `start` gives whenever it is hidden. */
+/**
+ * Calls `start` whenever the tab becomes visible, and the cleanup function that it returned
+ * whenever the tab is hidden.
+ */
 export function whileSeen(begin: () => () => void): () => void {
   let end: (() => void) | undefined;
   const look = (): void => {

@@ -1,4 +1,4 @@
-// The pieces that all parts of the page are made of.
+// Small UI components that all views share.
 import { useSignal } from '@preact/signals';
 import type { ReadonlySignal } from '@preact/signals';
 import type { ComponentChildren, RefObject } from 'preact';
@@ -7,12 +7,12 @@ import { Refused } from './ask.js';
 
 export type ButtonProps = {
   readonly children: ComponentChildren;
-  /** While a promise is pending the button waits; what it rejects with goes to `onError`. */
+  /** If this returns a promise, the button is busy until it settles. A rejection is passed to `onError`. */
   readonly onPress: () => unknown;
   readonly onError?: (error: unknown) => void;
   readonly look?: 'plain' | 'main' | 'danger' | 'quiet';
   readonly disabled?: boolean;
-  /** For a button whose text alone does not say what it does. */
+  /** An accessible name, for a button whose text alone does not describe its action. */
   readonly label?: string;
   readonly pressed?: boolean;
 };
@@ -21,7 +21,7 @@ export function Button({ children, look = 'plain', ...props }: ButtonProps) {
   const [isBusy, setBusy] = useState(false);
   const isSlow = useRef(false);
   const press = async ({ detail: clicks }: MouseEvent): Promise<void> => {
-    // A double click that kills the leader is not to kill the next one, too.
+    // Ignore the second click of a double click, or "Kill the leader" could kill the next leader too.
     if (isBusy || (isSlow.current && clicks > 1)) return;
     setBusy(true);
     try {
@@ -50,7 +50,7 @@ export function Button({ children, look = 'plain', ...props }: ButtonProps) {
   );
 }
 
-/** `initial` until the element is drawn, and then what it has, also when that changes. */
+/** Tracks an element's width or height. The value is `initial` until the element is rendered. */
 export function useSize(
   element: RefObject<HTMLElement | null>,
   side: 'clientWidth' | 'clientHeight',
@@ -67,12 +67,12 @@ export function useSize(
   return size;
 }
 
-/** Stands where there is nothing to show, and says why or what to do. */
+/** A placeholder that explains why there is nothing to show, or what to do. */
 export function Empty({ children }: { readonly children: ComponentChildren }) {
   return <p class="empty">{children}</p>;
 }
 
-/** An error with the commands that help; nothing while `error` is undefined or null. */
+/** Shows an error and the commands that may fix it. Renders nothing if `error` is undefined or null. */
 export function ErrorLine({ error }: { readonly error: unknown }) {
   if (error === undefined || error === null) return null;
   const remedies = error instanceof Refused ? error.remedies : [];
@@ -86,13 +86,13 @@ export function ErrorLine({ error }: { readonly error: unknown }) {
   );
 }
 
-/** Stands where an answer is awaited. */
+/** A placeholder for a pending request. Shows the error if there is one. */
 export function Waiting({ error }: { readonly error: unknown }) {
   if (error !== undefined && error !== null) return <ErrorLine error={error} />;
   return <Empty>Loading …</Empty>;
 }
 
-/** A command to copy; the title says what it does. */
+/** Shows a shell command with a copy button. `title` says what the command does. */
 export function Command({ title, text }: CommandProps) {
   return (
     <div role="group" aria-label={title}>
@@ -107,7 +107,7 @@ export function Command({ title, text }: CommandProps) {
 
 type CommandProps = { readonly title: string; readonly text: string };
 
-/** Puts a text on the clipboard, and says so. */
+/** Copies `text` to the clipboard, and then changes its label to "Copied". */
 export function Copy({ text, children = 'Copy' }: CopyProps) {
   const [copied, setCopied] = useState('');
   return (

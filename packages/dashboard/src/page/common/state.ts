@@ -1,30 +1,35 @@
-// All that the page knows, as signals: the stream of news writes them, and whatever is drawn reads them.
+// The web app's shared state, held in signals. Updates from the event stream write them, and
+// components read them.
 import type { ClusterEvent, ClusterNews, Rates } from '@corral/cluster';
 import { inOrderOfTime } from '@corral/cluster/words';
 import { batch, signal } from '@preact/signals';
 import type { Standing } from '../../server/wire.js';
 
-/** More than a keeper holds; a page that is open for weeks forgets the oldest. */
+/** Larger than the daemon's event history. A tab that stays open for weeks drops the oldest events. */
 const eventsMax = 20_000;
-/** Figures come about once a second. */
+/** About ten minutes of samples, at one sample per second. */
 const ratesMax = 600;
 
-/** Null until the first news. */
+/** The cluster's status and active faults. Null until the first status update arrives. */
 export const standing = signal<Standing | null>(null);
-/** In the order of time. */
+/** The cluster's events, oldest first. */
 export const events = signal<readonly ClusterEvent[]>([]);
-/** Numbers from which on events are kept: some that came before are not. */
+/** The ID of the first event after each gap in the history. Some events before that ID are no longer available. */
 export const gaps = signal<readonly number[]>([]);
 export const rates = signal<readonly Rates[]>([]);
-/** Why no news come; null while they do. */
+/** The reason why updates are not arriving, or null while they are. */
 export const lost = signal<unknown>(null);
 
-/** Many news at once cost one drawing. Events that are known already, as after a new connection, are left out. */
+/**
+ * Applies a batch of updates with a single render. Skips duplicate events, which can arrive after a
+ * reconnection.
+ */
 export function takeNews(news: readonly ClusterNews[]): void {
   const newEvents: ClusterEvent[] = [];
   const newRates: Rates[] = [];
   const known = new Set(events.value.map(({ id }) => id));
-  // A cluster that starts again reads its old elections from the logs, and gives them new numbers.
+  // A restarted cluster reads its old elections from the logs and gives them new IDs, so elections
+  // are also deduplicated by term and leader.
   const elections = new Set(events.value.map(electionOf));
   batch(() => {
     for (const one of news) {
@@ -47,5 +52,8 @@ function electionOf(event: ClusterEvent): string | undefined {
   return event.kind === 'election' ? `${event.term} ${event.leader}` : undefined;
 }
 
-/** The time of this machine, which is the cluster's, too: milliseconds since 1970, a new one each second. */
+/**
+ * The current Unix time in milliseconds, updated every second. The browser and the cluster share
+ * the host's clock.
+ */
 export const now = signal(0);

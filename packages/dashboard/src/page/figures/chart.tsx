@@ -1,4 +1,4 @@
-// A figure over the last minutes.
+// A line chart of one metric over the last few minutes.
 import type { Rates } from '@corral/cluster';
 import { effect } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
@@ -11,7 +11,7 @@ const height = 110;
 
 export type ChartProps = {
   readonly colour: 'accent' | 'warning';
-  /** Null where there is none. */
+  /** Extracts the charted value from a sample. Returns null if the sample has none. */
   readonly valueOf: (rates: Rates) => number | null;
 };
 
@@ -50,7 +50,7 @@ export function Chart({ colour, valueOf }: ChartProps) {
 function optionsOf(frame: HTMLElement, colour: string): uPlot.Options {
   const style = getComputedStyle(frame);
   const read = (name: string): string => {
-    // A canvas knows no light-dark().
+    // A canvas does not support CSS light-dark(), so resolve the variable through the computed style.
     frame.style.color = `var(--${name})`;
     const { color } = style;
     frame.style.color = '';

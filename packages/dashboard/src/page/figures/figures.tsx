@@ -1,4 +1,5 @@
-// Figures that clients feel: how long the last failover kept them waiting, how much they write, how long a write takes.
+// The metrics that matter to clients: the duration of the last failover, the write rate and the
+// write latency.
 import type { Rates } from '@corral/cluster';
 import { computed } from '@preact/signals';
 import { events, now, rates } from '../common/state.js';
@@ -52,7 +53,7 @@ export function Figures() {
   );
 }
 
-/** Two in a row make a line; nobody may have written in all the time that is shown. */
+/** Whether the latency chart has a line to draw, which takes two consecutive samples with writes. */
 const hasDelays = computed(() =>
   rates.value.some(
     ({ writeMs }, index, all) => writeMs !== null && (all[index - 1]?.writeMs ?? null) !== null,

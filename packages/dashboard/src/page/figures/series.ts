@@ -1,13 +1,16 @@
-// Figures as the columns of a chart. Pure.
+// Converts metric samples to the column arrays that a chart takes. Pure.
 import type { Rates } from '@corral/cluster';
 
-/** Figures come about once a second; older ones are not those of now. */
+/** Samples arrive about once a second. A sample older than this is stale. */
 export const freshMs = 10_000;
 const shortestSeconds = 60;
 
 export type Series = [seconds: number[], values: (number | null)[]];
 
-/** The line is broken where no figures came for a while, as when nobody looked. */
+/**
+ * Builds a chart's columns. A null value breaks the line where samples are missing for a while, for
+ * example because nobody had the dashboard open.
+ */
 export function seriesOf(
   rates: readonly Rates[],
   valueOf: (rates: Rates) => number | null,
@@ -27,7 +30,10 @@ export function seriesOf(
   return series;
 }
 
-/** The ends of the axis of time, in seconds. A chart would take 1970 where it has no figure. */
+/**
+ * Returns the range of the time axis, in seconds. Without samples it ends at `nowMs`, since the
+ * chart would otherwise default to 1970.
+ */
 export function timesOf(seconds: ArrayLike<number>, nowMs: number): [number, number] {
   const last = seconds[seconds.length - 1] ?? nowMs / 1_000;
   return [Math.min(seconds[0] ?? last, last - shortestSeconds), last];

@@ -1,4 +1,4 @@
-// The command that does the same as a click. Pure.
+// Formats the `corral` command that is equivalent to an action on the dashboard. Pure.
 import { nameFlag } from '@corral/cluster/status';
 import { shellQuote } from '@corral/kit/page';
 import { measures, measuresOf, sidesOf, wholeFaults } from '@corral/trials/faults';
@@ -6,7 +6,7 @@ import type { Fault, LinkFault } from '@corral/trials/faults';
 import { percentOf } from '@corral/cluster/words';
 import type { Order } from './order.js';
 
-/** One line for a shell; several commands where no single one does it. */
+/** Returns one shell command line. It joins several commands with `&&` if no single command performs the action. */
 export function commandOf(order: Order, cluster: string): string {
   const corral = (...words: readonly string[]): string =>
     `corral ${words.map(shellQuote).join(' ')}${nameFlag(cluster)}`;
@@ -42,7 +42,7 @@ function faultWords(spec: Fault): readonly (readonly string[])[] {
 function measureFlags(spec: LinkFault): readonly string[] {
   const all = measuresOf(spec);
   const more = all.filter(([, amount]) => amount > 0);
-  // One has to be there.
+  // The command requires at least one flag, so keep the first if all amounts are zero.
   return (more.length === 0 ? all.slice(0, 1) : more).flatMap(([name, amount]) => {
     const { flag, value } = measures[name];
     const words = {

@@ -1,4 +1,4 @@
-// Gives an order to the cluster, and keeps it among the steps that were done by hand.
+// Sends a user's action to the cluster, and records it as a step.
 import type { FaultRecord } from '@corral/trials';
 import { signal } from '@preact/signals';
 import { ask } from '../common/ask.js';
@@ -8,10 +8,10 @@ import { standing } from '../common/state.js';
 import type { Order } from './order.js';
 import { requestOf } from './order.js';
 
-/** Why the last order was refused; null when it was not. */
+/** The error from the last action, or null if it did not fail. */
 export const refusal = signal<unknown>(null);
 
-/** Resolves when it is done, or refused. */
+/** Resolves when the action has completed or failed. A failure is stored in `actionError`. */
 export async function give(order: Order): Promise<void> {
   const before = standing.value?.status;
   if (before === undefined) return;

@@ -1,7 +1,7 @@
-// How long the next fault lasts.
+// The selector for the duration of the next fault.
 import { signal } from '@preact/signals';
 
-/** Undefined until it is healed. */
+/** The selected duration. Undefined means that the fault lasts until it is healed. */
 export const forMs = signal<number | undefined>(undefined);
 
 const durations = [

@@ -1,10 +1,10 @@
-// Chooses the link from a node to another one, without a mouse too.
+// A dropdown that selects the link from one node to another, so that no mouse is needed.
 import { endsOf, select } from '../picture/selection.js';
 import { standing } from '../common/state.js';
 
 type LinkEndProps = {
   readonly from: string;
-  /** Undefined while the node itself is chosen. */
+  /** The link's target. Undefined while the node itself is selected. */
   readonly to?: string;
 };
 
@@ -16,7 +16,7 @@ export function LinkEnd({ from, to = '' }: LinkEndProps) {
         ref={keepFocus}
         value={to}
         onChange={({ currentTarget: { value } }) => {
-          // Another form takes the place of this one.
+          // Switching between a node and a link replaces the whole form, which would lose the focus.
           takesFocus = value === '' || to === '';
           select(value === '' ? { kind: 'node', name: from } : { kind: 'link', from, to: value });
         }}
@@ -32,7 +32,7 @@ export function LinkEnd({ from, to = '' }: LinkEndProps) {
   );
 }
 
-/** The next field that appears is the one that a person was using. */
+/** Set when the dropdown in use is about to be replaced, so that its replacement gets the focus. */
 let takesFocus = false;
 
 function keepFocus(field: HTMLSelectElement | null): void {

@@ -1,4 +1,4 @@
-// Breaks the link between two nodes, in one direction or both.
+// The form that injects faults on the link between two nodes, in one or both directions.
 import { linkFaults, linksBetween } from '@corral/trials/faults';
 import type { Fault, LinkName } from '@corral/trials/faults';
 import { useSignal } from '@preact/signals';

@@ -1,11 +1,11 @@
-// Orders that a person can give to the cluster on this page, and the request for each.
+// The actions that a user can perform on the cluster, and the API request for each.
 import type { HealTarget, NodeAction } from '@corral/cluster';
 import type { Fault } from '@corral/trials';
 import { linksBetween } from '@corral/trials/faults';
 
 export type Order =
   | { readonly kind: 'fault'; readonly spec: Fault; readonly forMs?: number | undefined }
-  /** Cuts a node off from `others`: all that there are. */
+  /** Partitions `node` from `others`, which lists all other nodes. */
   | {
       readonly kind: 'isolate';
       readonly node: string;

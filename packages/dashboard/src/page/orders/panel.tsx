@@ -1,4 +1,5 @@
-// Breaks and heals what is chosen in the picture: a node, a link, or the leader where nothing is.
+// The panel that injects and heals faults. It acts on the node or link that is selected in the
+// diagram, or on the leader if nothing is selected.
 import type { NodeAction, NodeStatus } from '@corral/cluster';
 import { faultTitle } from '@corral/cluster/words';
 import { client, nodeFaultKinds, nodeFaults, nodesOf } from '@corral/trials/faults';
@@ -15,7 +16,7 @@ import { LinkEnd } from './link-end.js';
 import { LinkForm } from './link-form.js';
 import { steps } from './steps.js';
 
-/** Long enough for programs to notice. */
+/** The default duration of a leader outage. Long enough for applications to notice. */
 const usualOutageMs = 5_000;
 
 export function OrderPanel() {
@@ -126,7 +127,10 @@ function NodeOrders({ node }: { readonly node: NodeStatus }) {
   );
 }
 
-/** The programs of this machine: only their links can be broken. */
+/**
+ * The actions for `clientEndpoint`, which stands for the applications on the host. Only link faults
+ * apply to it.
+ */
 function ClientOrders() {
   const faults = standing.value?.faults ?? [];
   const isBroken = faults.some(
@@ -166,7 +170,7 @@ function isolate(node: string): Promise<void> {
   return give({ kind: 'isolate', node, others, forMs: forMs.value });
 }
 
-/** The command that does the same as the last click. */
+/** Shows the CLI command that is equivalent to the last action. */
 function LastCommand() {
   const last = steps.value.at(-1);
   const name = standing.value?.status.name;
@@ -174,10 +178,10 @@ function LastCommand() {
   return <Command title="Equivalent command" text={commandOf(last.order, name)} />;
 }
 
-/** More are named by `corral fault ls`, and by the timeline. */
+/** `corral fault ls` and the timeline show the faults beyond this limit. */
 const shownMax = 8;
 
-/** The faults in force, each with what heals it. */
+/** Lists the active faults, each with a Heal button. */
 function FaultList() {
   const { faults } = standing.value ?? { faults: [] };
   if (faults.length === 0) return null;

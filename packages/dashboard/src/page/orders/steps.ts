@@ -1,21 +1,22 @@
-// The steps that were done by hand on this page, in their order. A reload keeps them.
+// The history of the user's actions on the dashboard, oldest first. It survives a reload.
 import type { ClusterStatus } from '@corral/cluster';
 import { effect, signal } from '@preact/signals';
 import { standing } from '../common/state.js';
 import type { Order } from './order.js';
 
-/** How the cluster stood just before. */
+/** The cluster's leader and state just before a step. */
 export type Moment = {
   readonly leader: string | null;
   readonly state: ClusterStatus['state'];
 };
 
 export type Step = {
+  /** The action that the user performed. */
   readonly order: Order;
   readonly before: Moment;
-  /** The number of the fault that it made; null without one. */
+  /** The ID of the fault that the step injected, or null. */
   readonly fault: number | null;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly at: number;
 };
 
@@ -23,7 +24,10 @@ const key = 'corral-steps';
 
 export const steps = signal<readonly Step[]>([]);
 
-/** Those of another cluster at this address do not count. */
+/**
+ * Loads `steps` from `storage` and saves every change. The key includes the cluster's name, since
+ * another cluster may have used the same address.
+ */
 export function keepSteps(storage: Storage): void {
   let isRead = false;
   effect(() => {

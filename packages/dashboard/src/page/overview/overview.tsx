@@ -1,4 +1,4 @@
-// The first view: the cluster as a picture, what breaks and heals it, and what has happened.
+// The default view: the cluster diagram, the fault controls, the timeline and the metrics.
 import { Figures } from '../figures/figures.js';
 import { OrderPanel } from '../orders/panel.js';
 import { Picture } from '../picture/picture.js';

@@ -1,8 +1,11 @@
-// Commands for what the page does or cannot do, with the name of its cluster.
+// Formats the `formatCorralCommand` commands that the panels suggest, addressed to this cluster.
 import { nameFlag } from '@corral/cluster/status';
 import { standing } from '../common/state.js';
 
-/** `corral COMMAND -n NAME REST`: the name stands before words that are meant for another program. */
+/**
+ * Returns `corral COMMAND -n NAME REST`. The name comes first because `rest` may be arguments for
+ * another program.
+ */
 export function corral(command: string, rest: string): string {
   return `corral ${command}${nameFlag(standing.value?.status.name ?? 'default')} ${rest}`;
 }

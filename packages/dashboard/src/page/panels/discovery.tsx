@@ -1,4 +1,4 @@
-// The panel of discovery: the seats of the cluster's token, in the order in which members took them.
+// The discovery panel, which lists the slots of the cluster's discovery token in registration order.
 import type { ClusterStatus } from '@corral/cluster';
 import type { Discovery as DiscoveryAnswer } from '../../server/wire.js';
 import { Empty, ErrorLine, Waiting } from '../common/pieces.js';
@@ -66,12 +66,12 @@ export function Discovery() {
 }
 
 export type Seat = {
-  /** From 1. */
+  /** The slot number, starting at 1. */
   readonly number: number;
-  /** Undefined for a free seat. */
+  /** The member's name, or undefined for a free slot. */
   readonly name: string | undefined;
   readonly url: string | undefined;
-  /** It came when all seats were taken, and became a proxy. */
+  /** Whether the member registered after all slots were taken, and so became a proxy. */
   readonly isLate: boolean;
 };
 
@@ -82,7 +82,7 @@ export function seatsOf({ size, seats }: Pick<DiscoveryAnswer, 'size' | 'seats'>
   });
 }
 
-/** Central nodes that have not registered, by name: they are to take the free seats. */
+/** Returns the names of the central nodes that have not registered and are expected to take the free slots. */
 export function missingFrom(
   { size, seats }: Pick<DiscoveryAnswer, 'size' | 'seats'>,
   nodes: readonly Pick<ClusterStatus['nodes'][number], 'name' | 'role'>[],

@@ -1,4 +1,4 @@
-// One fact of a list of facts.
+// One name and value in a description list.
 import type { ComponentChildren } from 'preact';
 
 type FactProps = { readonly name: string; readonly children: ComponentChildren };

@@ -1,4 +1,5 @@
-// The panel of reboot locks: who may reboot, and how a lock is released that its machine will not give back.
+// The reboot locks panel. It shows who holds each lock, and the command that releases a lock on
+// behalf of a machine that will not.
 import { shellQuote } from '@corral/kit/page';
 import type { Locks as LockList } from '../../server/wire.js';
 import { Command, ErrorLine, Waiting } from '../common/pieces.js';
@@ -54,7 +55,7 @@ function stateOf(max: number, held: number): string {
   return `${held} of ${max} reboot slots in use${held < max ? '' : ': other machines must wait'}.`;
 }
 
-/** Any node that runs can release the lock of another. */
+/** Formats the command that releases machine `id`'s lock. It can run on any running node. */
 function release(group: string, id: string): string {
   const nodes = standing.value?.status.nodes ?? [];
   const helper = nodes.find(({ role, state }) => role === 'central' && state === 'running');

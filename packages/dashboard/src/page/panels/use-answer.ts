@@ -1,4 +1,4 @@
-// An answer of the server that is asked for again and again while somebody looks at it.
+// A hook that polls an API path while the tab is visible.
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ask } from '../common/ask.js';
@@ -8,9 +8,9 @@ import { whileSeen } from '../common/follow.js';
 const everyMs = 2_000;
 
 export type Answer<T> = {
-  /** The last one; undefined before the first. */
+  /** The last successful response, or undefined before the first one. */
   readonly value: T | undefined;
-  /** Why no newer one came. */
+  /** The error from the last request, if it failed. */
   readonly error: unknown;
 };
 

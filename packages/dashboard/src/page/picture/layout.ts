@@ -1,4 +1,4 @@
-// Where each node stands: the central ones on a ring, the workers outside of it. Pure.
+// Lays out the cluster diagram, with the central nodes on a ring and the workers outside it. Pure.
 
 export type Place = { readonly x: number; readonly y: number };
 
@@ -7,11 +7,14 @@ export type Layout = {
   readonly places: ReadonlyMap<string, Place>;
 };
 
-/** A central node with its two lines of text below, and a worker with one. */
+/**
+ * The space for a central node with its two lines of text. `workerCell` is the same for a worker,
+ * which has one line.
+ */
 const cell = { width: 132, height: 116 };
 const workerCell = { width: 84, height: 72 };
 const top = 48;
-/** So many stand beside the ring where the page is wide; others stand in rows below it. */
+/** On a wide page, up to this many workers are placed beside the ring. More workers go in rows below it. */
 const besideMax = 4;
 
 export function layoutOf(
@@ -30,7 +33,7 @@ export function layoutOf(
   }
   const columns = Math.max(1, Math.floor(width / workerCell.width));
   const rows = Math.ceil(workers.length / columns);
-  // Rows of one length, not full ones and a rest.
+  // Balance the rows, instead of filling them and leaving a short last row.
   const perRow = Math.ceil(workers.length / Math.max(1, rows));
   const below = workers.map((name, index) => {
     const row = Math.floor(index / perRow);
@@ -48,14 +51,17 @@ export function layoutOf(
 
 type Ring = {
   readonly rx: number;
-  /** The height of its middle. */
+  /** The y coordinate of the ring's center. */
   readonly middle: number;
-  /** Where the lowest text ends. */
+  /** The y coordinate at which the lowest label ends. */
   readonly end: number;
   readonly places: readonly (readonly [string, Place])[];
 };
 
-/** An ellipse: as wide as its nodes need or the page allows, and higher where it is too narrow. */
+/**
+ * Places the nodes on an ellipse that is as wide as they need, within the page width. On a narrow
+ * page the ellipse gets taller instead.
+ */
 function ringOf(names: readonly string[], width: number): Ring {
   const count = names.length;
   const needed = (count * cell.width) / Math.PI;
@@ -71,7 +77,7 @@ function ringOf(names: readonly string[], width: number): Ring {
   return { rx, middle, end: lowest + cell.height - top + 8, places };
 }
 
-/** One after the other to the left and to the right. */
+/** Places the workers alternately to the left and the right of the ring. */
 function beside(
   workers: readonly string[],
   { middle }: Ring,

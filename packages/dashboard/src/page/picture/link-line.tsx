@@ -1,11 +1,12 @@
-// A link between two nodes: thin where it is well; a broken one has a line, a sign and a word for what is wrong.
+// Draws the link between two nodes. A healthy link is a thin line. A faulty link also gets an icon
+// or label, and a tooltip that describes the fault.
 import type { Place } from './layout.js';
 import type { BrokenLink } from './links.js';
 import { select } from './selection.js';
 
-/** A line ends before the node that it leads to. */
+/** A line stops this far from the center of a node. */
 const nodeRadius = 34;
-/** The two directions of a link stand apart where they suffer different things. */
+/** The sideways offset that separates the two directions of a link when they have different faults. */
 const apart = 7;
 
 export function Wire({ a, b }: { readonly a: Place; readonly b: Place }) {
@@ -16,7 +17,7 @@ export type BrokenWireProps = {
   readonly link: BrokenLink;
   readonly from: Place;
   readonly to: Place;
-  /** Labels need room: with many broken links there are none. */
+  /** False when there are too many faulty links to fit their labels. */
   readonly isLabelled: boolean;
 };
 

@@ -1,4 +1,4 @@
-// Which links are broken, and how: the faults in force as lines between two nodes. Pure.
+// Converts the active faults into the faulty links that the diagram draws. Pure.
 import { linksAmong } from '@corral/trials/faults';
 import type { Fault, FaultRecord } from '@corral/trials/faults';
 import { effectOf, percentOf, slownessOf } from '@corral/cluster/words';
@@ -6,19 +6,19 @@ import { effectOf, percentOf, slownessOf } from '@corral/cluster/words';
 export type BrokenLink = {
   readonly from: string;
   readonly to: string;
-  /** Both directions suffer the same. */
+  /** Whether both directions have the same fault. */
   readonly isMutual: boolean;
   readonly kind: 'cut' | 'refuse' | 'drop' | 'slow';
-  /** Beside the line, where it tells more than the line: "80 ms", "30%". */
+  /** The label next to the line, such as "80 ms" or "30%". Empty if the line style says enough. */
   readonly label: string;
-  /** The tooltip, which is also read out. */
+  /** The tooltip, which screen readers also announce. */
   readonly words: string;
 };
 
-/** A kind hides the effect of those after it. */
+/** If a link has several faults, the kind that comes first here masks the others. */
 const order = ['cut', 'refuse', 'drop', 'slow'] as const;
 
-/** `central` are the nodes that a cluster without a leader cannot have together. */
+/** Returns the links that the faults affect. A `no-leader` fault is drawn as cuts between all `central` nodes. */
 export function brokenLinks(
   faults: readonly FaultRecord[],
   central: readonly string[],

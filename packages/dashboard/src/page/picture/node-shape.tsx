@@ -1,4 +1,5 @@
-// One node of the picture. Its part in the cluster has a shape, and what is wrong with it a sign and a word.
+// Draws one node of the cluster diagram. The shape shows the node's role, and an icon and label
+// show any problem.
 import type { NodeStatus } from '@corral/cluster';
 import { roleOf } from '../words/condition.js';
 import type { Condition } from '../words/condition.js';
@@ -8,7 +9,10 @@ export type NodeShapeProps = {
   readonly node: NodeStatus;
   readonly place: Place;
   readonly condition: Condition;
-  /** Entries behind the leader's log; null for itself, and where one of the two is not known. */
+  /**
+   * The number of entries by which the node trails the leader. Null for the leader itself, or if
+   * either index is unknown.
+   */
   readonly lag: number | null;
   readonly isSelected: boolean;
 };
@@ -48,7 +52,7 @@ export function NodeShape({ node, place, condition, lag, isSelected }: NodeShape
       ) : (
         <circle class="body" r={25} />
       )}
-      {/* The blanks keep the words apart for programs that read the page. */}
+      {/* Trailing spaces keep the labels apart for tools that read the page's text. */}
       <text class="name" dy="0.35em">
         {`${name} `}
       </text>
@@ -73,7 +77,7 @@ export function NodeShape({ node, place, condition, lag, isSelected }: NodeShape
 
 type ClientShapeProps = Pick<NodeShapeProps, 'place' | 'isSelected'> & { readonly name: string };
 
-/** The programs of this machine, which are no node. */
+/** Draws the applications on the host, which appear in the diagram like a node. */
 export function ClientShape({ name, place, isSelected }: ClientShapeProps) {
   return (
     <g
@@ -96,7 +100,7 @@ export function ClientShape({ name, place, isSelected }: ClientShapeProps) {
   );
 }
 
-/** Below the node. Those who hear the page are told the same. */
+/** Returns the lines of text below a node. Screen readers get the same text. */
 function linesOf(node: NodeStatus, condition: Condition, lag: number | null): readonly string[] {
   const { role, raft } = node;
   const state = condition === 'well' ? roleOf(node) : condition;

@@ -1,4 +1,5 @@
-// The cluster as a picture. A click chooses a node, and a line drawn from one node to another chooses their link.
+// The cluster diagram. Clicking selects a node, and dragging from one node to another selects their
+// link.
 import type { NodeStatus } from '@corral/cluster';
 import { committedOf } from '@corral/cluster/status';
 import { useSignal } from '@preact/signals';
@@ -14,7 +15,7 @@ import { BrokenWire, Wire } from './link-line.js';
 import { ClientShape, NodeShape } from './node-shape.js';
 import { endsOf, isSelected, select, selection } from './selection.js';
 
-/** With more nodes only links are drawn that tell something. */
+/** In a larger cluster, only faulty links and the links of the selected node are drawn. */
 const allLinksMax = 12;
 const labelledMax = 12;
 
@@ -84,7 +85,7 @@ function Nodes({ width }: { readonly width: number }) {
   );
 }
 
-/** Arrow keys choose the next node or the one before, and Escape none. */
+/** Arrow keys select the next or previous node, and Escape clears the selection. */
 function stepOn(event: KeyboardEvent, ends: readonly string[]): void {
   const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[event.key];
   if (event.key === 'Escape') select(null);
@@ -97,7 +98,7 @@ function stepOn(event: KeyboardEvent, ends: readonly string[]): void {
   if (name !== undefined) select({ kind: 'node', name });
 }
 
-/** A pointer that goes down at a node draws a line from there, until it goes up. */
+/** Returns pointer handlers that draw a line from the node where a drag starts, until the pointer is released. */
 function drawing(line: Signal<Drawn | null>) {
   return {
     onPointerDown(event: PointerEvent): void {

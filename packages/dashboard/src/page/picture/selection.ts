@@ -1,4 +1,5 @@
-// The choice in the picture: a node, or the link between two. The client stands among the nodes.
+// The selection in the diagram, which is a node or the link between two nodes. The client can be
+// selected like a node.
 import type { ClusterStatus } from '@corral/cluster';
 import { client } from '@corral/trials/faults';
 import { computed, signal } from '@preact/signals';
@@ -10,13 +11,16 @@ export type Selection =
 
 const chosen = signal<Selection | null>(null);
 
-/** Null also when the cluster has lost what was chosen. */
+/** The current selection. Null if nothing is selected, or if a selected node has left the cluster. */
 export const selection = computed(() => {
   const all = endsOf(standing.value?.status);
   return namesOf(chosen.value).every((name) => all.includes(name)) ? chosen.value : null;
 });
 
-/** All that links lead to: the nodes, and the programs of this machine where faults can break what they dial. */
+/**
+ * Returns the names that a link can connect: all nodes, plus `clientEndpoint` if the cluster has
+ * client proxies, through which faults reach applications on the host.
+ */
 export function endsOf(status: Pick<ClusterStatus, 'nodes'> | undefined): readonly string[] {
   const nodes = status?.nodes ?? [];
   const names = nodes.map(({ name }) => name);

@@ -1,4 +1,5 @@
-// Which variable of a test plays which node. The node that led by hand is played by the one that leads. Pure.
+// Maps recorded node names to variables in the generated test. The recorded leader maps to
+// whichever node leads when the test runs. Pure.
 import type { NodeStatus } from '@corral/cluster';
 
 export class Cast {
@@ -10,7 +11,10 @@ export class Cast {
     this.#central = new Set(nodes.flatMap(({ name, role }) => (role === 'central' ? [name] : [])));
   }
 
-  /** Lines that find the players of `nodes`, of which `leader` is to be the one that leads at that moment. */
+  /**
+   * Returns the statements that declare variables for `nodes`. If `leader` is among them, it is
+   * bound to the node that leads at that point of the test.
+   */
   bind(nodes: readonly string[], leader: string | null): readonly string[] {
     const central = nodes.filter((node) => this.#central.has(node));
     const lines: string[] = [];
@@ -26,7 +30,10 @@ export class Cast {
     return lines;
   }
 
-  /** An expression for the name of a node. Workers are the same in each cluster. */
+  /**
+   * Returns an expression for a node's name. Workers have the same names in every cluster, so they
+   * need no variable.
+   */
   nameOf(node: string): string {
     const variable = this.#variables.get(node);
     return variable === undefined ? `'${node}'` : `${variable}.name`;

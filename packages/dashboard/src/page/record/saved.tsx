@@ -1,4 +1,4 @@
-// Steps that were done by hand, as commands and as a test that plays them again.
+// Shows the user's recorded actions as CLI commands, and as a test that replays them.
 import { useSignal } from '@preact/signals';
 import { commandOf } from '../orders/command.js';
 import { Button, Copy } from '../common/pieces.js';

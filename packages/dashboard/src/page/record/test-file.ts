@@ -1,5 +1,5 @@
-// Steps that were done by hand as a test for vitest: the same in the same order, while clients write. Nodes are named by the
-// parts that they had, since others may lead when the test runs. Pure.
+// Generates a vitest test that replays the recorded steps in order while a workload writes. Nodes
+// are identified by the roles that they had, since another node may lead when the test runs. Pure.
 import type { ClusterStatus } from '@corral/cluster';
 import { measuresOf, nodesOf, sidesOf } from '@corral/trials/faults';
 import type { Fault } from '@corral/trials/faults';
@@ -9,7 +9,7 @@ import type { Moment, Step } from '../orders/steps.js';
 
 export const testFileName = 'by-hand.test.ts';
 
-/** `finalState` is how the cluster stands after the last step. */
+/** Returns the source of the test file. `finalState` is the cluster's state after the last step. */
 export function testFileOf(status: ClusterStatus, steps: readonly Step[], end: Moment): string {
   const cast = new Cast(status.nodes);
   const lines = steps.flatMap((step, index) => {
@@ -43,7 +43,7 @@ ${body.map((line) => (line === '' ? '' : `  ${line}`)).join('\n')}
 `;
 }
 
-/** How the cluster differs from the one that a test gets anyway. */
+/** Returns a `test.override` call for the settings in which the cluster differs from the default test cluster. */
 function specLine({ nodes, runtime, etcd, failover }: ClusterStatus): string {
   const central = nodes.filter(({ role }) => role === 'central').length;
   const workers = nodes.length - central;
@@ -61,14 +61,14 @@ type Scene = {
   readonly steps: readonly Step[];
   readonly cast: Cast;
   readonly next: Moment;
-  /** A later step heals this very fault. */
+  /** Whether a later step heals this step's fault by its ID. */
   readonly isHealed: boolean;
 };
 
 function stepLines(step: Step, scene: Scene): readonly string[] {
   const { cast } = scene;
   const { order, before } = step;
-  // A node that is mended is the one that was broken, also where it leads again.
+  // A recovery must target the node that was broken, so do not rebind that node even if it leads again.
   const binding = cast.bind(touchedBy(step), isMending(order) ? null : before.leader);
   const call = callOf(step, scene);
   if (call === undefined)
@@ -84,7 +84,10 @@ function isMending(order: Order): boolean {
   return order.kind === 'heal' || (order.kind === 'act' && order.action === 'start');
 }
 
-/** Nodes that are lost by it are lost each time; what only hampers them may end in another way. */
+/**
+ * Whether the action takes out the same nodes on every run. A fault that only degrades nodes can
+ * have a different outcome each time.
+ */
 function isCertain(order: Order): boolean {
   if (order.kind === 'isolate') return true;
   if (order.kind === 'act') return order.action !== 'start';
@@ -97,7 +100,7 @@ function isCertain(order: Order): boolean {
   );
 }
 
-/** Waits for what the cluster did before the next step. */
+/** Returns statements that wait for the state that the cluster had reached before the next recorded step. */
 function waitLines(
   { order, before }: Step,
   { next }: Scene,
@@ -168,7 +171,7 @@ function args(first: string, forMs: number | undefined, more: readonly string[] 
   return [...(first === '' ? [] : [first]), ...last].join(', ');
 }
 
-/** Brings back all that is still broken or stopped. */
+/** Returns statements that heal the remaining faults and start the nodes that are still stopped. */
 function endLines(steps: readonly Step[], cast: Cast): readonly string[] {
   let broken: readonly Step[] = [];
   const stopped = new Set<string>();
@@ -205,7 +208,7 @@ function touchedBy({ order }: Step): readonly string[] {
   }
 }
 
-/** 60_000, as our own code has it. */
+/** Formats a number with separators, such as `60_000`. */
 function grouped(value: number): string {
   if (!Number.isInteger(value)) return String(value);
   return String(value).replace(/\B(?=(\d{3})+$)/g, '_');

@@ -1,4 +1,5 @@
-// The events that the timeline shows, in words, the newest first. A failover tells itself.
+// Lists the events in the timeline's visible range as text, newest first. Each failover comes with
+// an explanation.
 import type { ClusterEvent } from '@corral/cluster';
 import { titleOf } from '@corral/cluster/words';
 import { computed, signal } from '@preact/signals';
@@ -24,7 +25,7 @@ const firstKept = computed(() =>
 export function EventList() {
   const all = inStretch.value;
   const listed = all.slice(-listedMax.value).reverse();
-  // One that was clicked in the lanes is seen at once, however long ago it was.
+  // An event that was clicked in the chart is always listed, even if it is older than the listed ones.
   const chosen = all.find(({ id }) => id === chosenEvent.value);
   if (all.length === 0) return <Empty>No events in this time range.</Empty>;
   return (

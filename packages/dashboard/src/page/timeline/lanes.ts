@@ -1,31 +1,32 @@
-// Events as lanes over time: who led, what was broken from when to when, and what else changed. Pure.
+// Converts events into the lanes of the timeline chart: leaders, faults with their durations, and
+// other changes. Pure.
 import type { ClusterEvent, ElectionStep } from '@corral/cluster';
 import { doneAt, faultTitle, titleOf } from '@corral/cluster/words';
 import { duration } from '../words/time.js';
 import type { Stretch } from './stretch.js';
 
-/** Where `to` is not known yet it is Infinity. */
+/** A time span in a lane. `to` is Infinity while the span is still open. */
 export type Item = {
   readonly from: number;
   readonly to: number;
   readonly look: 'leader' | 'gap' | 'fault' | 'mark' | 'step';
   readonly text: string;
-  /** The number of the event that it tells of. */
+  /** The ID of the event that the item represents. */
   readonly event: number;
 };
 
 export type Lane = {
-  /** Empty for one that belongs to the lane above. */
+  /** Empty if the lane continues the one above it. */
   readonly title: string;
-  /** Later ones are drawn over earlier ones. */
+  /** Later layers are drawn on top of earlier ones. */
   readonly layers: readonly (readonly Item[])[];
 };
 
-/** Further faults share the last row. */
+/** If more faults overlap, they share the last row. */
 const faultRowsMax = 3;
 
 export type Present = {
-  /** The numbers of the faults that go on; of others no end may be known. */
+  /** The IDs of the active faults. Other faults are over, even if their end was not recorded. */
   readonly inForce: readonly number[];
   readonly hasLeader: boolean;
 };
@@ -48,7 +49,7 @@ export function lanesOf(
   ];
 }
 
-/** The time of each leader, and the times without one, in which writes waited. */
+/** Returns the span of each leader, and the leaderless gaps during which writes waited. */
 function leadership(
   events: readonly ClusterEvent[],
   hasLeader: boolean,
@@ -71,7 +72,8 @@ function leadership(
   }
   const last = leaders.at(-1);
   if (!hasLeader && last !== undefined) {
-    // The last thing that was done has taken it away; no election tells so yet.
+    // No election has recorded this gap yet, so assume that the most recent fault, action or node
+    // event caused it.
     const done = events.findLast(({ kind }) => ['fault', 'order', 'node'].includes(kind));
     const from = Math.max(last.from, done === undefined ? 0 : doneAt(done));
     leaders[leaders.length - 1] = { ...last, to: from };
@@ -80,7 +82,7 @@ function leadership(
   return { leaders, gaps };
 }
 
-/** As few rows as show each fault apart from the others. */
+/** Packs the faults into as few rows as possible without overlap, up to `faultRowsMax`. */
 function faultRows(
   events: readonly ClusterEvent[],
   inForce: readonly number[],
@@ -102,10 +104,10 @@ function faultRows(
   return rows;
 }
 
-/** In a longer stretch all steps of an election would be one dot. */
+/** In a wider time range, all steps of an election would collapse into one dot. */
 const closeMs = 10_000;
 
-/** With a lane for each member, which has what it did in the elections that are looked at closely. */
+/** When the chart is zoomed in far enough, adds a lane for each member with its election steps. */
 export function withSteps(
   lanes: readonly Lane[],
   events: readonly ClusterEvent[],
@@ -141,18 +143,18 @@ function wordOf({ did, about = '' }: ElectionStep): string {
 export type Box = {
   readonly x: number;
   readonly width: number;
-  /** The first one, where it stands for several. */
+  /** The first item, if the box represents several. */
   readonly item: Item;
   readonly count: number;
 };
 
-/** Smaller boxes are hard to see and to hit. */
+/** Narrower boxes are hard to see and to click. */
 const widthMin = 5;
 const gapMin = 3;
 
 /**
- * The items of a lane in a stretch of time, as boxes on the screen. Items that lie too close share one box.
- * They are sorted by their beginning; one without an end is drawn until `now`.
+ * Converts a lane's items within a time range to boxes in pixels. Items that are too close together
+ * share one box. `items` must be sorted by start time. An open-ended item is drawn up to `now`.
  */
 export function boxesOf(
   items: readonly Item[],

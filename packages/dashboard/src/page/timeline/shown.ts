@@ -1,4 +1,4 @@
-// Which stretch of time the timeline shows, and which event is chosen.
+// The timeline's view state: the visible time range and the selected event.
 import { computed, signal } from '@preact/signals';
 import { events, now, standing } from '../common/state.js';
 import { lanesOf } from './lanes.js';
@@ -7,9 +7,12 @@ import type { Stretch } from './stretch.js';
 
 const minute = 60_000;
 
-/** Null follows the present. */
+/** The range that the user navigated to. Null while the timeline is live and follows the present. */
 const fixed = signal<Stretch | null>(null);
-/** How much is shown while the present is followed; null for the last minutes, as far as anything happened in them. */
+/**
+ * The length of the live range after the user has zoomed. Null selects the default, which covers
+ * the recorded events up to five minutes back.
+ */
 const followed = signal<number | null>(null);
 const followedMs = computed(() => {
   if (followed.value !== null) return followed.value;
@@ -20,16 +23,18 @@ const followedMs = computed(() => {
 export const shown = computed<Stretch>(() => {
   if (fixed.value !== null) return fixed.value;
   const length = followedMs.value;
-  // A little of the future, so that what happens now is no line at the edge.
+  // Include a little of the future, so that current events are not squeezed against the edge.
   return { from: now.value - length * 0.97, to: now.value + length * 0.03 };
 });
 
 export const isLive = computed(() => fixed.value === null);
 
-/** The number of an event. */
 export const chosenEvent = signal<number | null>(null);
 
-/** One text, since equal texts do not compute the lanes again: with many events that takes long. */
+/**
+ * The IDs are joined into a string so that an unchanged list compares equal. That avoids rebuilding
+ * the lanes, which is slow with many events.
+ */
 const inForce = computed(() => (standing.value?.faults ?? []).map(({ id }) => id).join(' '));
 
 const hasLeader = computed(() => standing.value === null || standing.value.status.leader !== null);
@@ -41,7 +46,7 @@ export const lanes = computed(() =>
   }),
 );
 
-/** A live timeline stays live where the present is still seen. */
+/** Zooms by `factor`. A live timeline stays live unless the zoom has an `anchor`. */
 export function zoom(factor: number, around?: number): void {
   if (fixed.value === null && around === undefined) {
     const { from, to } = zoomed(shown.value, factor);
@@ -63,7 +68,7 @@ export function show(stretch: Stretch): void {
   fixed.value = stretch;
 }
 
-/** Back to the present, and to as much of it as at first. */
+/** Follows the present again, at the default zoom level. */
 export function follow(): void {
   fixed.value = null;
   followed.value = null;

@@ -1,20 +1,23 @@
-// Which stretch of time is shown: zooming, moving, and the marks of its scale. Pure.
+// Zooms and pans a time range, and computes the ticks of its axis. Pure.
 import { clockTime, day, hour, minute, second } from '../words/time.js';
 
-/** Milliseconds since 1970. */
+/** A time range in Unix milliseconds. */
 export type Stretch = { readonly from: number; readonly to: number };
 
 const shortestMs = 20;
 const longestMs = 30 * 24 * 3_600_000;
 
-/** `factor` below 1 shows less; what is at `anchor`, 0 to 1 from the left, stays where it is. */
+/**
+ * Scales the range by `factor`, so a value below 1 zooms in. The time at `anchor` (0 is the left
+ * edge, 1 the right) stays in place.
+ */
 export function zoomed({ from, to }: Stretch, factor: number, around = 0.5): Stretch {
   const length = Math.min(longestMs, Math.max(shortestMs, (to - from) * factor));
   const still = from + (to - from) * around;
   return { from: still - length * around, to: still + length * (1 - around) };
 }
 
-/** By a part of what is shown: -0.5 is half a screen back. */
+/** Shifts the range by a fraction of its length. For example, -0.5 goes back half a screen. */
 export function moved({ from, to }: Stretch, part: number): Stretch {
   const by = (to - from) * part;
   return { from: from + by, to: to + by };
@@ -38,7 +41,7 @@ const steps = [
 
 export type Tick = { readonly x: number; readonly text: string };
 
-/** Round times of this place, with room for their text. */
+/** Returns ticks at round local times, far enough apart for their labels. */
 export function ticksOf({ from, to }: Stretch, width: number): readonly Tick[] {
   const roomPx = 90;
   const least = ((to - from) * roomPx) / width;

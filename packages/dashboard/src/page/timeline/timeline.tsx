@@ -1,4 +1,4 @@
-// The past of the cluster: lanes to look at, and below them the same events in words.
+// The timeline of the cluster: a chart with lanes, and below it the same events as a list.
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Button, useSize } from '../common/pieces.js';
 import { events, now } from '../common/state.js';
@@ -10,11 +10,11 @@ import { ticksOf } from './stretch.js';
 
 const rowHeight = 26;
 const scaleHeight = 24;
-/** Room for the names of the rows. */
+/** The width reserved for the lane titles. */
 const titlePx = 60;
-/** Closer to an edge a time would be cut. */
+/** A centered tick label closer to an edge than this would be clipped. */
 const edgePx = 30;
-/** Letters of the lanes are about that wide. */
+/** The approximate width of one character in a lane. */
 const letterPx = 7;
 
 export function Timeline() {
@@ -54,7 +54,7 @@ function Lanes() {
   useLayoutEffect(() => {
     const { current } = frame;
     if (current === null) return undefined;
-    // The browser itself would zoom or scroll the page.
+    // A non-passive listener can stop the browser from zooming or scrolling the page itself.
     const onWheel = (event: WheelEvent): void => {
       if (!event.ctrlKey && Math.abs(event.deltaX) <= Math.abs(event.deltaY)) return;
       event.preventDefault();
@@ -158,12 +158,12 @@ function endOf(box: Box | undefined): number {
 
 type BarProps = {
   readonly box: Box;
-  /** Free pixels to its left and to its right. */
+  /** The free pixels to the left and to the right of the box. */
   readonly before: number;
   readonly behind: number;
 };
 
-/** A bar that is too short for its text has it beside itself, where there is room. */
+/** Draws one box. If its text does not fit inside, the text goes next to the box when there is room. */
 function Bar({ box, before, behind }: BarProps) {
   const { x, width, item, count } = box;
   const text = count === 1 ? item.text : `${count}×`;
@@ -175,7 +175,7 @@ function Bar({ box, before, behind }: BarProps) {
         ? undefined
         : behind > needed
           ? 'behind'
-          : // Its neighbour may need the other half.
+          : // The previous bar may need the other half of the space.
             item.look !== 'leader' && before > 2 * needed
             ? 'before'
             : undefined;

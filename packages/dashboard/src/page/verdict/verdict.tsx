@@ -1,4 +1,5 @@
-// The verdict over the cluster, which stands above every view: how it is, who leads, and what heals it.
+// The banner above every view. It shows the cluster's health, its leader, and a button that heals
+// all faults.
 import { alarmAdvice, clearAlarms } from '@corral/cluster/status';
 import { computed } from '@preact/signals';
 import { give } from '../orders/give.js';
@@ -12,7 +13,7 @@ const lastElection = computed(() =>
   events.value.findLast((event): event is Election => event.kind === 'election'),
 );
 
-/** Tells the verdict also to those who look at another page. */
+/** The document title, which shows the cluster's health even while the tab is in the background. */
 export const tabTitle = computed(() => {
   const known = standing.value;
   if (known === null) return 'Corral';
@@ -49,7 +50,7 @@ export function Verdict() {
   );
 }
 
-/** In place of a verdict that nobody keeps true. */
+/** Replaces the banner while the connection is down, because the last verdict may be stale. */
 function Lost() {
   return (
     <section class="verdict" data-state="lost" aria-label="Cluster health">
@@ -67,7 +68,7 @@ function Leader() {
   if (leader === null) return <p class="leads">No leader</p>;
   const term = nodes.find(({ name }) => name === leader)?.raft?.term;
   const election = lastElection.value;
-  // In whole seconds: it changes once a second.
+  // Round down to whole seconds, since `now` changes only once a second.
   const seconds = Math.floor((now.value - (election?.at ?? 0)) / 1_000);
   return (
     <p class="leads">
@@ -80,7 +81,7 @@ function Leader() {
   );
 }
 
-/** Each state has a shape of its own. */
+/** Each state has its own icon shape. */
 function Sign({ state }: { readonly state: string }) {
   return (
     <svg class="sign" viewBox="0 0 20 20" aria-hidden="true">

@@ -1,4 +1,4 @@
-// The condition of each node in one or two words, and the verdict over all of them as a headline. Pure.
+// Describes each node's condition in a word or two, and the cluster's health as a headline. Pure.
 import { alarmNames, describeVerdict, explainAbsent } from '@corral/cluster/status';
 import type { ClusterStatus, NodeStatus } from '@corral/cluster';
 import type { Standing } from '../../server/wire.js';
@@ -11,12 +11,12 @@ export type Condition =
   | 'stopped'
   | 'cut off'
   | 'slow to respond'
-  /** It has had no quorum since its start, and serves no client. */
+  /** The member has not had quorum since it started, and does not serve clients. */
   | 'waiting'
-  /** It runs, but does not answer. */
+  /** The node is running but does not respond. */
   | 'unresponsive';
 
-/** Only nodes that are not well. */
+/** Returns the condition of each unhealthy node. Healthy nodes are omitted. */
 export function conditionsOf(
   { status, faults }: Standing,
   wallTime: number,
@@ -37,7 +37,7 @@ function conditionOf(
   why: string | undefined,
 ): Condition {
   if (state !== 'running') return state;
-  // The node itself runs well: the fault keeps all members from voting.
+  // The node itself is healthy. The `no-leader` fault keeps all members from voting.
   if (faults.includes('no-leader')) return 'well';
   if (why?.startsWith('cut off') === true) return 'cut off';
   if (slowToAnswer === true) return 'slow to respond';
@@ -47,9 +47,9 @@ function conditionOf(
 
 export type Headline = {
   readonly title: string;
-  /** The rest of the sentence: ", can lose 1", ": n2 killed". */
+  /** The text that follows `title`, such as ", can lose 1" or ": n2 killed". */
   readonly rest: string;
-  /** As `corral status` says it, where the rest does not. */
+  /** The explanation that `corral status` prints. Empty if the title and `suffix` say everything. */
   readonly words: string;
 };
 
@@ -61,7 +61,7 @@ const titles = {
   STOPPED: 'Stopped',
 } as const;
 
-/** How many reasons a headline has room for. */
+/** The number of reasons that fit in a headline. */
 const reasonsMax = 3;
 
 export function headlineOf(standing: Standing, wallTime: number): Headline {
@@ -85,7 +85,7 @@ function restOf(standing: Standing, title: keyof typeof titles, wallTime: number
   return shown.length === 0 ? '' : `: ${shown.join(', ')}`;
 }
 
-/** "leader", "follower", "candidate", "learner", "worker". */
+/** Returns a role such as "leader", "follower", "candidate", "learner" or "worker". */
 export function roleOf({ role, raft }: ClusterStatus['nodes'][number]): string {
   if (role === 'worker') return 'worker';
   if (raft === null) return 'central node';

@@ -1,4 +1,5 @@
-// Events as people would tell them. A failover tells who was lost, who stood, who voted, and how long writes waited. Pure.
+// Describes a failover in sentences: which leader was lost, who campaigned, who voted, and how long
+// writes waited. Pure.
 import type { ClusterEvent, ElectionStep } from '@corral/cluster';
 import { faultStory, listed, orderStory, sentence, titleOf } from '@corral/cluster/words';
 import { nodesOf } from '@corral/trials/faults';
@@ -6,7 +7,7 @@ import { duration } from './time.js';
 
 export type Election = Extract<ClusterEvent, { readonly kind: 'election' }>;
 
-/** A failover in sentences. `events` are all that is known, by their time. */
+/** Describes an election and its cause. `events` must contain all known events, sorted by time. */
 export function storyOf(election: Election, events: readonly ClusterEvent[]): string {
   const { leader, before, waitedMs, term, steps } = election;
   const cause = causeOf(election, events);
@@ -27,7 +28,10 @@ export function storyOf(election: Election, events: readonly ClusterEvent[]): st
     .join(' ');
 }
 
-/** The last thing that took the former leader from the others; undefined where nothing is known. */
+/**
+ * Returns the last event that took out the previous leader before the followers noticed, or
+ * undefined if there is none.
+ */
 export function causeOf(
   { before, steps, at }: Election,
   events: readonly ClusterEvent[],
@@ -46,7 +50,7 @@ export function causeOf(
 function takes(event: ClusterEvent, node: string): boolean {
   switch (event.kind) {
     case 'fault':
-      // The latter takes any leader away.
+      // A `no-leader` fault affects any leader.
       return nodesOf(event.spec).includes(node) || event.spec.kind === 'no-leader';
     case 'order':
       return event.node === node && event.action !== 'start';
@@ -70,13 +74,13 @@ function lossStory({ before, steps }: Election, cause: ClusterEvent | undefined)
   const [first] = losses;
   if (first === undefined || before === null) return '';
   const names = [...new Set(losses.map(({ node }) => node))].sort();
-  // "It" is what the sentence before tells of.
+  // Use "it" only if the previous sentence starts with the old leader's name.
   const whom = cause !== undefined && causeStory(cause).startsWith(before) ? 'it' : before;
   const after = cause === undefined ? '' : ` after ${duration(Math.max(0, first.at - cause.at))}`;
   return `${listed(names)} lost contact with ${whom}${after}`;
 }
 
-/** Each candidate with its voters, by the time of its first attempt. */
+/** Describes each candidate and its voters, in the order in which the candidates first campaigned. */
 function candidates(steps: readonly ElectionStep[], leader: string): string {
   const names = [...new Set(steps.flatMap(({ did, node }) => (did === 'stood' ? [node] : [])))];
   const isContested = names.length > 1;
@@ -96,7 +100,7 @@ function candidates(steps: readonly ElectionStep[], leader: string): string {
     .join('; ');
 }
 
-/** By bisection: events are in the order of time. */
+/** Counts the events at or before `time` by binary search. `events` must be sorted by time. */
 function countUpTo(events: readonly ClusterEvent[], time: number): number {
   let [low, high] = [0, events.length];
   while (low < high) {

@@ -1,10 +1,10 @@
-// A change by hand as a request, and as words of a shell that do the same.
+// Tests the conversion of a key change to a v2 request and to etcdctl arguments.
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { requestOf, wordsOf } from '../../../src/page/panels/keys/change.js';
 import type { Change } from '../../../src/page/panels/keys/change.js';
 
-/** The arguments that a program gets. */
+/** Splits a command line into arguments with a real shell. */
 function read(words: string): readonly string[] {
   const script = `for word in ${words}; do printf '%s\\0' "$word"; done`;
   return execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1);

@@ -1,4 +1,4 @@
-// The seats of a discovery token.
+// Tests the discovery panel's list of slots.
 import { describe, expect, it } from 'vitest';
 import { missingFrom, seatsOf } from '../../../src/page/panels/discovery.js';
 

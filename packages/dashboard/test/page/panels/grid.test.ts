@@ -1,4 +1,4 @@
-// Units by machines: wish against truth.
+// Tests the grid that compares the desired and actual states of fleet units.
 import type { FleetStatus } from '@corral/cluster';
 import { describe, expect, it } from 'vitest';
 import { gridOf, summaryOf } from '../../../src/page/panels/units/grid.js';

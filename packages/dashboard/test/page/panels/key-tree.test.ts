@@ -1,4 +1,4 @@
-// The tree stays true while events come in and folders are read at the same time.
+// Tests that `KeyTree` stays correct when watch events and directory listings interleave.
 import { beforeEach, describe, expect, it } from 'vitest';
 import { KeyTree } from '../../../src/page/panels/keys/key-tree.js';
 import type { StoreNode } from '../../../src/page/panels/keys/key-tree.js';

@@ -1,4 +1,4 @@
-// The panel of keys in a browser, over a store of one member.
+// Browser tests of the keys panel, backed by a single-member store.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -201,10 +201,11 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
     await item('app').click();
     await item('port').click();
     await page.context().setOffline(true);
-    // Ends the wait that is under way; the next one finds no server.
+    // This write completes the pending watch. The next watch request fails because the browser is
+    // offline.
     await put('/app/port', '82');
     await page.getByText('disconnected').waitFor();
-    // More than a store keeps for those who were away.
+    // Write more events than the store keeps in its watch history.
     const names = Array.from({ length: 1_200 }, (_, index) => `key-${index + 1_000}`);
     for (let at = 0; at < names.length; at += 100) {
       await Promise.all(names.slice(at, at + 100).map((name) => put(`/many/${name}`, name)));

@@ -1,4 +1,4 @@
-// Lines of logs as the page keeps and filters them.
+// Tests the buffering and filtering of log lines.
 import { describe, expect, it } from 'vitest';
 import { fits, keptMax, noLines, withLines, wordsOf } from '../../../src/page/panels/logs/lines.js';
 import type { Lines } from '../../../src/page/panels/logs/lines.js';

@@ -1,4 +1,4 @@
-// The panels of logs, units, locks and discovery in a browser, and what holds for all panels.
+// Browser tests of the logs, units, locks and discovery panels, and of behavior that all panels share.
 import { browserOptions, hasBrowserFor } from '@corral/kit/testing';
 import axe from 'axe-core';
 import { chromium } from 'playwright-core';
@@ -163,7 +163,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panels', () => {
         { name: 'db.service', wanted: 'launched', places: [], why: 'no machine has disk=ssd' },
       ],
     };
-    // The judge is a script that the page's own policy would refuse.
+    // The page's Content-Security-Policy would block the injected axe script.
     const judged = await open({ bypassCSP: true });
     await judged.evaluate(axe.source);
     const seen = {

@@ -1,4 +1,4 @@
-// The tree as lines, and the keys of the keyboard in it.
+// Tests the key tree's rows and keyboard navigation.
 import { describe, expect, it } from 'vitest';
 import { KeyTree } from '../../../src/page/panels/keys/key-tree.js';
 import { findTyped, rowsOf, stepFor } from '../../../src/page/panels/keys/rows.js';

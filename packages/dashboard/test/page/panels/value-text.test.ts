@@ -1,4 +1,4 @@
-// Values of all kinds as text.
+// Tests the display and editing rules for values.
 import { describe, expect, it } from 'vitest';
 import {
   editedMax,

@@ -1,7 +1,7 @@
-// A status as a keeper gives it, for parts of the page that draw one.
+// Builds a cluster status like the daemon's, for tests of the code that displays it.
 import type { ClusterStatus, NodeStatus } from '@corral/cluster';
 
-/** n1 leads in term 7. */
+/** Returns a healthy status in which n1 is the leader in term 7. */
 export function statusOf(counts: {
   readonly central: number;
   readonly workers?: number;

@@ -1,4 +1,4 @@
-// Bytes of the v3 API as people read them: text where they are text, numbers elsewhere. Pure.
+// Formats the v3 API's byte strings for display, as text where possible and as hex otherwise. Pure.
 import { escapeControls } from '@corral/kit/page';
 import type { Bytes } from './v3-store.js';
 
@@ -8,7 +8,7 @@ export function bytesOf(text: string): Bytes {
   return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('');
 }
 
-/** Undefined for what is no text: no UTF-8, or with a 0 byte. */
+/** Decodes UTF-8. Returns undefined for binary data, which is invalid UTF-8 or contains a NUL byte. */
 export function textOf(bytes: Bytes): string | undefined {
   if (bytes.includes('\0')) return undefined;
   const array = Uint8Array.from(bytes, (one) => one.charCodeAt(0));
@@ -19,7 +19,7 @@ export function textOf(bytes: Bytes): string | undefined {
   }
 }
 
-/** In one line; bytes that are no text as `\x00`. */
+/** Formats bytes on one line. Binary data is escaped in the form `\x00`. */
 export function nameOf(bytes: Bytes): string {
   const text = textOf(bytes);
   if (text !== undefined) return escapeControls(text);
@@ -29,7 +29,10 @@ export function nameOf(bytes: Bytes): string {
   );
 }
 
-/** Sixteen bytes a line, as numbers and as what is text among them; the beginning of a long value. */
+/**
+ * Formats a hex dump with 16 bytes per line and an ASCII column. A long value is truncated to
+ * `hexDumpBytesMax`.
+ */
 export function hexLines(bytes: Bytes): string {
   const lines = bytes.slice(0, hexMax).match(/[^]{1,16}/g) ?? [];
   return lines

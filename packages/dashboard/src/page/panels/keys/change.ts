@@ -1,7 +1,11 @@
-// A change of the store that a person asks for: as a request of the v2 API, and as the command that does the same.
+// Converts a user's change to the store into a v2 API request, and into the equivalent `etcdctl`
+// command.
 import { shellQuote } from '@corral/kit/page';
 
-/** `index` is that of the last change that the person saw: nobody's later one is overwritten. */
+/**
+ * A change to a key or directory. `index` is the modified index that the user saw, so that a later
+ * write by someone else is not overwritten.
+ */
 export type Change =
   | {
       readonly kind: 'create';
@@ -26,7 +30,7 @@ export type ChangeRequest = {
   readonly fields: Readonly<Record<string, string>>;
 };
 
-/** Longer words are no help on a command line, and a system refuses them from 128 KiB on. */
+/** A longer value is not useful on a command line, and the OS rejects arguments of 128 KiB or more. */
 const wordMax = 2_000;
 
 export function requestOf(change: Change): ChangeRequest {
@@ -49,7 +53,7 @@ export function requestOf(change: Change): ChangeRequest {
   }
 }
 
-/** The words behind `corral etcdctl`. */
+/** Returns the arguments of `corral etcdctl` that make the change. */
 export function wordsOf(change: Change): string {
   const { kind, path } = change;
   const ttl = 'ttl' in change ? ` --ttl ${change.ttl}` : '';
@@ -68,7 +72,10 @@ export function wordsOf(change: Change): string {
   }
 }
 
-/** etcdctl takes a first "-" for a flag, and reads a value that is not given from its input. */
+/**
+ * Formats the key and value arguments. etcdctl parses a leading "-" as a flag, and reads the value
+ * from stdin if it is omitted.
+ */
 function withValue(key: string, value: string): string {
   if (value.length > wordMax || value.includes('\0')) return `${key} <FILE`;
   return `${value.startsWith('-') ? '-- ' : ''}${key} ${shellQuote(value)}`;

@@ -1,4 +1,4 @@
-// The chosen key: its value as text, its facts, and what can be done with it.
+// The detail pane of the selected key: its value, its metadata, and the edit and delete actions.
 import { escapeControls } from '@corral/kit/page';
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -12,16 +12,16 @@ import { formattedJson, shownMax, shownValue, sizeOf, whyNotEdited } from './val
 
 type DetailProps = {
   readonly item: Key;
-  /** The store has it no more: this is how it was. */
+  /** Whether the key no longer exists. `item` is then its last known state. */
   readonly isGone: boolean;
-  /** How many keys are in a folder; undefined for one that was not read. */
+  /** The number of keys in the directory, or undefined if it has not been loaded. */
   readonly count: number | undefined;
-  /** Rejects with what the store says. */
+  /** Applies the change. Rejects with the store's error. */
   readonly onChange: (change: Change) => Promise<void>;
   readonly onNew: () => void;
 };
 
-/** The element that has the focus first. */
+/** For each mode, the selector of the element that gets the focus. */
 const firstOf = {
   read: '.actions .button',
   edit: 'textarea',
@@ -33,7 +33,7 @@ export function Detail({ item, isGone, count, onChange, onNew }: DetailProps) {
   const box = useRef<HTMLElement>(null);
   const isNew = useRef(true);
   useEffect(() => {
-    // The button that was pressed has gone, and took the focus along.
+    // A mode change removes the button that had the focus, so move the focus elsewhere.
     const first = box.current?.querySelector<HTMLElement>(firstOf[mode.value]);
     if (isNew.current) isNew.current = false;
     else if (first === null || first === undefined) focusTree();

@@ -1,4 +1,5 @@
-// Another value for a key. A change that somebody else makes meanwhile is shown, and never overwritten unseen.
+// The form that edits a key's value. If another client changes the key meanwhile, the form shows
+// the conflict instead of overwriting the change.
 import { useSignal } from '@preact/signals';
 import { Button, ErrorLine } from '../../common/pieces.js';
 import { pageClock } from '../../common/clock.js';
@@ -8,20 +9,20 @@ import type { Key } from './key-tree.js';
 import { previewOf, withLineEndsOf } from './value-text.js';
 
 type EditProps = {
-  /** The key as it is now. */
+  /** The key's current state. */
   readonly item: Key;
-  /** The store has it no more. */
+  /** Whether the key no longer exists. */
   readonly isGone: boolean;
-  /** Rejects with what the store says. */
+  /** Applies the change. Rejects with the store's error. */
   readonly onChange: (change: Change) => Promise<void>;
   readonly onDone: () => void;
 };
 
 export function EditKey({ item, isGone, onChange, onDone }: EditProps) {
-  /** The key as the person knows it. */
+  /** The version of the key that the edit is based on. */
   const known = useSignal(item);
   const text = useSignal(item.value);
-  /** Undefined until somebody types: the time goes on. */
+  /** Undefined until the user types a TTL. Until then the key keeps its remaining TTL. */
   const ttl = useSignal<string | undefined>(undefined);
   const error = useSignal<unknown>(undefined);
   const save = async (): Promise<void> => {

@@ -1,4 +1,4 @@
-// Parts that the forms for keys share.
+// Components that the create and edit forms share.
 import type { ComponentChildren } from 'preact';
 import { Button } from '../../common/pieces.js';
 

@@ -1,54 +1,58 @@
-// The part of the store's key tree that the page has read, kept true by the events of a watch. Folders are read one
-// by one, while events come in: each fact has its index, so that neither undoes the other. No input or output.
+// A cache of the loaded part of the v2 key tree, updated from watch events. Directories are loaded
+// one at a time while events keep arriving. Every listing and event carries an index, so that older
+// data does not overwrite newer data. Does no I/O.
 
-/** A key as the v2 API gives it. */
+/** A node in a v2 API response. */
 export type StoreNode = {
-  /** The root has none. */
+  /** Absent for the root. */
   readonly key?: string;
   readonly dir?: boolean;
   readonly value?: string;
   readonly nodes?: readonly StoreNode[];
   readonly createdIndex?: number;
   readonly modifiedIndex?: number;
-  /** Seconds. */
+  /** The remaining TTL in seconds. */
   readonly ttl?: number;
 };
 
 export type StoreEvent = { readonly action: string; readonly node: StoreNode };
 
 export type Key = {
-  /** `/a/b`; the root is `/`. */
+  /** An absolute path such as `/a/b`. The root is `/`. */
   readonly path: string;
   readonly isFolder: boolean;
   readonly value: string;
   readonly created: number;
   readonly modified: number;
-  /** When its time to live is over, on the clock that the tree was given; undefined for a key that stays. */
+  /**
+   * When the TTL expires, on the same clock as the `now` arguments of `KeyTree`. Undefined for a
+   * key without a TTL.
+   */
   readonly endsAt?: number;
 };
 
 type Folder = {
-  /** The store's index when it was read. */
+  /** The store's index when the directory was listed. */
   readonly readAt: number;
   readonly names: Set<string>;
-  /** The names in order; undefined after one has come or gone. */
+  /** `names` in sorted order. Reset to undefined when a name is added or removed. */
   sorted: readonly string[] | undefined;
 };
 
-/** As many as a store keeps for watchers. */
+/** The size of the store's event history for watchers. */
 const eventsMax = 1_000;
 
 export class KeyTree {
   readonly #keys = new Map<string, Key>();
   readonly #folders = new Map<string, Folder>();
-  /** For folders that are read while these come in. */
+  /** Recent events, replayed on top of a directory listing that was in flight when they arrived. */
   #events: StoreEvent[] = [];
 
   keyAt(path: string): Key | undefined {
     return this.#keys.get(path);
   }
 
-  /** In the order of their names; undefined for a folder that was not read. */
+  /** Returns the sorted names of a directory's children, or undefined if the directory has not been loaded. */
   namesIn(path: string): readonly string[] | undefined {
     const folder = this.#folders.get(path);
     if (folder === undefined) return undefined;
@@ -56,14 +60,14 @@ export class KeyTree {
     return folder.sorted;
   }
 
-  /** Paths of all folders that were read; outer ones come first. */
+  /** The paths of all loaded directories, parents first. */
   get folders(): readonly string[] {
     return [...this.#folders.keys()];
   }
 
   /**
-   * Takes what the store answered for a key at its `index`. Hidden keys that are known stay: a store never lists
-   * them. False when the key has gone meanwhile.
+   * Stores a node that was read at store index `index`. Known hidden keys are kept, because the
+   * store never lists them. Returns false if the key has been deleted meanwhile.
    */
   read(node: StoreNode, index: number, now: number): boolean {
     const path = node.key ?? '/';
@@ -85,20 +89,26 @@ export class KeyTree {
     return true;
   }
 
-  /** Gives the path of the key where the change can be seen: itself, or the folder that it is in. */
+  /**
+   * Applies a watch event. Returns the path of the row that shows the change, which is the key
+   * itself or a directory above it.
+   */
   apply(event: StoreEvent, now: number): string {
     this.#events.push(event);
     if (this.#events.length > 2 * eventsMax) this.#events = this.#events.slice(-eventsMax);
     return this.#change(event, now);
   }
 
-  /** Folders with a key whose time is over, though no event has told of its end: a refreshed time is told to nobody. */
+  /**
+   * Returns the directories that contain a key whose TTL has run out without an expire event. That
+   * can happen because a TTL refresh does not notify watchers.
+   */
   overdue(now: number): readonly string[] {
     const keys = [...this.#keys.values()].filter(({ endsAt = Infinity }) => endsAt < now);
     return [...new Set(keys.map(({ path }) => parentOf(path)))];
   }
 
-  /** Removes a key that the store does not have any more, though no event has said so. */
+  /** Removes a key and its subtree, for example when a read shows that it no longer exists. */
   remove(path: string): void {
     const parent = this.#folders.get(parentOf(path));
     if (parent?.names.delete(nameOf(path)) === true) parent.sorted = undefined;
@@ -122,18 +132,18 @@ export class KeyTree {
       folder.sorted = undefined;
     }
     if (shown !== path) {
-      // The store makes the folders on the way, and tells of the key alone.
+      // The store creates parent directories implicitly, and sends an event only for the key.
       const made = { key: shown, dir: true, createdIndex: modifiedIndex, modifiedIndex };
       if (!this.#keys.has(shown)) this.#put(made, now);
       return shown;
     }
-    // A folder that only gets another time to live keeps what is in it.
+    // Updating a directory's TTL keeps its contents.
     if (!dir || event.action !== 'update') this.#forget(path);
     this.#put(event.node, now);
     return path;
   }
 
-  /** The innermost folder around a path that was read. */
+  /** Returns the nearest ancestor of `path` that has been loaded, or the root. */
   #ownerOf(path: string): string {
     let folder = parentOf(path);
     while (folder !== '/' && !this.#folders.has(folder)) folder = parentOf(folder);
@@ -151,7 +161,6 @@ export class KeyTree {
     parent.sorted = undefined;
   }
 
-  /** With all that is below. */
   #forget(path: string): void {
     for (const name of this.#folders.get(path)?.names ?? []) this.#forget(join(path, name));
     this.#folders.delete(path);

@@ -1,4 +1,4 @@
-// The keys of the v2 API: where they are, the tree, and the chosen key beside it.
+// The v2 key browser: the endpoint, the key tree, and the details of the selected key.
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { whileSeen } from '../../common/follow.js';
@@ -17,10 +17,10 @@ import { NewKey } from './new-key.js';
 import { StoreRefused, sendChange, storeCodes } from './store.js';
 import { TreeView, focusTree } from './tree-view.js';
 
-/** Open folders stay open while one looks at another view. */
+/** The model is module-level, so that directories stay expanded while the user visits another view. */
 const model = new KeysModel(pageClock);
 
-/** The last change by hand. */
+/** The user's last change, and its equivalent command. */
 type Done = { readonly path: string; readonly command: string };
 
 export function V2Keys() {
@@ -33,7 +33,7 @@ export function V2Keys() {
   const { selected, revision, problem } = model;
   const path = selected.value;
   const now = revision.value === 0 ? undefined : model.keyAt(path);
-  // One that is deleted stays in view until another is chosen.
+  // A deleted key stays on display until another key is selected.
   if (now !== undefined) last.current = now;
   const item = now ?? (last.current?.path === path ? last.current : undefined);
   const fail = (reason: unknown): void => {
@@ -93,7 +93,7 @@ export function V2Keys() {
   );
 }
 
-/** Keys that seem to be missing are mostly in another store. */
+/** Shows which store the browser is connected to. Keys that seem to be missing are usually in a different store. */
 function Place() {
   const status = standing.value?.status;
   const asked = status?.nodes.find(({ name }) => name === status.leader) ?? status?.nodes[0];
@@ -173,7 +173,7 @@ function GoTo({ onError }: { readonly onError: (error: unknown) => void }) {
   );
 }
 
-/** In the words of the page; a key that is another than the person knows is read again. */
+/** Replaces a store error with a message for the user. After a failed compare, it also reloads the key. */
 async function explained(error: unknown, path: string): Promise<unknown> {
   if (!(error instanceof StoreRefused)) return error;
   switch (error.code) {

@@ -1,31 +1,35 @@
-// The state of the panel: what was read, open and chosen, and the watches that keep it true.
+// The state of the v2 key browser: the loaded keys, the expanded directories, the selection, and
+// the watches that keep the keys up to date.
 import { batch, signal } from '@preact/signals';
 import type { PageClock } from '../../common/clock.js';
 import { KeyTree } from './key-tree.js';
 import type { Key, StoreEvent } from './key-tree.js';
 import { StoreRefused, nextEvent, readKey, storeCodes } from './store.js';
 
-/** fleet keeps its data there; the store lists no hidden keys. */
+/** fleet's hidden directory. It is requested by name, because the store does not list hidden keys. */
 const knownHidden = ['/_coreos.com'];
-/** A browser has six connections to one server, for all pages of it. */
+/** A browser allows only six connections per server, across all tabs. */
 const watchesMax = 3;
 const retryMs = 1_000;
 const overdueMs = 2_000;
 
 export class KeysModel {
   readonly tree = new KeyTree();
-  /** Grows with each change of the tree. */
+  /** Incremented on every change to `tree`. */
   readonly revision = signal(0);
   readonly open = signal<ReadonlySet<string>>(new Set());
   readonly selected = signal<string | undefined>(undefined);
   readonly withHidden = signal(false);
-  /** The newest that was heard of. */
+  /** The highest store index seen so far. */
   readonly storeIndex = signal(0);
-  /** Why the tree may be old; null while it is watched, undefined before the first answer. */
+  /**
+   * The error that interrupted a watch, which means that the tree may be stale. Null while the
+   * watch works, and undefined before the first response.
+   */
   readonly problem = signal<unknown>(undefined);
-  /** When each path has changed, of the last seconds. */
+  /** The time of the last change to each recently changed path. */
   readonly changes = new Map<string, number>();
-  /** By the path that is watched: where to go on. */
+  /** For each watched path, the index at which its watch resumes. */
   readonly #next = new Map<string, number>();
   readonly #watches = new Map<string, AbortController>();
   #events: StoreEvent[] = [];
@@ -36,7 +40,7 @@ export class KeysModel {
     this.#clock = clock;
   }
 
-  /** Watches until the function that it gives is called, and goes on where it ended. */
+  /** Starts watching, resuming where the previous watches stopped. Returns a function that stops them. */
   start(): () => void {
     this.#isRunning = true;
     if (this.#next.size === 0) this.#next.set('/', 0);
@@ -50,7 +54,7 @@ export class KeysModel {
     };
   }
 
-  /** Rejects with what the store says. */
+  /** Expands a directory and loads it if necessary. Rejects with the store's error. */
   async openFolder(path: string): Promise<void> {
     this.open.value = new Set([...this.open.value, path]);
     if (this.tree.namesIn(path) === undefined) await this.#read(path);
@@ -60,7 +64,7 @@ export class KeysModel {
     this.open.value = new Set([...this.open.value].filter((one) => one !== path));
   }
 
-  /** Opens all folders on the way. Rejects where the store has no such key. */
+  /** Selects a key and expands its ancestors. Rejects if the key does not exist. */
   async goTo(given: string): Promise<void> {
     const names = given.split('/').filter((name) => name !== '');
     const paths = names.map((_, index) => `/${names.slice(0, index + 1).join('/')}`);
@@ -84,12 +88,12 @@ export class KeysModel {
     }
   }
 
-  /** Reads a key again, where it can be read. */
+  /** Reloads a key, ignoring errors. */
   async refresh(path: string): Promise<void> {
     await this.#read(path).catch(() => undefined);
   }
 
-  /** Takes the store's answer to a change before its watch tells of it. */
+  /** Applies the response to the user's own change, without waiting for the watch to report it. */
   take(event: StoreEvent): void {
     this.#events.push(event);
     this.#applyAll();
@@ -99,11 +103,12 @@ export class KeysModel {
     return path === undefined ? undefined : this.tree.keyAt(path);
   }
 
-  /** Gives the index at which the store was read. */
+  /** Loads a key or directory into the tree, and returns the store index of the read. */
   async #read(path: string): Promise<number> {
     const root = rootOf(path);
     let answer = await readKey(path);
-    // A member that lags behind may not have what was told before the watch began.
+    // A lagging member may lack changes that the watch has already passed, so fall back to a quorum
+    // read.
     if (answer.index < (this.#next.get(root) ?? 0) - 1) {
       answer = await readKey(path, { quorum: true });
     }
@@ -127,7 +132,10 @@ export class KeysModel {
     void this.#follow(root, watch.signal);
   }
 
-  /** No event is told to a watch above a hidden key, so that each of these has a watch of its own. */
+  /**
+   * Drops the oldest hidden subtree and its watch when there are too many watches. Each hidden
+   * subtree needs its own watch, because a watch on a parent gets no events for hidden keys.
+   */
   #endOldWatch(): void {
     const [, oldest] = this.#next.keys();
     if (this.#next.size <= watchesMax || oldest === undefined) return;
@@ -152,7 +160,8 @@ export class KeysModel {
       } catch (error) {
         if (this.#watches.get(root)?.signal !== signal) return;
         if (error instanceof StoreRefused && error.code === storeCodes.eventsGone) {
-          // The store has forgotten events that were not heard: all that is shown is read again.
+          // The store's event history no longer reaches back to our index, so reload everything
+          // under this root.
           this.#next.set(root, 0);
         } else {
           this.problem.value = error;
@@ -162,7 +171,10 @@ export class KeysModel {
     }
   }
 
-  /** All folders that belong to a watch; gives the index from which on events count. */
+  /**
+   * Reloads all directories under a watch root. Returns the lowest index of those reads, after
+   * which the watch must resume.
+   */
   async #readAnew(root: string): Promise<number> {
     const indexes: number[] = [];
     const folders = this.tree.folders.filter((path) => rootOf(path) === root);
@@ -181,7 +193,7 @@ export class KeysModel {
   #hear(root: string, event: StoreEvent): void {
     this.#next.set(root, (event.node.modifiedIndex ?? 0) + 1);
     this.#events.push(event);
-    // Many events between two pictures cost one drawing.
+    // Apply events once per animation frame, so that a burst causes a single render.
     if (this.#events.length === 1) requestAnimationFrame(() => this.#applyAll());
   }
 
@@ -189,7 +201,7 @@ export class KeysModel {
     const [events, now] = [this.#events, this.#clock.wallTime()];
     this.#events = [];
     batch(() => {
-      // Only fresh changes are marked in the tree.
+      // Only recent changes are highlighted in the tree.
       for (const [path, at] of this.changes) if (at < now - overdueMs) this.changes.delete(path);
       for (const event of events) {
         const shown = this.tree.apply(event, now);
@@ -216,12 +228,12 @@ export class KeysModel {
 
   async #readOverdue(): Promise<void> {
     const [path] = this.tree.overdue(this.#clock.wallTime() - overdueMs);
-    // Without an answer the watch tells what is wrong.
+    // Ignore errors here. If the store does not respond, the watch reports it.
     if (path !== undefined) await this.#read(path).catch(() => undefined);
   }
 }
 
-/** The innermost hidden key of a path, or the root of the store. */
+/** Returns the path to watch for changes to `path`: its innermost hidden component, or else the store's root. */
 export function rootOf(path: string): string {
   const names = path.split('/');
   const last = names.findLastIndex((name) => name.startsWith('_'));

@@ -1,13 +1,13 @@
-// A new key or folder. One that is there already stays as it is.
+// The form that creates a key or directory. It never overwrites an existing one.
 import { useSignal } from '@preact/signals';
 import { ErrorLine } from '../../common/pieces.js';
 import type { Change } from './change.js';
 import { Form, TtlField, ValueField } from './fields.js';
 
 type NewKeyProps = {
-  /** Where it is to be, unless the person writes another path. */
+  /** The directory that the path field starts with. */
   readonly folder: string;
-  /** Rejects with what the store says. */
+  /** Applies the change. Rejects with the store's error. */
   readonly onChange: (change: Change) => Promise<void>;
   readonly onDone: () => void;
 };
@@ -71,7 +71,6 @@ export function NewKey({ folder, onChange, onDone }: NewKeyProps) {
   );
 }
 
-/** Once, when it appears. */
 function focusAtEnd(input: HTMLInputElement | null): void {
   input?.focus();
 }

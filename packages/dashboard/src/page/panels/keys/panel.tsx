@@ -1,11 +1,14 @@
-// The panel of keys. A store with both APIs has keys of its own in each.
+// The keys panel. A store that serves both the v2 and the v3 API has a separate keyspace for each.
 import { signal } from '@preact/signals';
 import { Button } from '../../common/pieces.js';
 import { standing } from '../../common/state.js';
 import { V2Keys } from './keys.js';
 import { V3Keys } from './v3-keys.js';
 
-/** Undefined until somebody chooses: then it is the API that clients of such a store use. */
+/**
+ * Undefined until the user picks an API. The default is the API that clients of this kind of store
+ * normally use.
+ */
 const chosen = signal<'v2' | 'v3' | undefined>(undefined);
 
 export function Keys() {

@@ -1,15 +1,15 @@
-// The tree as lines that are drawn one below the other, and how keys move among them. Pure.
+// Flattens the key tree into rows, and implements keyboard navigation between them. Pure.
 import { join, nameOf, parentOf } from './key-tree.js';
 import type { Key, KeyTree } from './key-tree.js';
 
 export type Row = {
   readonly key: Key;
-  /** From 1. */
+  /** The depth in the tree, starting at 1. */
   readonly level: number;
-  /** Among the keys of its folder, from 1. */
+  /** The position among the key's siblings, starting at 1. */
   readonly position: number;
   readonly count: number;
-  /** Undefined for a key with a value. */
+  /** Whether the directory is expanded. Undefined for a key that is not a directory. */
   readonly isOpen?: boolean;
 };
 
@@ -38,7 +38,7 @@ export function rowsOf(
   return rows;
 }
 
-/** The effect of a key of the keyboard, as in the tree view pattern of ARIA. */
+/** The effect of a key press, following the ARIA tree view pattern. */
 export type Step =
   | { readonly go: string }
   | { readonly open: string }
@@ -83,7 +83,10 @@ export function stepFor(
   }
 }
 
-/** The next row whose name begins so, the one at `selected` included; then from the top. */
+/**
+ * Type-ahead search. Returns the path of the next row whose name starts with `prefix`, searching
+ * from the selected row and wrapping around.
+ */
 export function findTyped(
   typed: string,
   rows: readonly Row[],
@@ -93,7 +96,7 @@ export function findTyped(
     0,
     rows.findIndex(({ key }) => key.path === selected),
   );
-  // One letter again and again leads from one match to the next.
+  // A single letter skips the selected row, so that repeating it cycles through the matches.
   const from = typed.length === 1 ? at + 1 : at;
   const fits = ({ key }: Row): boolean =>
     nameOf(key.path).toLowerCase().startsWith(typed.toLowerCase());

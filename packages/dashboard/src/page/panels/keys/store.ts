@@ -1,4 +1,4 @@
-// How the panel speaks with the store: the v2 API of a member, through the page's server.
+// The key browser's v2 API client. The dashboard server proxies its requests to a member.
 import { Refused, gone } from '../../common/ask.js';
 import type { Refusal } from '../../../server/wire.js';
 import type { ChangeRequest } from './change.js';
@@ -6,11 +6,11 @@ import type { StoreEvent, StoreNode } from './key-tree.js';
 
 export type StoreAnswer = {
   readonly node: StoreNode;
-  /** The store's index when it answered. */
+  /** The store's index at the time of the read. */
   readonly index: number;
 };
 
-/** An answer of the store itself that says no. */
+/** An error response from the store itself, as opposed to the dashboard server. */
 export class StoreRefused extends Error {
   readonly code: number;
   readonly index: number;
@@ -22,7 +22,7 @@ export class StoreRefused extends Error {
   }
 }
 
-/** Numbers of the v2 API. */
+/** Error codes of the v2 API. */
 export const storeCodes = { noKey: 100, compareFailed: 101, exists: 105, eventsGone: 401 } as const;
 
 const withoutV2 =
@@ -35,13 +35,16 @@ type StoreProblem = {
   readonly index?: number;
 };
 
-/** One member answers, which may lag behind; with `quorum` the answer has all that a majority knows. */
+/** Reads a key from one member, which may be stale. With `quorum`, the result includes every committed write. */
 export async function readKey(path: string, { quorum = false } = {}): Promise<StoreAnswer> {
   const { body, index } = await exchange(`${addressOf(path)}${quorum ? '?quorum=true' : ''}`, {});
   return { node: (body as StoreEvent).node, index };
 }
 
-/** The next change at or below a path from an index on; undefined when the member ended the wait without one. */
+/**
+ * Waits for the next change at or below `path`, starting at `index`. Returns undefined if the
+ * member closes the watch without an event.
+ */
 export async function nextEvent(
   path: string,
   index: number,
@@ -52,7 +55,7 @@ export async function nextEvent(
   return body as StoreEvent | undefined;
 }
 
-/** Gives the change as watchers get it. */
+/** Sends a change, and returns the event that watchers receive for it. */
 export async function sendChange({ method, path, fields }: ChangeRequest): Promise<StoreEvent> {
   const form = new URLSearchParams(fields);
   const { body } = await (method === 'DELETE'
@@ -78,7 +81,7 @@ async function exchange(
     init.signal?.throwIfAborted();
     throw gone();
   }
-  // An etcd without this API answers in plain words.
+  // An etcd without the v2 API responds with plain text instead of JSON.
   if (!response.ok && !text.startsWith('{')) throw new Error(withoutV2);
   const body = text.trim() === '' ? undefined : (JSON.parse(text) as unknown);
   if (!response.ok) {

@@ -1,5 +1,6 @@
-// The tree as one sees it. Only the rows in sight are drawn, so that thousands of keys in a folder cost no more than
-// a screen full. The tree has the focus itself, and names its active row.
+// The key tree component. It renders only the visible rows, so a directory with thousands of keys
+// costs no more than one screenful. The tree element holds the focus, and identifies its active row
+// with `aria-activedescendant`.
 import { useComputed, useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { escapeControls } from '@corral/kit/page';
@@ -13,10 +14,10 @@ import { findTyped, rowsOf, stepFor } from './rows.js';
 import type { Row } from './rows.js';
 import { previewOf } from './value-text.js';
 
-/** As in keys.css. */
+/** Must match keys.css. */
 const rowHeight = 28;
 const flashMs = 1_500;
-/** Drawn beyond both edges, for quick scrolling. */
+/** Extra rows rendered above and below the viewport, for fast scrolling. */
 const spare = 10;
 const typingMs = 700;
 
@@ -30,7 +31,7 @@ export function TreeView({ model, onError }: TreeProps) {
   const top = useSignal(0);
   const height = useSize(box, 'clientHeight', 600);
   const { selected, open, withHidden } = model;
-  // A scroll leaves the rows as they are.
+  // Memoized, so that scrolling does not rebuild the rows.
   const rows = useComputed(() =>
     model.revision.value === 0 ? [] : rowsOf(model.tree, open.value, withHidden.value),
   ).value;
@@ -38,7 +39,7 @@ export function TreeView({ model, onError }: TreeProps) {
   useLayoutEffect(() => {
     const at = rows.findIndex(({ key }) => key.path === selected.value);
     if (at !== -1 && box.current !== null) reveal(box.current, at);
-    // A row that moves, since others come and go, is not followed.
+    // Scroll only when the selection changes, not when added or removed rows move the selected one.
   }, [selected.value]);
 
   const toggle = (path: string, isOpen: boolean): void => {
@@ -92,7 +93,10 @@ type KeysOptions = {
   readonly perPage: number;
 };
 
-/** Keys that move, open and close; letters that follow each other soon look for a name. */
+/**
+ * Returns a handler for the keys that move the selection, and expand or collapse directories.
+ * Letters typed in quick succession search for a name.
+ */
 function useKeys({ rows, selected, toggle, perPage }: KeysOptions): (event: KeyboardEvent) => void {
   const typed = useRef({ text: '', at: 0 });
   return (event) => {
@@ -157,12 +161,12 @@ function TreeRow({ row, isSelected, changedAt = 0, onChoose }: RowProps) {
   );
 }
 
-/** For when the focused part of the panel has gone. */
+/** Moves the focus to the tree. Call it when the focused element has been removed. */
 export function focusTree(): void {
   document.querySelector<HTMLElement>('[role="tree"]')?.focus();
 }
 
-/** A component of its own, so that each second only this text is drawn again. */
+/** The time until a key expires. A separate component, so that only this text is rendered again every second. */
 export function Rest({ endsAt }: { readonly endsAt: number }) {
   return <>{restOf(endsAt, now.value)}</>;
 }

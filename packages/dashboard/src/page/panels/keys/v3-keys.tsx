@@ -1,4 +1,4 @@
-// The keys of the v3 API: by their beginning, with the chosen one beside them.
+// The v3 key browser: the keys with a given prefix, and the details of the selected key.
 import { shellQuote } from '@corral/kit/page';
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';

@@ -1,4 +1,4 @@
-// The keys of the v3 API that begin with a prefix, kept true by a watch.
+// The state of the v3 key browser: the keys with a given prefix, kept up to date by a watch.
 import { batch, signal } from '@preact/signals';
 import type { PageClock } from '../../common/clock.js';
 import { readNames, readV3Key, watchKeys } from './v3-store.js';
@@ -9,14 +9,14 @@ const retryMs = 1_000;
 
 export class V3Model {
   readonly prefix = signal<Bytes>('');
-  /** By name, in the order of the store; undefined before the first answer. */
+  /** The listed keys without their values, in the store's order. Undefined before the first response. */
   readonly keys = signal<readonly V3Key[] | undefined>(undefined);
-  /** There are more than are listed. */
+  /** Whether more keys match than are listed. */
   readonly hasMore = signal(false);
   readonly chosen = signal<V3Key | undefined>(undefined);
   readonly isGone = signal(false);
   readonly revision = signal(0);
-  /** Why the list may be old; null while it is watched. */
+  /** The error that interrupted the watch, which means that the list may be stale. Null while the watch works. */
   readonly problem = signal<unknown>(undefined);
   readonly #clock: PageClock;
   #watch: AbortController | undefined;
@@ -25,7 +25,7 @@ export class V3Model {
     this.#clock = clock;
   }
 
-  /** Until the function that it gives is called. */
+  /** Starts watching, and returns a function that stops the watch. */
   start(): () => void {
     this.#restart();
     return () => {
@@ -64,12 +64,12 @@ export class V3Model {
           this.revision.value = revision;
           this.problem.value = null;
         });
-        // It may have changed while nobody watched.
+        // Reload the selected key, which may have changed while no watch was running.
         const { chosen } = this;
         if (chosen.value !== undefined) await this.choose(chosen.value.key);
         for await (const changes of watchKeys(this.prefix.value, revision + 1, left)) {
           this.#apply(changes);
-          // Changes that come meanwhile cost one drawing.
+          // Wait for the next frame, so that changes that arrive meanwhile cause a single render.
           await new Promise((resolve) => requestAnimationFrame(resolve));
         }
       } catch (error) {
@@ -91,7 +91,7 @@ export class V3Model {
         this.revision.value = Math.max(this.revision.value, item.modified);
         if (item.key !== this.chosen.value?.key) continue;
         this.isGone.value = isDeleted;
-        // One that is deleted stays in view as it was.
+        // A deleted key stays on display with its last value.
         if (!isDeleted) this.chosen.value = item;
       }
       const sorted = [...all.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -101,7 +101,7 @@ export class V3Model {
   }
 }
 
-/** Values of keys that nobody looks at are not kept. */
+/** Drops the value, which is kept in memory only for the selected key. */
 function nameOnly({ key, created, modified, version }: V3Key): V3Key {
   return { key, created, modified, version };
 }

@@ -1,26 +1,26 @@
-// How the panel reads the v3 API: JSON with keys and values in base64, through the page's server.
+// The key browser's v3 API client. It sends JSON with base64 keys and values, which the dashboard
+// server proxies to a member.
 import type { Refusal } from '../../../server/wire.js';
 import { Refused, gone } from '../../common/ask.js';
 
-/** Bytes, each as one character: they are compared and sorted as the store does it. */
+/** A binary string with one character per byte, so that it compares and sorts like a key in the store. */
 export type Bytes = string;
 
 export type V3Key = {
   readonly key: Bytes;
-  /** Undefined where only the name was asked for. */
+  /** Undefined if only keys were requested. */
   readonly value?: Bytes;
-  /** Revisions of the store. */
   readonly created: number;
   readonly modified: number;
-  /** How often it was written since it was created. */
+  /** The number of writes since the key was created. */
   readonly version: number;
-  /** In hexadecimal, as etcdctl has it. */
+  /** The lease ID in hexadecimal, as etcdctl prints it. */
   readonly lease?: string;
 };
 
 export type V3Answer = {
   readonly keys: readonly V3Key[];
-  /** All that there are, also those that were not asked for. */
+  /** The total number of keys in the range, including those beyond the limit. */
   readonly count: number;
   readonly revision: number;
 };
@@ -35,7 +35,7 @@ type Message = {
   readonly canceled?: boolean;
 };
 
-/** Fields with the value 0 or '' are left out. */
+/** A key-value pair in the gateway's JSON, which omits fields that are 0 or empty. */
 type Pair = {
   readonly key: string;
   readonly value?: string;
@@ -45,7 +45,7 @@ type Pair = {
   readonly lease?: string;
 };
 
-/** Names of the first keys that begin so, in the order of the store. */
+/** Lists the first `limit` keys with `prefix`, without their values, in the store's order. */
 export function readNames(prefix: Bytes, limit: number): Promise<V3Answer> {
   return range({ ...rangeOf(prefix), keys_only: true, limit });
 }
@@ -66,7 +66,10 @@ async function range(body: object): Promise<V3Answer> {
   };
 }
 
-/** Changes from a revision on, those of one moment together; ends when the member ends the watch. */
+/**
+ * Watches `prefix` from `revision` on, and yields the changes that arrive together as one batch.
+ * Ends when the member closes the watch.
+ */
 export async function* watchKeys(
   prefix: Bytes,
   revision: number,
@@ -85,7 +88,7 @@ export async function* watchKeys(
     const results = lines
       .filter((line) => line !== '')
       .map((line) => (JSON.parse(line) as { readonly result?: Message }).result ?? {});
-    // Compacted changes cannot be told any more: all is read again.
+    // The watch was canceled because its revision is compacted. The caller lists the keys again.
     if (results.some(({ canceled }) => canceled === true)) return;
     const events = results.flatMap(({ events: some = [] }) => some);
     yield events.map(({ type, kv }) => ({
@@ -121,7 +124,10 @@ function keyOf({ key, create_revision, mod_revision, version, lease = '0' }: Pai
   };
 }
 
-/** Up to the first key that does not begin so; a single 0 byte stands for the beginning, and for no end. */
+/**
+ * Returns the key range for a prefix, which ends at the first key without that prefix. A single NUL
+ * byte means "from the first key" as `key`, and "no upper bound" as `range_end`.
+ */
 function rangeOf(prefix: Bytes): { readonly key: string; readonly range_end: string } {
   const stem = prefix.replace(/\u00ff+$/, '');
   const last = stem.charCodeAt(stem.length - 1);

@@ -1,29 +1,33 @@
-// Values and names as people can read them: always as text, cut where it is long. Pure.
+// Formats values for display, always as text and truncated if they are long. Pure.
 import { escapeControls } from '@corral/kit/page';
 
-/** A browser takes long for more in one piece, and nobody reads it. */
+/** Browsers are slow to lay out more text than this in one element. */
 export const shownMax = 64 * 1024;
-/** Longer ones are no text to edit in a page. */
+/** Longer values are too large to edit in the browser. */
 export const editedMax = 256 * 1024;
 
-/** In one line, for a row. */
+/** Formats the start of a value as one line, for a row of the tree. */
 export function previewOf(value: string): string {
   const [first = ''] = value.slice(0, 200).split('\n', 1);
   return escapeControls(first) + (first.length < value.length ? ' …' : '');
 }
 
-/** For a box that keeps lines and tabs: other control characters are written out. */
+/** Formats a value for a `<pre>` element. Newlines and tabs are kept, and other control characters are escaped. */
 export function shownValue(value: string): string {
   const lines = value.slice(0, shownMax).split('\n');
   return lines.map(escapeControls).join('\n');
 }
 
-/** With indents; undefined for what is no object or list of JSON, and where numbers would change. */
+/**
+ * Indents a JSON object or array. Returns undefined for other or very large values, and if
+ * reformatting could change a number.
+ */
 export function formattedJson(value: string): string | undefined {
   if (!/^\s*[[{]/.test(value) || value.length > editedMax) return undefined;
   try {
     const parsed: unknown = JSON.parse(value);
-    // JavaScript has no whole numbers of 64 bits.
+    // JavaScript numbers cannot represent all 64-bit integers, so give up on 16 or more digits
+    // outside strings.
     const isExact = !/\d{16}/.test(value.replace(/"(?:[^"\\]|\\.)*"/g, '""'));
     return isExact ? JSON.stringify(parsed, null, 2) : undefined;
   } catch {
@@ -31,7 +35,7 @@ export function formattedJson(value: string): string | undefined {
   }
 }
 
-/** Why a text field would change the value; undefined where it can be edited. */
+/** Explains why a value cannot be edited safely in a text field. Returns undefined if it can. */
 export function whyNotEdited(value: string): string | undefined {
   if (value.includes('\uFFFD')) return 'The value contains binary data and cannot be edited here.';
   if (/(?![\t\n])[\u0000-\u001f]/.test(value.replaceAll('\r\n', '\n'))) {
@@ -40,7 +44,7 @@ export function whyNotEdited(value: string): string | undefined {
   return value.length > editedMax ? 'The value is too large to edit here.' : undefined;
 }
 
-/** Text fields have "\n" alone: a value with the line ends of Windows gets them back. */
+/** Text fields normalize line endings to LF. Converts them back if the original value used only CRLF. */
 export function withLineEndsOf(value: string, edited: string): string {
   const hasBoth = /(^|[^\r])\n/.test(value);
   return value.includes('\r\n') && !hasBoth ? edited.replaceAll('\n', '\r\n') : edited;

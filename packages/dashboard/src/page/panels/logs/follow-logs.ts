@@ -1,4 +1,4 @@
-// The stream of log lines as a signal, changed at most once for each picture that the browser draws.
+// A hook that exposes the log stream as a signal, which changes at most once per animation frame.
 import type { LogLine } from '@corral/cluster';
 import { useSignal } from '@preact/signals';
 import type { ReadonlySignal, Signal } from '@preact/signals';
@@ -8,25 +8,28 @@ import { follow } from '../../common/follow.js';
 import { keptMax, noLines, withLines } from './lines.js';
 import type { Lines } from './lines.js';
 
-/** To read more lines at once would hold up the browser. */
+/** Parsing more lines than this in one frame would block the browser. */
 const perPicture = 500;
 const sinceMs = 10 * 60_000;
 
 export type Wanted = {
-  /** Empty for all nodes. */
+  /** The nodes whose logs are shown. Empty means all nodes. */
   readonly nodes: readonly string[];
   readonly unit: string;
 };
 
 export type Followed = {
   readonly lines: ReadonlySignal<Lines>;
-  /** Lines that came during a pause, and wait for its end. */
+  /** The number of lines that arrived during a pause and are not shown yet. */
   readonly waiting: ReadonlySignal<number>;
-  /** Why no line comes; null while they can, undefined before the first answer. */
+  /** The reason why the stream is down. Null while it is connected, and undefined before the first response. */
   readonly problem: ReadonlySignal<unknown>;
 };
 
-/** From the last ten minutes on. It begins anew, and ends a pause, when other logs are wanted. */
+/**
+ * Follows the logs, starting ten minutes ago. Changing the nodes or the unit restarts the stream
+ * and ends a pause.
+ */
 export function useLogs({ nodes, unit }: Wanted, isPaused: Signal<boolean>): Followed {
   const lines = useSignal(noLines);
   const waiting = useSignal(0);
@@ -46,7 +49,7 @@ export function useLogs({ nodes, unit }: Wanted, isPaused: Signal<boolean>): Fol
       if (isPaused.peek()) return;
       next = withLines(next, unread.slice(0, perPicture));
       unread = unread.slice(perPicture);
-      // Many old lines come at the beginning, and only the last ones are seen.
+      // Render only after the backlog is parsed, since only its last lines are visible anyway.
       if (unread.length > 0) plan();
       else lines.value = next;
     };
@@ -54,7 +57,10 @@ export function useLogs({ nodes, unit }: Wanted, isPaused: Signal<boolean>): Fol
       if (picture === 0) picture = requestAnimationFrame(draw);
     };
     const stopWaiting = isPaused.subscribe(plan);
-    /** By node, the time of its last line; and of the last one before this connection, which tells older ones again. */
+    /**
+     * The timestamp of each node's last line. A new connection resends older lines, so
+     * `resumeAfter` takes a copy on connect and filters them out.
+     */
     const newest = new Map<string, string>();
     let known: ReadonlyMap<string, string> = new Map();
     const pathOf = (): string => {

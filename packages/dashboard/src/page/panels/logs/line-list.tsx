@@ -1,4 +1,5 @@
-// The lines, the newest at the end. It follows them while one looks at the end, and stays where one reads otherwise.
+// The list of log lines, newest last. It scrolls with new lines while it is at the bottom, and
+// otherwise keeps its position.
 import { useSignal } from '@preact/signals';
 import type { ReadonlySignal } from '@preact/signals';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
@@ -10,14 +11,14 @@ import type { Lines, ShownLine } from './lines.js';
 type ListProps = {
   readonly lines: ReadonlySignal<Lines>;
   readonly filter: ReadonlySignal<string>;
-  /** Lines would come if there were any. */
+  /** Whether the log stream is connected. */
   readonly isOpen: boolean;
 };
 
 const colours = 6;
-/** Pixels; a browser rounds. */
+/** How close to the bottom counts as being at the bottom, since browsers round scroll positions. */
 const near = 24;
-/** So many lines are drawn at the end; each time one reads up to the first, as many more. */
+/** The number of lines rendered at first. As many are added each time the user scrolls near the top. */
 const step = 400;
 
 export function LineList({ lines, filter, isOpen }: ListProps) {
@@ -29,7 +30,7 @@ export function LineList({ lines, filter, isOpen }: ListProps) {
   const blocks = lastOf(lines.value, words, count.value);
   const look = ({ currentTarget }: { readonly currentTarget: HTMLElement }): void => {
     const { scrollTop, clientHeight, scrollHeight } = currentTarget;
-    // New lines may have come between a scroll and its event: only one upwards leaves the end.
+    // New lines may arrive between a scroll and its event, so only an upward scroll stops following.
     const isUpwards = scrollTop < lastTop.current;
     lastTop.current = scrollTop;
     if (scrollTop + clientHeight > scrollHeight - near) {
@@ -84,11 +85,11 @@ export function LineList({ lines, filter, isOpen }: ListProps) {
 type BlockProps = {
   readonly lines: readonly ShownLine[];
   readonly filter: string;
-  /** All nodes, with blanks between them. */
+  /** The names of all nodes, separated by spaces. A node's position determines its color. */
   readonly order: string;
 };
 
-/** Drawn again only when it gets other lines. */
+/** A block of lines, memoized so that it is rendered again only when its props change. */
 function Block({ lines, filter, order }: BlockProps) {
   return useMemo(() => {
     const words = wordsOf(filter);

@@ -1,22 +1,24 @@
-// The last lines of all logs, in blocks that do not change once they are full: the page draws each block once. Pure.
+// A buffer of the most recent log lines. Lines are stored in blocks that never change once full, so
+// that each block is rendered only once. Pure.
 import type { LogLine } from '@corral/cluster';
 import { escapeControls, splitLogLine } from '@corral/kit/page';
 
 export type ShownLine = {
-  /** Grows from line to line. */
+  /** A sequence number that increases with every line. */
   readonly id: number;
   readonly node: string;
   readonly clock: string;
-  /** `info` where a program says nothing of it. */
+  /** `info` if the program did not log a level. */
   readonly level: string;
   readonly message: string;
+  /** The line's structured fields, formatted as text. */
   readonly facts: string;
 };
 
 export type Lines = {
-  /** Oldest first. */
+  /** The blocks of lines, oldest first. */
   readonly blocks: readonly (readonly ShownLine[])[];
-  /** How many there ever were. */
+  /** The total number of lines ever added, including dropped ones. */
   readonly count: number;
 };
 
@@ -35,7 +37,10 @@ export function withLines({ blocks, count }: Lines, added: readonly LogLine[]): 
   return { blocks: [...full, ...cut].slice(-keptMax / blockSize), count: count + added.length };
 }
 
-/** The last lines with these words, in their blocks: `count` of them, and what else is in the first block. */
+/**
+ * Returns the blocks that hold the last `count` lines that match `terms`. The first block may hold
+ * further matches.
+ */
 export function lastOf(
   { blocks }: Lines,
   words: readonly string[],
@@ -53,7 +58,7 @@ export function lastOf(
   return found;
 }
 
-/** All words of the filter are in the line, whatever their case; so is a line without a filter. */
+/** Whether the line contains every term, ignoring case. An empty filter matches all lines. */
 export function fits(
   { node, message, facts, level }: ShownLine,
   words: readonly string[],

@@ -1,4 +1,4 @@
-// The panel of logs: live lines of all nodes, or of some, as people can read them.
+// The logs panel, which shows formatted live log lines of all or selected nodes.
 import { useSignal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { Button, ErrorLine } from '../../common/pieces.js';
@@ -14,7 +14,7 @@ export function Logs() {
   const filter = useSignal('');
   const isPaused = useSignal(false);
   const all = standing.value?.status.nodes.map(({ name }) => name) ?? [];
-  // One that is chosen may be removed from the cluster.
+  // Ignore selected nodes that have since been removed from the cluster.
   const chosen = nodes.value.filter((name) => all.includes(name));
   const { lines, waiting, problem } = useLogs({ nodes: chosen, unit: unit.value }, isPaused);
   return (
@@ -42,7 +42,7 @@ export function Logs() {
 
 type ChoiceProps = {
   readonly all: readonly string[];
-  /** Empty for all. */
+  /** The selected nodes. Empty means all nodes. */
   readonly chosen: readonly string[];
   readonly onChange: (chosen: readonly string[]) => void;
 };

@@ -1,11 +1,15 @@
-// Units by machines: what each unit is to do, what it does on each machine, and whether both agree. Pure.
+// Builds the grid of fleet units by machine, which compares each unit's desired state with its
+// actual state on each machine. Pure.
 import type { FleetStatus, FleetUnit } from '@corral/cluster';
 
-/** `good` is as wanted, `off` is not to run, `busy` is on its way, `bad` is neither. */
+/**
+ * A unit's health, which is also its CSS class. `good` is running as desired, `off` is not meant to
+ * run, `busy` is changing state, and `bad` is anything else.
+ */
 export type Look = 'good' | 'off' | 'busy' | 'bad';
 
 export type Cell = {
-  /** systemd's words: `active (running)`. */
+  /** systemd's active state and substate, such as `active (running)`. */
   readonly words: string;
   readonly look: Look;
 };
@@ -14,14 +18,14 @@ export type UnitRow = {
   readonly name: string;
   readonly wanted: string;
   readonly look: Look;
-  /** Why the unit runs nowhere; undefined where the cells say all. */
+  /** The reason why the unit is not running on any machine. Undefined if the cells need no explanation. */
   readonly why: string | undefined;
-  /** In the order of the machines; undefined where the unit is not. */
+  /** One cell per machine, in machine order. Undefined for a machine that does not have the unit. */
   readonly cells: readonly (Cell | undefined)[];
 };
 
 const wishes = { inactive: 'stored', loaded: 'loaded', launched: 'running' } as const;
-/** The worst comes first. */
+/** Ordered from worst to best. */
 const looks: readonly Look[] = ['bad', 'busy', 'good', 'off'];
 
 export function gridOf({ nodes, units }: FleetStatus): readonly UnitRow[] {
@@ -42,7 +46,7 @@ export function gridOf({ nodes, units }: FleetStatus): readonly UnitRow[] {
   });
 }
 
-/** `3 units: 1 not in the desired state, 2 in the desired state`. */
+/** Returns a summary such as `3 units: 1 not in the desired state, 2 in the desired state`. */
 export function summaryOf(rows: readonly UnitRow[]): string {
   const count = (look: Look, words: string): readonly string[] => {
     const found = rows.filter((row) => row.look === look).length;

@@ -1,4 +1,4 @@
-// The panel of fleet: units by machines, what they are asked and what they do.
+// The fleet panel, which shows each unit's desired state and its actual state on each machine.
 import type { FleetStatus } from '@corral/cluster';
 import { shellQuote } from '@corral/kit/page';
 import { Fragment } from 'preact';
