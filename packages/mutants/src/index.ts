@@ -1,3 +1,3 @@
-// The names that other packages may use.
+// The package's public API.
 export { mutants } from './catalogue/index.js';
 export type { Mutant } from './catalogue/mutant.js';

@@ -1,4 +1,5 @@
-// corral-mutants: reads the command line and the README, and ends the process.
+// The entry point of corral-mutants. It parses the command line, runs the command and sets the exit
+// code.
 import { mutants } from './catalogue/index.js';
 import { parseCommand, usage } from './command/args.js';
 import { runCommand } from './command/command.js';
@@ -18,7 +19,7 @@ if (parsed.kind === 'command') {
   const lines = parsed.chosen.map(
     ({ rule, name, does }) => `${rule.padEnd(3)} ${name.padEnd(27)} ${does}\n`,
   );
-  // One write: `| head` closes the pipe, and a later write would fail with EPIPE.
+  // Use a single write. `| head` closes the pipe, and a later write would fail with EPIPE.
   process.stdout.write(lines.join(''));
 } else if (parsed.kind === 'help') {
   process.stdout.write(usage);

@@ -1,4 +1,4 @@
-// A handful of the planted bugs is caught. `npx corral-mutants` tries them all.
+// Checks that a few of the planted bugs are caught. `npx corral-mutants` runs all of them.
 import { describe, expect, it } from 'vitest';
 import { mutants } from '../src/index.js';
 import type { Mutant } from '../src/index.js';
@@ -6,9 +6,9 @@ import { tryMutant } from '../src/trial/trial.js';
 
 const options = { budgetS: 60, signal: new AbortController().signal };
 
-// Each needs a few seconds of a processor, which may be busy.
+// Each test needs a few seconds of CPU time, and the host may be busy.
 describe('caught is', { timeout: 300_000 }, () => {
-  // One for each judge.
+  // One mutant for each kind of checker.
   it.each(['vote-before-save', 'lost-probe', 'no-lease'])('%s', async (name) => {
     const mutant = mutants.find((one) => one.name === name) as Mutant;
 

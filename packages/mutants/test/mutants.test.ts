@@ -1,4 +1,4 @@
-// Every bug can still be planted.
+// Checks that the catalog of planted bugs matches the sources and the README.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-// A whole survey of a small source, as `npm run mutation` makes it.
+// Runs mutation testing end to end on a small source file, as `npm run mutation` does.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

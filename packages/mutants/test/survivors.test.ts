@@ -1,4 +1,4 @@
-// The changes that a source can suffer: which there are, and that each of them can be awake alone.
+// Tests which mutations are generated for a source, and that each can be activated on its own.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { changesOf, countingSteps } from '../src/survivors/changes.js';
 import { EndOfTry, Switch } from '../src/survivors/switch.js';
 import { repository } from '../src/trial/plant.js';
 
-/** The result of a function of plain JavaScript, unchanged and with each of its changes. */
+/** Runs a JavaScript function unmodified and with each mutation that it reaches, and returns the results. */
 function resultsOf(source: string, ...words: readonly unknown[]): Record<string, unknown> {
   const { code, changes } = changesOf(source, 1);
   const change = new Switch();

@@ -1,4 +1,4 @@
-// The names that other packages may use.
+// The package's public API.
 export { runSeed } from './runs/run.js';
 export type { Outcome, RunOptions } from './runs/run.js';
 export { drawOptions, faultKinds } from './options/options.js';

@@ -1,4 +1,4 @@
-// corral-sim: reads the command line, runs what it asks for, and says what came of it.
+// The entry point of corral-sim. It parses the command line, runs the command and prints the result.
 import { randomPrng, systemClock } from '@corral/kit';
 import { parseCommand, usage } from './command/args.js';
 import { runCommand } from './command/command.js';

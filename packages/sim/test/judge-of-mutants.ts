@@ -1,9 +1,9 @@
-// The simulation as a judge of planted bugs (@corral/mutants): what goes wrong in a seed, if anything.
+// The entry point through which @corral/mutants runs the simulation to detect a planted bug.
 import { runSeed } from '../src/index.js';
 import { profile } from '../src/options/profiles.js';
 import type { ProfileName } from '../src/options/profiles.js';
 
-/** `aim` is a profile; default: all that a seed draws. */
+/** Runs one seed and returns its failure, if any. `aim` is a profile name, or empty for the default profile. */
 export async function failureOf(
   seed: number,
   aim: string,

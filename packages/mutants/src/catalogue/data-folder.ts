@@ -1,4 +1,5 @@
-// Planted bugs: snapshots, segments that go, and whose directory it is (S8, S9, S11, S15-S17).
+// Planted bugs in snapshots, segment deletion and ownership of the data directory (S8, S9, S11,
+// S15-S17).
 import type { Mutant } from './mutant.js';
 
 const recovery = 'kv-raft/test/disk/recovery.test.ts';

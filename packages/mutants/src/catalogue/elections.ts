@@ -1,4 +1,4 @@
-// Planted bugs: who may lead (R1, R2, R9-R13, R16).
+// Planted bugs in leader election (R1, R2, R9-R13, R16).
 import type { Mutant } from './mutant.js';
 
 export const elections: readonly Mutant[] = [

@@ -1,4 +1,4 @@
-// All planted bugs, in the order of their rules.
+// The catalog of all planted bugs.
 import type { Mutant } from './mutant.js';
 import { dataFolder } from './data-folder.js';
 import { elections } from './elections.js';
@@ -11,7 +11,7 @@ import { v3 } from './v3.js';
 
 const all = [elections, replication, membership, reads, requests, logFiles, dataFolder, v3].flat();
 
-/** R1 before R2 before S1 before V1. */
+/** All planted bugs, sorted by rule: R1, R2 and so on, then the S rules, then the V rules. */
 export const mutants: readonly Mutant[] = all.sort((a, b) => place(a.rule) - place(b.rule));
 
 function place(rule: string): number {

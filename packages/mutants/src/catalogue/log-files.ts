@@ -1,4 +1,4 @@
-// Planted bugs: writing the log and reading it back (S1-S7, S10-S14).
+// Planted bugs in writing and replaying the WAL (S1-S7, S10-S14).
 import type { Mutant } from './mutant.js';
 
 const recovery = 'kv-raft/test/disk/recovery.test.ts';

@@ -1,4 +1,4 @@
-// Planted bugs: who belongs to the cluster (R14, R15, R17, R18, R31).
+// Planted bugs in membership changes (R14, R15, R17, R18, R31).
 import type { Mutant } from './mutant.js';
 
 export const membership: readonly Mutant[] = [

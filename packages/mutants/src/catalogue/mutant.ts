@@ -1,37 +1,44 @@
-// What a planted bug is: pieces of source files replaced by others, who has to notice, and what.
+// The definition of a planted bug: its source edits, the checker that must catch it, and the
+// expected failure.
 
-/** One replacement. The text has to be there exactly once. */
+/** One text replacement. `from` must occur exactly once in the file. */
 export type Edit = {
-  /** Below packages/. */
+  /** The file's path, relative to packages/. */
   readonly file: string;
   readonly from: string;
   readonly to: string;
 };
 
 /**
- * Who has to catch it. `cluster`: whole servers in @corral/sim. `core`: the bare core of
- * packages/raft/test/simulation, which comes to rare schedules sooner. `tests`: a file of tests, for
- * what no simulation reaches.
+ * The checker that must catch a mutant. `cluster` runs complete servers in @corral/sim. `core` runs
+ * only the Raft core in packages/raft/test/simulation, which reaches rare schedules sooner. `tests`
+ * runs a test file, for bugs that no simulation reaches.
  */
 export type JudgeName = 'cluster' | 'core' | 'tests';
 
 export type Mutant = Edit & {
-  /** What it is called on the command line. */
+  /** The mutant's name on the command line. */
   readonly name: string;
-  /** The rule that it breaks: R1-R31 of Raft and the server, S1-S17 of storage, V1-V5 of the v3 API (RULES.md). */
+  /**
+   * The rule in RULES.md that the bug breaks: R1-R31 for Raft and the server, S1-S17 for storage,
+   * and V1-V5 for the v3 API.
+   */
   readonly rule: string;
-  /** What the faulty server does, in a few words behind "it". */
+  /** A short description of the bug, phrased to follow "The server". */
   readonly does: string;
-  /** A program that really did this or its like. */
+  /** A real system that had this bug or a similar one. */
   readonly seenIn?: string;
-  /** Further replacements. */
+  /** Additional edits. */
   readonly also?: readonly Edit[];
-  /** `cluster` unless told. */
+  /** The checker that must catch the bug. Default: `cluster`. */
   readonly judge?: JudgeName;
-  /** Settings by name: for `core` some that bring a rare schedule about more often, for `cluster` a profile. */
+  /**
+   * Named settings for the checker. For `core` they make a rare schedule more likely, and for
+   * `cluster` this is a profile.
+   */
   readonly aim?: string;
-  /** For the judge `tests`: the file, below packages/. */
+  /** The test file for the `tests` checker, relative to packages/. */
   readonly tests?: string;
-  /** What has to be violated: an invariant of a simulation, or the name of a test. */
+  /** Matches the expected failure, which is an invariant of a simulation or the title of a test. */
   readonly violates: RegExp;
 };

@@ -1,4 +1,4 @@
-// Planted bugs: reads that have to be linearizable (R19, R20, R22).
+// Planted bugs in linearizable reads (R19-R22).
 import type { Mutant } from './mutant.js';
 
 export const reads: readonly Mutant[] = [

@@ -1,7 +1,10 @@
-// Planted bugs: what is in the log, and what of it counts (R3-R8, R23-R25).
+// Planted bugs in log replication and commitment (R3-R8, R23-R25).
 import type { Edit, Mutant } from './mutant.js';
 
-/** A leader that looks for the last common entry in small steps: slow, right, and it shows more. */
+/**
+ * Makes the leader probe for the last common entry in small steps. This is slow but correct, and
+ * exposes more bugs.
+ */
 const smallSteps: Edit = {
   file: 'raft/src/leader.ts',
   from: 'progress.onRejected(message.index, nextProbe)',

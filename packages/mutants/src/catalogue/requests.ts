@@ -1,4 +1,4 @@
-// Planted bugs: what clients ask and are told (R26-R30).
+// Planted bugs in the handling of client requests (R26-R30).
 import type { Mutant } from './mutant.js';
 
 export const requests: readonly Mutant[] = [

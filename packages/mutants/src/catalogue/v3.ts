@@ -1,4 +1,4 @@
-// Planted bugs: the v3 API (V1-V5).
+// Planted bugs in the v3 API (V1-V5).
 import type { Mutant } from './mutant.js';
 
 const aim = 'v3';

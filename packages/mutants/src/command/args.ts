@@ -1,4 +1,4 @@
-// The words of the command line, as one value. Nothing is ignored silently.
+// Parses the command line into a `Command`. An invalid argument is an error, never silently ignored.
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
 import type { Mutant } from '../catalogue/mutant.js';
@@ -6,7 +6,7 @@ import type { Mutant } from '../catalogue/mutant.js';
 export type Command = {
   readonly chosen: readonly Mutant[];
   readonly jobs: number;
-  /** CPU time for each. */
+  /** The CPU time limit for each mutant, in seconds. */
   readonly budgetS: number;
   readonly update: boolean;
   readonly output: 'text' | 'json';

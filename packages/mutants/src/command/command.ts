@@ -1,4 +1,4 @@
-// What the command does and prints: a line for each planted bug, then the sum.
+// Runs the selected planted bugs, and prints one line for each and a summary.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mutants } from '../catalogue/index.js';
@@ -13,13 +13,13 @@ export type Surroundings = {
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
   readonly signal: AbortSignal;
-  /** Names the code in which bugs are planted. */
+  /** Identifies the code under test, by its commit and any modified files. */
   readonly code: string;
 };
 
 export const exitCode = { caught: 0, survived: 1, notPlanted: 8, violation: 9 } as const;
 
-/** Gives the exit code. */
+/** Runs the command and returns the exit code. */
 export async function runCommand(command: Command, around: Surroundings): Promise<number> {
   const { chosen, output, update } = command;
   const { out, err, signal } = around;
@@ -44,7 +44,7 @@ export async function runCommand(command: Command, around: Surroundings): Promis
   return escaped.length > 0 ? exitCode.survived : exitCode.caught;
 }
 
-/** In the order of the catalogue, some at a time. */
+/** Runs the mutants, `jobs` at a time, and returns their verdicts in catalog order. */
 async function tryAll(
   { chosen, jobs }: Command,
   options: TrialOptions,
@@ -65,8 +65,8 @@ async function tryAll(
 }
 
 /**
- * The other half of the proof: what caught a planted bug finds nothing in the servers as they are. Gives what the
- * unchanged program breaks: nothing, or a line for each.
+ * The control experiment. Reruns the seeds and tests that caught the bugs on the unmodified code,
+ * where they must pass. Returns one line for each failure.
  */
 async function control(
   verdicts: readonly Verdict[],

@@ -1,11 +1,11 @@
-// The table of kills in the README. Rows of bugs that were not tried this time stay as they are.
+// Maintains the table of results in the README. The rows of mutants that were not run stay unchanged.
 import { format } from 'oxfmt';
 import type { Mutant } from '../catalogue/mutant.js';
 import type { Verdict } from '../trial/trial.js';
 
 const [begin, end] = ['<!-- kills: written by corral-mutants --update -->', '<!-- /kills -->'];
 
-/** The text of the README with these verdicts in the table, one row for each of `mutants`. */
+/** Returns the README with `verdicts` merged into its table, whose rows follow the order of `mutants`. */
 export async function withTable(
   readme: string,
   verdicts: readonly Verdict[],
@@ -31,7 +31,7 @@ export async function withTable(
   return code;
 }
 
-/** The rows that a README has, by the name of the bug. */
+/** Returns the README's table rows by mutant name. */
 export function rowsOf(readme: string): Map<string, string> {
   const rows = readme
     .slice(readme.indexOf(begin), readme.indexOf(end))

@@ -1,21 +1,15 @@
-// The file of changes that no test notices and that are right so, each with the reason. It has the form in which
-// the command prints survivors, so one copies them and writes why:
-//
-//   packages/raft/src/log.ts
-//     the line
-//       the text -> what stands there instead
-//         why it changes nothing
-//
-// Where a file has the line more than once, each of them that survives needs a reason of its own.
+// Reads the file of accepted survivors, which are mutations that no test detects and that are known
+// to be harmless. It has the format in which the command prints survivors, so you can paste one in
+// and add the reason.
 import { readFileSync } from 'node:fs';
 import type { ChangeInFile } from './survey.js';
 
-/** Where a change is, whatever its number and that of its line. */
+/** Identifies a mutation independently of its ID and line number. */
 export type Named = Pick<ChangeInFile, 'file' | 'lineText' | 'from' | 'to'>;
 
 export type Accepted = { readonly key: string; readonly file: string; readonly why: string };
 
-/** Throws for a line that stands where none can. */
+/** Parses the file. Throws if a line has invalid indentation. */
 export function readAccepted(path: string): readonly Accepted[] {
   const accepted: { key: string; file: string; why: string }[] = [];
   let [file, line] = ['', ''];

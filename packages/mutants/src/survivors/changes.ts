@@ -1,17 +1,18 @@
-// Finds the small changes that a source file can suffer, and writes all of them into its text at once. Each has
-// a number and stays asleep until switch.ts wakes it: so one process tries hundreds without loading anything anew.
+// Finds the small mutations that can be applied to a source file, and instruments the source with
+// all of them at once. Each has an ID and is inactive until switch.ts activates it, so one process
+// can test hundreds without reloading any code.
 import { parseSync } from 'vite';
 
-/** One change of one place. */
+/** One mutation at one location. */
 export type Change = {
   readonly id: number;
   readonly line: number;
-  /** The line itself. */
+  /** The text of the source line. */
   readonly lineText: string;
-  /** The text that is changed, and what stands there instead. */
+  /** The original text. `to` is its replacement. */
   readonly from: string;
   readonly to: string;
-  /** Changes that are told as one have this besides. */
+  /** The concrete replacement, for a group of mutations that are reported as one. */
   readonly such: string | undefined;
 };
 
@@ -22,8 +23,10 @@ type Node = { readonly type: string; readonly start: number; readonly end: numbe
 >;
 
 /**
- * Where a node stands. A condition only has to be true or false, and a part of one only has to count; a value goes on to
- * others. A link of `a?.b.c` cannot be taken out of its chain.
+ * How a node is used, which determines its mutations. A `condition` is replaced with true and with
+ * false. An operand of `&&` (`with`) is replaced only with true, and one of `||` (`without`) only
+ * with false. A `value` is passed on to other code. A `link` is part of an optional chain such as
+ * `a?.b.c`, and cannot be wrapped on its own.
  */
 type Place = 'condition' | 'with' | 'without' | 'value' | 'link' | 'other';
 
@@ -61,23 +64,26 @@ const changeableValues = new Set([
   'UnaryExpression',
 ]);
 const comparisons = /^([<>]=?|[!=]==?|in|instanceof)$/;
-/** Expressions that TypeScript alone knows. The rest of its nodes are types. */
+/** TypeScript-only nodes that wrap runtime code. All other TypeScript nodes are types. */
 const wrappers = /^TS(AsExpression|NonNullExpression|SatisfiesExpression|ParameterProperty)$/;
 const functions = /Function|^MethodDefinition$|^PropertyDefinition$/;
-/** Names that are bound, and text. */
+/** Binding patterns, template strings and throw statements are not mutated. */
 const unchanged = /^(ObjectPattern|ArrayPattern|TemplateLiteral|ThrowStatement)$/;
 const loops = /^(While|DoWhile|For|ForOf)Statement$/;
-/** Messages for people: no test should depend on them. */
+/** Log calls are not mutated, because no test should depend on them. */
 const telling = /^(debug|info|warn|error|log)$/;
 
-/** `firstId` is above 0: no change has that number. */
+/**
+ * Returns the mutations of a source and its instrumented code. `firstId` must be positive, because
+ * ID 0 means no mutation.
+ */
 export function changesOf(text: string, firstId: number): Changeable {
   const { program, errors } = parseSync('source.ts', text);
   if (errors[0] !== undefined) throw new Error(errors[0].message);
   return new Finder(text, firstId).find(program as unknown as Node);
 }
 
-/** The text with a count of steps in each loop, which ends those that a change has made endless. */
+/** Adds a step counter to every loop, so that a loop that a mutation has made infinite can be stopped. */
 export function countingSteps(text: string): string {
   const pieces: { readonly at: number; readonly text: string }[] = [];
   const look = (node: Node): void => {
@@ -105,10 +111,16 @@ export function countingSteps(text: string): string {
 class Finder {
   readonly #text: string;
   readonly #changes: Change[] = [];
-  /** The pieces that are put into the text: outer nodes come first, and so enclose inner ones. */
+  /**
+   * The text to insert before and after nodes, by source offset. Outer nodes are visited first, so
+   * their text encloses that of inner nodes.
+   */
   readonly #before = new Map<number, string>();
   readonly #after = new Map<number, string>();
-  /** Paths such as `core.log.lastIndex`, by the object at which they begin and the class around them. */
+  /**
+   * Property paths such as `core.log.lastIndex`, grouped by their root object. Paths on `this` are
+   * also grouped by class.
+   */
   readonly #paths = new Map<string, Set<string>>();
   #class = 0;
   #nextId: number;
@@ -120,7 +132,7 @@ class Finder {
 
   find(program: Node): Changeable {
     this.#findPaths(program, program);
-    // Code that runs once, while a module is loaded, cannot be switched later.
+    // Mutate only function bodies. Code that runs once at module load cannot be switched afterward.
     for (const node of below(program)) this.#findFunctions(node);
     const places = new Set([...this.#before.keys(), ...this.#after.keys()]);
     let code = '';
@@ -145,7 +157,10 @@ class Finder {
     leave();
   }
 
-  /** Classes have private fields of their own. Gives what leaves the node. */
+  /**
+   * Tracks the enclosing class, since each class has its own private fields. Returns a function to
+   * call when leaving the node.
+   */
   #enter(node: Node): () => void {
     const outer = this.#class;
     if (node.type === 'ClassBody') this.#class = node.start;
@@ -172,7 +187,7 @@ class Finder {
   #visit(node: Node, place: Place): void {
     if (node.type.startsWith('TS') && !wrappers.test(node.type)) return;
     if (unchanged.test(node.type) || (node.type === 'NewExpression' && isError(node))) return;
-    // "satisfies never" stands where the types let nothing come.
+    // Skip `satisfies never`, which marks code that the types make unreachable.
     if ((node['typeAnnotation'] as Node | undefined)?.type === 'TSNeverKeyword') return;
     if (place !== 'link') this.#change(node, place);
     const leave = this.#enter(node);
@@ -185,7 +200,7 @@ class Finder {
     leave();
   }
 
-  /** Text for people: what an invariant says, and all of a log line. */
+  /** Whether `child` only produces a message, as part of a log call or as the text of an invariant. */
   #isTold(node: Node, child: Node): boolean {
     if (node.type !== 'CallExpression') return false;
     if (isInvariant(node)) return list(node['arguments']).indexOf(child) > 0;
@@ -233,7 +248,7 @@ class Finder {
     if (place === 'value' && this.#isValue(node)) this.#value(node);
   }
 
-  /** The texts that can stand in the place of an expression. */
+  /** Returns the source texts that can replace an expression. */
   #others(node: Node, place: Place): readonly string[] {
     const others: string[] = [];
     const { type } = node;
@@ -265,7 +280,10 @@ class Finder {
     return this.#methodOf(node) === 'filter' ? [object] : [];
   }
 
-  /** Numbers become one more and one less, and truth its opposite: only a run shows which of them it is. */
+  /**
+   * Whether the node may be a number or a boolean. A number is mutated by ±1 and a boolean is
+   * negated, and only a run shows which of the two it is.
+   */
   #isValue(node: Node): boolean {
     if (node.type === 'Literal') return typeof node['value'] === 'boolean';
     if (node.type === 'BinaryExpression') return comparisons.test(String(node['operator']));
@@ -340,7 +358,7 @@ class Finder {
   }
 }
 
-/** The children of which the place matters. */
+/** Returns the context of each child for which the context matters. */
 function placesBelow(node: Node, place: Place): readonly (readonly [unknown, Place])[] {
   const at = (key: string, its: Place): readonly [unknown, Place] => [node[key], its];
   switch (node.type) {
@@ -391,14 +409,14 @@ function logicalPlaces(node: Node, place: Place): readonly [Place, Place] {
   return operator === '&&' ? ['with', 'with'] : ['without', 'without'];
 }
 
-/** The nodes right below one, in their order. */
+/** Returns a node's direct children, in order. */
 function below(node: Node): readonly Node[] {
   return Object.values(node)
     .flat()
     .filter((value): value is Node => typeof (value as Node | null)?.type === 'string');
 }
 
-/** Names alone, as in `core.log.lastIndex`. */
+/** Whether the node is a chain of plain property names, such as `core.log.lastIndex`. */
 function isPath(node: Node): boolean {
   if (node.type !== 'MemberExpression' || node['computed'] === true || node['optional'] === true)
     return false;

@@ -1,4 +1,5 @@
-// The command: surveys source files, compares what survived with what was accepted, and prints the difference.
+// The mutation testing command. It mutates source files, compares the survivors with the accepted
+// ones, and prints the differences.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -29,7 +30,7 @@ For each survivor, add a test, or explain in ${acceptedFile} why it is harmless.
 Exit codes: 0 every mutant was killed or is accepted, 1 new survivors or outdated entries, 2 invalid arguments.
 `;
 
-/** Gives the exit code. */
+/** Runs the command and returns the exit code. */
 export async function runSurvey(
   words: readonly string[],
   say: (text: string) => void,
@@ -74,8 +75,9 @@ export async function runSurvey(
 }
 
 /**
- * Long tests do not come to their end where many files count their steps. So a file of which something is left gets
- * a survey of its own.
+ * Tests all files together, and then retests separately each file that has new survivors or
+ * outdated entries. When many files count their steps, long tests reach the step limit before they
+ * finish.
  */
 async function surveyAll(
   files: readonly string[],
@@ -125,7 +127,7 @@ function report(
     const key = keyOfChange(change);
     left.set(key, [...(left.get(key) ?? []), change]);
   }
-  // A reason is good for one line: the same text may stand in another.
+  // An accepted entry covers only one source line, and the same text may occur on several.
   for (const [key, changes] of left) {
     const reasons = accepted.filter((one) => one.key === key).length;
     if (new Set(changes.map(({ line }) => line)).size <= reasons) left.delete(key);

@@ -1,4 +1,5 @@
-// `npm run mutation`: ends the process, which vitest would keep.
+// The entry point of `npm run mutation`. It exits explicitly, because vitest would keep the process
+// alive.
 import { errorMessage } from '@corral/kit';
 import { runSurvey } from './command.js';
 

@@ -1,47 +1,59 @@
-// The messages between the command and the runner of its tests.
+// The data that the mutation command and its vitest runner exchange through files.
 
-/** The task of a run, in the file that CORRAL_SURVIVORS names. */
+/** The instructions for one vitest run, stored in the file that CORRAL_SURVIVORS names. */
 export type Plan = {
-  /** The lines that the run writes go here: Seen in a first run, Noticed in a later one. */
+  /**
+   * The file for the run's results, one per line: `TestCoverage` in the coverage run, and `Kill` in
+   * a mutation run.
+   */
   readonly results: string;
-  /** The Noticed of the change that is awake stands here while a test runs, in case that the test process exited. */
+  /**
+   * The file that holds a provisional `Kill` for the active mutation while a test runs. It counts
+   * if the test process exits.
+   */
   readonly awake: string;
-  /** How many a test may take. One that would go on is stopped, and has noticed nothing. */
+  /** The step limit for one test. A test that exceeds it is stopped, and does not kill the mutation. */
   readonly steps: number;
-  /** By the test's id, in a later run. */
+  /** The plan for each test, by test ID. Absent in the coverage run. */
   readonly tests?: Readonly<Record<string, Trial>>;
 };
 
-/** Tests with more steps are long. */
+/** A test with more steps than this counts as long. */
 export const longSteps = 40_000;
 
 export type Trial = {
+  /** The IDs of the mutations to run the test with. */
   readonly changes: readonly number[];
-  /** How long it took, and how many steps, on the unchanged sources. */
+  /** The test's duration on the unmodified sources. `steps` is its step count there. */
   readonly ms: number;
   readonly steps: number;
-  /** It was stopped. */
+  /** Whether the test hit the step limit on the unmodified sources. */
   readonly isOver: boolean;
 };
 
-/** The way of a test through the unchanged sources. */
+/** The mutations that one test reaches on the unmodified sources. */
 export type Seen = {
-  /** Its id: the name of a random test may differ each time. */
+  /** The test's ID. Its name is no stable key, because a randomized test may have a different name on each run. */
   readonly test: string;
   readonly name: string;
   readonly file: string;
-  /** It passes, also a second time. */
+  /** Whether the test passes, including when it is repeated. */
   readonly isFit: boolean;
   readonly ms: number;
   readonly steps: number;
+  /** Whether the test hit the step limit. */
   readonly isOver: boolean;
   readonly reached: readonly number[];
-  /** Values that it came to, also those that are no number and no truth. */
+  /**
+   * The mutations of all values that the test evaluated, including values that are neither numbers
+   * nor booleans.
+   */
   readonly visited: readonly number[];
-  /** Those of `reached` that make the opposite of a truth. */
+  /** The mutations in `reached` that negate a boolean. */
   readonly opposites: readonly number[];
 };
 
 export const endOfProcess = 'the test process exited';
 
+/** Records that `test` failed with the mutation whose ID is `change`. `why` is the error message. */
 export type Noticed = { readonly change: number; readonly test: string; readonly why: string };

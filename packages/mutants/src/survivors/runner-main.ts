@@ -1,5 +1,5 @@
-// Runs tests inside of vitest. A first run sees which changes each test comes to; in a later one, a test is
-// repeated with each of them awake that no test has noticed so far.
+// A custom vitest runner. The coverage run records which mutations each test reaches. A mutation
+// run then repeats each test once for each of those mutations that no test has killed yet.
 import { setMaxListeners } from 'node:events';
 import fs from 'node:fs';
 import fc from 'fast-check';
@@ -9,18 +9,18 @@ import { endOfProcess, longSteps } from './plan.js';
 import type { Noticed, Plan, Seen } from './plan.js';
 import { Switch } from './switch.js';
 
-// Tests replace functions of the module.
+// Keep references to the real functions, because tests mock the `fs` module.
 const { appendFileSync, readFileSync, writeFileSync } = fs;
 const plan = JSON.parse(readFileSync(process.env['CORRAL_SURVIVORS'] ?? '', 'utf8')) as Plan;
 const change = new Switch();
 Object.assign(globalThis, { $change: change });
-// The same examples each time, and no search for a smaller one.
+// Make property tests deterministic, and skip shrinking.
 fc.configureGlobal({ seed: 1, endOnFailure: true });
-// A test adds some with each repetition.
+// A test can add event listeners on every repetition.
 setMaxListeners(0);
-/** Shared by all files of a run: they have one process. */
+/** The IDs of the killed mutations. All test files of a run share this set, because they run in one process. */
 const noticed = new Set<number>();
-/** A change can let something fail that no test waits for. */
+/** An error outside any test, which a mutation can cause. It counts as a failure of the current test. */
 let stray: unknown;
 for (const event of ['uncaughtException', 'unhandledRejection'] as const) {
   process.on(event, (error: unknown) => (stray ??= error));
@@ -46,7 +46,7 @@ export default class ChangingRunner extends TestRunner {
     super.onBeforeTryTask(test);
     this.#began = performance.now();
     stray = undefined;
-    // A long test is not tried a second time.
+    // In the coverage run, cut the repetition of a long test short.
     if (plan.tests === undefined && round?.repeats === 1 && change.steps > longSteps) {
       change.begin(-1, 0);
       return;
@@ -77,7 +77,7 @@ export default class ChangingRunner extends TestRunner {
   }
 
   onTaskFinished(): void {
-    // Before its hooks clean up.
+    // Deactivate the mutation before the test's cleanup hooks run.
     change.end();
     writeFileSync(plan.awake, '');
   }
@@ -89,7 +89,7 @@ export default class ChangingRunner extends TestRunner {
     const failed = !wasStopped && (result.state === 'fail' || stray !== undefined);
     if (plan.tests === undefined) this.#see(test, failed);
     else if (failed) this.#notice(test, this.#changes[repeats] ?? 0);
-    // The next change has another chance.
+    // Reset the result, so that the test runs again with the next mutation.
     result.state = 'run';
     delete result.errors;
   }

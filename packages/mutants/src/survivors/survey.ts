@@ -1,5 +1,5 @@
-// Which changes of some source files no test notices. Two runs of vitest: the first sees what each test comes to,
-// the second wakes the changes, quick tests first.
+// Finds the mutations of some source files that no test detects. It runs vitest first to record
+// what each test covers, and then again with the mutations active, fast tests first.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
@@ -15,23 +15,23 @@ export type ChangeInFile = Change & { readonly file: string };
 
 export type Survey = {
   readonly tried: number;
-  /** No test fails with them. A line that no test comes to is one of them. */
+  /** The mutations with which no test fails. This includes one entry for each line that no test reaches. */
   readonly survivors: readonly ChangeInFile[];
-  /** Tests that fail on the unchanged sources, or when they run twice: they judged nothing. */
+  /** Tests that were ignored because they fail on the unmodified sources, or when they are repeated. */
   readonly unfit: readonly string[];
   readonly noticed: readonly (Noticed & { readonly where: ChangeInFile })[];
 };
 
 export type SurveyOptions = {
-  /** Below the repository, as the paths of the sources. */
+  /** Test files or directories, relative to the repository root like the source paths. */
   readonly tests: readonly string[];
   readonly steps: number;
-  /** These are tried by quick tests alone. */
+  /** Whether a mutation is an accepted survivor. Those are run only against fast tests. */
   readonly isAccepted: (change: ChangeInFile) => boolean;
   readonly say: (text: string) => void;
 };
 
-/** Tests that take longer come last. */
+/** Slower tests run last. */
 const quickMs = 3_000;
 
 export async function survey(files: readonly string[], options: SurveyOptions): Promise<Survey> {
@@ -72,7 +72,8 @@ export async function survey(files: readonly string[], options: SurveyOptions): 
       const needed = chosen.filter(({ test }) => (tests[test]?.changes.length ?? 0) > 0);
       const paths = new Set(needed.map(({ file }) => relative(repository, file)));
       if (paths.size === 0) continue;
-      // A change can end the process, and so the tests behind it. That was noticed, too.
+      // A mutation can crash the process before the remaining tests run. That counts as a kill, and
+      // the run is repeated without it.
       for (let isWhole = false; !isWhole;) {
         const lines = await run<Noticed>([...paths], { tests: without(tests, noticed) });
         for (const line of lines) noticed.set(line.change, line);
@@ -114,7 +115,7 @@ function without(
   );
 }
 
-/** Each test ran twice. */
+/** Merges the two results of each test, which is reliable only if it passed both times. */
 function bothRounds(lines: readonly Seen[]): readonly Seen[] {
   const tests = new Map<string, Seen>();
   for (const line of lines) {
@@ -130,7 +131,7 @@ function trialOf(test: Seen, done: readonly { has(id: number): boolean }[]): Tri
   return { ms, steps, isOver, changes };
 }
 
-/** One change for each line that no test comes to. */
+/** Returns one placeholder mutation for each line that no test reaches. */
 function unreachedLines(
   changes: readonly ChangeInFile[],
   visited: ReadonlySet<number>,
@@ -151,7 +152,7 @@ function nameOf(change: ChangeInFile, opposites: ReadonlySet<number>): ChangeInF
   return opposites.has(change.id) ? { ...change, to: `!(${change.from})` } : change;
 }
 
-/** The tests run on `sources` in place of the files of these paths. */
+/** Runs vitest, substituting the instrumented code in `sources` for the files at those paths. */
 async function runTests(
   tests: readonly string[],
   sources: ReadonlyMap<string, string>,
@@ -168,7 +169,7 @@ async function runTests(
       runner: join(import.meta.dirname, 'runner-main.js'),
       reporters: [{}],
       silent: true,
-      // One process, which loads the sources once.
+      // Use one process, so that the sources are loaded only once.
       isolate: false,
       pool: 'forks',
       maxWorkers: 1,

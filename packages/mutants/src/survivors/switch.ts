@@ -1,18 +1,21 @@
-// The changed sources ask this while they run: which change is awake. It also sees which ones a test comes to,
-// and ends a test that goes on and on.
+// The runtime that instrumented code calls to find out which mutation is active. It also records
+// which mutations a test reaches, and stops a test that exceeds its step limit.
 
-/** Thrown through the sources when a test has taken too many steps. */
+/** Thrown from instrumented code when a test exceeds its step limit. */
 export class EndOfTry extends Error {}
 
-/** The sources know it as `$change`, which is global. */
+/** Instrumented code accesses the instance through the global `$change`. */
 export class Switch {
-  /** The number of the change that is awake; 0 while none is, and the reached ones are counted. */
+  /** The ID of the active mutation. 0 records coverage without a mutation, and -1 does neither. */
   #awake = -1;
-  /** The test was stopped: it had taken too many steps. */
+  /** Whether the test was stopped for exceeding its step limit. */
   isOver = false;
-  /** Changes that would have made a difference since `start`; `true` for those that negate. */
+  /**
+   * The mutations that would have had an effect since `start`. The value is true for those that
+   * negate a boolean.
+   */
   readonly reached = new Map<number, boolean>();
-  /** Loops and questions since `start`. */
+  /** The number of loop iterations and mutation checks since `start`. */
   steps = 0;
   #limit = Infinity;
   #isReading = false;
@@ -26,7 +29,7 @@ export class Switch {
     this.visited.clear();
   }
 
-  /** The steps behind a test, such as its cleaning up, runs on the unchanged sources. */
+  /** Deactivates the mutation, so that a test's cleanup runs on the unmodified code. */
   end(): void {
     this.#awake = -1;
     this.#limit = Infinity;
@@ -39,12 +42,13 @@ export class Switch {
     return this.#awake === id;
   };
 
-  /** How often the test came to a value, whatever it was. */
+  /** How often the test evaluated each value, regardless of its type. */
   readonly visited = new Map<number, number>();
 
   /**
-   * `incrementId` and `decrementId` are two changes of a number; of truth, `incrementId` is its opposite. From the number `firstSiblingId` on, each of
-   * the `siblingCount` others is a change: another number, which stands in the place of `value`.
+   * Returns `value`, mutated if one of its mutations is active. `incrementId` and `decrementId`
+   * change a number by 1, and `incrementId` also negates a boolean. The `siblingCount` IDs from
+   * `firstSiblingId` on each replace the number with another property of the same object.
    */
   readonly value = (
     more: number,
@@ -63,7 +67,8 @@ export class Switch {
     if (awake === 0) {
       this.reached.set(more, isTruth);
       if (!isTruth) this.reached.set(less, false);
-      // Some visits show which of the others differ, and more would take long.
+      // The first few evaluations are enough to show which siblings differ. Checking all of them
+      // would be slow.
       if (!isTruth && count > 0 && (this.visited.get(more) ?? 0) <= 20) {
         for (const [index, other] of this.#read(others).entries()) {
           if (typeof other === typeof value && other !== value) {
@@ -82,7 +87,10 @@ export class Switch {
     return typeof value === 'bigint' ? value + BigInt(one) : value + one;
   };
 
-  /** Getters among them have changes of their own, which sleep meanwhile. Not all can be read at each place. */
+  /**
+   * Reads the siblings with all mutations disabled, because getters among them have their own
+   * mutations. Returns an empty list if they cannot all be read at this location.
+   */
   #read(others: () => readonly unknown[]): readonly unknown[] {
     this.#isReading = true;
     try {
@@ -94,7 +102,7 @@ export class Switch {
     }
   }
 
-  /** Throws when a test goes on and on. */
+  /** Counts one step. Throws if the test has exceeded its step limit. */
   step(): void {
     this.steps += 1;
     if (this.steps <= this.#limit) return;

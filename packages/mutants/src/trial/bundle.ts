@@ -1,11 +1,11 @@
-// A judge with a bug planted in what it judges, as one file for Node. Made from sources: no build is
-// needed, and none can be out of date.
+// Bundles a checker and the code under test, with the bug planted, into one file for Node. It reads
+// the sources directly, so it needs no build and cannot be out of date.
 import { join } from 'node:path';
 import { rolldown } from 'rolldown';
 import type { Edit } from '../catalogue/mutant.js';
 import { planted, repository } from './plant.js';
 
-/** Modules that export `failureOf` (hunt.ts). */
+/** The entry module of each checker. Each exports `failureOf` (see hunt.ts). */
 const judges = {
   cluster: 'packages/sim/test/judge-of-mutants.ts',
   core: 'packages/raft/test/simulation/mutant-checker.ts',
@@ -27,7 +27,7 @@ export async function bundleJudge(
     input: entry,
     platform: 'node',
     logLevel: 'silent',
-    // `using` is no syntax of Node 20.
+    // Compile away `using`, which Node 20 does not support.
     transform: { target: 'node20' },
     resolve: {
       conditionNames: ['@corral/source', 'node', 'import'],

@@ -1,25 +1,26 @@
-// The program around the judges that go by seeds; bundle.ts puts both together.
-//   node judge.mjs AIM CPU_SECONDS SEED...      a last "1-" stands for 1 and all that follow
-// prints one line of JSON (Found).
+// Runs seeds for the simulation-based checkers. bundle.ts combines this module with a checker.
+//
+// Usage: `node checker.mjs AIM CPU_SECONDS SEED...`. A final seed such as "1-" means 1 and all
+// later seeds. Prints a `SeedResult` as one line of JSON.
 
 export type Failure = { readonly invariant: string; readonly message: string };
 
-/** What such a judge exports: the failure of a seed, if it has one. */
+/** The function that a checker exports. It runs one seed and returns its failure, if any. */
 export type FailureOf = (
   seed: number,
   aim: string,
 ) => Failure | undefined | Promise<Failure | undefined>;
 
 export type Found = {
-  /** The first seed that failed, and with what; undefined when none did. */
+  /** The first failing seed, whose failure is in `failure`. Both are undefined if no seed failed. */
   readonly seed?: number;
   readonly failure?: Failure;
-  /** How many seeds were run. */
+  /** The number of seeds that were run. */
   readonly seeds: number;
   readonly cpuMs: number;
 };
 
-/** Runs the seeds until one fails, all are through, or the time is over. */
+/** Runs the seeds until one fails, all have passed, or the CPU budget is used up. */
 export async function hunt(
   [aim = '', budget = '60', ...given]: readonly string[],
   failureOf: FailureOf,

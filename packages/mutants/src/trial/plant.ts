@@ -1,17 +1,20 @@
-// Plants a bug: as sources are read for a bundle or a test run, one text in them is replaced. No file
-// is changed, so what ships is never touched.
+// Plants a bug by replacing text in the sources as they are loaded for a bundle or a test run. No
+// file is modified, so the bug can never be shipped.
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { CodedError } from '@corral/kit';
 import type { Edit, Mutant } from '../catalogue/mutant.js';
 
-/** The planted text is gone from the sources, or stands there more than once. */
+/** The text to replace is missing from the source file, or occurs more than once. */
 export class PlantError extends CodedError<'E_MUTANT_TEXT'> {}
 
 export const repository = findRepository(import.meta.dirname);
 const packagesFolder = join(repository, 'packages');
 
-/** This module runs as a source, or in a bundle elsewhere in the repository. */
+/**
+ * Searches upward for the repository root, because this module may run from its source or from a
+ * bundle elsewhere in the repository.
+ */
 function findRepository(from: string): string {
   if (from === dirname(from)) throw new Error('corral-mutants must be run from a clone of Corral');
   return existsSync(join(from, 'package-lock.json')) ? from : findRepository(dirname(from));
@@ -22,7 +25,7 @@ export function editsOf(mutant: Mutant): readonly Edit[] {
   return [{ file, from, to }, ...also];
 }
 
-/** Throws PlantError when one of the replacements cannot be made as it is meant. */
+/** Throws a `PlantError` unless the text of each edit occurs exactly once in its file. */
 export function checkPlanted(mutant: Mutant): void {
   for (const { file, from } of editsOf(mutant)) {
     const times = readFileSync(join(packagesFolder, file), 'utf8').split(from).length - 1;
@@ -35,7 +38,7 @@ export function checkPlanted(mutant: Mutant): void {
   }
 }
 
-/** The text of a source file with all edits that concern it; undefined when none does. */
+/** Returns a source file's text with its edits applied, or undefined if no edit applies to the file. */
 export function planted(id: string, text: string, edits: readonly Edit[]): string | undefined {
   const file = relative(packagesFolder, id).split(sep).join('/');
   const own = edits.filter((edit) => edit.file === file);

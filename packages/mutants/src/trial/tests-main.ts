@@ -1,6 +1,7 @@
-// The judge "tests": one file of tests with the bug planted while vitest reads the sources.
-//   node judge.mjs FILE EDITS NAMES      EDITS is JSON, NAMES a pattern of the tests that run
-// prints one line of JSON (TestsFound).
+// The `tests` checker. It runs one test file, and plants the bug as vitest loads the sources.
+//
+// The arguments are `FILE EDITS NAMES`, where EDITS is JSON and NAMES is a pattern that selects the
+// tests. Prints a `TestResult` as one line of JSON.
 import { defaultServerConditions } from 'vite';
 import { startVitest } from 'vitest/node';
 import type { Edit } from '../catalogue/mutant.js';

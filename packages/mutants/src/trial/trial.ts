@@ -1,4 +1,5 @@
-// One planted bug before its judge, in a process of its own: a bug may as well hang or eat all memory.
+// Runs one planted bug against its checker. The checker runs in a separate process, because the bug
+// may hang it or exhaust its memory.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,30 +13,31 @@ import type { TestsFound } from './tests-main.js';
 
 export type Verdict = {
   readonly mutant: Mutant;
-  /** `otherwise`: something was found, but not what this bug has to violate. */
+  /** `otherwise` means that something failed, but not what this bug is expected to violate. */
   readonly outcome: 'caught' | 'otherwise' | 'survived';
-  /** The invariant, the name of the test, or why there is neither. */
+  /** The violated invariant, the title of the failed test, or the reason why there is neither. */
   readonly found: string;
   readonly message: string;
-  /** Of the judges that go by seeds. */
+  /** The failing seed, and in `seeds` the number of seeds run. Only the simulation-based checkers set them. */
   readonly seed: number | undefined;
   readonly seeds: number | undefined;
   readonly cpuMs: number;
 };
 
 export type TrialOptions = {
-  /** CPU time that a judge may take. */
+  /** The checker's CPU time limit, in seconds. */
   readonly budgetS: number;
   readonly signal: AbortSignal;
 };
 
-/** Throws PlantError when the bug cannot be planted any more. */
+/** Runs a mutant and returns its verdict. Throws a `PlantError` if the bug no longer matches the source. */
 export async function tryMutant(mutant: Mutant, options: TrialOptions): Promise<Verdict> {
   checkPlanted(mutant);
   const judge = mutant.judge === 'tests' ? byTests : bySeeds;
   const found = await judge(mutant, options).catch(unfinished);
   const { invariant, ...rest } = found;
-  // What a core throws is no rule of a judge: its message says what is wrong.
+  // Match the message too. An error that the Raft core throws has no invariant name that says what
+  // is wrong.
   const expected = invariant !== undefined && mutant.violates.test(`${invariant} ${found.message}`);
   const outcome = invariant === undefined ? 'survived' : expected ? 'caught' : 'otherwise';
   return { mutant, outcome, found: invariant ?? '', ...rest };
@@ -45,7 +47,7 @@ type Answer = Omit<Verdict, 'mutant' | 'outcome' | 'found'> & {
   readonly invariant: string | undefined;
 };
 
-/** A bug may hang its judge, or take all memory. */
+/** The result for a checker that did not finish, for example because the bug made it hang or run out of memory. */
 function unfinished(error: unknown): Answer {
   const message = errorMessage(error);
   return {
@@ -65,7 +67,7 @@ async function bySeeds(mutant: Mutant, options: TrialOptions): Promise<Answer> {
   return { invariant: failure?.invariant, message: failure?.message ?? '', seed, seeds, cpuMs };
 }
 
-/** Seeds of a simulation with `edits` planted. */
+/** Runs seeds of a simulation with `edits` applied. */
 export async function runSeeds(
   trial: {
     readonly judge: 'cluster' | 'core';
@@ -89,14 +91,17 @@ export async function runSeeds(
 }
 
 async function byTests(mutant: Mutant, options: TrialOptions): Promise<Answer> {
-  // Others may fail, too, and before it.
+  // Run only the expected tests, because others might fail first.
   const tests = { file: mutant.tests ?? '', names: mutant.violates.source };
   const { failed, cpuMs } = await runTests(tests, editsOf(mutant), options);
   const [invariant] = failed;
   return { invariant, message: '', seed: undefined, seeds: undefined, cpuMs };
 }
 
-/** The tests of a file below packages/, or some by their names, with `edits` planted. */
+/**
+ * Runs a test file with `edits` applied. `file` is relative to packages/, and `names` optionally
+ * selects tests by title.
+ */
 export async function runTests(
   { file, names = '' }: { readonly file: string; readonly names?: string },
   edits: readonly Edit[],
@@ -107,10 +112,11 @@ export async function runTests(
   return (await run(words, options)) as TestsFound;
 }
 
-/** Runs a judge; gives the JSON of its last line. */
+/** Runs a checker process, and returns the JSON on the last line of its output. */
 function run(command: readonly string[], { budgetS, signal }: TrialOptions): Promise<unknown> {
   return new Promise((resolve, reject) => {
-    // Wall time: others may want the processor, too.
+    // This timeout is in wall time. It is much longer than the CPU budget, because other processes
+    // may compete for the CPU.
     const limits = { timeout: 10_000 * budgetS + 300_000, killSignal: 'SIGKILL', signal } as const;
     const settings = { ...limits, cwd: repository, maxBuffer: 64 * 1024 * 1024 };
     execFile(process.execPath, command, settings, (error, stdout, stderr) => {

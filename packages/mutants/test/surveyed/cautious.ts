@@ -1,4 +1,4 @@
-// A source whose guard spares it the end of its process.
+// A fixture for mutation testing, in which mutating a condition can abort the process.
 
 export function take(count: number): number {
   if (count > 3) return 0;

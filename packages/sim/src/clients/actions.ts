@@ -1,5 +1,5 @@
-// What a client does, in the words of the v2 API and of the store behind it: an action becomes a request or a
-// command, an answer what the client may conclude from it.
+// Translates a client's action into a v2 HTTP request or a store command, and the response into an
+// `Outcome` for the history checker.
 import type { Action, Outcome, KeyVersion } from '@corral/checker';
 import type { WriteOutcome } from '@corral/kv-raft/parts';
 import type { Command, Event } from '@corral/store';
@@ -11,7 +11,7 @@ const refusals: Readonly<Record<number, 'not-found' | 'exists' | 'compare-failed
   105: 'exists',
 };
 
-/** Nothing of such a request was taken, says the server. */
+/** Failures that guarantee that the request was not applied. */
 const notTaken: ReadonlySet<string> = new Set([
   'E_RAFT_NO_LEADER',
   'E_RAFT_TOO_MANY_REQUESTS',
@@ -19,7 +19,7 @@ const notTaken: ReadonlySet<string> = new Set([
   'E_DISK_FULL',
 ]);
 
-/** Keys and values here need no escapes. */
+/** Builds the v2 request for an action. The simulation's keys and values need no URL escaping. */
 export function requestOf(key: string, action: Action): HttpRequest {
   const path = `/v2/keys/${key}`;
   const condition = conditionOf(action);
@@ -56,11 +56,11 @@ export function outcomeOfAnswer(
   }
   const reason = refusals[answer.errorCode ?? 0];
   if (reason !== undefined) {
-    // That a key is not there is an answer, too.
+    // For a read, "key not found" is a valid result.
     if (action.kind === 'get') return { kind: 'ok', node: undefined, previous: undefined, index };
     return { kind: 'refused', reason, index };
   }
-  // 503: the server says that it took nothing.
+  // Status 503 means that the server did not accept the request.
   return { kind: status === 503 ? 'not-taken' : 'unknown' };
 }
 

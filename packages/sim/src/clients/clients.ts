@@ -1,4 +1,5 @@
-// Clients: each asks one thing at a time, of a member of its choice, and remembers what it was told.
+// The v2 clients. Each sends one request at a time to a randomly chosen member. Every operation is
+// recorded for the history checker.
 import type { Action, Operation, Outcome, KeyVersion } from '@corral/checker';
 import type { Prng } from '@corral/kit';
 import type { ClientJudge } from '../judges/client-judge.js';
@@ -25,7 +26,7 @@ export class Clients {
     this.#prng = world.prng.fork('clients');
   }
 
-  /** Requests without an answer. */
+  /** The number of requests that are waiting for a response. */
   get pending(): number {
     return this.#pending;
   }
@@ -35,12 +36,15 @@ export class Clients {
     for (let i = 0; i < options.clients; i += 1) this.#live(prng.fork(`client ${i}`));
   }
 
-  /** No client asks for anything new. */
+  /** Stops the clients from sending new requests. */
   stop(): void {
     this.#stopped = true;
   }
 
-  /** One write; the result says whether it was acknowledged yet. */
+  /**
+   * Retries one write until it succeeds. Returns a function that reports whether the write has been
+   * acknowledged.
+   */
   probe(): () => boolean {
     let done = false;
     const attempt = (): void => {
@@ -59,7 +63,7 @@ export class Clients {
     const { options, machines } = this.#world;
     let client = this.#nextIdentity();
     let home = prng.below(machines.length);
-    /** What it saw last of each key. */
+    /** The latest version of each key that this client has seen. */
     const seen = new Map<string, KeyVersion>();
     const next = (): void => {
       if (this.#stopped) return;
@@ -105,7 +109,8 @@ export class Clients {
     const path = `/1/${key}`;
     const who = `client ${client}`;
     const asked = { who, key: path, action, floor: this.#judge.floor };
-    // Plain reads never go back on one member, but for its setbacks.
+    // Non-quorum reads from one member never go back in time within a `readEpoch`, so each epoch
+    // counts as a separate node.
     const node = machine === undefined ? 'none' : `${machine.host} ${machine.setbacks}`;
     this.#pending += 1;
     reach<Outcome>(
@@ -140,7 +145,7 @@ export class Clients {
       if (!barrier.ok) return { kind: 'not-taken' };
     }
     const outcome = outcomeOf(backend.store.get(path, { recursive: false, sorted: false }));
-    // That a key is not there is an answer, too.
+    // For a read, "key not found" is a valid result.
     if (outcome.kind !== 'refused') return outcome;
     return { kind: 'ok', node: undefined, previous: undefined };
   }

@@ -1,4 +1,5 @@
-// A client of the v2 API with a large directory: it fills it, lists all that is in it, and deletes it in one go.
+// A v2 client that repeatedly fills a large directory, lists it recursively, and deletes it with
+// one request.
 import type { Prng } from '@corral/kit';
 import type { Cluster } from '../machine/machine.js';
 import { request } from '../network/http.js';
@@ -49,7 +50,7 @@ export class LargeDirectory {
 
   async #write(url: string): Promise<void> {
     for (;;) {
-      // The judge knows a write by its value.
+      // Values must be unique, because the checker identifies a write by its value.
       this.#values += 1;
       const body = `value=${`large${this.#values}`.padEnd(valueLength, '-')}`;
       const { status = 0 } = (await this.#ask({ method: 'PUT', url, body })) ?? {};
@@ -68,7 +69,7 @@ export class LargeDirectory {
     });
   }
 
-  /** Undefined: there was no answer. */
+  /** Sends a request to a random member. Returns undefined if there was no response. */
   async #ask(asked: HttpRequest): Promise<Told | undefined> {
     const machine = this.#world.machines[this.#prng.below(this.#world.machines.length)];
     this.#pending += 1;

@@ -1,4 +1,4 @@
-// A client whose keys live for a while only: it sets, refreshes, and lets go.
+// A v2 client that sets and refreshes keys with a TTL, and lets them expire.
 import type { Prng } from '@corral/kit';
 import type { Cluster, Machine } from '../machine/machine.js';
 
@@ -14,7 +14,7 @@ export class Leases {
     this.#prng = world.prng.fork('leases');
   }
 
-  /** A key that the leader should have let go by its own clock, if there is one. */
+  /** Returns the path of a key that the leader should already have expired by its own clock, if there is one. */
   overdue({ process, backend }: Machine): string | undefined {
     for (let i = 0; i < keys; i += 1) {
       const path = pathOf(i);

@@ -1,22 +1,22 @@
-// A client that listens to answers in pieces: it goes to a member of its choice, and again to one when it has had
-// enough or the member is gone.
+// Runs a streaming request against a random member. The client reconnects to a random member when
+// the response ends, when the member dies, or after a random time.
 import type { Prng } from '@corral/kit';
 import type { Cluster } from '../machine/machine.js';
 import { request } from '../network/http.js';
 import type { HttpAnswer, HttpRequest } from '../network/http.js';
 
 export type Listener = {
-  /** What it wants to hear next. */
+  /** Builds the request for the next connection. */
   readonly ask: () => HttpRequest;
   readonly onText: (text: string) => void;
-  /** The server has ended the answer. */
+  /** Called when the server ends the response. */
   readonly onEnd?: (answer: HttpAnswer) => void;
 };
 
 const retryMs = 100;
 const patienceMsMax = 8_000;
 
-/** Listens until the world ends. */
+/** Keeps reconnecting until the simulation ends. */
 export function listen(world: Cluster, prng: Prng, listener: Listener): void {
   const { network, loop, machines } = world;
   const { process, app } = machines[prng.below(machines.length)] ?? {};
@@ -33,7 +33,7 @@ export function listen(world: Cluster, prng: Prng, listener: Listener): void {
     forget();
     world.later(retryMs * prng.next(), again);
   };
-  /** Answers travel in order. */
+  /** The arrival time of the last chunk. Later chunks must not overtake it. */
   let arrivesAt = 0;
   const onWay = (arrive: () => void): void => {
     arrivesAt = Math.max(arrivesAt, loop.now + network.delay());
@@ -51,7 +51,7 @@ export function listen(world: Cluster, prng: Prng, listener: Listener): void {
           finish();
         }),
     });
-    // Clients go away, too.
+    // The client also disconnects at a random time.
     world.later(patienceMsMax * prng.next(), () => {
       if (!isOver) end();
       finish();

@@ -1,15 +1,18 @@
-// How a question of a client reaches a member, and the answer the client. Either may be lost with the member,
-// or come too late.
+// Simulates a request's round trip between a client and a member. The request or the response is
+// lost if the member dies or the client times out.
 import type { App } from '@corral/kv-raft/parts';
 import type { Cluster, Machine } from '../machine/machine.js';
 import type { SimProcess } from '../time/process.js';
 
 export type Reached = { readonly app: App | undefined; readonly process: SimProcess };
 
-/** `nobody`: no member was there to take the question. `lost`: it may have been taken. */
+/**
+ * Why there was no response. `nobody` means that no member was there to receive the request. `lost`
+ * means that the request may have been applied.
+ */
 export type Unanswered = 'nobody' | 'lost';
 
-/** Calls `onResult` once. */
+/** Delivers a request by calling `serve` in the member's process. Calls `onResult` exactly once. */
 export function reach<Answer>(
   world: Cluster,
   machine: Machine | undefined,

@@ -1,5 +1,5 @@
-// Clients that watch: each wants every event of all keys, once and in order, wherever it has to go for
-// it. What it got is compared with the one order of events that all members share.
+// A v2 client that watches all keys, reconnecting to any member as needed. It must receive every
+// event once and in order, which is checked against the event sequence that all members share.
 import type { Prng } from '@corral/kit';
 import type { StoreJudge } from '../judges/store-judge.js';
 import type { Cluster } from '../machine/machine.js';
@@ -11,7 +11,7 @@ type Seen = {
   readonly node: { readonly key: string; readonly modifiedIndex: number };
 };
 
-/** Events that a member keeps for those who come back. */
+/** The number of events that a member keeps for watchers that resume. */
 const historyMax = 1_000;
 
 export class Watcher {
@@ -19,9 +19,9 @@ export class Watcher {
   readonly #judge: StoreJudge;
   readonly #prng: Prng;
   readonly #name: string;
-  /** The first index that it has not heard of. */
+  /** The first store index that this watcher has not received. */
   #next = 1;
-  /** The present answer has begun. */
+  /** Whether any body text has arrived on the current connection. */
   #hears = false;
 
   constructor(world: Cluster, judge: StoreJudge, number: number) {
@@ -49,7 +49,7 @@ export class Watcher {
     });
   }
 
-  /** What it has not heard of yet, if anything. */
+  /** The index of the next event that this watcher has yet to receive, or undefined if it is up to date. */
   get missing(): number | undefined {
     return this.#judge.nextUserEvent(this.#next);
   }
@@ -70,9 +70,12 @@ export class Watcher {
     }
   }
 
-  /** An answer without an event says that there was none up to the index in its head. */
+  /**
+   * Handles a response without an event. A 200 means that there was no event up to the index in its
+   * `X-Etcd-Index` header.
+   */
   #ended({ status, headers }: HttpAnswer): void {
-    // A member that is being stopped turns everybody away.
+    // A member that is shutting down rejects all requests.
     if (status === 503) return;
     const { verdicts } = this.#world;
     const lost = this.#judge.index - this.#next;

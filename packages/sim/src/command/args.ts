@@ -1,4 +1,5 @@
-// The words of the command line, as one value. Nothing is ignored silently.
+// Parses the command line into a `Command`. An option that does not apply is an error, never
+// silently ignored.
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage, errorMessage } from '@corral/kit';
 import { faultKinds } from '../options/options.js';
@@ -9,18 +10,18 @@ import type { ProfileName } from '../options/profiles.js';
 export type Command = {
   readonly kind: 'seeds' | 'crash-points' | 'corruption' | 'scale';
   readonly from: number;
-  /** Infinity: until the time is over. */
+  /** The last seed. Infinity means that seeds run until the time limit. */
   readonly to: number;
-  /** Stop after this time; undefined: when all seeds are done. */
+  /** The time limit. Undefined means that all seeds are run. */
   readonly minutes: number | undefined;
   readonly jobs: number;
   readonly profile: ProfileName;
-  /** Settings that replace what a seed draws. */
+  /** Overrides for the settings that a seed chooses. */
   readonly world: Partial<SimOptions>;
   readonly trace: boolean;
   readonly shrink: boolean;
   readonly output: 'text' | 'json';
-  /** For `scale` alone. */
+  /** `workers` and `members` apply only to the `scale` command. */
   readonly workers: number;
   readonly members: number;
 };
@@ -63,7 +64,7 @@ Options for all commands:
 Exit codes: 0 no violation, 2 invalid arguments, 9 an invariant was violated, 10 a bug in the simulator.
 `;
 
-/** `defaultSeed` is the one to begin with, where none is given. */
+/** Parses the arguments. `defaultSeed` is the first seed if they do not specify one. */
 export function parseCommand(words: readonly string[], firstSeed: number): Parsed {
   try {
     return parse(words, firstSeed);

@@ -1,4 +1,4 @@
-// What a command does and prints: results on stdout, progress on stderr.
+// Runs a corral-sim command. Results go to stdout, and progress goes to stderr.
 import type { Clock } from '@corral/kit';
 import { Violation } from '@corral/raft/testing';
 import { faultKinds } from '../options/options.js';
@@ -16,7 +16,7 @@ export type Surroundings = {
   readonly clock: Clock;
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
-  /** Names the code that is judged. */
+  /** Identifies the code under test, by its commit and any modified files. */
   readonly code: string;
 };
 
@@ -24,7 +24,7 @@ export const exitCode = { fine: 0, violation: 9, ownFault: 10 } as const;
 
 const failuresMax = 10;
 
-/** Gives the exit code. */
+/** Runs the command and returns the exit code. */
 export async function runCommand(command: Command, around: Surroundings): Promise<number> {
   if (command.kind === 'scale') return tellScale(command, around);
   if (command.kind !== 'seeds') return runDiskCheck(command, around);
@@ -41,7 +41,7 @@ export async function runCommand(command: Command, around: Surroundings): Promis
   return own ? exitCode.ownFault : exitCode.violation;
 }
 
-/** A verdict holds for one code, which it names. */
+/** Prints the result together with the version of the code, since a verdict applies only to that version. */
 function tellResult(
   result: object,
   text: string,
@@ -124,7 +124,7 @@ async function shrinkFailure(
   out(`smallest: ${lineFor(seed, { ...command, world: small ?? {} })}\n`);
 }
 
-/** Shows a seed again. */
+/** Returns the command line that replays a seed. */
 function lineFor(seed: number, { profile: name, world }: Command): string {
   const flag = name === 'swarm' ? '' : ` --profile ${name}`;
   const changed = Object.keys(world).length === 0 ? '' : ` --settings '${JSON.stringify(world)}'`;
@@ -143,7 +143,7 @@ function asText(sum: Report, command: Command): string {
   return `${failures}${progress(sum)}\n${seen(sum)}`;
 }
 
-/** How often each thing happened; what never did is told, too. */
+/** Formats how often each fault and event occurred. Fault kinds that never occurred are listed with 0. */
 function seen({ counts }: Report): string {
   const told = (names: readonly string[]): string =>
     names.map((name) => `${name.replace(/^fault /, '')} ${counts[name] ?? 0}`).join(', ');
@@ -152,7 +152,10 @@ function seen({ counts }: Report): string {
   return `faults: ${told(faults)}\nevents: ${told(others.sort())}\n`;
 }
 
-/** Seed, rule, the last events, and how to see it again. */
+/**
+ * Formats a failure with its seed, the violated invariant, the preceding events and the command
+ * that reproduces it.
+ */
 function describe(failure: Failure, command: Command): string {
   return [
     `seed ${failure.seed} violated an invariant after ${(failure.at / 1000).toFixed(3)} simulated seconds`,

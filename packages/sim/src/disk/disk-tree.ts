@@ -1,30 +1,31 @@
-// Files and folders that know what of them is durable. What was not synced is kept as a list of how
-// it was before, so that a crash can take back any part of it.
+// Simulated files and directories that track which of their contents are durable. Unsynced changes
+// are kept in an undo log, so that a crash can revert any part of them.
 import type { Prng } from '@corral/kit';
 
 const sectorBytes = 512;
-/** What the system's cache writes back as one piece. */
+/** The unit in which the page cache writes back to disk. */
 const pageBytes = 4096;
 
 export const damageKinds = ['flip', 'zero', 'misdirect', 'swap', 'cut'] as const;
 export type DamageKind = (typeof damageKinds)[number];
 
-/** What a write replaced. */
+/** An undo record, which holds the bytes that a write replaced. */
 type Replaced = { readonly position: number; readonly length: number; readonly before: Buffer };
 
 export class FileNode {
   readonly kind = 'file';
   #bytes: Buffer;
   #size: number;
-  /** Writes since the last sync, oldest first. */
+  /** Undo records for the writes since the last sync, oldest first. */
   #unsynced: Replaced[] = [];
   /**
-   * Pages whose sync has failed, as the disk has them: the cache shows something else and takes it for
-   * written. A later write to such a page is another chance for all of it.
+   * The on-disk content of pages whose sync failed. The page cache still shows the new data and
+   * considers it written. A later write to such a page gives the whole page another chance to be
+   * persisted.
    */
   #doomed = new Map<number, Buffer>();
   #durableSize: number;
-  /** Where the last write began that is durable. */
+  /** The offset of the last durable write. */
   #lastWriteAt = 0;
 
   constructor(bytes: Buffer = Buffer.alloc(0)) {
@@ -37,7 +38,7 @@ export class FileNode {
     return this.#size;
   }
 
-  /** The writes that a sync which begins now makes durable. */
+  /** The number of unsynced writes, which a sync that starts now makes durable. */
   get unsynced(): number {
     return this.#unsynced.length;
   }
@@ -66,7 +67,7 @@ export class FileNode {
     this.#size = Math.max(this.#size, end);
   }
 
-  /** The first `count` unsynced writes are durable. */
+  /** Marks the first `count` unsynced writes as durable. */
   synced(count: number): void {
     const written = this.#unsynced.splice(0, count);
     this.#lastWriteAt = written.at(-1)?.position ?? this.#lastWriteAt;
@@ -74,7 +75,7 @@ export class FileNode {
     this.#durableSize = left ? this.#size : Math.max(this.#durableSize, 0);
   }
 
-  /** What was to be synced is lost at the next crash, whatever later syncs say. */
+  /** Records a failed sync. The unsynced data is lost in the next crash, even if later syncs succeed. */
   syncFailed(): void {
     const cached = this.read();
     const lost = this.#unsynced.splice(0).reverse();
@@ -90,7 +91,10 @@ export class FileNode {
     this.#bytes.set(cached);
   }
 
-  /** The power fails: of what was not synced any part is there, cut anywhere, in any order. */
+  /**
+   * Simulates a power failure. Any subset of the unsynced sectors may survive, regardless of write
+   * order, and some may be torn.
+   */
   crash(prng: Prng): void {
     for (const [page, before] of this.#doomed) this.#bytes.set(before, page * pageBytes);
     this.#doomed.clear();
@@ -101,7 +105,7 @@ export class FileNode {
       for (let at = position; at < end;) {
         const next = Math.min(end, (Math.floor(at / sectorBytes) + 1) * sectorBytes);
         const lost = all < 0.2 || (all < 0.8 && prng.next() < 0.5);
-        // Now and then a sector is cut in the middle: the first part is new.
+        // Occasionally tear a sector, so that its first part keeps the new data.
         const from = lost && prng.next() < 0.05 ? at + prng.below(next - at) : at;
         if (lost) this.#restore(before, position, from, next);
         at = next;
@@ -113,9 +117,10 @@ export class FileNode {
   }
 
   /**
-   * Something happens to bytes at rest, and is durable at once: bits flip, sectors are zeroed, old, or somebody
-   * else's, the file ends too early. Says what. The last record of a log stays whole: without anything behind it, no
-   * program could tell its damage from a write that a crash has cut.
+   * Corrupts data at rest, with immediate effect on disk: a bit flips, a sector is zeroed,
+   * overwritten or swapped with another, or the file is truncated. Returns a description. The
+   * corruption starts before the last write, because no program could tell damage to a log's last
+   * record from a write torn by a crash.
    */
   damage(prng: Prng, given?: DamageKind): string {
     const kind = given ?? damageKinds[prng.below(damageKinds.length)] ?? 'flip';
@@ -154,7 +159,6 @@ export class FileNode {
     this.#bytes.set(old, from);
   }
 
-  /** The size without the zeros at its end. */
   #written(): number {
     let end = this.#size;
     while (end > 0 && this.#bytes[end - 1] === 0) end -= 1;
@@ -170,7 +174,7 @@ function pagesOf(position: number, length: number): number[] {
 
 export type Node = FileNode | FolderNode;
 
-/** One change of a folder that is not synced: what the names stood for before. */
+/** An undo record for one unsynced directory change, which holds each affected name with its previous node. */
 type Renamed = readonly (readonly [string, Node | undefined])[];
 
 export class FolderNode {
@@ -182,7 +186,7 @@ export class FolderNode {
     return this.#unsynced.length;
   }
 
-  /** Sets or removes names as one change. */
+  /** Sets or removes several entries as one atomic change. */
   change(names: readonly (readonly [string, Node | undefined])[]): void {
     this.#unsynced.push(names.map(([name]) => [name, this.names.get(name)]));
     for (const [name, node] of names) this.#set(name, node);
@@ -192,7 +196,10 @@ export class FolderNode {
     this.#unsynced.splice(0, count);
   }
 
-  /** File systems keep the order of such changes: the last ones are lost. */
+  /**
+   * Simulates a power failure. File systems persist directory changes in order, so only the most
+   * recent ones can be lost.
+   */
   crash(prng: Prng): void {
     const lost = prng.below(this.#unsynced.length + 1);
     for (const change of this.#unsynced.splice(0).reverse().slice(0, lost)) {

@@ -1,5 +1,5 @@
-// The disk of one machine, as the storage code sees it (DiskFs). A life of the program mounts it;
-// every operation takes time and may fail; what was not synced may be gone after a crash.
+// A machine's simulated disk, which each process mounts as the `DiskFs` of the storage code.
+// Operations take virtual time and can fail, and unsynced data may be lost in a crash.
 import { basename, dirname } from 'node:path';
 import type { Prng } from '@corral/kit';
 import { toFileContent } from '@corral/kv-raft/parts';
@@ -22,7 +22,10 @@ export type Operation = { readonly kind: OperationKind; readonly path: string };
 export type DiskTimes = {
   readonly writeMs: number;
   readonly syncMs: number;
-  /** What is overwritten needs new space, too; the old one is free after the next sync (Btrfs, ZFS). */
+  /**
+   * Copy-on-write, as in Btrfs or ZFS. Overwriting data also needs free space, and the old blocks
+   * are freed by the next sync.
+   */
   readonly copiesOnWrite?: boolean;
 };
 
@@ -30,21 +33,24 @@ export class SimDisk {
   #root = new FolderNode();
   readonly #prng: Prng;
   readonly #times: DiskTimes;
-  /** Bytes that the next sync gives back. */
+  /** Space that the next sync frees. */
   #replaced = 0;
-  /** Added to every sync. */
+  /** Extra latency for every sync. */
   slowMs = 0;
-  /** Bytes that may be written before the disk is full; undefined: no end. */
+  /** The number of bytes that can still be written, or undefined for unlimited space. */
   space: number | undefined;
-  /** Asked before each change; an errno lets it fail. */
+  /** Called before each modifying operation. Returning an errno name makes the operation fail. */
   fault: (operation: Operation) => string | undefined = () => undefined;
-  /** Told of each change before it happens. */
+  /** Called before each modifying operation takes effect. */
   onOperation: (operation: Operation) => void = () => undefined;
-  /** An operation has failed since the program began: it may end for that reason. */
+  /** Whether an operation has failed since the process started. The process may legitimately exit in that case. */
   troubled = false;
-  /** There was no space for something: a program may not begin then, but a running one goes on. */
+  /**
+   * Whether a write has hit ENOSPC. That may keep a process from starting, but a running process
+   * must survive it.
+   */
   lackedSpace = false;
-  /** Changes so far. */
+  /** The number of modifying operations so far. */
   operations = 0;
 
   constructor(prng: Prng, times: DiskTimes) {
@@ -52,7 +58,7 @@ export class SimDisk {
     this.#times = times;
   }
 
-  /** The next operation of this kind fails with EIO; what it was to save is lost. */
+  /** Makes the next operation of this kind fail with EIO, and lose the data that it should have saved. */
   failOnce(kind: 'sync' | 'write'): void {
     this.fault = (operation) => {
       if (operation.kind !== kind) return undefined;
@@ -61,14 +67,14 @@ export class SimDisk {
     };
   }
 
-  /** All faults end. */
+  /** Removes all disk faults. */
   heal(): void {
     this.slowMs = 0;
     this.space = undefined;
     this.fault = () => undefined;
   }
 
-  /** Something goes wrong with the bytes at rest; says what. */
+  /** Corrupts one of the member's files at random, and returns a description of the damage. */
   damage(prng: Prng, kind?: DamageKind): string {
     const paths = this.files('/data/member').filter((path) => !path.endsWith('.tmp'));
     const path = paths[prng.below(paths.length)];
@@ -77,14 +83,14 @@ export class SimDisk {
     return `${file.damage(prng, kind)} in ${path}`;
   }
 
-  /** The same bytes and the same uncertainty, for another life. */
+  /** Copies the disk, including its unsynced state, so that the copy can be crashed and recovered separately. */
   copy(prng: Prng): SimDisk {
     const copied = new SimDisk(prng, this.#times);
     copied.#root = this.#root.copy();
     return copied;
   }
 
-  /** The power fails. */
+  /** Simulates a power failure. */
   crash(): void {
     this.#root.crash(this.#prng);
   }
@@ -99,14 +105,14 @@ export class SimDisk {
     return at;
   }
 
-  /** Paths of all files below `path`. */
+  /** Returns the paths of all files below `path`. */
   files(path: string): string[] {
     const node = this.node(path);
     if (node?.kind === 'file') return [path];
     return [...(node?.names.keys() ?? [])].sort().flatMap((name) => this.files(`${path}/${name}`));
   }
 
-  /** The files for one life of a program. */
+  /** Returns the file system for one process. Pending operations never complete once the process has died. */
   mount(process: SimProcess): DiskFs {
     const change = <T>(kind: OperationKind, path: string, act: () => T): Promise<T> =>
       this.#change(process, { kind, path }, act);
@@ -170,8 +176,8 @@ export class SimDisk {
   }
 
   /**
-   * The bytes are in the system's cache at once, and on the disk after the time of a sync. What a crash
-   * leaves in between is any part of them.
+   * Opens a file for synchronous writes. The data reaches the page cache immediately, and the disk
+   * after the duration of a sync. A crash in between can keep any part of it.
    */
   #durable(process: SimProcess, path: string, file: FileNode): DiskFile {
     const handle = this.#handle(process, path, file);
@@ -201,19 +207,22 @@ export class SimDisk {
     });
   }
 
-  /** Throws if the operation shall fail. */
+  /** Throws if `fault` makes the operation fail. */
   #refuse(operation: Operation): void {
     const errno = this.fault(operation);
     if (errno === undefined) return;
     const { kind, path } = operation;
     this.troubled = true;
     const file = this.node(path);
-    // The system takes the pages for written all the same, and says so at the next sync.
+    // After a failed sync the OS marks the pages clean anyway, so the next sync reports success.
     if (kind === 'sync' && file?.kind === 'file') file.syncFailed();
     throw systemError(errno, kind, path);
   }
 
-  /** A write that makes a file `addedBytes` bytes longer, or none, in `writtenBytes` bytes. */
+  /**
+   * Takes the space for a write of `writtenBytes` that extends the file by `addedBytes`. Throws
+   * ENOSPC if there is not enough.
+   */
   #take(path: string, grown: number, written: number): void {
     if (this.space === undefined) return;
     const bytes = this.#times.copiesOnWrite === true ? written : Math.max(0, grown);

@@ -1,15 +1,15 @@
-// The faults. Each kind has a stream of chance of its own, and each fault a stream of that, so that
-// leaving one out leaves the others as they were.
+// The fault injector. Each kind of fault has its own random stream, from which each single fault
+// forks another. Skipping one fault therefore leaves the others unchanged.
 import type { Prng } from '@corral/kit';
 import type { Cluster, Machine } from '../machine/machine.js';
 import { faultKinds } from '../options/options.js';
 import type { FaultKind } from '../options/options.js';
 import type { Operator } from './operator.js';
 
-/** What faults reach besides the machines and their network. */
+/** The parts of the simulation that faults act on, in addition to the machines and the network. */
 interface Victims extends Cluster {
   readonly operator: Operator;
-  /** The wall clock of a machine is set to another time. */
+  /** Shifts a machine's wall clock by `deltaMs`. */
   stepClock(machine: Machine, byMs: number): void;
 }
 
@@ -17,14 +17,14 @@ const onLinks: ReadonlySet<FaultKind> = new Set([
   ...(['isolate', 'partition', 'oneWay', 'clog', 'reset'] as const),
   ...(['drop', 'duplicate', 'reorder'] as const),
 ]);
-/** They befall a program that runs. */
+/** Faults that need a running, unpaused process. */
 const onPrograms: ReadonlySet<FaultKind> = new Set(['stop', 'kill', 'power', 'pause']);
-/** What may still be written to a disk that is about to be full. */
+/** The most space that a `diskFull` fault leaves free. */
 const fullBytesMax = 4_096;
 
 export class Nemesis {
   readonly #world: Victims;
-  /** What was done, by name and number. */
+  /** The faults injected so far, by kind and number, such as "kill 3". */
   readonly injected: string[] = [];
   #ended = false;
 
@@ -43,7 +43,10 @@ export class Nemesis {
     }
   }
 
-  /** Injects faults of a kind until all faults end; each gets a stream of chance. */
+  /**
+   * Calls `inject` at random intervals that average `meanMs`, until `heal` is called. Each fault
+   * gets its own random stream.
+   */
   repeat(kind: string, prng: Prng, meanMs: number, inject: (own: Prng) => void): void {
     let number = 0;
     const next = (): void => {
@@ -58,14 +61,14 @@ export class Nemesis {
     this.later(meanMs * 2 * prng.next(), next);
   }
 
-  /** Unless all faults have ended by then. */
+  /** Runs `run` after a delay, unless the faults have been healed by then. */
   later(delayMs: number, run: () => void): void {
     this.#world.later(delayMs, () => {
       if (!this.#ended) run();
     });
   }
 
-  /** Ends all faults: everybody runs, everything arrives. */
+  /** Stops injecting faults, heals the network and the disks, and resumes or restarts the machines. */
   heal(): void {
     this.#ended = true;
     this.#world.network.heal();
@@ -76,7 +79,7 @@ export class Nemesis {
     }
   }
 
-  /** False when there is nothing that it could befall: who is down cannot be killed. */
+  /** Injects one fault. Returns false if it cannot apply, such as killing a machine that is already down. */
   #inject(kind: FaultKind, prng: Prng): boolean {
     const { machines, network, leader, options, loop } = this.#world;
     const drawn = machines[prng.below(machines.length)];
@@ -151,7 +154,10 @@ export class Nemesis {
     this.later(lasting, () => machine.start());
   }
 
-  /** Always the same machine: whatever it forgets, the others still know. */
+  /**
+   * Corrupts or wipes a disk. It is always the first machine's disk, so the other members still
+   * have whatever it loses.
+   */
   #damage(prng: Prng, lasting: number): boolean {
     const [machine] = this.#world.machines;
     if (machine?.process === undefined) return false;
@@ -161,7 +167,7 @@ export class Nemesis {
     this.#world.tell(`${machine.host}: ${wiped ? 'disk wiped' : machine.disk.damage(prng)}`);
     if (wiped) machine.disk.wipe();
     machine.damaged = true;
-    // It comes back under its old name where the others can tell it not to.
+    // A wiped member restarts under its old ID only if the other members know it, and so can reject it.
     machine.forgot ||= wiped && isKnown;
     machine.broken = wiped && !machine.forgot;
     return true;
@@ -175,7 +181,10 @@ export class Nemesis {
     this.later(lasting, () => process.resume());
   }
 
-  /** Halves, one alone, or a bridge: one machine that both sides still see. */
+  /**
+   * Isolates one machine, or splits the cluster in two, sometimes with a bridge machine that can
+   * reach both sides.
+   */
   #partition(alone: Machine | undefined, prng: Prng, lasting: number): void {
     const { machines } = this.#world;
     const bridge = prng.next() < 0.3 ? machines[prng.below(machines.length)] : undefined;
@@ -203,7 +212,7 @@ export class Nemesis {
   }
 }
 
-/** The links from a machine to some others, or those from them. */
+/** Returns either the links from `target` to `others`, or the links from `others` to `target`. */
 function oneWay(
   victim: Machine,
   others: readonly Machine[],

@@ -1,5 +1,5 @@
-// The person who begins the cluster and changes its membership: adds a machine as voter or learner, promotes the
-// learner, removes a member, and replaces what is broken.
+// Simulates the cluster's administrator, who bootstraps it and changes its membership. The operator
+// adds voters and learners, promotes learners, removes members, and replaces broken ones.
 import type { Prng } from '@corral/kit';
 import { encodeChangeContext } from '@corral/kv-raft/parts';
 import type { Member, MemberOutcome } from '@corral/kv-raft/parts';
@@ -13,7 +13,7 @@ export class Operator {
   readonly #world: Cluster;
   readonly #judge: RaftChecker;
   #busy = false;
-  /** A member begins once: with an empty disk its id means nothing any more. */
+  /** The member IDs that have been started. An ID must not be reused with an empty disk. */
   readonly #begun = new Set<string>();
 
   constructor(world: Cluster, judge: RaftChecker) {
@@ -21,7 +21,7 @@ export class Operator {
     this.#judge = judge;
   }
 
-  /** Starts the members that the cluster begins with. */
+  /** Starts the cluster's initial members. */
   boot(): void {
     const { machines, options } = this.#world;
     const first = machines.slice(0, options.members);
@@ -42,7 +42,10 @@ export class Operator {
     }
   }
 
-  /** Changes one member; false when something of the kind is under way, or nobody can be asked. */
+  /**
+   * Requests one random membership change. Returns false if a change is in progress, no member is
+   * serving, or the change would be unsafe.
+   */
   change(prng: Prng): boolean {
     const { machines } = this.#world;
     const asked = machines.filter(({ serving }) => serving);
@@ -54,7 +57,8 @@ export class Operator {
     const isVoter = machine.role?.id !== learner?.id;
     if (learner !== undefined && prng.next() < 0.5) this.#promote(learner, via);
     else if (machine.role === undefined) this.#add(machine, via, prng.next() < 0.5);
-    // Of two voters the last one may have to wait for the other, which knows that it is out (README).
+    // Never remove one of only two voters. The last voter might need the other one, which already
+    // knows that it was removed (see the README).
     else if (!isVoter || members.filter(({ isLearner }) => !isLearner).length > 2) {
       this.#remove(machine, via);
     } else return false;
@@ -98,7 +102,7 @@ export class Operator {
     );
   }
 
-  /** Starts the member that the cluster expects on a machine. */
+  /** Starts a newly added member on `machine`. */
   #begin(machine: Machine, { id }: Pick<Member, 'id'>, via: Machine): void {
     const members = via.backend?.members() ?? [];
     if (machine.role !== undefined || this.#begun.has(id)) return;
@@ -118,8 +122,8 @@ export class Operator {
   }
 
   /**
-   * Replaces members that will not start again, and starts those that the cluster expects: an answer
-   * may have got lost.
+   * Replaces members that cannot start again. Also starts members that were added but never
+   * started, which happens when the response to the request is lost.
    */
   repair(): void {
     const { machines } = this.#world;
@@ -133,7 +137,7 @@ export class Operator {
         this.#remove(machine, newest);
         return;
       }
-      // One that lags may not have heard yet that the member is there.
+      // A lagging member's list may not include the broken member yet, so wait until it has caught up.
       if (applied(newest) < this.#judge.committed.length - 1) return;
       machine.retire();
       this.#add(machine, newest);

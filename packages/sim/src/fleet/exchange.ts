@@ -1,5 +1,5 @@
-// How a client of the store sends its requests over the simulated network. A connection is refused, silent or
-// reset as TCP has it; what a cut holds up arrives when it ends.
+// An etcd client transport over the simulated network. As with TCP, a connection can be refused,
+// time out or be reset. Data that a partition holds back arrives when the partition ends.
 import type { Transport, HttpFailure, HttpRequest, HttpResult } from '@corral/etcd-client';
 import type { Timer } from '@corral/kit';
 import type { Cluster, Machine } from '../machine/machine.js';
@@ -12,13 +12,13 @@ const resendMs = 200;
 export type Answered = {
   readonly method: string;
   readonly path: string;
-  /** Characters of the body. */
+  /** The length of the response body, in characters. */
   readonly size: number;
 };
 
-/** A cluster that programs of other machines use. */
+/** The simulation as seen by etcd clients on other machines. */
 export interface UsedCluster extends Cluster {
-  /** Hears each answer that a member gives. */
+  /** Called for each response that a member sends to such a client. */
   answers(answered: Answered): void;
 }
 
@@ -46,7 +46,7 @@ export class SimExchange implements Transport {
   }
 
   close(): void {
-    // No connection is kept.
+    // There are no pooled connections to close.
   }
 
   #dial(member: Machine): SimProcess | 'refusal' | 'silence' {
@@ -62,7 +62,7 @@ export class SimExchange implements Transport {
     call.isSent = true;
     const onReset = (): void => this.#hear(member, () => call.fail(new Error('socket hang up')));
     call.forget = process.onDeath(() => {
-      // Whether its machine lives is known a moment later.
+      // `isOff` is set just after the process dies, so check it in a later event.
       this.#world.later(0, () => {
         if (!member.isOff) onReset();
       });
@@ -84,7 +84,7 @@ export class SimExchange implements Transport {
     });
   }
 
-  /** What a member says arrives, if need be when a cut has ended. */
+  /** Delivers data from a member to the client, retrying until any partition between them has healed. */
   #hear(member: Machine, run: () => void): void {
     const { network } = this.#world;
     if (network.passes(member.host, this.#host)) this.#process.after(network.delay(), run);
@@ -92,11 +92,11 @@ export class SimExchange implements Transport {
   }
 }
 
-/** One request. It ends with its answer, after its time, or when its caller gives it up. */
+/** One request. It finishes with a response, a timeout, or an abort by the caller. */
 class Call {
-  /** A member may have taken it. */
+  /** Whether a member may have received the request. */
   isSent = false;
-  /** Called at the end: nobody waits for the dial, or for the death of the member, any more. */
+  /** Called when the request finishes, to cancel the dial timeout or the listener for the member's death. */
   forget = (): void => undefined;
   hangUp = (): void => undefined;
   readonly #process: SimProcess;

@@ -1,4 +1,5 @@
-// Faults of machines that run units, and of the store for longer than machines live without it.
+// Faults for the fleet profile. They hit the machines that run units, or make the store unavailable
+// for longer than the machines' TTL.
 import type { Prng } from '@corral/kit';
 import type { Nemesis } from '../faults/nemesis.js';
 import type { Cluster, Machine } from '../machine/machine.js';
@@ -6,20 +7,20 @@ import { fleetFaultKinds } from '../options/options.js';
 import type { FleetFaultKind } from '../options/options.js';
 import type { FleetMachine } from './fleet-machine.js';
 
-/** systemd starts it again so soon. */
+/** The delay before systemd restarts a killed fleetd. */
 const restartMs = 300;
 
 export type FleetFaultOptions = {
   readonly world: Cluster;
   readonly machines: readonly FleetMachine[];
-  /** Without `kinds` the seed draws some. */
+  /** The fault kinds to inject. If undefined, the seed picks some. */
   readonly kinds: readonly FleetFaultKind[] | undefined;
   readonly ttlMs: number;
-  /** Called just before each. */
+  /** Called just before each fault is injected. */
   readonly onFault: (kind: FleetFaultKind, machine: FleetMachine) => void;
 };
 
-/** Faults come until `nemesis` ends them. */
+/** Injects fleet faults until `nemesis` heals all faults. */
 export function startFleetFaults(nemesis: Nemesis, options: FleetFaultOptions): void {
   const { world, machines, kinds, ttlMs, onFault } = options;
   const prng = world.prng.fork('fleet faults');

@@ -1,5 +1,5 @@
-// A machine that runs units for the cluster: the real fleetd, a list in place of systemd, and what becomes of
-// both when the program or the machine ends.
+// A simulated fleet machine. It runs the real fleetd with a fake unit manager instead of systemd,
+// and models what happens to both when fleetd or the machine dies.
 import { Fleetd } from '@corral/fleet';
 import { silentLogger } from '@corral/kit';
 import type { Prng } from '@corral/kit';
@@ -11,7 +11,7 @@ import { SimExchange } from './exchange.js';
 import type { UsedCluster } from './exchange.js';
 
 export const keyPrefix = '/fleet/';
-/** systemd needs so long for a start or a stop, at most. */
+/** The longest time that systemd takes to start or stop a unit. */
 const unitMsMax = 100;
 
 export type FleetMachineOptions = {
@@ -21,7 +21,7 @@ export type FleetMachineOptions = {
   readonly engineIntervalMs: number;
   readonly isFencing: boolean;
   readonly prng: Prng;
-  /** "web.service", and whether it runs now. */
+  /** Called when a unit such as "web.service" starts or stops. */
   readonly onUnit: (unit: string, isActive: boolean) => void;
 };
 
@@ -34,7 +34,7 @@ export class FleetMachine {
   /** Undefined while the machine is down. */
   #units: FakeUnits | undefined;
   #running = new Set<string>();
-  /** Lost with the machine, as all below /run. */
+  /** fleetd's fencing timestamp. Like everything under /run, it is lost when the machine goes down. */
   #fencedFromMs: number | undefined;
   #process: SimProcess | undefined;
   #fleetd: Fleetd | undefined;
@@ -48,7 +48,7 @@ export class FleetMachine {
     this.#clock = drawClock(prng, world.options.clockSpread);
   }
 
-  /** Units that run here now. */
+  /** The units that are currently running on this machine. */
   get running(): ReadonlySet<string> {
     return this.#running;
   }
@@ -57,7 +57,7 @@ export class FleetMachine {
     return this.#units !== undefined;
   }
 
-  /** Power on, and fleetd with it. */
+  /** Powers the machine on and starts fleetd. */
   boot(): void {
     if (this.#units === undefined) {
       const units = new FakeUnits();
@@ -88,7 +88,7 @@ export class FleetMachine {
         pageLimit: 100,
       },
       etcd: {
-        // Each begins with another member.
+        // Rotate the endpoints, so that the machines start with different members.
         endpoints: [...endpoints.slice(number % 3), ...endpoints.slice(0, number % 3)],
         timeoutMs: ttlMs / 6,
         clock: process,
@@ -107,21 +107,21 @@ export class FleetMachine {
     });
   }
 
-  /** SIGKILL: units go on. */
+  /** Kills fleetd, as with SIGKILL. Its units keep running. */
   killDaemon(): void {
     this.#process?.kill();
     this.#process = undefined;
     this.#fleetd = undefined;
   }
 
-  /** SIGTERM: fleetd takes its units from the machine. */
+  /** Stops fleetd gracefully, as with SIGTERM. fleetd removes its units from the machine. */
   async stopDaemon(): Promise<void> {
     const process = this.#process;
     await this.#fleetd?.close();
     if (this.#process === process) this.killDaemon();
   }
 
-  /** Power off, and no unit runs. */
+  /** Powers the machine off, which stops all of its units. */
   kill(): void {
     this.killDaemon();
     this.#units = undefined;
@@ -137,7 +137,10 @@ export class FleetMachine {
   }
 }
 
-/** As one life of fleetd sees them: each call takes a moment, and a dead program neither hears nor does anything. */
+/**
+ * Wraps the unit manager for one fleetd process. Each call takes some virtual time, and a dead
+ * process neither completes calls nor receives events.
+ */
 function unitsOfLife(units: FakeUnits, process: SimProcess, delayMs: () => number): UnitManager {
   const soon = <T>(call: () => Promise<T>): Promise<T> =>
     new Promise((resolve, reject) => {
@@ -148,7 +151,7 @@ function unitsOfLife(units: FakeUnits, process: SimProcess, delayMs: () => numbe
     enable: (unit) => soon(() => units.enable(unit)),
     command: (command, unit) =>
       soon(async () => {
-        // The list starts a unit again only when it is down.
+        // The fake can start a unit only if it is stopped, so a restart is a stop and a start.
         if (command === 'restart') await units.stop(unit);
         return units.command(command === 'restart' ? 'start' : command, unit);
       }),

@@ -1,4 +1,5 @@
-// A user of fleet: submits units, stops some and starts them again, and insists until each wish is taken.
+// A simulated fleet user, who submits units, and stops and restarts some of them. Each request is
+// retried until it succeeds.
 import { EtcdClient } from '@corral/etcd-client';
 import { Registry, parseUnitText } from '@corral/fleet';
 import type { TargetState } from '@corral/fleet';
@@ -11,7 +12,7 @@ import { keyPrefix } from './fleet-machine.js';
 
 export type Wish = {
   readonly isGlobal: boolean;
-  /** Only on machines of this zone. */
+  /** If set, the unit may run only on machines in this zone. */
   readonly zone: string | undefined;
   readonly targetState: TargetState;
 };
@@ -21,7 +22,7 @@ const unitsMax = 12;
 const retryMs = 500;
 
 export class FleetUser {
-  /** By unit, as far as the registry has taken them. */
+  /** The desired state of each unit, as far as the registry has accepted it. */
   readonly wishes = new Map<string, Wish>();
   readonly #world: UsedCluster;
   readonly #prng: Prng;
@@ -49,7 +50,7 @@ export class FleetUser {
     this.#registry = new Registry({ etcd, prefix: keyPrefix, logger: silentLogger });
   }
 
-  /** Whether a wish is on its way. */
+  /** Whether a change to the registry is in flight. */
   get isBusy(): boolean {
     return this.#isBusy;
   }

@@ -1,5 +1,6 @@
-// fleet on the cluster of a world: machines with the real fleetd, a user, faults, and the rules. No unit runs on
-// two machines; when the faults end, each runs where its user wants it.
+// Runs fleet on the simulated cluster, with machines that run the real fleetd, a user and faults.
+// It checks that no unit runs on two machines, and that every unit reaches its desired state after
+// the faults end.
 import type { Nemesis } from '../faults/nemesis.js';
 import type { FleetOptions } from '../options/options.js';
 import type { UsedCluster } from './exchange.js';
@@ -9,7 +10,7 @@ import { FleetUser } from './fleet-user.js';
 import type { Wish } from './fleet-user.js';
 
 const zones = ['a', 'b'];
-/** Besides the time to live of a lost machine, its units may be away for so long. */
+/** How long a lost machine's units may stay down after its TTL has expired. */
 const moveMs = 5_000;
 
 export class FleetCluster {
@@ -18,7 +19,7 @@ export class FleetCluster {
   readonly #user: FleetUser;
   readonly #nemesis: Nemesis;
   readonly #options: FleetOptions;
-  /** Something else than the store has failed. */
+  /** Whether any fleet fault other than a store outage has been injected. */
   #hasHitMachines = false;
   #losses = 0;
 
@@ -59,12 +60,12 @@ export class FleetCluster {
     });
   }
 
-  /** Every machine runs, and so does its fleetd. */
+  /** Boots every machine that is down, and restarts every stopped fleetd. */
   heal(): void {
     for (const machine of this.#machines) machine.boot();
   }
 
-  /** A unit that is not where its user wants it, if any. */
+  /** Describes a unit that is not in its desired state, or returns undefined if there is none. */
   unsettled(): string | undefined {
     if (this.#user.isBusy) return 'a change to the fleet registry has not completed';
     for (const [name, wish] of this.#user.wishes) {
@@ -105,7 +106,10 @@ export class FleetCluster {
     );
   }
 
-  /** Judges only where nothing else fails, and no other machine is away. */
+  /**
+   * Checks that a lost machine's units restart in time. The check applies only if no other kind of
+   * fault is enabled and all other machines are up.
+   */
   #expectMove(lost: FleetMachine): void {
     const { verdicts, options, loop } = this.#world;
     const { ttlMs, faults } = this.#options;

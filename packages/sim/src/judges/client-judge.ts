@@ -1,22 +1,23 @@
-// What clients were told, against what was applied. Answers carry indexes of the store, so each can be
-// placed in the one order of all changes at once: no search is needed while the world runs.
+// Checks the responses that v2 clients receive against the applied events. Responses carry store
+// indexes, which place each one directly in the order of all changes, so no linearizability search
+// is needed during the run.
 import type { Action, Outcome, KeyVersion } from '@corral/checker';
 import type { CheckResults } from '@corral/raft/testing';
 import type { StoreJudge } from './store-judge.js';
 
 export type Asked = {
   readonly who: string;
-  /** The store's path. */
+  /** The key's full path in the store. */
   readonly key: string;
   readonly action: Action;
-  /** What had been told to anybody when this was asked. */
+  /** The highest index that any client had observed when this request was sent. */
   readonly floor: number;
 };
 
 export class ClientJudge {
   readonly #store: StoreJudge;
   readonly #verdicts: CheckResults;
-  /** The highest index that an acknowledgement or a linearizable read has shown. */
+  /** The highest index that any client has observed in a write response or a linearizable read. */
   floor = 0;
 
   constructor(store: StoreJudge, verdicts: CheckResults) {
@@ -72,7 +73,7 @@ export class ClientJudge {
     this.floor = Math.max(this.floor, modifiedIndex);
   }
 
-  /** The key was as told at some moment between question and answer. */
+  /** Checks that the key had the returned state at some point between the request and the response. */
   #read({ who, key, floor }: Asked, node: KeyVersion | undefined): void {
     const rule = 'quorum reads are linearizable';
     const newest = this.#store.lastChange(key, floor);
@@ -95,7 +96,7 @@ export class ClientJudge {
     );
   }
 
-  /** A plain read may be old, but is of a state that was there. */
+  /** A non-quorum read may be stale, but must return a value that was really written. */
   #oldRead({ who, key }: Asked, node: KeyVersion | undefined): void {
     if (node === undefined) return;
     const { modifiedIndex, value } = node;
@@ -109,7 +110,7 @@ export class ClientJudge {
     );
   }
 
-  /** True if the key was absent at `index` or at any time after it. */
+  /** Whether the key was absent at `index` or at any later time. */
   #absentSince(key: string, index: number): boolean {
     for (let at = index; at < Infinity; at = this.#store.nextChange(key, at)) {
       const event = this.#store.event(at);

@@ -1,11 +1,15 @@
-// What a member's storage has said to be durable, and what it was still working on: the yardstick for
-// every promise that the member makes, and for what it must find after a crash.
+// Tracks what a member's storage has confirmed as durable, and which writes are still in flight.
+// The checkers compare this with every message that the member sends, and with the state that it
+// recovers after a crash.
 import { findPublisher } from '@corral/kv-raft/parts';
 import type { Entry, HardState, NodeId, Recovered, SnapshotMeta } from '@corral/raft';
 import type { DurableLog, CheckResults } from '@corral/raft/testing';
 import type { RecoveredState, SaveBatch, Storage } from '@corral/kv-raft/parts';
 
-/** The end of a log, with the vote. Equal index and term mean an equal log (log matching). */
+/**
+ * A member's term, vote and last log entry. By the Log Matching property, an equal last index and
+ * term imply an equal log.
+ */
 export type Tail = {
   readonly term: number;
   readonly vote: string | undefined;
@@ -18,14 +22,14 @@ const tailKeys = ['term', 'vote', 'lastIndex', 'lastTerm'] as const;
 export class Durable implements DurableLog {
   hardState: HardState = { term: 0, vote: undefined, commit: 0 };
   lastIndex = 0;
-  /** The entries in which members published their URLs. */
+  /** For each member, the log entry in which it published its URLs. */
   readonly publications = new Map<NodeId, Pick<Entry, 'index' | 'term'>>();
   #terms: number[] = [];
-  /** The highest index that a snapshot stands for. */
+  /** The highest index that a snapshot covers. */
   #base = 0;
   #onTheWay: SaveBatch[] = [];
 
-  /** A life begins with this. */
+  /** Resets the tracker to the state that a starting member has recovered. */
   recovered({ hardState, entries, snapshot }: RecoveredState): void {
     this.hardState = hardState;
     this.#terms = [];
@@ -44,7 +48,7 @@ export class Durable implements DurableLog {
     return index <= this.lastIndex && this.#terms[index] === term;
   }
 
-  /** All that a crash may leave of the log: what is durable, and each batch on its way on top. */
+  /** Returns every tail that a crash could leave now: the durable one, and the one after each in-flight batch. */
   possibleTails(): readonly Tail[] {
     const { term, vote } = this.hardState;
     const lastTerm = this.#terms[this.lastIndex] ?? 0;
@@ -57,7 +61,7 @@ export class Durable implements DurableLog {
     return tails;
   }
 
-  /** The same storage, seen by this. */
+  /** Wraps `storage` so that its writes are tracked. */
   watch(storage: Storage): Storage {
     return {
       save: async (batch) => {
@@ -103,7 +107,7 @@ export class Durable implements DurableLog {
   }
 }
 
-/** What a member finds is what was durable, or that and some of what was on its way. */
+/** Checks that a member recovered its durable state, possibly with some of its in-flight writes. */
 export function checkTail(
   verdicts: CheckResults,
   id: string,

@@ -1,5 +1,5 @@
-// What all members have to agree on: the store's events, one per index. The first member that applies
-// an index settles it; the others, watchers and clients are compared with that.
+// Checks that all members produce the same store event at each index. The first member to apply an
+// index defines the expected event, and other members, watchers and clients are compared with it.
 import type { Operation } from '@corral/checker';
 import type { CheckResults } from '@corral/raft/testing';
 import type { Event, Store } from '@corral/store';
@@ -7,16 +7,16 @@ import type { Event, Store } from '@corral/store';
 export class StoreJudge {
   readonly #verdicts: CheckResults;
   readonly #wallTimeMax: () => number;
-  /** By store index; refreshes and hidden keys leave holes. */
+  /** The events by store index. TTL refreshes and hidden keys leave holes. */
   readonly #events: (Event | undefined)[] = [];
-  /** Indexes at which a key changed, ascending. */
+  /** For each key, the indexes at which it changed, in ascending order. */
   readonly #changes = new Map<string, number[]>();
-  /** Where each value of a client was written. */
+  /** The index at which each client value was written. */
   readonly #values = new Map<string, number>();
-  /** Full hashes by store index. */
+  /** Hashes of the whole store, by store index. */
   readonly #hashes = new Map<number, string>();
 
-  /** `wallTimeMax` is the latest time that any member's clock has shown. */
+  /** `wallTimeMax` returns the latest time that any member's clock has shown. */
   constructor(verdicts: CheckResults, wallTimeMax: () => number) {
     this.#verdicts = verdicts;
     this.#wallTimeMax = wallTimeMax;
@@ -27,7 +27,7 @@ export class StoreJudge {
     return this.#events.length - 1;
   }
 
-  /** Compares everything that a member applies from now on. */
+  /** Checks every event that a member's store applies from now on. */
   follow(id: string, store: Store): void {
     let last = store.index;
     const see = (event: Event): void => {
@@ -45,7 +45,10 @@ export class StoreJudge {
     store.watch(options, see, () => this.follow(id, store));
   }
 
-  /** Equal indexes mean equal stores. Looks at everything: not after each event. */
+  /**
+   * Checks that stores at the same index have the same hash. This reads the whole store, so it is
+   * too slow to run after every event.
+   */
   compare(id: string, store: Store): void {
     const hash = store.hash();
     const known = this.#hashes.get(store.index) ?? hash;
@@ -54,7 +57,10 @@ export class StoreJudge {
     this.#hashes.set(store.index, hash);
   }
 
-  /** Where the value of a write stands: its index, `never`, or undefined if it has none. */
+  /**
+   * Returns the index at which a write's value was applied, `never` if it was not, or undefined if
+   * the operation has no value.
+   */
   fateOf({ action }: Operation): number | 'never' | undefined {
     return 'value' in action ? (this.#values.get(action.value) ?? 'never') : undefined;
   }
@@ -63,7 +69,7 @@ export class StoreJudge {
     return this.#events[index];
   }
 
-  /** The first event of a client's key at or above `index`. */
+  /** Returns the index of the first event on a client key at or after `index`. */
   nextUserEvent(index: number): number | undefined {
     for (let at = index; at < this.#events.length; at += 1) {
       if (this.#events[at]?.node.key.startsWith('/1/') === true) return at;
@@ -71,7 +77,7 @@ export class StoreJudge {
     return undefined;
   }
 
-  /** The last index up to `index` at which `key` changed; 0: it never did. */
+  /** Returns the last index at or before `index` at which `key` changed, or 0 if there is none. */
   lastChange(key: string, index: number): number {
     const changes = this.#changes.get(key) ?? [];
     let [low, high] = [0, changes.length];
@@ -83,7 +89,7 @@ export class StoreJudge {
     return changes[low - 1] ?? 0;
   }
 
-  /** The first index above `index` at which `key` changed; Infinity: it has not yet. */
+  /** Returns the first index after `index` at which `key` changed, or Infinity if there is none yet. */
   nextChange(key: string, index: number): number {
     const changes = this.#changes.get(key) ?? [];
     const last = this.lastChange(key, index);
@@ -98,9 +104,9 @@ export class StoreJudge {
       this.#events[index] = event;
       const { key, value } = event.node;
       if (event.action === 'expire') this.#expired(event);
-      // Machines write the same value again and again.
+      // fleet's keys are excluded, because its machines write the same value repeatedly.
       if (value !== undefined && key.startsWith('/1/') && !key.startsWith('/1/fleet/')) {
-        // Values of clients are unique, so a value that comes twice is a request that was applied twice.
+        // Client values are unique, so a repeated value means that a request was applied twice.
         const first = this.#values.get(value);
         const rule = 'a request takes effect once';
         const once = first === undefined;

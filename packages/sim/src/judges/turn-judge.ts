@@ -1,12 +1,13 @@
-// How much a member does in one turn of its event loop, while all others wait. Steps are counted, not time: a step
-// is a version of a key that the store looks at, changes or frees. So the rule holds on a machine of any speed.
+// Limits the work that a member does in one event-loop iteration, during which everything else
+// waits. It counts steps instead of time, so the result does not depend on the host's speed. A step
+// is one key version that the store reads, changes or frees.
 import { countVisits } from '@corral/mvcc/testing';
 import type { CheckResults } from '@corral/raft/testing';
 import type { SimProcess } from '../time/process.js';
 
-/** Long work pauses after 5,000 steps. What comes beside it in the same turn is short. */
+/** Long operations yield after 5,000 steps. The margin is for short operations in the same iteration. */
 const stepsMax = 12_000;
-/** Of answers; long ones leave in pieces. */
+/** The limit on response bytes per iteration. Long responses are sent in chunks. */
 const bytesMax = 1024 * 1024;
 
 export class TurnJudge implements Disposable {
@@ -19,12 +20,12 @@ export class TurnJudge implements Disposable {
     this.#end = countVisits(() => (this.#steps += 1));
   }
 
-  /** A turn begins, or somebody else looks at the stores. */
+  /** Resets the step count. Call it before an iteration, and after other code has read the stores. */
   begin(): void {
     this.#steps = 0;
   }
 
-  /** The turn of a member is over. */
+  /** Checks the iteration that a member has just finished. */
   ended(host: string, process: SimProcess): void {
     const steps = this.#steps;
     const bytes = process.answeredBytes;

@@ -1,39 +1,40 @@
-// Members, clients and watchers of the v3 API have to agree on the changes of each revision. The first
-// member that applies a revision settles it. Answers name their revision, so a plain model of the store can
-// say what each of them had to be.
+// Checks that v3 members, clients and watchers agree on the changes in each revision. The first
+// member to apply a revision defines its changes. Every response includes its revision, so a simple
+// reference model can compute the expected response.
 import { rpcs, writeJson } from '@corral/etcd3';
 import type { MessageType } from '@corral/etcd3';
 import type { Event, KeyValue, MvccStore } from '@corral/mvcc';
 import { NaiveStore } from '@corral/mvcc/testing';
 import type { CheckResults } from '@corral/raft/testing';
 
-/** The calls that are judged; the naive store has a method of the same name for each. */
+/** The calls that are checked. `NaiveStore` has a method with the same name for each. */
 export type JudgedCall = 'put' | 'deleteRange' | 'range' | 'txn';
 type RequestOf<Name extends JudgedCall> = ReturnType<(typeof rpcs)[Name]['request']['decode']>;
 export type AnyRequest = { [Name in JudgedCall]: readonly [Name, RequestOf<Name>] }[JudgedCall];
 export type AnyResponse = { readonly header: { readonly revision: number } | undefined };
 
-/** Those of large requests, which are judged by their client: the model is too slow for them. */
+/** The key range of the large requests. Their client checks them itself, because the model is too slow for them. */
 export const largeKeys = { key: 'large/', rangeEnd: 'large0' };
 const everything = { key: '\0', rangeEnd: '\0', startRevision: 0, prevKv: false, filters: [] };
 
 export class V3Judge {
   readonly #verdicts: CheckResults;
-  /** The changes of each revision, from 2 on. */
+  /** The changes in each revision, starting at revision 2. */
   readonly #changes: (readonly KeyValue[])[] = [];
-  /** The keys that there were at each revision. */
+  /** The keys that existed at each revision. */
   readonly #states: (readonly KeyValue[])[] = [];
   readonly #hashes = new Map<number, number>();
-  /** Where each value was written: clients never write one twice. */
+  /** The revision at which each value was written. Clients never write the same value twice. */
   readonly #values = new Map<string, number>();
   readonly #onChange: (kv: KeyValue) => void;
   readonly #later: (run: () => void) => void;
-  /** The highest revision that an acknowledgement or a linearizable read has shown. */
+  /** The highest revision that any client has observed in a write response or a linearizable read. */
   floor = 1;
 
   /**
-   * `onChange` hears of each change once, when the first member has it. `defer` runs a function behind the turn of a
-   * member, and before anybody hears what came of it.
+   * `onChange` is called once per change, when the first member applies it. `defer` must run a
+   * function after the member's current event-loop iteration, but before any client sees the
+   * result.
    */
   constructor(
     verdicts: CheckResults,
@@ -53,7 +54,7 @@ export class V3Judge {
     return this.#changes[revision] ?? [];
   }
 
-  /** Compares everything that a member applies from now on. */
+  /** Checks every change that a member's store applies from now on. */
   follow(host: string, store: MvccStore): void {
     const see = (events: readonly Event[]): void => {
       const revisions = new Map<number, KeyValue[]>();
@@ -67,7 +68,7 @@ export class V3Judge {
     const readOn = (): void => {
       while (watcher.isBehind) {
         const reading = watcher.read(Infinity);
-        // A snapshot has brought it beyond what is kept.
+        // A snapshot has moved the store past its retained history, so start a new watch.
         if (reading.kind === 'compacted') {
           watcher.close();
           this.follow(host, store);
@@ -76,12 +77,15 @@ export class V3Judge {
         see(reading.events);
       }
     };
-    // What the judge reads is no work of the member.
+    // Defer the read, so that the checker's work does not count toward the member's event-loop limit.
     const onBehind = (): void => this.#later(readOn);
     const watcher = store.watch(everything, { onEvents: see, onBehind });
   }
 
-  /** Equal revisions mean equal stores. Looks at everything: not after each change. */
+  /**
+   * Checks that stores at the same revision have the same hash. This reads the whole store, so it
+   * is too slow to run after every change.
+   */
   compare(host: string, store: MvccStore): void {
     const result = store.hash(0);
     if (!result.ok) return;
@@ -93,7 +97,10 @@ export class V3Judge {
     this.#hashes.set(store.revision, hash);
   }
 
-  /** `observedRevision` is what had been told to anybody when this was asked. */
+  /**
+   * Checks a response against the model. `observedRevision` is the highest revision that any client
+   * had seen when the request was sent.
+   */
   answered(who: string, floor: number, request: AnyRequest, response: AnyResponse): void {
     const revision = response.header?.revision ?? 0;
     const [name] = request;
@@ -106,7 +113,8 @@ export class V3Judge {
       });
       this.floor = Math.max(this.floor, revision);
     }
-    // A call that changed nothing tells of the revision that it found.
+    // A call that changes nothing returns the current revision. Any other call must have run on the
+    // revision before the one it returns.
     const isWrite = text !== this.#run(request, revision);
     const expected = isWrite ? this.#run(request, revision - 1) : text;
     const isRight = text === expected && (!isWrite || revision > floor);
@@ -115,7 +123,7 @@ export class V3Judge {
     });
   }
 
-  /** The model's answer when it is asked behind this revision. */
+  /** Returns the model's response to a request that runs on the state at `revision`. */
   #run([name, request]: AnyRequest, revision: number): string {
     const model = this.#modelAt(revision);
     const answer = (model[name] as (request: unknown) => AnyResponse | string)(request);
@@ -158,7 +166,7 @@ export class V3Judge {
   }
 }
 
-/** An answer without the member that gave it. */
+/** Serializes a response without the header fields that identify the member. */
 function textOf(name: JudgedCall, response: AnyResponse, revision: number): string {
   return writeJson(typeOf(name, 'response'), { ...response, header: { revision } });
 }

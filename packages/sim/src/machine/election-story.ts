@@ -1,8 +1,8 @@
-// Elections as the story of a world tells them: who stands with which end of the log, who votes for whom, and why a
-// voter refuses. Before a member stands, it starts a pre-vote (pre-vote).
+// Writes elections to the event log: who campaigns with which last log entry, who votes for whom,
+// and why a voter rejects a candidate. A member runs a pre-vote before it campaigns.
 import type { Message, NodeId, RaftNode, VoteRequest } from '@corral/raft';
 
-/** The facts that a voter has when it is asked. */
+/** A voter's state when it receives a vote request. */
 export type Voter = Pick<RaftNode, 'term' | 'role' | 'leader' | 'inLease'> & {
   readonly vote: NodeId | undefined;
   readonly lastIndex: number;
@@ -14,9 +14,12 @@ type Asked = { readonly term: number; readonly end: string; readonly why: string
 export class ElectionStory {
   readonly #id: NodeId;
   readonly #tell: (text: string) => void;
-  /** The last question of each candidate, in a pre-vote and in an election. */
+  /** Each candidate's latest request, separately for pre-votes and votes. */
   readonly #asked = new Map<string, Asked>();
-  /** The last line about each candidate: it asks again and again, and so do networks that send things twice. */
+  /**
+   * The last line logged about each candidate. It suppresses the duplicates that retries and
+   * duplicated messages would cause.
+   */
   readonly #told = new Map<NodeId, string>();
 
   constructor(id: NodeId, tell: (text: string) => void) {
@@ -24,7 +27,7 @@ export class ElectionStory {
     this.#tell = tell;
   }
 
-  /** Before the member deals with it. */
+  /** Records a vote request. Call it before the member processes the request. */
   asked(core: RaftNode, request: VoteRequest): void {
     const { vote, lastIndex } = core.status();
     const { term, role, leader, inLease, lastTerm } = core;
@@ -42,7 +45,7 @@ export class ElectionStory {
     );
   }
 
-  /** The requests and answers that the member sends. */
+  /** Logs the vote requests and vote responses that the member sends. */
   says(message: Message): void {
     if (message.kind === 'voteRequest') this.#stands(message);
     if (message.kind !== 'voteReply') return;
@@ -73,7 +76,7 @@ export class ElectionStory {
   }
 }
 
-/** The first reason against a vote, in the order in which a member looks at them. */
+/** Returns the first reason to reject a vote request, in the order in which Raft checks them. */
 export function whyNot(voter: Voter, request: VoteRequest): string {
   const { term, role, leader, inLease, vote, lastIndex, lastTerm } = voter;
   const led = role === 'leader' ? 'it is the leader' : `it follows ${leader}`;

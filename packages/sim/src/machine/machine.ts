@@ -1,5 +1,6 @@
-// One machine: a disk, clocks, and the life of a member on it. The member is the real one, and so is the
-// way it starts and stops (member-lifecycle.ts of kv-raft); it has no sockets and no flags.
+// A simulated machine with a disk, a clock and at most one member process. It runs the real member
+// code, including startup and shutdown (kv-raft's member-lifecycle.ts), but without sockets or
+// command-line flags.
 import { silentLogger } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import {
@@ -39,10 +40,13 @@ import type { ClockState, SimProcess } from '../time/process.js';
 import { ElectionStory } from './election-story.js';
 import { SimTransport } from './transport.js';
 
-/** A member that is told to stop answers what is in flight for so long. */
+/** How long a stopping member may take to finish its in-flight requests. */
 const stopGraceMs = 5_000;
 
-/** What the parts of a world share: time, chance, settings, a network, and the machines on it. */
+/**
+ * The state that all parts of a simulation share: virtual time, randomness, settings, the network
+ * and the machines.
+ */
 export interface Cluster {
   readonly options: SimOptions;
   readonly prng: Prng;
@@ -50,30 +54,34 @@ export interface Cluster {
   readonly network: Network;
   readonly verdicts: CheckResults;
   readonly machines: readonly Machine[];
-  /** The leader of the highest term, as far as anybody leads. */
+  /** The leader with the highest term, or undefined if there is none. */
   readonly leader: Machine | undefined;
   machine(host: string): Machine;
   later(delayMs: number, run: () => void): void;
   pause(ms: number): Promise<void>;
-  /** A program begins on a machine with such clocks. */
+  /** Starts a process on a machine with the given clock. */
   begins(clocks: ClockState): SimProcess;
-  /** A number that nothing else has. */
+  /** Returns a number that is unique within the simulation. */
   nextNumber(): number;
+  /** Adds a line to the event log. */
   tell(text: string): void;
 }
 
-/** Who judges a machine, and who starts it again. */
+/**
+ * What a `Machine` needs from the simulation: the checkers, and handlers for the ways in which its
+ * member can exit.
+ */
 export interface Supervisor extends Cluster {
   readonly judge: { readonly raft: RaftChecker; readonly store: StoreJudge };
-  /** The v3 API of the members, where they serve it. */
+  /** The v3 workload, if it is enabled. */
   readonly v3: { readonly judge: V3Judge } | undefined;
   failedToStart(machine: Machine, error: unknown): void;
-  /** The server says that it cannot go on, and ends. */
+  /** Called when the server reports a fatal error and exits. */
   ended(machine: Machine, error: unknown): void;
   wasRemoved(machine: Machine, process: SimProcess): void;
 }
 
-/** The member that a machine shall run. */
+/** The member that a machine is assigned to run. */
 export type Role = {
   readonly id: NodeId;
   readonly first: NewMember;
@@ -81,7 +89,7 @@ export type Role = {
 };
 
 const dataDir = '/data';
-/** Large transactions are allowed, else there is no flag. */
+/** The default v3 settings, except that large transactions are allowed. */
 const v3Settings = readV3Settings((name) => (name === 'max-txn-ops' ? '10000' : ''));
 
 type CoreWatch = {
@@ -90,7 +98,7 @@ type CoreWatch = {
   readonly tell: (text: string) => void;
 };
 
-/** The real core; the judge sees all that it hands out. */
+/** The real Raft core, which also passes every `Ready` to the checker. */
 class WatchedCore extends RaftNode {
   readonly #judge: RaftChecker;
   readonly #view: MemberView;
@@ -124,38 +132,39 @@ export class Machine {
   role: Role | undefined;
   process: SimProcess | undefined;
   server: EtcdServer | undefined;
-  /** The HTTP handlers, while clients get answers. */
+  /** The HTTP handlers. Defined only while the member is serving. */
   app: App | undefined;
-  /** The keys of the v3 API, where its member serves that. */
+  /** The v3 state machine, if the member has v3 enabled. */
   v3: V3Machine | undefined;
-  /** Clients get answers. */
+  /** Whether the member is serving clients. */
   serving = false;
   view: MemberView | undefined;
   core: RaftNode | undefined;
-  /** Something has happened to its files: it may refuse to start. */
+  /** Whether the member's files were corrupted, in which case it may fail to start. */
   damaged = false;
-  /** Its disk was emptied, and it comes back as if nothing had happened. */
+  /** Whether the disk was wiped and the member restarts under its old ID anyway. */
   forgot = false;
-  /** It will not start again: somebody has to replace its member. */
+  /** Whether the member cannot start again, so that the operator has to replace it. */
   broken = false;
   /**
-   * How often plain reads may have gone back: when its power failed, when another member began on it, and
-   * when it served without knowing what became of its last entries, because no leader had said so for an
-   * election time-out.
+   * Incremented whenever non-quorum reads from this machine may go back in time. That happens after
+   * a power failure, when a new member takes over the machine, and when the member starts serving
+   * without knowing whether its last entries are committed, because no leader told it within an
+   * election timeout.
    */
   setbacks = 0;
-  /** The last fault took the machine with its program: then it is silent, and refuses nobody. */
+  /** Whether the last fault powered the machine off. Connections to it then time out instead of being refused. */
   isOff = false;
-  /** It was told to stop, and does so. */
+  /** Whether a graceful shutdown is in progress. */
   stopping = false;
-  /** When it heard of each other member last. */
+  /** The time of the last message from each other member. */
   readonly heardAt = new Map<NodeId, number>();
   readonly #world: Supervisor;
   readonly #prng: Prng;
   #transport: SimTransport | undefined;
   #life: MemberLifecycle | undefined;
   #durable = new Durable();
-  /** What the last life may have left of its log. */
+  /** The log tails that the previous process may have left on disk. */
   #tails: readonly Tail[] | undefined;
   #lives = 0;
 
@@ -175,7 +184,10 @@ export class Machine {
     return this.core?.role === 'leader' && this.process?.paused === false;
   }
 
-  /** All others hold the entry in which its member published its URLs, so they know that it has taken part. */
+  /**
+   * Whether every machine has stored the entry in which this member published its URLs, and so
+   * knows that it has run before.
+   */
   get isKnown(): boolean {
     const { index = Infinity, term = 0 } =
       this.#durable.publications.get(this.role?.id ?? '') ?? {};
@@ -183,12 +195,15 @@ export class Machine {
     return isCommitted && this.#world.machines.every((one) => one.#durable.holds(index, term));
   }
 
-  /** What a crash may leave of its log now. */
+  /** The log tails that a crash could leave right now. */
   get possibleTails(): readonly Tail[] {
     return this.#durable.possibleTails();
   }
 
-  /** What a dial meets. */
+  /**
+   * What a connection attempt finds: the member's transport, `nobody` (connection refused) or
+   * `silent` (timeout).
+   */
   get listener(): SimTransport | 'nobody' | 'silent' {
     const { process } = this;
     if (process === undefined) return this.isOff ? 'silent' : 'nobody';
@@ -209,7 +224,10 @@ export class Machine {
     });
   }
 
-  /** SIGTERM: the member hands over, answers what is in flight, and ends; then `ended` is called. */
+  /**
+   * Stops the member gracefully, as with SIGTERM. It transfers leadership, finishes in-flight
+   * requests and exits, and then `onStopped` is called.
+   */
   stop(ended: () => void): void {
     const { process } = this;
     const life = this.#life;
@@ -225,7 +243,7 @@ export class Machine {
     });
   }
 
-  /** The program is gone; with `power` all that the disk had not synced is uncertain. */
+  /** Kills the process. With `power`, the disk's unsynced data may also be lost. */
   kill(how: 'process' | 'power'): void {
     const { process } = this;
     if (process !== undefined) {
@@ -248,7 +266,7 @@ export class Machine {
     this.stopping = false;
   }
 
-  /** The machine has no member any more, and an empty disk. */
+  /** Removes the member from the machine and wipes its disk. */
   retire(): void {
     this.kill('process');
     this.disk.wipe();
@@ -312,7 +330,7 @@ export class Machine {
     this.serving = true;
   }
 
-  /** What the disk holds of the member; an empty disk gets a new one. */
+  /** Opens the member's data directory, creating it first if the disk is empty. */
   async #openDisk(process: SimProcess, role: Role): ReturnType<typeof openMember> {
     const { segmentBytes, reserveBytes } = this.#world.options;
     const dir: DataDirOptions = {
@@ -334,18 +352,21 @@ export class Machine {
     return openMember(dir, () => undefined);
   }
 
-  /** Compares what was found with what was promised; gives the judge's view of this life. */
+  /** Checks the recovered state against what was durable, and returns the checker's view of the new process. */
   #judgeStart(id: NodeId, recovered: RecoveredState): MemberView {
     const { judge, verdicts } = this.#world;
     this.#durable.recovered(recovered);
     const found = { ...recovered, snapshot: recovered.snapshot?.meta };
     if (this.#tails !== undefined) checkTail(verdicts, id, found, this.#tails);
-    // A leader may still count on what was acknowledged before the disk was emptied.
+    // A leader may still rely on entries that the member acknowledged before its disk was wiped.
     this.view = judge.raft[this.forgot ? 'wouldStart' : 'started'](id, this.#durable, found);
     return this.view;
   }
 
-  /** Learners come by the v3 API, which members have to know for them. */
+  /**
+   * Creates the v3 components if they are needed. Membership faults need them too, because learners
+   * are added through the v3 API.
+   */
   #prepareV3(process: SimProcess): ReturnType<typeof createV3Components> | undefined {
     const { options } = this.#world;
     const isServed = options.v3 === true || options.everyMs.membership !== undefined;
@@ -354,7 +375,7 @@ export class Machine {
       : createV3Components({
           settings: v3Settings,
           electionMs: electionMsOf(options),
-          // Starts no worker until somebody has a password.
+          // The hasher starts no worker thread until a password is set.
           hasher: new BcryptHasher(),
           clock: process,
           prng: this.#prng.fork(`leases ${this.#lives}`),
@@ -365,7 +386,7 @@ export class Machine {
     return v3;
   }
 
-  /** The member's way to the others; the judge sees all that it sends. */
+  /** Creates the member's peer transport, which passes every outgoing message to the checker. */
   #connect(member: {
     readonly process: SimProcess;
     readonly self: NodeId;

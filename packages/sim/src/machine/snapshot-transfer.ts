@@ -1,4 +1,5 @@
-// A snapshot on a connection of its own: chunks one way, one frame back when the file is safe.
+// Transfers a snapshot over a dedicated connection. The sender streams chunks, and the receiver
+// replies with one frame once the file is durable.
 import type { SnapshotFiles, SnapshotWriter } from '@corral/kv-raft/parts';
 import type { SnapshotMeta } from '@corral/raft';
 import type { End, Network, Socket } from '../network/network.js';
@@ -6,10 +7,13 @@ import type { End, Network, Socket } from '../network/network.js';
 const frame = { chunk: 30, end: 31, stored: 32 } as const;
 const none = Buffer.alloc(0);
 
-/** A program, and where it keeps snapshots. */
+/** A process and its snapshot storage. */
 type Place = Pick<End, 'host' | 'process'> & { readonly snapshots: SnapshotFiles };
 
-/** Tells `onDone` whether the follower has it on its disk, and `onStored` at the follower. */
+/**
+ * Sends a snapshot. `onDone` tells the sender whether the follower has stored it, and `onStored` is
+ * called on the follower's side.
+ */
 export function sendSnapshot(
   options: {
     readonly network: Network;
@@ -57,7 +61,7 @@ export function sendSnapshot(
         if (type === frame.chunk) void file.next((writer) => writer.write(payload));
         else store();
       },
-      // The connection ended before the snapshot did.
+      // Discard the file if the connection closed before the snapshot was complete.
       onClose: () => {
         if (!isComplete) file.abandon();
       },
@@ -70,7 +74,7 @@ export function sendSnapshot(
   read().catch(() => finish(false));
 }
 
-/** A snapshot that a follower writes: one thing after another, and nothing behind what has failed. */
+/** Opens the follower's snapshot file. Steps run one after another, and a failed step cancels the later ones. */
 function newFile(
   snapshots: SnapshotFiles,
   meta: SnapshotMeta,

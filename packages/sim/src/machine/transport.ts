@@ -1,5 +1,6 @@
-// The Transport seam over the simulated network: who dials whom, what a lost connection proves, and
-// snapshots on connections of their own, as peer/ of kv-raft has it. The bytes are the real ones.
+// Implements the peer `Transport` on the simulated network. It mirrors kv-raft's peer/ directory in
+// who dials whom, what a lost connection implies, and separate connections for snapshots. Messages
+// use the real wire encoding.
 import type { Message, NodeId } from '@corral/raft';
 import {
   decodeHostMessage,
@@ -28,27 +29,33 @@ export type TransportOptions = {
   readonly network: Network;
   readonly events: TransportEvents;
   readonly snapshots: SnapshotFiles;
-  /** Who listens on a host now: a member, nobody (the process is gone), or no machine answers. */
+  /**
+   * Returns what a connection to `host` finds: a member's transport, `nobody` if the process is
+   * gone, or `silent` if the machine does not respond.
+   */
   readonly listener: (host: string) => SimTransport | 'nobody' | 'silent';
-  /** A dial without an answer is given up after this time. */
+  /** The timeout for a connection attempt. */
   readonly timeoutMs: number;
-  /** Sees each Raft message before it leaves. */
+  /** Called for each Raft message before it is sent. */
   readonly onSend: (message: Message) => void;
-  /** Something came from another member. */
+  /** Called for each frame that arrives from another member. */
   readonly onHeard: (from: NodeId) => void;
 };
 
 type Peer = {
   readonly id: NodeId;
   host: string | undefined;
-  /** It has taken part before, and is told so. */
+  /** Whether the peer is known to have run before. The peer is told so when it connects. */
   hasStarted: boolean;
   socket: Socket | undefined;
   dialling: boolean;
   pauseMs: number;
-  /** The peer itself ended the last connection: if nobody listens there now, its process is gone. */
+  /**
+   * Whether the peer closed the last connection itself. If a new one is then refused, the peer's
+   * process is gone.
+   */
   endedByPeer: boolean;
-  /** Nothing was heard on the last connection, and its other end may still be there. */
+  /** Whether the last connection timed out, in which case the peer may still be running. */
   fellSilent: boolean;
 };
 
@@ -128,7 +135,7 @@ export class SimTransport implements Transport {
     if (socket !== undefined) socket.send(type, Buffer.concat(parts));
   }
 
-  /** Dials after the time that a packet there and back takes. */
+  /** Connects to a peer, which takes one round trip. */
   #dial(peer: Peer): void {
     const { process, network, listener, host } = this.#options;
     if (this.#closed || peer.dialling || peer.socket !== undefined || peer.host === undefined)
@@ -163,7 +170,7 @@ export class SimTransport implements Transport {
       { host, process, ...own },
       { host: other.#options.host, process: other.#options.process, ...other.#end(self) },
     );
-    // The other side has it first: it said yes.
+    // The remote side gets the connection first, because it accepted it.
     const { hasStarted } = peer;
     other.#options.process.after(0, () => other.#offered(self, theirs, hasStarted));
     peer.dialling = false;
@@ -171,7 +178,7 @@ export class SimTransport implements Transport {
     this.#adopt(peer, socket);
   }
 
-  /** Why a member that dials is turned away. */
+  /** Returns the reason to reject a connection from `from`, or undefined to accept it. */
   refuses(from: NodeId, to: NodeId): 'removed' | 'other' | undefined {
     if (this.#closed || to !== this.#options.self) return 'other';
     return this.#removed.has(from) ? 'removed' : undefined;

@@ -1,4 +1,5 @@
-// Requests and answers below the socket: the server's HTTP handlers get them as Node would give them.
+// Passes requests directly to the server's HTTP handlers, using fakes of Node's request and
+// response objects instead of sockets.
 import { EventEmitter, on } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { App } from '@corral/kv-raft/parts';
@@ -7,21 +8,21 @@ import type { SimProcess } from '../time/process.js';
 export type HttpRequest = {
   readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
   readonly url: string;
-  /** A form, or JSON. */
+  /** A URL-encoded form or JSON. */
   readonly body?: string | undefined;
 };
 
 export type HttpAnswer = {
   readonly status: number;
-  /** By lower-case name. */
+  /** Header names are lowercase. */
   readonly headers: ReadonlyMap<string, string>;
 };
 
-/** Who hears the answer: pieces of the body, then its end. */
+/** Callbacks for each chunk of the response body, and for its end. */
 export type Hearer = {
   readonly onPiece?: (text: string) => void;
   readonly onEnd: (answer: HttpAnswer, body: string) => void;
-  /** The server ended the connection without an answer. */
+  /** Called when the server closes the connection without a response. */
   readonly onReset?: () => void;
 };
 
@@ -31,7 +32,7 @@ class Request extends EventEmitter {
   readonly headers: Readonly<Record<string, string>>;
   readonly method: string;
   readonly url: string;
-  /** No connection of a simulated client is closed by half. */
+  /** Simulated clients never half-close a connection. */
   readonly socket = Object.assign(new EventEmitter(), { readableEnded: false });
   complete = false;
   destroyed = false;
@@ -99,7 +100,7 @@ class Response extends EventEmitter {
     this.#hearer.onEnd({ status: this.statusCode, headers: this.#headers }, this.#body);
   }
 
-  /** The connection is over. */
+  /** Closes the connection. */
   destroy(): void {
     if (this.destroyed) return;
     this.destroyed = true;
@@ -108,7 +109,7 @@ class Response extends EventEmitter {
   }
 }
 
-/** Hands a request to the handlers; gives what ends it from the client's side. */
+/** Dispatches a request to the app's handlers. Returns a function that aborts it from the client's side. */
 export function request(
   app: App,
   process: SimProcess,

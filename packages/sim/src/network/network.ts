@@ -1,5 +1,6 @@
-// What TCP gives over links that delay, cut and clog: within a connection everything arrives in order
-// or not at all, and a reset loses what was on its way. A lost packet is a delay here, as it is there.
+// Simulates TCP connections over links that can be slow, cut or clogged. Within a connection, data
+// arrives in order or not at all, and a reset loses the data in flight. As in TCP, a lost packet
+// shows up as a delay.
 import { crc32 } from 'node:zlib';
 import type { Prng } from '@corral/kit';
 import type { Loop } from '../time/loop.js';
@@ -7,44 +8,48 @@ import type { SimProcess } from '../time/process.js';
 
 export type LinkTimes = {
   readonly delayMs: number;
-  /** Mean of an exponential tail on top. */
+  /** The mean of an exponentially distributed extra delay. */
   readonly tailMs: number;
-  /** Share of packets that are sent again, and how long that takes. */
+  /** The fraction of packets that are lost. Each is retransmitted after `resendMs`. */
   readonly loss: number;
   readonly resendMs: number;
 };
 
-/** What may befall single frames for a while. TCP allows none of it within one connection. */
+/** Temporary faults that affect single frames. Real TCP allows none of them within a connection. */
 export type FrameFault = 'drop' | 'duplicate' | 'reorder';
 
-/** How many frames a fault hits, and how late a frame may be that is doubled or overtaken. */
+/** The fraction of frames that an active frame fault affects. */
 const frameFaultShare = 0.2;
+/** The maximum extra delay of a duplicated or reordered frame. */
 const strayMs = 300;
-/** Snapshots travel in frames from here on: a lost piece is a lost connection. */
+/**
+ * Frame types from this one up carry snapshots. Frame faults skip them, because losing a chunk
+ * would mean losing the connection.
+ */
 const firstStreamFrame = 30;
 
-/** A program at one end of a connection. */
+/** A process at one end of a connection. */
 export type End = {
   readonly host: string;
   readonly process: SimProcess;
   readonly onFrame: (type: number, payload: Buffer) => void;
-  /** The connection is over. `closedByPeer`: the other side ended it; else this side gave it up. */
+  /** Called when the connection closes. `closedByPeer` is false if this side gave up on it. */
   readonly onClose: (ended: boolean) => void;
 };
 
-/** One side of a connection: where its program sends and hears. */
+/** One side of a connection, through which its process sends and receives frames. */
 export class Socket {
   readonly end: End;
-  /** The other side. */
+  /** The socket at the other end. */
   peer: Socket = this;
   readonly #network: Network;
   closed = false;
-  /** When the last frame on its way to here arrives. */
+  /** The arrival time of the last frame in flight to this socket. */
   arrivesAt = 0;
   heardAt = 0;
-  /** Frames to here that a cut holds up. */
+  /** Frames for this socket that a cut link is holding back. */
   readonly stalled: (readonly [number, Buffer])[] = [];
-  /** Somebody looks whether it hears nothing. */
+  /** Whether the socket is being monitored for a timeout. */
   watched = false;
 
   constructor(network: Network, end: End) {
@@ -56,7 +61,7 @@ export class Socket {
     if (!this.closed) this.#network.carry(this.peer, type, payload);
   }
 
-  /** This side gives the connection up; the other one hears of it if a packet gets through. */
+  /** Closes this side. The other side is notified if a packet can get through. */
   close(): void {
     if (this.closed) return;
     this.closed = true;
@@ -72,14 +77,15 @@ export class Network {
   readonly #noticeMs: number;
   readonly #cuts = new Map<string, number>();
   readonly #clogs = new Map<string, number>();
-  /** By fault and link: how long. */
+  /** The end time of each frame fault, keyed by fault and link. */
   readonly #frameFaults = new Map<string, number>();
   #sockets: Socket[] = [];
   #calm = false;
 
   /**
-   * After `silenceMs` without a sign of life a side gives its connection up. After `noticeMs`, by default the same, it
-   * has sent something and knows from the other system whether the connection is there.
+   * A socket closes after `silenceMs` without incoming data. After `noticeMs`, which defaults to
+   * `silenceMs`, it has sent something, and so learns from the remote OS whether the connection
+   * still exists.
    */
   constructor(
     loop: Loop,
@@ -96,7 +102,10 @@ export class Network {
     return !this.#cuts.has(`${from}>${to}`);
   }
 
-  /** Cuts may overlap: a link works again when each of them has ended. */
+  /**
+   * Cuts a link in one direction. Cuts can overlap, and the link works again only when all of them
+   * are restored.
+   */
   cut(from: string, to: string): void {
     const link = `${from}>${to}`;
     this.#cuts.set(link, (this.#cuts.get(link) ?? 0) + 1);
@@ -114,19 +123,19 @@ export class Network {
     this.#sendAgain();
   }
 
-  /** What is sent until `time` arrives after it, all at once. */
+  /** Holds back everything sent on a link until `time`, and then delivers it in a burst. */
   clog(from: string, to: string, time: number): void {
     const link = `${from}>${to}`;
     this.#clogs.set(link, time);
     this.#watch((socket) => linkTo(socket) === link);
   }
 
-  /** Frames from one host to another get lost, come twice or overtake each other until `time`. */
+  /** Drops, duplicates or reorders frames on a link until `time`. */
   disturb(fault: FrameFault, from: string, to: string, time: number): void {
     this.#frameFaults.set(`${fault} ${from}>${to}`, time);
   }
 
-  /** Everything arrives, and soon, from now on. */
+  /** Removes all faults. From now on, packets have no loss and no tail latency. */
   heal(): void {
     this.#calm = true;
     this.#cuts.clear();
@@ -144,7 +153,7 @@ export class Network {
     return [one, other];
   }
 
-  /** Ends all connections between two hosts, as a box in the middle does. */
+  /** Resets all connections between two hosts, as a middlebox would. */
   reset(a: string, b: string): void {
     for (const socket of this.#sockets) {
       const [here, there] = [socket.end.host, socket.peer.end.host];
@@ -152,7 +161,7 @@ export class Network {
     }
   }
 
-  /** A program is gone. If its machine lives, the system ends its connections. */
+  /** Handles the death of a process. If its machine is still up, the OS closes its connections. */
   died(process: SimProcess, machineLives: boolean): void {
     for (const socket of this.#sockets) {
       if (socket.end.process !== process) continue;
@@ -161,12 +170,12 @@ export class Network {
     }
   }
 
-  /** A program stands still: the others may take it for dead. */
+  /** Handles a paused process, whose peers may time out their connections to it. */
   quiet(process: SimProcess): void {
     this.#watch((socket) => socket.peer.end.process === process);
   }
 
-  /** How long a packet takes. */
+  /** Returns a random delay for one packet. */
   delay(): number {
     const { delayMs, tailMs, loss, resendMs } = this.#times;
     const base = delayMs * (0.5 + this.#prng.next());
@@ -192,7 +201,7 @@ export class Network {
     this.#loop.at(to.arrivesAt, arrive, to.end.process);
   }
 
-  /** Tells one side that the other has ended the connection. */
+  /** Notifies a socket that the other side has closed the connection. */
   tellEnd(socket: Socket): void {
     if (socket.closed) return;
     if (!this.#passesTo(socket)) {
@@ -232,7 +241,7 @@ export class Network {
     return !this.#cuts.has(linkTo(socket));
   }
 
-  /** TCP sends again what a cut has swallowed. What arrives meanwhile stands behind it. */
+  /** Retransmits the frames that a cut held back. Frames that arrive meanwhile queue up behind them. */
   #sendAgain(): void {
     for (const socket of this.#sockets) {
       if (socket.stalled.length === 0 || !this.#passesTo(socket)) continue;
@@ -251,7 +260,10 @@ export class Network {
     for (const socket of this.#sockets) if (which(socket)) this.#look(socket);
   }
 
-  /** Begins to look whether a side hears nothing. Without trouble pings pass, and nobody has to. */
+  /**
+   * Starts monitoring a socket for a timeout. Healthy sockets need no monitoring, because their
+   * pings would get through.
+   */
   #look(socket: Socket): void {
     if (socket.watched || socket.closed) return;
     socket.watched = true;
@@ -274,7 +286,7 @@ export class Network {
     this.#loop.at(at, listen, socket.end.process, 'deferred');
   }
 
-  /** What is sent to it is answered by a reset. */
+  /** Whether the peer's OS would respond to a packet with a reset. */
   #isGone(socket: Socket): boolean {
     const { peer } = socket;
     const passes = this.#passesTo(socket) && this.#passesTo(peer);
@@ -289,7 +301,7 @@ export class Network {
   }
 }
 
-/** What comes to a socket travels there. */
+/** Returns the key of the link that carries frames to a socket. */
 function linkTo({ end, peer }: Socket): string {
   return `${peer.end.host}>${end.host}`;
 }

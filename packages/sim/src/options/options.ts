@@ -1,12 +1,13 @@
-// What one seed draws: the size of the cluster, its settings, and which faults are on and how strong
-// (swarm testing: with all faults always on, most bugs hide behind the others).
+// The settings that a seed chooses: the cluster's size and configuration, and which faults are
+// enabled at what rate. This is swarm testing. If all faults were always enabled, they would mask
+// most bugs.
 import type { Prng } from '@corral/kit';
 import { defaultConfig } from '@corral/raft';
 import type { RaftConfig } from '@corral/raft';
 import type { DiskTimes } from '../disk/disk.js';
 import type { LinkTimes } from '../network/network.js';
 
-/** The faults that a seed may draw, and the mean time between two of a kind. */
+/** The faults that a seed can enable, each with the mean time between two injections. */
 export const meanMs = {
   stop: 2_500,
   kill: 2_500,
@@ -31,7 +32,10 @@ export const meanMs = {
 export type FaultKind = keyof typeof meanMs;
 export const faultKinds = Object.keys(meanMs) as readonly FaultKind[];
 
-/** Faults of machines that run units, and of the store for longer than machines live without it. */
+/**
+ * Faults of the fleet profile. They hit the machines that run units, or make the store unavailable
+ * for longer than the machines' TTL.
+ */
 export const fleetFaultKinds = [
   'machine lost',
   'fleetd killed',
@@ -45,63 +49,64 @@ export type FleetFaultKind = (typeof fleetFaultKinds)[number];
 
 export type FleetOptions = {
   readonly machines: number;
-  /** After this time without a sign of life, a machine loses its units. */
+  /** A machine loses its units after this long without a heartbeat. */
   readonly ttlMs: number;
-  /** Between two looks of a machine at the units of all; default: a second. */
+  /** The interval at which a machine's engine reconciles all units. Default: one second. */
   readonly engineIntervalMs?: number;
-  /** Machines stop their units before others start them. */
+  /** Whether a disconnected machine stops its units before other machines start them. */
   readonly isFencing: boolean;
-  /** Default: the seed draws some kinds. */
+  /** The fault kinds to inject. By default the seed picks some. */
   readonly faults?: readonly FleetFaultKind[];
 };
 
 export type SimOptions = {
   readonly members: number;
-  /** Machines without a member at first. */
+  /** The number of extra machines that start without a member. */
   readonly spares: number;
-  /** How long the faults last. */
+  /** The duration of the phase in which faults are injected. */
   readonly faultyMs: number;
   readonly tickMs: number;
+  /** The virtual duration of one event-loop iteration. */
   readonly passMs: number;
   readonly raft: Omit<RaftConfig, 'id' | 'random'>;
   readonly snapshotCount: number;
   readonly keptEntries: number;
   readonly segmentBytes: number;
-  /** Kept free for a full disk. */
+  /** Disk space that a member reserves for when the disk is full. */
   readonly reserveBytes: number;
   readonly quorumRead: 'index' | 'log';
-  /** What members do with requests when their leader is lost. */
+  /** How members handle pending requests when they lose their leader. */
   readonly failover: 'etcd' | 'quick';
   readonly network: LinkTimes;
   readonly disk: DiskTimes & { readonly slowMs: number };
-  /** Clocks of machines run at rates that differ by up to this much. */
+  /** The maximum relative drift of a machine's clock rate. */
   readonly clockSpread: number;
   readonly clients: number;
   readonly keys: number;
-  /** Share of the requests that go through the HTTP handlers. */
+  /** The fraction of requests that go through the HTTP handlers. */
   readonly http: number;
   readonly watchers: number;
-  /** Mean time between keys that live for a while only; 0: there are none. */
+  /** The mean time between writes of keys with a TTL. 0 disables them. */
   readonly leaseMs: number;
-  /** Mean pause of a client between an answer and its next request. */
+  /** A client's mean pause between a response and its next request. */
   readonly thinkMs: number;
-  /** How long a client waits for an answer. */
+  /** The clients' request timeout. */
   readonly patienceMs: number;
-  /** Mean time between two faults, per kind that is on. */
+  /** The mean time between two faults, for each enabled kind. */
   readonly everyMs: Readonly<Partial<Record<FaultKind, number>>>;
-  /** Machines that run units; no seed draws them. */
+  /** Adds machines that run fleet units. A seed never enables this by itself. */
   readonly fleet?: FleetOptions;
-  /** Members serve the v3 API, and clients use it; no seed draws it. */
+  /** Enables the v3 API and its clients. A seed never enables this by itself. */
   readonly v3?: boolean;
-  /** How many keys the large requests of the v3 API are about; 0: there are none. Profiles set it. */
+  /** The number of keys in the large v3 requests. 0 disables them. Set by profiles. */
   readonly largeKeys?: number;
-  /** These keys also go with their leases. */
+  /** Whether the keys of large requests are also attached to leases, and removed with them. */
   readonly largeLeases?: boolean;
-  /** Faults to leave out, by name and number, such as "kill 3". */
+  /** Faults to skip, by kind and number, such as "kill 3". */
   readonly skip: readonly string[];
 };
 
-/** How long a follower waits for its leader. */
+/** Returns how long a follower waits for its leader before it campaigns. */
 export function electionMsOf({ raft, tickMs }: SimOptions): number {
   return raft.electionTicks * tickMs;
 }
@@ -113,7 +118,7 @@ export function drawOptions(prng: Prng): SimOptions {
   };
   const members = pick(3, 3, 3, 3, 5, 5, 1, 2, 4, 7);
   const on = new Set<FaultKind>(faultKinds.filter(() => chance(0.3)));
-  // One damaged disk is survived where the others are a majority, and stay one.
+  // The cluster survives a damaged disk only if the other members are a majority and stay one.
   if (members < 3 || on.has('membership')) on.delete('damage');
   const everyMs = Object.fromEntries(
     [...on].map((kind) => [kind, meanMs[kind] * (0.5 + prng.next())]),
@@ -157,7 +162,7 @@ export function drawOptions(prng: Prng): SimOptions {
     everyMs,
     skip: [],
   };
-  // Drawn last: the seeds of before keep the rest of their settings.
+  // These settings are drawn last, so that seeds from before they were added keep their other settings.
   const disk = { ...drawn.disk, copiesOnWrite: chance(0.3) };
   return { ...drawn, disk, failover: chance(0.5) ? 'etcd' : 'quick' };
 }

@@ -1,10 +1,10 @@
-// Fault sets by name, for runs that look at one thing.
+// Named sets of faults and workloads, for runs that focus on one area.
 import type { Prng } from '@corral/kit';
 import { defaultConfig } from '@corral/raft';
 import { faultKinds, meanMs } from './options.js';
 import type { FaultKind, SimOptions } from './options.js';
 
-/** `prng` is for what only this profile draws. */
+/** Adjusts the settings that a seed has chosen. `prng` is for random choices that only this profile makes. */
 type Change = (drawn: SimOptions, prng: Prng) => SimOptions;
 
 const profiles = {
@@ -19,7 +19,7 @@ const profiles = {
     everyMs: {},
     v3: true,
     largeKeys: 15_000,
-    // Each costs as much as all the rest.
+    // Limit snapshots, because each one costs as much as the rest of the run.
     snapshotCount: Math.max(500, drawn.snapshotCount),
   }),
   fleet: withFleet,
@@ -39,7 +39,7 @@ const profiles = {
 export type ProfileName = keyof typeof profiles;
 export const profileNames = Object.keys(profiles) as readonly ProfileName[];
 
-/** What a profile makes of the settings that a seed has drawn; those of `settings` replace them. */
+/** Returns a function that applies a profile to a seed's settings, and then the overrides in `settings`. */
 export function profile(name: ProfileName, world: Partial<SimOptions> = {}): Change {
   return (drawn, prng) => {
     const options = { ...profiles[name](drawn, prng), ...world };
@@ -47,20 +47,26 @@ export function profile(name: ProfileName, world: Partial<SimOptions> = {}): Cha
   };
 }
 
-/** Small messages carry some hundred entries a second. Large requests would wait behind each other for minutes. */
+/**
+ * Restores the default size of append messages. Small ones carry only a few hundred entries per
+ * second, so large requests would queue for minutes.
+ */
 function withRoom(options: SimOptions): SimOptions {
   const { maxAppendBytes } = defaultConfig;
   return { ...options, raft: { ...options.raft, maxAppendBytes } };
 }
 
-/** No other faults, and every machine has a member. */
+/** Enables only the given faults, and removes the spare machines. */
 function only(...kinds: readonly FaultKind[]): (drawn: SimOptions) => SimOptions {
   const chosen = faultKinds.filter((kind) => kinds.includes(kind));
   const everyMs = Object.fromEntries(chosen.map((kind) => [kind, meanMs[kind]]));
   return (drawn) => ({ ...drawn, spares: 0, everyMs });
 }
 
-/** Some worlds have large requests, which cost as much as several other worlds. */
+/**
+ * Enables the v3 workload. Only a fifth of the runs get large requests, because such a run costs as
+ * much as several others.
+ */
 function withV3(drawn: SimOptions, prng: Prng): SimOptions {
   const world = { ...drawn, v3: true, largeLeases: true };
   if (prng.next() >= 0.2) return world;
@@ -68,7 +74,8 @@ function withV3(drawn: SimOptions, prng: Prng): SimOptions {
 }
 
 function withFleet(drawn: SimOptions): SimOptions {
-  // Rarer than elsewhere: machines need seconds to be lost and to come back.
+  // Inject store faults less often than usual, because fleet machines take seconds to be lost and
+  // to come back.
   const kinds = ['kill', 'power', 'isolate', 'partition', 'pause', 'slowDisk', 'reset'] as const;
   const everyMs = Object.fromEntries(
     kinds.flatMap((kind) => {
@@ -87,9 +94,9 @@ function withFleet(drawn: SimOptions): SimOptions {
     thinkMs: 1_000,
     watchers: 0,
     leaseMs: 0,
-    // Often enough that members get snapshots, and no more: they cost most of the time.
+    // Snapshot just often enough that members get snapshots, since they take most of the run time.
     snapshotCount: Math.max(200, drawn.snapshotCount),
-    // Fleets count on clocks that run alike.
+    // fleet relies on clocks that run at nearly the same rate.
     clockSpread: Math.min(drawn.clockSpread, 0.01),
     fleet: { machines: 4, ttlMs: 6_000, isFencing: true },
   };

@@ -1,6 +1,7 @@
-// Two checks of one member's files. Crash points: the machine stops at each disk operation of a run in
-// turn, and its next life must find all that was acknowledged. Corruption: bytes at rest are damaged at
-// random, which must be noticed or make no difference.
+// Two checks of a member's on-disk state. The crash-point check crashes the machine at each disk
+// operation of a run, and the restarted member must recover everything that it acknowledged. The
+// corruption check damages files at random, which the member must either detect or be unaffected
+// by.
 import { seededPrng, silentLogger } from '@corral/kit';
 import { DiskError, openMember } from '@corral/kv-raft/parts';
 import { damageKinds } from '../disk/disk-tree.js';
@@ -13,22 +14,22 @@ import { SimProcess } from '../time/process.js';
 import { World } from '../world/world.js';
 
 export type DiskCheck = {
-  /** Disk operations, or damages. */
+  /** The number of disk operations or corruptions tested. */
   points: number;
   recoveries: number;
-  /** Members that did not start, by the code of their reason. */
+  /** The number of failed starts, by error code. */
   readonly refused: Record<string, number>;
-  /** The first rule that was broken. */
+  /** The first invariant violation. */
   violation: string | undefined;
 };
 
 type Copy = { readonly disk: SimDisk; readonly tails: readonly Tail[]; readonly where: string };
 
 const begin = (): DiskCheck => ({ points: 0, recoveries: 0, refused: {}, violation: undefined });
-/** By then a member has read its files. */
+/** The virtual time that a member gets to read its files. */
 const openedMs = 60_000;
 
-/** A cluster whose links break now and then, so that logs conflict and snapshots travel. */
+/** Creates a cluster with network faults, so that logs conflict and snapshots are transferred. */
 function worldFor(seed: number): World {
   const change = profile('network', {
     members: 3,
@@ -43,7 +44,10 @@ function worldFor(seed: number): World {
   return new World({ seed, change });
 }
 
-/** Each operation of member n2 in a run of `operations` requests, `variants` times torn otherwise. */
+/**
+ * Crashes member n2 at each of its disk operations during a run of `operations` requests. Each
+ * crash is tried with `variants` different torn writes.
+ */
 export async function checkCrashPoints(options: {
   readonly seed: number;
   readonly operations: number;
@@ -57,7 +61,7 @@ export async function checkCrashPoints(options: {
   const copies: Copy[] = [];
   const found = begin();
   machine.disk.onOperation = ({ kind, path }) => {
-    // Before its log is open there is nothing that it has promised.
+    // The member has acknowledged nothing before its log is open.
     if (machine.view === undefined) return;
     const number = machine.disk.operations;
     const where = `crashed at disk operation ${number} (${kind} ${path})`;
@@ -82,7 +86,7 @@ export async function checkCrashPoints(options: {
   return found;
 }
 
-/** Damages to copies of what one member's disk holds at different times. */
+/** Corrupts copies of one member's disk, taken at different times during a run. */
 export async function checkCorruption(options: {
   readonly seed: number;
   readonly damages: number;
@@ -110,8 +114,8 @@ export async function checkCorruption(options: {
 }
 
 /**
- * Starts a member from a copy of its disk; gives the code of a refusal. `tails` are what may be there; anything
- * else is a violation.
+ * Starts a member from a copy of its disk, and returns the error code if it fails to start.
+ * Recovering any state other than one of `tails` is a violation.
  */
 async function recover(
   world: World,

@@ -1,5 +1,5 @@
-// Orders of seeds, added up in one process, or spread over several: each takes a few seeds at a time and says what
-// came of them.
+// Runs a range of seeds and sums up the results, either in this process or in a pool of child
+// processes. Each child runs a small batch at a time and reports back.
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import type { SimOptions } from '../options/options.js';
@@ -12,6 +12,7 @@ export type Order = {
   readonly from: number;
   readonly to: number;
   readonly profile: ProfileName;
+  /** Overrides for the settings that each seed chooses. */
   readonly world: Partial<SimOptions>;
 };
 
@@ -19,7 +20,10 @@ export type Report = {
   readonly seeds: number;
   readonly virtualMs: number;
   readonly events: number;
-  /** Of all seeds, whatever process ran them: equal for equal runs. */
+  /**
+   * The sum of the seeds' trace hashes. Identical runs have the same sum, regardless of which
+   * process ran which seed.
+   */
   readonly trace: number;
   readonly cpuMs: number;
   readonly counts: Readonly<Record<string, number>>;
@@ -72,7 +76,10 @@ export async function runOrder({ from, to, profile: name, world }: Order): Promi
   return { ...sum, cpuMs: (user + system) / 1000 };
 }
 
-/** Runs seeds until all are done, `shouldContinue` says no, or a process ends by itself (then it rejects). */
+/**
+ * Runs seeds in `jobs` processes until all are done or `shouldContinue` returns false. Rejects if a
+ * process exits unexpectedly.
+ */
 export async function runSeeds(options: {
   readonly order: Order;
   readonly jobs: number;

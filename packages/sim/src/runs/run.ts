@@ -1,4 +1,5 @@
-// Runs one seed to its end; a failure says what rule was broken, and the last that happened before.
+// Runs one seed to completion. A failure reports the violated invariant and the events that
+// preceded it.
 import { Violation } from '@corral/raft/testing';
 import type { SimOptions } from '../options/options.js';
 import { World } from '../world/world.js';
@@ -6,38 +7,38 @@ import type { WorldOptions } from '../world/world.js';
 
 export type Failure = {
   readonly seed: number;
-  /** The broken rule, in words. */
+  /** The name of the violated invariant. */
   readonly invariant: string;
   readonly message: string;
-  /** When, in virtual milliseconds. */
+  /** The time of the failure, in virtual milliseconds. */
   readonly at: number;
-  /** The last lines of the story. */
+  /** The last lines of the event log. */
   readonly story: readonly string[];
 };
 
 export type Outcome = {
   readonly seed: number;
-  /** Equal for equal runs. */
+  /** A hash of the run. Identical runs have the same hash. */
   readonly trace: number;
   readonly events: number;
   readonly virtualMs: number;
-  /** How often things happened. */
+  /** How often each fault and event occurred. */
   readonly counts: ReadonlyMap<string, number>;
-  /** The faults that were injected, by name. */
+  /** The injected faults, by kind and number. */
   readonly faults: readonly string[];
   readonly options: SimOptions;
   readonly failure: Failure | undefined;
 };
 
 export type RunOptions = {
-  /** Settings that replace what the seed drew. */
+  /** Adjusts the settings that the seed has chosen. */
   readonly change?: WorldOptions['change'];
-  /** Hears the story, line by line. */
+  /** Called for each line of the event log. */
   readonly onStory?: ((line: string) => void) | undefined;
 };
 
 const storyMax = 40;
-/** The rule that a bug of the simulation breaks. */
+/** The invariant under which bugs in the simulator itself are reported. */
 export const ownRule = 'the simulation itself works';
 
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<Outcome> {
@@ -50,7 +51,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<O
   };
   const world = new World({ seed, change: options.change, onStory });
   let failure: Failure | undefined;
-  // In a real process such a rejection is the end.
+  // An unhandled rejection would terminate a real process.
   const onRejection = (error: unknown): void => {
     world.verdicts.expect(false, 'no error is forgotten', () => String((error as Error).stack));
   };

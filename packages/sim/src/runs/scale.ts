@@ -1,5 +1,5 @@
-// How much a number of workers asks of a cluster: machines with the real fleetd on virtual time, and no fault but
-// the death of the leader near the end. A real machine could not hold so many.
+// Measures the load that fleet workers put on a cluster. It runs more copies of the real fleetd
+// than one host could, on virtual time. The only fault is the death of the leader near the end.
 import { defaultConfig } from '@corral/raft';
 import type { Answered } from '../fleet/exchange.js';
 import type { FleetOptions, SimOptions } from '../options/options.js';
@@ -11,22 +11,23 @@ export type Scale = {
   readonly seed: number;
 };
 
-/** Answers of all members in a second, on average. */
+/** The average number of responses per second, summed over all members. */
 export type Demand = {
   readonly writes: number;
   readonly reads: number;
-  /** Reads that wait for a change, and are asked again after each. */
+  /** Long-polling reads, which are sent again after each change. */
   readonly watches: number;
   readonly kilobytes: number;
-  /** All answers in the busiest second. */
+  /** The total number of responses in the busiest second. */
   readonly busiest: number;
 };
 
 export type ScaleReport = Scale & {
-  /** All workers start at once. */
+  /** The load while all workers start at once. */
   readonly start: Demand;
+  /** The load in the steady state. */
   readonly calm: Demand;
-  /** From the death of the leader on. */
+  /** The load after the leader is killed. */
   readonly failover: Demand;
 };
 
@@ -35,7 +36,7 @@ type Answer = Answered & { readonly second: number };
 const [calmFromS, killedAtS, endS] = [20, 50, 60];
 const restartMs = 5_000;
 
-/** Rejects with Violation when a rule is broken, or when units do not run where they should. */
+/** Rejects with a `Violation` if an invariant is violated, or if units do not run where they should. */
 export async function measureScale({ workers, members, seed }: Scale): Promise<ScaleReport> {
   const answers: Answer[] = [];
   const world = new World({
@@ -59,7 +60,7 @@ export async function measureScale({ workers, members, seed }: Scale): Promise<S
   };
 }
 
-/** From one second to another. */
+/** Computes the load between the seconds `from` and `to`. */
 function demandIn(all: readonly Answer[], from: number, to: number): Demand {
   const answers = all.filter(({ second }) => second >= from && second < to);
   const mean = (sum: number): number => Math.round(sum / (to - from));
@@ -76,7 +77,7 @@ function demandIn(all: readonly Answer[], from: number, to: number): Demand {
   };
 }
 
-/** As machines are that nobody breaks. */
+/** The settings of a healthy cluster without faults. */
 const calmWorld = {
   spares: 0,
   faultyMs: endS * 1_000,
@@ -97,12 +98,12 @@ const calmWorld = {
   leaseMs: 0,
 } as const satisfies Partial<SimOptions>;
 
-/** With the settings that fleet has by default. */
+/** Returns fleet's default settings, without faults. */
 function fleetOf(machines: number): FleetOptions {
   return { machines, ttlMs: 30_000, engineIntervalMs: 2_000, isFencing: false, faults: [] };
 }
 
-/** Ends with a line break. */
+/** Formats the report as a table that ends with a newline. */
 export function describeScale({ workers, members, start, calm, failover }: ScaleReport): string {
   const columns = ['', 'writes', 'reads', 'watches', 'kB', 'busiest second'];
   const row = (name: string, demand: Demand): readonly string[] => [

@@ -1,6 +1,6 @@
-// From a failing seed to the smallest world that still breaks the same rule: fewer kinds of faults,
-// fewer faults, fewer machines and clients, less time. Every concern has its own stream of chance, so
-// what is left out hardly disturbs the rest.
+// Shrinks a failing seed to the smallest settings that still violate the same invariant, with fewer
+// faults, machines and clients, and less time. Each component has its own random stream, so
+// removing one barely affects the others.
 import type { SimOptions } from '../options/options.js';
 import { profile } from '../options/profiles.js';
 import type { ProfileName } from '../options/profiles.js';
@@ -11,7 +11,7 @@ type World = Partial<SimOptions>;
 
 const runsMax = 400;
 
-/** Gives the settings to replace, or undefined when the seed does not fail. */
+/** Returns the smallest setting overrides found, or undefined if the seed does not fail. */
 export async function shrink(
   seed: number,
   name: ProfileName,
@@ -42,7 +42,7 @@ export async function shrink(
   return world;
 }
 
-/** Each a step of its own. */
+/** Yields independent simplifications of the settings, to be tried one at a time. */
 function* simpler({ options, failure }: Outcome): Generator<World> {
   const { everyMs, network, members, clients, faultyMs, clockSpread, passMs, spares } = options;
   const end = Math.ceil(failure?.at ?? faultyMs);
@@ -60,7 +60,7 @@ function* simpler({ options, failure }: Outcome): Generator<World> {
   if (faultyMs > 1_000) yield { faultyMs: Math.ceil(faultyMs / 2) };
 }
 
-/** Leaves out halves, then quarters, and in the end single faults. */
+/** Tries to skip half of the faults at a time, then a quarter, and so on down to single faults. */
 async function fewerFaults(
   best: () => Outcome,
   attempt: (smaller: World) => Promise<boolean>,

@@ -1,9 +1,10 @@
-// One process of many: takes orders from its parent, runs the seeds, and answers with what was seen.
+// A worker process of the pool. It receives batches of seeds from its parent, runs them, and
+// replies with a report.
 import { runOrder } from './pool.js';
 import type { Order } from './pool.js';
 
 process.on('message', (order: Order) => {
   void runOrder(order).then((report) => process.send?.(report));
 });
-// A parent that is gone wants nothing any more.
+// Exit when the parent is gone.
 process.on('disconnect', () => process.exit(0));

@@ -1,31 +1,34 @@
-// The loop under everything: events one after another, each with all the promises that it settles.
-// Between two events no promise is left that could go on, so the order of everything follows from
-// the heap alone.
+// The simulation's event loop. It runs one event at a time, followed by all promise callbacks that
+// the event triggers. No callback is pending between two events, so the event heap alone determines
+// the order of execution.
 import { EventHeap, mixHash } from '@corral/raft/testing';
 import type { TimedEvent } from '@corral/raft/testing';
 
-/** What happens to an event of a process depends on it: a paused program gets timers first. */
+/** The kind of an event, which determines the delivery order when a paused process resumes. Timers come first. */
 export type EventKind = 'timer' | 'input' | 'deferred';
 
-/** Whose event it is: the dead get none, the paused get theirs later. */
+/**
+ * The process that an event belongs to. A dead process gets no events, and a paused one gets them
+ * when it resumes.
+ */
 export type Owner = { admits(event: SimEvent): boolean; readonly number: number };
 
 export type SimEvent = TimedEvent & {
   readonly owner: Owner | undefined;
   readonly kind: EventKind;
-  /** Undefined once it is cancelled. */
+  /** Undefined once the event is canceled. */
   run: (() => void) | undefined;
 };
 
 const settled = Promise.resolve();
 
 export class Loop {
-  /** Virtual milliseconds since the beginning. */
+  /** Virtual milliseconds since the start of the run. */
   now = 0;
-  /** A hash of everything that happened, in order. */
+  /** A hash of all events so far, in order. */
   trace = 0;
   events = 0;
-  /** Called after each event and its promises. */
+  /** Called after each event and its promise callbacks. */
   afterEvent: (event: SimEvent) => void = () => undefined;
   readonly #heap = new EventHeap<SimEvent>();
   #stopped = false;
@@ -36,28 +39,28 @@ export class Loop {
     return event;
   }
 
-  /** Puts an event back that was held. */
+  /** Reschedules an event that a paused process held back, to run now. */
   again(event: SimEvent): void {
     event.at = this.now;
     this.#heap.add(event);
   }
 
-  /** Mixes a fact into the trace, so that two runs of one seed can be compared. */
+  /** Mixes a value into `trace`, so that two runs of the same seed can be compared. */
   note(fact: number): void {
     this.trace = mixHash(this.trace, fact);
   }
 
-  /** Ends `runUntil` behind the present event; the next call goes on. */
+  /** Makes `runUntil` return after the current event. The next call continues from there. */
   stop(): void {
     this.#stopped = true;
   }
 
-  /** Runs all events up to `time`. Rejects with what an event or `afterEvent` throws. */
+  /** Runs all events up to `time`. Rejects if an event or `afterEvent` throws. */
   runUntil(time: number): Promise<void> {
     return new Promise((resolve, reject) => {
       let before: SimEvent | undefined;
-      // A tick runs behind all promises; from within one the next tick is the cheapest way to wait
-      // for them (0.2 µs, where setImmediate takes 1.3).
+      // A `nextTick` that is queued from a promise callback runs after all other promise callbacks.
+      // That is the cheapest way to wait for them (0.2 µs, against 1.3 µs for setImmediate).
       const next = (): void => process.nextTick(step);
       const step = (): void => {
         try {

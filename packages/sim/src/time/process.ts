@@ -1,23 +1,22 @@
-// One life of a program: its clock, its event loop, and what becomes of both when it is stopped,
-// paused or killed.
+// A simulated process with its own clock and event loop, which can be paused, resumed and killed.
 import { everyUsingTimer, sleepUsingTimer } from '@corral/kit';
 import type { Clock, Prng, Timer } from '@corral/kit';
 import type { EventKind, Loop, Owner, SimEvent } from './loop.js';
 
-/** How a machine's clocks run. */
+/** The state of a machine's clock. */
 export type ClockState = {
-  /** Local milliseconds per virtual one. */
+  /** Local milliseconds per virtual millisecond. */
   rate: number;
-  /** Added to the wall time. */
+  /** The offset of the wall clock. */
   offsetMs: number;
 };
 
-/** `spread` is by how much the rates of two machines may differ from the true one. */
+/** Returns a clock with a random rate that differs from true time by at most `spread`. */
 export function drawClock(prng: Prng, spread: number): ClockState {
   return { rate: 1 + spread * (2 * prng.next() - 1), offsetMs: 0 };
 }
 
-/** The wall time at which every world begins. */
+/** The wall-clock time at which every simulation starts. */
 export const epoch = 1_600_000_000_000;
 /** Node's timers wait at least this long. */
 const timerMsMin = 1;
@@ -25,7 +24,7 @@ const kinds: readonly EventKind[] = ['timer', 'input', 'deferred'];
 
 export class SimProcess implements Owner, Clock {
   readonly number: number;
-  /** Bytes of answers to clients in the present turn. */
+  /** The response bytes sent to clients in the current event-loop iteration. */
   answeredBytes = 0;
   readonly #loop: Loop;
   readonly #state: ClockState;
@@ -34,7 +33,10 @@ export class SimProcess implements Owner, Clock {
   #held: SimEvent[] | undefined;
   readonly #onDeath = new Set<() => void>();
 
-  /** `passMs` is how long a pass of the event loop takes: what comes in meanwhile shares a turn. */
+  /**
+   * `passMs` is the duration of one event-loop iteration. Input that arrives within that time is
+   * handled in the same iteration.
+   */
   constructor(loop: Loop, options: { number: number; state: ClockState; passMs: number }) {
     this.#loop = loop;
     this.number = options.number;
@@ -57,17 +59,17 @@ export class SimProcess implements Owner, Clock {
     return false;
   }
 
-  /** Something reaches the program after `delayMs` of the world's time. */
+  /** Schedules an event for this process after `delayMs` of virtual time. */
   after(delayMs: number, run: () => void, kind: EventKind = 'input'): SimEvent {
     return this.#loop.at(this.#loop.now + delayMs, run, this, kind);
   }
 
-  /** setImmediate: behind all input that is there. */
+  /** Like `setImmediate`, runs `run` after all pending input. */
   readonly defer = (run: () => void): void => {
     this.after(this.#passMs, run, 'deferred');
   };
 
-  /** SIGKILL, or the end of the power: no event reaches it any more. */
+  /** Simulates SIGKILL or a power loss. The process receives no further events. */
   kill(): void {
     if (!this.#alive) return;
     this.#alive = false;
@@ -75,18 +77,18 @@ export class SimProcess implements Owner, Clock {
     for (const tell of this.#onDeath) tell();
   }
 
-  /** Gives what takes `listener` back. */
+  /** Registers a listener for the death of the process, and returns a function that removes it. */
   onDeath(tell: () => void): () => void {
     this.#onDeath.add(tell);
     return () => void this.#onDeath.delete(tell);
   }
 
-  /** SIGSTOP: state stays, everything that comes waits. */
+  /** Simulates SIGSTOP. The process keeps its state, and its events are held back. */
   pause(): void {
     this.#held ??= [];
   }
 
-  /** SIGCONT: overdue timers first, then what waits in the sockets, as Node's loop has it. */
+  /** Simulates SIGCONT. As in Node's event loop, overdue timers run first, and then pending socket input. */
   resume(): void {
     const held = this.#held ?? [];
     this.#held = undefined;
@@ -95,7 +97,7 @@ export class SimProcess implements Owner, Clock {
     }
   }
 
-  // Clock
+  // The methods below implement `Clock`.
 
   now(): number {
     return this.#loop.now * this.#state.rate;

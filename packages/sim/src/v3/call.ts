@@ -1,4 +1,4 @@
-// A call of the v3 API as a client makes it: JSON over the simulated network.
+// Makes a v3 API call as a client would, sending JSON over the simulated network.
 import { readJson, writeJson } from '@corral/etcd3';
 import type { Rpc, Sparse } from '@corral/etcd3';
 import { reach } from '../clients/reach.js';
@@ -8,7 +8,7 @@ import { request } from '../network/http.js';
 
 export type CallAnswer<Response> =
   | { readonly kind: 'ok'; readonly response: Response }
-  /** The server's words. */
+  /** The server responded with this error message. */
   | { readonly kind: 'refused'; readonly message: string }
   | { readonly kind: Unanswered };
 
@@ -45,7 +45,7 @@ export function call<Request extends object, Response extends object>(
   });
 }
 
-/** Calls that stream have their messages in an object. */
+/** Extracts the message from a response. Streaming calls wrap each message in a `result` field. */
 function messageIn(text: string): string {
   const { result } = JSON.parse(text) as { result?: object };
   return result === undefined ? text : JSON.stringify(result);

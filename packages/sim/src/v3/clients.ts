@@ -1,12 +1,12 @@
-// Clients of the v3 API: each makes one call at a time, at a member of its choice, and the judge looks at
-// every answer.
+// The v3 clients. Each makes one call at a time to a randomly chosen member, and the checker
+// verifies every response.
 import type { Prng } from '@corral/kit';
 import { rpcs } from '@corral/etcd3';
 import type { AnyRequest, V3Judge } from '../judges/v3-judge.js';
 import type { Cluster } from '../machine/machine.js';
 import { call } from './call.js';
 
-/** Keys of clients are below it; those of leases are not. */
+/** The range of keys that these clients use. It excludes the keys of the lease holders. */
 export const clientKeys = { key: 'k', rangeEnd: 'l' };
 
 export class V3Clients {
@@ -21,7 +21,7 @@ export class V3Clients {
     this.#judge = judge;
   }
 
-  /** Calls without an answer. */
+  /** The number of calls that are waiting for a response. */
   get pending(): number {
     return this.#pending;
   }
@@ -49,7 +49,7 @@ export class V3Clients {
   async #ask(who: string, home: number, prng: Prng): Promise<boolean> {
     const machine = this.#world.machines[home];
     if (prng.next() < 0.03) {
-      // Not the newest ones: others still read them.
+      // Do not compact the newest revisions, which other clients are still reading.
       const revision = this.#judge.revision - 20;
       await call(this.#world, machine, rpcs.compact, { revision });
       return true;
@@ -81,11 +81,11 @@ export class V3Clients {
     if (draw < 0.5) return ['put', { key, value, prevKv: prng.next() < 0.5 }];
     if (draw < 0.6) return ['deleteRange', { key, prevKv: true }];
     if (draw < 0.7) {
-      // Takes a key that is free, as locks do.
+      // Create the key only if it does not exist, as a lock does.
       const compare = [{ key, target: 1, createRevision: 0 }];
       return ['txn', { compare, success: [{ requestPut: { key, value } }], failure: [read] }];
     }
-    // Moves one key to another, if nobody has written either in the last revisions.
+    // Move one key to another, provided that neither was written in the last few revisions.
     const modRevision = Math.max(1, this.#judge.revision - prng.below(2 * keys));
     return [
       'txn',

@@ -1,5 +1,6 @@
-// A client whose requests are large: it writes thousands of keys by a few transactions, lists them all, and deletes
-// them at once. A list has the keys of one moment: those of a transaction have one value.
+// A v3 client that sends large requests. It writes thousands of keys in a few transactions, lists
+// them all, and deletes them at once. A listing must be a consistent snapshot, in which all keys of
+// one transaction have the same value.
 import { rpcs } from '@corral/etcd3';
 import type { Rpc, Sparse } from '@corral/etcd3';
 import type { Prng } from '@corral/kit';
@@ -8,17 +9,16 @@ import type { Cluster } from '../machine/machine.js';
 import { call } from './call.js';
 
 const transactions = ['a', 'b', 'c'];
-/** Mean time between two rounds. */
+/** The mean time between two rounds. */
 const pauseMs = 6_000;
 const leaseSeconds = 3;
 
-/** What puts say of the lease of their key. */
+/** The lease field of a put request. */
 type Held = { readonly lease?: bigint };
 
 export class LargeUser {
   readonly #world: Cluster;
   readonly #prng: Prng;
-  /** Of one transaction. */
   readonly #keys: number;
   #pending = 0;
   #stopped = false;
@@ -46,17 +46,17 @@ export class LargeUser {
     this.#stopped = true;
   }
 
-  /** Two of three rounds have a lease. */
+  /** Grants a lease in two out of three rounds, if `largeLeases` is set. */
   async #hold(): Promise<Held> {
     if (this.#world.options.largeLeases !== true || this.#prng.below(3) === 0) return {};
     const granted = await this.#ask(rpcs.leaseGrant, { ttl: leaseSeconds });
     return granted === undefined ? {} : { lease: granted.id };
   }
 
-  /** All keys go at once. */
+  /** Removes all keys at once, by deleting the range or ending their lease. */
   async #end({ lease }: Held): Promise<void> {
     if (lease === undefined) await this.#delete();
-    // Else it runs out.
+    // Revoke half of the leases, and let the others expire.
     else if (this.#prng.below(2) === 0) await this.#ask(rpcs.leaseRevoke, { id: lease });
   }
 
@@ -91,7 +91,7 @@ export class LargeUser {
     });
   }
 
-  /** Undefined: there was no answer, or a refusal. */
+  /** Sends a call to a random member. Returns undefined if it is rejected or gets no response. */
   async #ask<Request extends object, Response extends object>(
     rpc: Rpc<Request, Response>,
     message: Sparse<Request>,

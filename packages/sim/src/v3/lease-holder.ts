@@ -1,5 +1,5 @@
-// A client that holds a key by a lease: it renews the lease for a while, then lets it run out. The key may
-// not go before that, and not much later.
+// A v3 client that attaches a key to a lease, renews the lease for a while, and then lets it
+// expire. The key must not be deleted before that, or much later.
 import { rpcs } from '@corral/etcd3';
 import type { Prng } from '@corral/kit';
 import type { Cluster } from '../machine/machine.js';
@@ -8,9 +8,9 @@ import { call } from './call.js';
 
 type Held = {
   readonly ttlMs: number;
-  /** When the last renewal that was granted had been asked for. */
+  /** The time at which the last successful renewal was sent. */
   renewedAt: number;
-  /** When it heard of the last attempt; Infinity while it still renews. */
+  /** The time at which the last renewal attempt finished. Infinity while the client is still renewing. */
   leftAt: number;
 };
 
@@ -18,7 +18,7 @@ export class LeaseHolder {
   readonly #world: Cluster;
   readonly #prng: Prng;
   readonly #name: string;
-  /** By key. */
+  /** This client's leases, by key. */
   readonly #held = new Map<string, Held>();
   #count = 0;
   #stopped = false;
@@ -40,13 +40,13 @@ export class LeaseHolder {
     this.#stopped = true;
   }
 
-  /** A key has gone. */
+  /** If `key` belongs to one of this client's leases, checks that it was deleted neither too early nor too late. */
   lost(key: string): void {
     const held = this.#held.get(key);
     if (held === undefined) return;
     const { loop, options, verdicts } = this.#world;
     verdicts.count('v3 leases ended');
-    // The clock of a member may run faster, or slower.
+    // Allow for a member's clock running fast or slow.
     const earliest = held.renewedAt + held.ttlMs / (1 + options.clockSpread);
     verdicts.expect(loop.now >= earliest, 'no v3 lease ends early', () => {
       return `${key} expired at ${loop.now} ms; the earliest allowed time is ${earliest} ms`;

@@ -1,4 +1,4 @@
-// The v3 API on the cluster of a world: its clients, and what has to be true of it.
+// The v3 workload of a simulation: its clients, watchers and lease holders, and their checker.
 import { V3Judge } from '../judges/v3-judge.js';
 import type { Cluster } from '../machine/machine.js';
 import { V3Clients } from './clients.js';

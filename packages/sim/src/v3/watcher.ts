@@ -1,5 +1,5 @@
-// A client that watches all keys of clients, wherever it has to go for that: it sees each change once and in
-// order, and those of one revision together.
+// A v3 client that watches the clients' keys, reconnecting to any member as needed. It must receive
+// each change once and in order, and all changes of one revision together.
 import { readJson, rpcs, writeJson } from '@corral/etcd3';
 import type { Prng } from '@corral/kit';
 import type { KeyValue } from '@corral/mvcc';
@@ -13,7 +13,7 @@ export class V3Watcher {
   readonly #judge: V3Judge;
   readonly #prng: Prng;
   readonly #name: string;
-  /** The first revision that it has not heard of. */
+  /** The first revision that this watcher has not received. */
   #next = 1;
 
   constructor(world: Cluster, judge: V3Judge, number: number) {
@@ -23,7 +23,7 @@ export class V3Watcher {
     this.#prng = world.prng.fork(this.#name);
   }
 
-  /** The next change that it has yet to hear of, if there is one. */
+  /** The revision of the next change that this watcher has yet to receive, or undefined if it is up to date. */
   get missing(): number | undefined {
     for (let at = this.#next; at <= this.#judge.revision; at += 1) {
       if (this.#wanted(at).length > 0) return at;

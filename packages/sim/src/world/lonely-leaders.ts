@@ -1,11 +1,11 @@
-// Check-quorum, seen from outside: who leads and hears no majority has to step down, or its clients wait
-// for ever (dissertation 6.2).
+// Verifies check-quorum from the outside. A leader that does not hear from a majority must step
+// down, or its clients would wait forever (Raft thesis, section 6.2).
 import type { Cluster, Machine } from '../machine/machine.js';
 import { electionMsOf } from '../options/options.js';
 
 export class LonelyLeaders {
   readonly #world: Cluster;
-  /** Since when each has led without a majority. */
+  /** For each leader that has lost contact with a majority, the time at which that was first noticed. */
   readonly #since = new Map<Machine, number>();
   #lookedAt = 0;
 
@@ -13,22 +13,24 @@ export class LonelyLeaders {
     this.#world = world;
   }
 
-  /** Called now and then. */
+  /** Checks all current leaders. Called periodically. */
   look(): void {
     const { machines, loop, options, verdicts } = this.#world;
     const timeoutMs = electionMsOf(options);
-    // Whoever heard a majority between two looks has not been alone all the time.
+    // The window reaches back to the previous check, so a leader that heard from a majority between
+    // two checks does not count as isolated.
     const heardSince = Math.min(loop.now - timeoutMs, this.#lookedAt);
     this.#lookedAt = loop.now;
     for (const machine of machines) {
-      // One that stops hands over, and hears nobody any more.
+      // Skip a stopping leader, which transfers leadership and no longer receives messages.
       if (!machine.leads || machine.stopping || this.#hearsMajority(machine, heardSince)) {
         this.#since.delete(machine);
         continue;
       }
       const since = this.#since.get(machine) ?? loop.now;
       this.#since.set(machine, since);
-      // Two time-outs until it counts, by a clock that may be slow.
+      // A leader needs up to two election timeouts to notice. Allow three, because its clock may be
+      // slow.
       const late = loop.now - since > 3 * timeoutMs;
       const rule = 'a leader without a majority steps down';
       verdicts.expect(

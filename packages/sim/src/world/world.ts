@@ -1,6 +1,7 @@
-// A whole cluster in one process: machines, network, clients and faults over one heap of events on
-// virtual time. A seed determines everything. Two phases: faults, during which nothing wrong may
-// happen; then all is healed, and everything has to come right within a bounded time.
+// Simulates a whole cluster in one process. Machines, network, clients and faults share one event
+// queue on virtual time, and the seed determines everything. A run has two phases. First faults are
+// injected, and no invariant may be violated. Then all faults are healed, and the cluster must
+// recover within a bounded time.
 import { checkHistory } from '@corral/checker';
 import { errorMessage, seededPrng, systemErrorCode } from '@corral/kit';
 import type { Prng } from '@corral/kit';
@@ -31,28 +32,28 @@ import { LonelyLeaders } from './lonely-leaders.js';
 
 export type WorldOptions = {
   readonly seed: number;
-  /** Settings that replace what the seed drew. */
+  /** Adjusts the settings that the seed has chosen. */
   readonly change?: ((drawn: SimOptions, prng: Prng) => SimOptions) | undefined;
-  /** Hears what happens, line by line. */
+  /** Called for each line of the event log. */
   readonly onStory?: ((at: number, text: string) => void) | undefined;
-  /** Hears each answer that members give to programs of other machines. */
+  /** Called for each response that a member sends to a client on another machine. */
   readonly onAnswer?: (at: number, answered: Answered) => void;
 };
 
-/** Something on the cluster of a world, with users and rules of its own. */
+/** An optional workload on the simulated cluster, with its own clients and invariants. */
 interface WorldPart {
   start(): void;
-  /** The faults end. */
+  /** Heals the workload's own faults. */
   heal?(): void;
-  /** Its users ask for nothing new. */
+  /** Stops the workload's clients from sending new requests. */
   stop?(): void;
-  /** Tells what is not yet as it should be when the faults are over. */
+  /** Describes what has not yet recovered after the faults, or returns undefined if everything has. */
   unsettled(): string | undefined;
-  /** Looks at everything, once all has come right. */
+  /** Runs the final checks, once everything has recovered. */
   check?(): void;
 }
 
-/** A removed member ends itself after this time, as main.ts of kv-raft has it. */
+/** A removed member exits after this delay, as in kv-raft's main.ts. */
 const removedGraceMs = 1_000;
 const restartMs = 300;
 const operatorMs = 500;
@@ -123,7 +124,7 @@ export class World implements Supervisor {
     this.loop.afterEvent = (event) => this.#look(event);
   }
 
-  /** Both phases. Rejects with Violation. */
+  /** Runs both phases. Rejects with a `Violation` if an invariant is violated. */
   async run(): Promise<void> {
     using turns = new TurnJudge(this.verdicts);
     this.#turns = turns;
@@ -135,7 +136,7 @@ export class World implements Supervisor {
     await this.#demandProgress();
   }
 
-  /** Members, clients and faults begin; whoever calls this moves the loop on. */
+  /** Starts the members, clients and faults. The caller must run the event loop. */
   begin(): void {
     this.operator.boot();
     this.clients.start();
@@ -230,26 +231,27 @@ export class World implements Supervisor {
   }
 
   /**
-   * Of two voters one was removed, and the other one has never heard of it, or would have forgotten it
-   * after a power cut: once the first is gone, only a person can help (README of raft). That person is
-   * no part of this world, so it waits longer.
+   * Whether this member was removed from a two-voter cluster, and the remaining voter has not
+   * durably learned of it. If the removed member exits now, only manual intervention can help (see
+   * raft's README). The simulation has none, so the member stays up longer.
    */
   #aloneKnows({ core, role }: Machine): boolean {
     const [last, ...others] = core?.voters ?? [];
     if (last === undefined || role === undefined || others.length > 0) return false;
     const left = this.machines.find((machine) => machine.role?.id === last);
-    // A server's members change when it is durable that they do; those of its core before that.
+    // The server's member list changes only once the change is durable, whereas the Raft core's
+    // changes earlier.
     const members = left?.server?.backend.members();
     return left !== undefined && members?.some(({ id }) => id === role.id) !== false;
   }
 
-  /** As a supervisor does. */
+  /** Restarts a member after a delay, as a process supervisor would. */
   #restart(machine: Machine): void {
     machine.kill('process');
     this.later(restartMs, () => machine.start());
   }
 
-  /** Looks after the cluster now and then. */
+  /** Periodically repairs the membership and checks for isolated leaders. */
   #operate(): void {
     this.operator.repair();
     this.#lonely.look();
@@ -260,7 +262,7 @@ export class World implements Supervisor {
     if (owner !== undefined) {
       const machine = this.machines.find(({ process }) => process === owner);
       const { host = '', process, view, core, serving } = machine ?? {};
-      // While it starts, a member serves nobody.
+      // A member that is still starting serves no clients, so it may block its event loop.
       if (process !== undefined && serving === true) this.#turns?.ended(host, process);
       if (view !== undefined && core !== undefined) this.judge.raft.looked(view, core);
     }
@@ -268,7 +270,10 @@ export class World implements Supervisor {
     this.#turns?.begin();
   }
 
-  /** After healing: one leader, all members equal, everything that is asked gets its answer. */
+  /**
+   * Checks that the cluster recovers after the faults are healed. There must be one stable leader,
+   * identical stores, and a response to every request.
+   */
   async #demandProgress(): Promise<void> {
     const timeoutMs = electionMsOf(this.options);
     const fleetMs = 10 * (this.options.fleet?.ttlMs ?? 0);
@@ -277,7 +282,8 @@ export class World implements Supervisor {
     for (const part of this.#parts) part.stop?.();
     const acknowledged = this.clients.probe();
     let reason = this.#unsettled(acknowledged);
-    // Out of step with the members: what one proposes every half second would always be on its way.
+    // Poll out of phase with the members. Otherwise a proposal that recurs every half second could
+    // be pending at every poll.
     const pauseMs = 0.93 * timeoutMs;
     while (reason !== undefined && this.loop.now < deadline) {
       await this.loop.runUntil(this.loop.now + pauseMs);
@@ -287,7 +293,7 @@ export class World implements Supervisor {
     const { core, role } = this.leader ?? {};
     const term = core?.term;
     await this.loop.runUntil(this.loop.now + 3 * timeoutMs);
-    // A removal that somebody had asked for before may only now have been committed.
+    // The leader may change if an earlier request to remove it has only just been committed.
     const isVoter = role === undefined || this.leader?.core?.voters.has(role.id) !== false;
     if (this.leader?.core?.term !== term && isVoter) {
       throw new Violation(
@@ -303,7 +309,7 @@ export class World implements Supervisor {
     if (this.verdicts.first !== undefined) throw this.verdicts.first;
   }
 
-  /** The independent judge of what clients were told. */
+  /** Verifies the clients' history with the independent linearizability checker. */
   #checkHistory(): void {
     const { operations } = this.clients;
     const verdict = checkHistory(
@@ -318,7 +324,7 @@ export class World implements Supervisor {
     throw new Violation(rule, `${verdict.key}: ${verdict.reason}\n${part}`);
   }
 
-  /** What is not as it should be, if anything. */
+  /** Describes what has not yet recovered, or returns undefined if everything has. */
   #unsettled(acknowledged: () => boolean): string | undefined {
     let reason = this.#unsettledStore(acknowledged);
     for (const part of this.#parts) reason ??= part.unsettled();
@@ -356,7 +362,7 @@ export class World implements Supervisor {
   }
 }
 
-/** What a server that stops names as its reason when its disk has failed. */
+/** Whether a server's fatal error reports a disk failure. */
 function isDiskFailure(error: unknown): boolean {
   return ['E_STORAGE_FAILED', 'EIO'].includes(systemErrorCode(error) ?? '');
 }

@@ -1,4 +1,4 @@
-// The command line: what it takes, and what it says about what it does not take.
+// Tests the parsing of corral-sim's command line, and its error messages.
 import { describe, expect, it } from 'vitest';
 import { parseCommand } from '../../src/command/args.js';
 

@@ -1,5 +1,5 @@
-// The judges can say no. Faults that no member may survive are planted; the rule that they break is
-// named, the world that shows it is made smaller, and the line that is printed shows it again.
+// Tests that the checkers detect bugs. Each test plants a bug and expects the name of the violated
+// invariant. The first also shrinks the failure and reruns the printed command.
 import { systemClock } from '@corral/kit';
 import { MvccStore } from '@corral/mvcc';
 import { RaftNode } from '@corral/raft';
@@ -59,7 +59,7 @@ it('a store that lists thousands of keys in one turn is noticed', async () => {
   );
 });
 
-/** Runs what the words say, as a shell would split them. */
+/** Splits a command line like a shell, and runs it. */
 async function run(words: string): Promise<{ out: string; code: number }> {
   const split = (words.match(/'[^']*'|\S+/g) ?? []).map((word) => word.replaceAll("'", ''));
   let out = '';
@@ -78,7 +78,7 @@ function commandOf(words: readonly string[]): Command {
   return parsed.command;
 }
 
-/** The faults of the run that the summary counts. */
+/** Sums the fault counts in the printed summary. */
 function faultsIn(out: string): number {
   const [line = ''] = /^faults: .*$/m.exec(out) ?? [];
   return (line.match(/\d+/g) ?? []).reduce((sum, count) => sum + Number(count), 0);

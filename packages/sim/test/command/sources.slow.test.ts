@@ -1,4 +1,4 @@
-// A verdict is a promise about the code that is there now: nothing has to be built for it.
+// Tests that corral-sim runs the current sources without a build step.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -37,7 +37,7 @@ it('corral-sim judges a change of a source at once, and names it', () => {
   const before = run('corral-sim', '--seed', '6');
 
   writeFileSync(election, changed);
-  // Another order of events hides it from this world or that, but not from all.
+  // Run many seeds, because any single one may miss the bug.
   const after = run('corral-sim', '--seeds', '1..40');
 
   const commit = git('rev-parse', '--short=8', 'HEAD').trim();

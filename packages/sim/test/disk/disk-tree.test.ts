@@ -1,4 +1,4 @@
-// What a power failure leaves of a file whose sync has failed.
+// Tests what a power failure leaves of a file after a failed sync.
 import { seededPrng } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { FileNode } from '../../src/disk/disk-tree.js';

@@ -1,4 +1,4 @@
-// The real fleetd of four machines over a store of three members, while all of them fail now and then.
+// Simulates four machines with the real fleetd on a three-member store, with faults on both.
 import { expect, it } from 'vitest';
 import { runSeed } from '../../src/index.js';
 import { profile } from '../../src/options/profiles.js';
@@ -10,7 +10,7 @@ it('units run where their user wants them when all faults have ended, and never 
   const { failure, counts } = await runSeed(8, { change: profile('fleet', { faultyMs: 40_000 }) });
 
   expect(failure).toBeUndefined();
-  // There are six at first: some have moved.
+  // Six units exist at the start, so further starts mean that some have moved.
   expect(counts.get('unit started')).toBeGreaterThan(6);
 });
 
@@ -24,7 +24,7 @@ it('a seed gives the same run twice', async () => {
 
 it('a fleetd that starts again while its machine is cut off knows when units have to stop', async () => {
   const faults = ['fleetd killed while cut off'] as const;
-  // Units run twice in this world when a new fleetd gives them a whole time to live.
+  // With this seed, a unit would run twice if the new fleetd waited a full TTL.
   const { failure, counts } = await runSeed(10, {
     change: profile('fleet', { ...quiet, faultyMs: 20_000, fleet: { ...fleet, faults } }),
   });
@@ -45,7 +45,7 @@ it('units of a lost machine run elsewhere 5 seconds after its time to live at th
 
 it('a store without a majority costs no machine its units', async () => {
   const faults = ['store without majority'] as const;
-  // The outage of this world is long enough for units to end when nobody notices it.
+  // With this seed, the outage is long enough that units would stop if fleetd did not recognize it.
   const { failure, counts } = await runSeed(9, {
     change: profile('fleet', { ...quiet, fleet: { ...fleet, faults } }),
   });
@@ -56,7 +56,7 @@ it('a store without a majority costs no machine its units', async () => {
 
 it('finds units that run twice where machines do not stop them in time', async () => {
   const faults = ['machine cut off'] as const;
-  // In this world a machine is cut off for long enough.
+  // With this seed, a machine is cut off for long enough to lose its units.
   const { failure } = await runSeed(6, {
     change: profile('fleet', { ...quiet, fleet: { ...fleet, isFencing: false, faults } }),
   });

@@ -1,4 +1,4 @@
-// A story tells elections so that a wrong vote is seen by reading it.
+// Tests that the event log describes elections in enough detail to spot a wrong vote.
 import type { VoteRequest } from '@corral/raft';
 import { expect, it } from 'vitest';
 import { runSeed } from '../../src/index.js';

@@ -1,4 +1,4 @@
-// A member with the quick failover that stops while clients still come.
+// Tests a member with quick failover that shuts down while requests keep arriving.
 import { expect, it } from 'vitest';
 import { request } from '../../src/network/http.js';
 import { World } from '../../src/world/world.js';

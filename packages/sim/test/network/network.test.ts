@@ -1,4 +1,4 @@
-// Streams over a network that is cut while they are on their way.
+// Tests connections on a link that is cut while data is in flight.
 import { seededPrng } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { Network } from '../../src/network/network.js';

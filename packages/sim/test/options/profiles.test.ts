@@ -1,4 +1,4 @@
-// What a profile makes of the settings that a seed has drawn.
+// Tests how profiles adjust the settings that a seed has chosen.
 import { seededPrng } from '@corral/kit';
 import { defaultConfig } from '@corral/raft';
 import { expect, it } from 'vitest';

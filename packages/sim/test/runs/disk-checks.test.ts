@@ -1,4 +1,4 @@
-// Short runs of the checks that `corral-sim crash-points` and `corral-sim corruption` do at length.
+// Short versions of the checks that `corral-sim crash-points` and `corral-sim corruption` run.
 import { expect, it } from 'vitest';
 import { checkCorruption, checkCrashPoints } from '../../src/runs/disk-checks.js';
 

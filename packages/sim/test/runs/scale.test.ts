@@ -4,7 +4,8 @@ import { describeScale, measureScale } from '../../src/runs/scale.js';
 test('counts what workers ask of the members, also when the leader dies', async () => {
   const workers = 6;
   const report = await measureScale({ workers, members: 3, seed: 1 });
-  // Each looks every two seconds who leads the engines, and renews its own key five times in 30 seconds.
+  // Each worker reads the engine leader every two seconds, and renews its own key five times in 30
+  // seconds.
   expect(report.calm.reads).toBeGreaterThanOrEqual(workers / 2);
   expect(report.calm.writes).toBeGreaterThanOrEqual(Math.floor((workers * 5) / 30));
   expect(report.start.busiest).toBeGreaterThan(report.calm.busiest);

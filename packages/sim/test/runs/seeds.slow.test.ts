@@ -1,4 +1,4 @@
-// Seeds of the simulated cluster: nothing wrong happens, and a seed determines everything.
+// Runs seeds of the simulation, to check that they are deterministic and violate no invariant.
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
@@ -7,9 +7,9 @@ import { profile, profileNames } from '../../src/options/profiles.js';
 import type { ProfileName } from '../../src/options/profiles.js';
 
 const seedsOf: Partial<Record<ProfileName, readonly number[]>> = {
-  // All faults together need more worlds to meet.
+  // A random mix of faults needs more seeds to cover their combinations.
   swarm: [2, 3, 4],
-  // It has large requests, and takes as long as several others.
+  // This seed has large requests, and takes as long as several others.
   v3: [50008],
 };
 
@@ -27,7 +27,7 @@ describe('a seed', () => {
     expect(neighbour.trace).not.toBe(first.trace);
   });
 
-  // Worlds with fleet have a test of their own.
+  // The fleet profile has its own test file.
   it.each(profileNames.filter((name) => name !== 'fleet'))(
     'breaks no rule under the faults "%s"',
     async (name) => {
