@@ -1,8 +1,10 @@
-// How long coreos-cloudinit takes to check a file of 64 KiB, and one that is ten times as long.
+// Measures how long coreos-cloudinit takes to validate a 64 KiB file, and one that is ten times as
+// large.
 //
 //   node bench/cloudinit.js [--runs 11]
 //
-// Start of the program included. Findings go to a file, as in a script.
+// The times include process startup. The findings are written to a file, as they would be in a
+// script.
 import { spawnSync } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +14,7 @@ import { parseArgs } from 'node:util';
 const { values } = parseArgs({ options: { runs: { type: 'string', default: '11' } } });
 const runs = Number(values.runs);
 const program = join(import.meta.dirname, '../packages/cloudinit/bin/coreos-cloudinit.js');
-// With certificates of its own to read, every Node program would start 40 ms later.
+// NODE_EXTRA_CA_CERTS would add 40 ms to the start of every Node process.
 const { NODE_EXTRA_CA_CERTS: _, ...environment } = process.env;
 const sizeKib = 64;
 const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)];
@@ -32,7 +34,7 @@ const list = (head, item) => (bytes) => {
   return text;
 };
 
-/** Each makes about as many bytes as it is told. */
+/** Generators that each produce a cloud-config of about the given number of bytes. */
 const files = {
   units: list('coreos:\n  units:\n', unit),
   'files and users': (bytes) =>

@@ -1,9 +1,10 @@
-// How long a cluster of containers takes to come up, beside as many bare systemd containers of the same
-// image in the same minute: the engine's own work is most of it, and differs from machine to machine.
+// Measures the boot time of a Docker cluster, and compares it with the same number of bare systemd
+// containers from the same image. Docker's own work dominates and varies by host, so both are
+// measured in the same run.
 //
 //   node bench/containers.js [--runs 3]
 //
-// Needs a Docker engine and the node image (corral image build node).
+// Requires a Docker daemon and the node image (corral image build node).
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -37,7 +38,7 @@ say('five bare systemd containers, started at once, all running', bare);
 say('corral up --runtime docker, 3 central nodes and 2 workers', whole);
 console.log(`ratio: ${(median(whole) / median(bare)).toFixed(1)}`);
 
-/** Made before the clock runs; removed after it. */
+/** Times only the start of the containers. They are created before the measurement and removed after it. */
 function bareContainers() {
   for (const i of nodes) {
     docker(

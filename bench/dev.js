@@ -1,10 +1,10 @@
-// How long a change of the store's code takes to be live: from the start of `corral dev`, and with
-// --watch from the moment a source is saved, until a node, and until all three members, answer with
-// it. A client that knows all endpoints writes all the while; what it was refused is counted.
+// Measures how long a change to the store's code takes to go live on one node and on all three
+// members. It is timed from the start of `corral dev`, or with --watch from saving the file.
+// Meanwhile a client that knows all endpoints keeps writing, and its failed writes are counted.
 //
 //   node bench/dev.js [--runs 5] [--runtime process|docker]
 //
-// The sources are a copy, of which one line is changed for every run.
+// The benchmark edits one line in a copy of the sources for each run.
 import { spawn, execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { writeFileSync } from 'node:fs';
@@ -76,7 +76,7 @@ function copyTree() {
   symlinkSync(join(repository, 'node_modules'), join(tree, 'node_modules'));
 }
 
-/** Saves a change; gives the version that nodes answer with once they run it. */
+/** Edits the source, and returns the version that nodes report once they run the new code. */
 function change() {
   const version = `2.3.${(patch += 1)}`;
   const text = readFileSync(changed, 'utf8');
@@ -90,7 +90,7 @@ async function repeat(measure) {
   return found;
 }
 
-/** One run of the command for these nodes. */
+/** Times one `corral dev` run for the given nodes. */
 async function command(names) {
   const version = change();
   const begun = performance.now();
@@ -99,7 +99,7 @@ async function command(names) {
   const ended = new Promise((resolve) => child.once('close', resolve));
   await live(names, version);
   const ms = performance.now() - begun;
-  // Types are looked at beside, and take longer; nobody waits for them here.
+  // Do not wait for the type check, which runs in parallel and takes longer.
   child.kill('SIGINT');
   await ended;
   return ms;
@@ -112,7 +112,8 @@ async function watch(names) {
   const ended = new Promise((resolve) => child.once('close', resolve));
   await live(names, first);
   const found = await repeat(async () => {
-    // The last node is still being looked at when it answers for the first time.
+    // Let the previous rollout finish, because it is still checking the last node when that node
+    // first responds.
     await new Promise((resolve) => setTimeout(resolve, 1_000));
     const begun = performance.now();
     await live(names, change());

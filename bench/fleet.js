@@ -1,9 +1,10 @@
-// How long fleet takes to place units, and what idle machines ask of the store.
+// Measures how long fleet takes to schedule units, and how many requests idle machines send to the
+// store.
 //
 //   node bench/fleet.js [--units 1000] [--machines 5] [--runs 3]
 //
-// One store and the fleetd of all machines run in this process. Their units are entries of a list, so that
-// fleet alone is measured, and not the programs that it starts.
+// The store and every machine's fleetd run in this process. The units are fakes, so that only fleet
+// is measured and not the programs that it starts.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -67,7 +68,7 @@ async function measure(dataDir) {
 
   const begun = clock.now();
   const options = parseUnitText('[Service]\nExecStart=/bin/sleep 60\n');
-  // As several people with fleetctl.
+  // Submit in concurrent batches, as several fleetctl users would.
   for (let i = 0; i < units; i += atOnce) {
     const some = Array.from({ length: Math.min(atOnce, units - i) }, (_, j) => `u${i + j}.service`);
     await Promise.all(
@@ -76,7 +77,7 @@ async function measure(dataDir) {
   }
   while ((await running()) < units) await clock.sleep(20);
   const placedMs = clock.now() - begun;
-  // Until all states are told.
+  // Wait until all unit states have been published.
   await clock.sleep(5_000);
   requests = 0;
   await clock.sleep(idleSeconds * 1_000);

@@ -1,9 +1,10 @@
-// How soon a member of three that ended is back: from the start of its process until /health says so, and until a
-// write through it is taken. A follower and a leader, stopped and killed.
+// Measures how quickly one of three members recovers, from the start of its process until /health
+// reports healthy and until it accepts a write. It covers a follower and the leader, each after
+// SIGTERM and after SIGKILL.
 //
 //   node bench/restart.js [--runs 5]
 //
-// Where Debian's etcd-server is installed, its members are measured after ours.
+// If Debian's etcd-server is installed, it is measured after Corral.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -18,7 +19,7 @@ const ours = join(import.meta.dirname, '../node_modules/.bin/etcd');
 const etcd = '/usr/bin/etcd';
 const numbers = [1, 2, 3];
 const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)];
-// Each program of Node would read these at its start.
+// NODE_EXTRA_CA_CERTS would slow down the start of every Node process.
 delete process.env.NODE_EXTRA_CA_CERTS;
 const put = JSON.stringify({ key: 'YQ==', value: 'YQ==' });
 
@@ -93,14 +94,14 @@ async function measure(what, program, network, more = []) {
   }
 }
 
-/** In milliseconds. */
+/** Returns the milliseconds until `condition` is true. */
 async function until(isSo) {
   const begun = performance.now();
   while (!(await isSo())) await setTimeout(5);
   return performance.now() - begun;
 }
 
-/** Nothing where nobody answers. */
+/** Returns the response body, or '' if the request fails. */
 function ask(url, body) {
   return new Promise((resolve) => {
     const asked = request(url, { method: body === undefined ? 'GET' : 'POST' }, (answer) => {

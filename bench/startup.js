@@ -1,8 +1,8 @@
-// How long things take to come up: the command's help, one store until it serves, a whole cluster.
+// Measures the startup time of `corral --help`, of a single member, and of a complete cluster.
 //
 //   node bench/startup.js [--runs 11] [--boots 5]
 //
-// Where Debian's etcd-server is installed, its start is measured in turn with ours.
+// If Debian's etcd-server is installed, it is measured alternately with Corral.
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
@@ -14,7 +14,7 @@ const { values } = parseArgs({
   options: { runs: { type: 'string', default: '11' }, boots: { type: 'string', default: '5' } },
 });
 const bin = (name) => join(import.meta.dirname, '../node_modules/.bin', name);
-// With certificates of its own to read, every Node program would start 40 ms later.
+// NODE_EXTRA_CA_CERTS would add 40 ms to the start of every Node process.
 const { NODE_EXTRA_CA_CERTS: _, ...environment } = process.env;
 const folder = mkdtempSync(join(tmpdir(), 'corral-startup-'));
 const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)];
@@ -61,7 +61,7 @@ function timed(run) {
   return performance.now() - begun;
 }
 
-/** One new member: from its start until GET /v2/keys is answered. */
+/** Starts a new member, and returns the milliseconds until it responds to GET /v2/keys. */
 async function untilServing([program, ...words], name, address) {
   const client = `http://${address}:2379`;
   const peer = `http://${address}:2380`;

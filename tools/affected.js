@@ -1,5 +1,6 @@
-// Decides whose long tests CI runs: those of the projects that nx finds affected since a base commit. The base has to
-// precede every commit of a submission, so it is never HEAD~1. Without a base, CI runs everything.
+// Selects the long tests that CI runs: those of the projects that nx finds affected since a base
+// commit. The base must precede every commit under test, so `HEAD~1` is not enough. Without a base,
+// CI runs all tests.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,11 +9,12 @@ import { isSelected, subjects } from './test-subjects.js';
 /** @typedef {{ readonly commit: string, readonly source: string }} Base */
 
 /**
- * Prints the decision. Returns filters for vitest, none for all tests, and closing lines about what they leave out.
+ * Selects the affected tests and prints the decision. Returns the file `filters` for vitest (empty
+ * to run all tests), and summary lines that list what the filters exclude.
  *
  * @param {string} clone
- * @param {string | undefined} given the value of CORRAL_CI_BASE
- * @returns {{ readonly filters: readonly string[], readonly leftOut: readonly string[] }}
+ * @param {string | undefined} baseOverride the value of CORRAL_CI_BASE
+ * @returns {{ readonly filters: readonly string[], readonly skipNotes: readonly string[] }}
  */
 export function selectAffected(clone, given) {
   const base = chooseBase(clone, given);
@@ -46,19 +48,22 @@ export function selectAffected(clone, given) {
 }
 
 /**
- * The commit in CORRAL_CI_BASE; else where this branch left origin/main; else the commit in .ci/base, since a clean
- * clone of main cannot tell which of its commits are new. A base that is named but unknown here, as after a force push
- * or in a shallow clone, is no base.
+ * Chooses the base commit from the first of these that applies:
+ * 1. The commit in CORRAL_CI_BASE.
+ * 2. The commit where this branch diverged from origin/main.
+ * 3. The commit in .ci/base, because a clean clone of main cannot tell which commits are new.
+ * Returns undefined if the clone lacks the named commit, as after a force push or in a shallow
+ * clone.
  *
  * @param {string} clone
- * @param {string | undefined} given the value of CORRAL_CI_BASE
+ * @param {string | undefined} baseOverride the value of CORRAL_CI_BASE
  * @returns {Base | undefined}
  */
 export function chooseBase(clone, given) {
   /** @param {string} revision @param {string} source */
   const baseAt = (revision, source) => {
     const commit = git(clone, 'merge-base', '--end-of-options', revision, 'HEAD');
-    // HEAD as the base would test nothing.
+    // With HEAD as the base, no project would be affected and nothing would be tested.
     const isEarlier = commit !== undefined && commit !== git(clone, 'rev-parse', 'HEAD');
     return isEarlier ? { commit, source } : undefined;
   };
@@ -69,7 +74,8 @@ export function chooseBase(clone, given) {
 }
 
 /**
- * The directories of the projects that nx selects with these options, such as `--affected --base=COMMIT`.
+ * Lists the directories of the projects that nx selects with `options`, such as
+ * `--affected --base=COMMIT`.
  *
  * @param {string} clone
  * @param {readonly string[]} options
@@ -88,7 +94,12 @@ export function projectDirectories(clone, ...options) {
     .sort();
 }
 
-/** Undefined when git fails. @param {string} cwd @param {readonly string[]} args */
+/**
+ * Runs git and returns its output, or undefined if it fails.
+ *
+ * @param {string} cwd
+ * @param {readonly string[]} args
+ */
 function git(cwd, ...args) {
   try {
     return execFileSync('git', args, { cwd, encoding: 'utf8', stdio: 'pipe' }).trim();

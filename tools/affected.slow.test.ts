@@ -1,4 +1,4 @@
-// The base that CI compares with, and the project graph that nx derives from nx.json.
+// Tests how CI chooses its base commit, and the project graph that nx derives from nx.json.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,7 +25,7 @@ function commit(repository: string): string {
   return git(repository, 'rev-parse', 'HEAD');
 }
 
-/** A clone of a main with four commits. Its .ci/base names the first. */
+/** Clones a repository whose main branch has four commits. Its .ci/base names the first commit. */
 function cleanClone(...options: string[]): { clone: string; commits: readonly string[] } {
   const directory = mkdtempSync(join(tmpdir(), 'corral-base-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -99,7 +99,7 @@ describe('the project graph', () => {
       .map(([name]) => name)
       .sort();
 
-  /** The project, and all that it depends on directly or not. */
+  /** Returns the project `name` and all its direct and indirect dependencies. */
   function closureOf(name: string): ReadonlySet<string> {
     const found = new Set([name]);
     for (const one of found)
@@ -134,7 +134,7 @@ describe('the project graph', () => {
   });
 
   it('has a path for every import, tests included', () => {
-    // Every change affects tools.
+    // Skip the tools project, because every change affects it anyway.
     const projects = Object.entries(graph.nodes).filter(([name]) => name !== 'tools');
     const missing = projects.flatMap(([name, { data }]) => {
       const known = closureOf(name);
@@ -172,7 +172,7 @@ describe('the project graph', () => {
     const nxJson = readFileSync(join(root, 'nx.json'), 'utf8');
     const [, listed = ''] =
       /"store-program": \[\s*"\{workspaceRoot\}\/packages\/\{(.*?)\}/.exec(nxJson) ?? [];
-    // Its readers depend on these anyway.
+    // The projects that use this input already depend on etcd-client and its dependencies.
     const known = new Set([...listed.split(','), ...closureOf('etcd-client')]);
 
     expect(
@@ -182,7 +182,8 @@ describe('the project graph', () => {
 
   it.each([
     ['packages/proxy/src/index.ts', ['packages/kv-raft', 'e2e'], ['packages/raft']],
-    // Their tests start the store, which depends on them.
+    // The tests of etcd-client and proxy start an etcd member, although kv-raft depends on these
+    // packages.
     ['packages/raft/src/index.ts', ['packages/etcd-client', 'packages/proxy'], ['packages/units']],
     ['docker/node/usr/lib/corral/launch', ['packages/cluster', 'examples'], ['packages/kv-raft']],
     ['vitest.config.ts', ['packages/raft', 'packages/kit', 'e2e'], []],

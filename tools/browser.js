@@ -1,17 +1,18 @@
 #!/usr/bin/env node
-// Starts Chromium for the tests of pages, in a network of its own. It ends requests whenever an address of its
-// network changes, also those to this machine, and containers change addresses all the time. Its requests come
-// out through a socket that this program listens on: as a proxy, to this machine alone.
+// Starts Chromium for the browser tests in its own network namespace, where that is possible.
+// Chromium aborts all requests, even those to localhost, whenever an IP address in its network
+// changes, and containers change addresses all the time. Requests leave the namespace through an
+// HTTP proxy in this process, which forwards only to 127.0.0.1.
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createServer, request as httpRequest } from 'node:http';
 import { createServer as createSocketServer } from 'node:net';
 
 const flag = '--program=';
 const words = process.argv.slice(2);
-/** Among the flags, since nothing else can be given to a program that is started as a browser. */
+/** The path of the real browser. It arrives as a flag, because the launcher can pass nothing else to a browser. */
 const program = words.find((word) => word.startsWith(flag)).slice(flag.length);
 const apart = [...(process.getuid() === 0 ? [] : ['--map-root-user']), '--net'];
-/** The two behind the usual ones lead to who started the browser. */
+/** File descriptors 3 and 4 are the pipes to the process that launched the browser. */
 const stdio = ['inherit', 'inherit', 'inherit', 3, 4];
 
 if (process.send !== undefined) startInside();

@@ -1,5 +1,6 @@
-// Makes each page of ours one text, with a script and a style that a Content-Security-Policy can name. As a
-// module it goes into every bundle that has its server. Part of `npm run build`.
+// Bundles each web page into one HTML string, with an inline script and style whose hashes a
+// Content-Security-Policy can allow. The result is written as a module, so every bundle that
+// contains the page's server also contains the page. Part of `npm run build`.
 //
 //   node tools/bundle-page.js [PACKAGE...]
 import { createHash } from 'node:crypto';
@@ -10,7 +11,7 @@ import { rolldown } from 'rolldown';
 
 const packages = join(import.meta.dirname, '../packages');
 
-/** The packages that have a page, with the styles of the libraries that it uses. */
+/** The packages that have a web page, each with the stylesheets of the libraries that its page uses. */
 const pages = { validator: [], dashboard: ['uplot/dist/uPlot.min.css'] };
 
 const named = process.argv.slice(2);
@@ -26,7 +27,7 @@ async function bundlePage(name, styles) {
   const { output } = await bundle.generate({ format: 'iife', minify: true });
   await bundle.close();
 
-  // Nothing in the script may look like its end.
+  // Escape "</", so that the HTML parser cannot find a closing tag inside the script.
   const script = output[0].code.replaceAll('</', '<\\/');
   const foreign = styles.map((file) => readFileSync(resolve(file), 'utf8'));
   const own = readdirSync(join(home, 'src/page'), { recursive: true }).filter(
@@ -40,7 +41,7 @@ async function bundlePage(name, styles) {
   const page = { html, scriptSource: sourceOf(script), styleSource: sourceOf(style) };
   const file = join(home, 'dist/built-page.js');
   const text = `export const page = ${JSON.stringify(page)};\n`;
-  // Bundles that have the page are made again when this file is written.
+  // Write the file only if it changed, because a newer file makes the bundles that contain it rebuild.
   if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text);
 }
 

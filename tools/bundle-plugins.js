@@ -1,9 +1,9 @@
-// For whoever bundles our code.
+// Rolldown plugins and code transforms that the bundling scripts share.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { relative } from 'node:path';
 
-/** A program in one file has no library beside it to read. */
+/** Inlines the source of bcryptjs, because a single-file program cannot read it from node_modules. */
 export const bcryptInside = {
   name: 'bcrypt-inside',
   load: {
@@ -16,8 +16,8 @@ export const bcryptInside = {
 };
 
 /**
- * What the engine's client loads and Corral never uses: BuildKit's sessions with gRPC, and ssh, which need
- * files beside them.
+ * Stubs the modules that dockerode loads and Corral never uses: BuildKit sessions (gRPC) and SSH.
+ * Both need extra files at run time, which a bundle does not have.
  */
 export const smallEngineClient = {
   name: 'small-engine-client',
@@ -27,7 +27,7 @@ export const smallEngineClient = {
   },
 };
 
-/** The compilers of schemas, which our servers refuse to use (kit/src/net/hosts.ts). */
+/** Stubs Fastify's schema compilers, which Corral's servers disable (see kit/src/net/hosts.ts). */
 export const schemalessServer = {
   name: 'schemaless-server',
   load: {
@@ -36,7 +36,7 @@ export const schemalessServer = {
   },
 };
 
-/** In a bundle there is nothing to look for: the engine's client is a part of it. */
+/** Replaces the module that locates dockerode at run time with a static import, so that dockerode is bundled. */
 export const engineClientInside = {
   name: 'engine-client-inside',
   load: {
@@ -46,8 +46,10 @@ export const engineClientInside = {
 };
 
 /**
- * Some modules find files from their own place, or import what only a run can name. Both are handed in by
- * kit/src/bundle/bundled.ts, since code that V8 kept can do neither; `bundleDir` will hold the bundle.
+ * Rewrites `import.meta` and computed `import()` calls to functions that kit/src/bundle/bundled.ts
+ * provides, because code from a V8 code cache can use neither. Some modules need them to find files
+ * relative to their own path, or to import a module that is only known at run time. `bundleDir` is
+ * the directory that will hold the bundle.
  */
 export const placesKept = (folder) => ({
   name: 'places-kept',
@@ -59,7 +61,7 @@ export const placesKept = (folder) => ({
         if (node.type === 'MetaProperty' && node.meta.name === 'import') {
           return { start: node.start, end: node.end, text: meta };
         }
-        // What a literal names is part of the bundle.
+        // An `import()` with a literal path needs no rewrite, because its module is part of the bundle.
         const isOpen = node.type === 'ImportExpression' && node.source.type !== 'Literal';
         return isOpen
           ? { start: node.start, end: node.start + 'import'.length, text: 'importBundled' }
@@ -74,7 +76,7 @@ export const placesKept = (folder) => ({
   },
 });
 
-/** All below a node of a syntax tree, itself included. */
+/** Yields a syntax tree node and all its descendants. */
 function* nodesOf(node) {
   if (typeof node !== 'object' || node === null) return;
   if (typeof node.type === 'string') yield node;
@@ -82,8 +84,8 @@ function* nodesOf(node) {
 }
 
 /**
- * The code of a bundle that loads what it requires when that is first used, not at the start. What it uses
- * in another way than by its parts is loaded as before.
+ * Rewrites bundled code so that each required module loads on first use instead of at startup. A
+ * module still loads at startup if the code does anything with it other than access its properties.
  */
 export function requiringLate(code) {
   const required = /^(?:let|var) (\w+) = (require\("[^"]+"\)|require_\w+\(\));\n/gm;

@@ -1,10 +1,12 @@
-// Bundles our programs. Without words, those that a clone starts most: one file instead of a hundred is
-// read and linked sooner (node bench/startup.js), with what V8 makes of it. What is bundled is what tsc
-// wrote and npm installed; a bundle is taken only while it is not older than that. Part of `npm run build`.
+// Bundles Corral's programs. Without arguments, bundles the programs that a clone starts most
+// often. One file with a V8 code cache loads faster than a hundred modules (see bench/startup.js).
+// The inputs are the output of tsc and the installed npm packages, and a bundle is used only while
+// it is not older than its inputs. Part of `npm run build`.
 //
-//   node tools/bundle.js --out DIR NAME...   each named program as DIR/NAME.mjs, which needs nothing but
-//                                            Node; for those that a node starts at each boot DIR/NAME/
-//                                            holds the program, and what V8 makes of it
+//   node tools/bundle.js --out DIR NAME...
+//
+// This form writes each named program to DIR/NAME.mjs, which needs only Node. For a program that
+// nodes start at every boot, DIR/NAME/ holds the bundle and its code cache.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -32,7 +34,10 @@ const compiled = builtinPrograms.flatMap(({ name, isCompiled }) => (isCompiled ?
 const tools = ['bundle.js', 'bundle-plugins.js', 'compile-program.js', 'current-bundle.js'].map(
   (name) => join(import.meta.dirname, name),
 );
-/** Mostly done before they need a socket, a child process or the YAML library, which take time to load. */
+/**
+ * Programs that load their modules lazily. They usually exit before they need a socket, a child
+ * process or the YAML library, which are slow to load.
+ */
 const endsSoon = new Set(['coreos-cloudinit']);
 
 const { values, positionals } = parseArgs({
@@ -54,13 +59,14 @@ async function bundleProgram(name, out) {
   }
   const file = join(out, `${name}.mjs`);
   if (!compiled.includes(name)) return bundleModule(join(packagesFolder, entry), file);
-  // Nothing that it is made of lies beside it there.
+  // List no inputs for the staleness check, because the source modules are not shipped with this
+  // bundle.
   await bundleCompiled(name, join(out, name), join(packagesFolder, entry), () => []);
   await bundleModule('starter', file, { plugins: [starterOf(`${name}/`)] });
   await bundleModule('starter', join(out, name, 'start.cjs'), { plugins: [starterOf('./')] });
 }
 
-/** A module that starts the program in a folder beside it. */
+/** Returns a plugin that provides a virtual entry module, which runs the bundle in the relative `bundleDir`. */
 function starterOf(folder) {
   const [reader, needed] = ['bundle/bundled.js', 'machine/needed-node.js'].map((file) =>
     JSON.stringify(join(packagesFolder, 'kit/dist', file)),
@@ -76,7 +82,7 @@ function starterOf(folder) {
   };
 }
 
-/** As CommonJS where the file ends in .cjs. */
+/** Bundles `input` into one `file`: as CommonJS if the name ends in .cjs, otherwise as an ES module. */
 async function bundleModule(input, file, { external, plugins = [] } = {}) {
   const options = {
     input,
@@ -85,7 +91,8 @@ async function bundleModule(input, file, { external, plugins = [] } = {}) {
     plugins: [bcryptInside, schemalessServer, ...plugins],
   };
   const bundle = await rolldown(options);
-  // Beside its place first, so that who starts the program meanwhile never sees half of it.
+  // Write to a temporary file and rename it, so that a process that starts meanwhile never reads a
+  // partial file.
   const staged = `${file}.${process.pid}`;
   const format = file.endsWith('.cjs') ? 'cjs' : 'esm';
   await bundle.write({ file: staged, format, codeSplitting: false });
@@ -93,7 +100,7 @@ async function bundleModule(input, file, { external, plugins = [] } = {}) {
   renameSync(staged, file);
 }
 
-/** The program of a package, into a folder of dist there, where its launcher looks for it. */
+/** Bundles a program into a subdirectory of its package's dist/, where the program's launcher looks for it. */
 async function bundleOwn(name, home, main, place = 'bundle') {
   const dist = join(packagesFolder, home, 'dist');
   const folder = join(dist, place);
@@ -106,14 +113,17 @@ async function bundleOwn(name, home, main, place = 'bundle') {
     const installed = join(packagesFolder, '../node_modules/.package-lock.json');
     return [...touchedFor(modules), installed].map((path) => relative(folder, path)).sort();
   });
-  // Node starts CommonJS sooner than a module.
+  // Node starts a CommonJS file faster than an ES module.
   await bundleModule(launcher, launcherBundle, { external: `./${base}` });
-  // Last, since this says that all is current.
+  // Move the bundle into place last, because `isCurrent` then treats the launcher as up to date too.
   rmSync(folder, { recursive: true, force: true });
   renameSync(staged, folder);
 }
 
-/** Fills the folder as kit/src/bundle/bundled.ts reads it; `listInputs` says what may not be newer. */
+/**
+ * Writes a bundle and its code cache to `bundleDir`, in the layout that kit/src/bundle/bundled.ts
+ * reads. `listInputs` returns the files that make the bundle stale when they are newer than it.
+ */
 async function bundleCompiled(name, folder, input, inputsOf) {
   const file = join(folder, 'main.cjs');
   const begin = new Date();
@@ -129,30 +139,34 @@ async function bundleCompiled(name, folder, input, inputsOf) {
     file,
     format: 'cjs',
     codeSplitting: false,
-    // require() is handed in.
+    // Compile `import()` to `require()`, which the loader passes in.
     dynamicImportInCjs: false,
-    // Each start reads it all.
+    // Strip comments, because the whole file is read at every start.
     comments: { annotation: false, jsdoc: false },
   });
   await bundle.close();
-  // What is ASCII is read sooner.
+  // Escape non-ASCII characters, because an ASCII file is faster to decode.
   const escaped = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
   const code = readFileSync(file, 'utf8').replace(/[^\0-\x7f]/g, escaped);
   writeFileSync(file, wrapBundleCode(endsSoon.has(name) ? requiringLate(code) : code));
-  // Sources that are compiled meanwhile may not be in it, and have to count as newer.
+  // Backdate the bundle to the start of bundling. A source that was compiled meanwhile may be
+  // missing from the bundle, so it must count as newer.
   utimesSync(file, begin, begin);
   const modules = output.flatMap((chunk) => ('moduleIds' in chunk ? chunk.moduleIds : []));
   writeFileSync(join(folder, 'inputs.json'), `${JSON.stringify(inputsOf(modules))}\n`);
   compile(name, folder);
 }
 
-/** Keeps what V8 makes of the bundle. Without it the bundle is as good, and starts later. */
+/**
+ * Creates the bundle's V8 code cache. A failure is only logged, because the bundle still works but
+ * starts slower.
+ */
 function compile(name, folder) {
   const tool = join(import.meta.dirname, 'compile-program.js');
   let data;
   try {
     data = mkdtempSync(join(tmpdir(), 'corral-compile-'));
-    // Settings of who builds are none of this program's.
+    // Use an empty environment, so that the developer's settings do not affect the program.
     const options = { env: {}, stdio: 'pipe', timeout: 20_000, killSignal: 'SIGKILL' };
     execFileSync(process.execPath, [tool, name, folder, data], options);
   } catch (error) {

@@ -1,4 +1,4 @@
-// Removes build output of our own packages only (never below node_modules).
+// Removes the build output of Corral's packages. Never touches node_modules.
 import { readdirSync, rmSync } from 'node:fs';
 
 for (const entry of readdirSync('packages', { withFileTypes: true })) {

@@ -1,21 +1,21 @@
-// Gathers what the tests gave, and what they left out and why. That ends the output, or stays in the file
-// that CORRAL_TEST_RESULTS names. It counts test cases; a test file that cannot even be loaded counts as one
-// failure.
+// A vitest reporter that collects the test counts and the reasons for skipped tests. It prints them
+// as a summary at exit, or writes them to the file in CORRAL_TEST_RESULTS if that is set. It counts
+// test cases, and a test file that fails to load counts as one failure.
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { closingLines, writeResult } from './test-results.js';
 
 export default class ClosingLineReporter {
-  // Test files run in processes of their own, which are started with this environment.
+  // Tests write their "not tested" notes here. Their worker processes inherit the environment variable.
   #notes = (process.env['CORRAL_NOT_TESTED'] = mkdtempSync(join(tmpdir(), 'corral-notes-')));
-  /** Reasons that tests gave to `skip`. */
+  /** The reasons that tests passed to `skip`. */
   #reasons = new Set();
   #result = { passed: 0, failed: 0, skipped: 0, proven: [] };
 
   constructor() {
     const file = process.env['CORRAL_TEST_RESULTS'];
-    // No run that a test starts has its place there.
+    // Unset the variable, so that a vitest run started by a test does not write to the same file.
     delete process.env['CORRAL_TEST_RESULTS'];
     process.prependListener('exit', () => {
       const notTested = [...linesIn(this.#notes), ...this.#reasons];

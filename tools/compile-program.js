@@ -1,8 +1,10 @@
-// Keeps what V8 compiles while a bundled program does its work, so that no start has to do it again.
-// Only the functions that are needed for that are among it.
+// Creates the V8 code cache for a bundled program, so that later starts skip compilation. It runs
+// the program through a typical workload, and the cache holds only the functions that this run
+// compiled.
 //
-//   node tools/compile-program.js NAME FOLDER DATA   the folder of the bundle, and an empty one for what
-//                                                    the program writes; part of tools/bundle.js
+//   node tools/compile-program.js NAME BUNDLE_DIR DATA_DIR
+//
+// DATA_DIR is an empty directory for the program's files. tools/bundle.js runs this script.
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
@@ -14,8 +16,8 @@ import { makePlan } from '../packages/cluster/dist/model/make-plan/plan.js';
 import { encodeCodeCache, readBundle } from '../packages/kit/dist/bundle/bundled.js';
 
 /**
- * What a program is asked to do: it ends by itself, or when that is done. Of one that is not here only the
- * start is kept.
+ * The warm-up workload of each program. The process exits when the program or the workload
+ * finishes. A program that is not listed runs with `--help`, which caches only its startup code.
  */
 const work = {
   etcd2: () => serveStore(useKeys),
@@ -26,7 +28,10 @@ const work = {
   keeper: holdCluster,
 };
 
-/** In the form of most, with something to find, so that the reader of rare forms is left out. */
+/**
+ * A cloud-config with one finding to report. It uses only common YAML syntax, so that the parser
+ * for rare syntax stays out of the cache.
+ */
 const commonConfig = `#cloud-config
 hostname: a
 unknown: true
@@ -51,7 +56,8 @@ users:
 
 const [name, folder, data] = process.argv.slice(2);
 const bundled = readBundle(pathToFileURL(`${folder}/`));
-// V8 refuses code that was compiled with other flags: a program that sets some does so when its code is loaded.
+// Keep the program from changing V8 flags here, because V8 rejects a cache that was created with
+// other flags. In a real start, the program sets its flags only after its code is loaded.
 v8.setFlagsFromString = () => undefined;
 process.on('exit', () => {
   const code = bundled.script.createCachedData();
@@ -101,7 +107,7 @@ async function serveTokens() {
   process.exit();
 }
 
-/** With each of its reports. */
+/** Applies `typicalConfig` once with each report format. */
 async function applyConfig() {
   const file = join(data, 'user_data');
   writeFileSync(file, commonConfig);
@@ -115,13 +121,13 @@ async function applyConfig() {
   exit();
 }
 
-/** None of this machine. */
+/** Lists clusters with an empty CORRAL_HOME and no Docker daemon, so that the host's clusters are not touched. */
 function listClusters() {
   Object.assign(process.env, { CORRAL_HOME: data, DOCKER_HOST: `unix://${data}/none` });
   run(['list']);
 }
 
-/** It ends by itself, since nobody asks it to boot the cluster. */
+/** The daemon exits on its own, because no client tells it to boot the cluster. */
 function holdCluster() {
   const spec = { name: 'k', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
   const numbers = { number: 0, discoveryPort: 0, token: 't', createdAt: '' };
@@ -140,7 +146,7 @@ async function answered(method, url, value = '1') {
     await new Promise((resolve) => setTimeout(resolve, 5));
 }
 
-/** The status of the answer; Infinity without one. */
+/** Resolves to the HTTP status code, or to Infinity if the request fails. */
 function ask(method, url, value) {
   return new Promise((resolve) => {
     const asked = request(url, { method });

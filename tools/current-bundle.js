@@ -1,16 +1,16 @@
-// Says whether a bundle in dist has to be made again.
+// Checks whether a bundle in dist/ must be rebuilt.
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readBundle } from '@corral/kit/bundled';
 
 /**
- * Made by these tools from what is there now, and compiled for this Node; the launcher, which is made with it,
- * is there too.
+ * Returns true if the bundle is not older than its inputs or the bundler scripts, its code cache
+ * matches this Node binary, and the launcher that is built with it exists.
  *
- * @param {URL} folder
+ * @param {URL} bundleDir
  * @param {string} launcher
- * @param {readonly string[]} tools
+ * @param {readonly string[]} bundlerFiles
  */
 export function isCurrent(folder, launcher, tools) {
   if (statSync(launcher, { throwIfNoEntry: false }) === undefined) return false;
@@ -20,8 +20,9 @@ export function isCurrent(folder, launcher, tools) {
 }
 
 /**
- * The files that are written when any of these modules of our packages is: the one that tsc touches with all
- * of a package, and the page of the validator, which tsc does not write.
+ * Lists the files whose modification time changes when one of Corral's `modules` is rebuilt. These
+ * are each package's .tsbuildinfo, which tsc writes with the package, and the validator's page,
+ * which tsc does not write.
  *
  * @param {readonly string[]} modules
  */

@@ -1,4 +1,5 @@
-// A bundle that is wrongly taken for current stays until somebody deletes it.
+// Tests the staleness check for bundles. A stale bundle that passes the check stays until someone
+// deletes it.
 import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

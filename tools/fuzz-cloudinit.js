@@ -1,5 +1,5 @@
-// Changes the cloud-configs of examples/ at random and reads them: nothing may throw, hang, or name a place that
-// is not in the text. Needs `npm run build` before.
+// Fuzzes the cloud-config parser with random mutations of the files in examples/. The parser must
+// not throw, hang, or report a position outside the input. Run `npm run build` first.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -18,7 +18,7 @@ const usage = `usage: node tools/fuzz-cloudinit.js [--seconds 60] [--seed N]
 Fuzzes the cloud-config parser with random mutations of the files in examples/. Run "npm run build" first.
 Prints the seed. If an input fails, prints the smallest version of it that still fails, and exits with 1.
 `;
-/** A text that takes longer is a finding, too. */
+/** An input that takes longer than this to process counts as a failure. */
 const slowMs = 3_000;
 const hangMs = 20_000;
 
@@ -84,7 +84,8 @@ const pieces = [
 ];
 
 /**
- * The text number `index` of a seed.
+ * Generates the input with the given `index` for `seed`.
+ *
  * @param {number} seed
  * @param {number} index
  */
@@ -95,7 +96,7 @@ function makeText(seed, index) {
   let text = pick(examples);
   const begin = text.indexOf('\n') + 1;
   for (let changes = 1 + prng.below(6); changes > 0; changes -= 1) {
-    // The header stays in most of them: without it nothing else is read.
+    // Usually keep the header line intact, because the parser reads nothing else without it.
     const from = prng.below(8) === 0 ? 0 : begin;
     const at = from + prng.below(Math.max(1, text.length - from + 1));
     const length = prng.below(pick([1, 4, 40, 400]));
@@ -112,7 +113,8 @@ function makeText(seed, index) {
 }
 
 /**
- * Says what is wrong with the answers to a text; undefined when nothing is.
+ * Runs the parser on `text` and describes what went wrong. Returns undefined if nothing did.
+ *
  * @param {string} text
  * @returns {string | undefined}
  */
@@ -149,7 +151,8 @@ function findProblem(text) {
 }
 
 /**
- * Leaves out what the problem does not need.
+ * Minimizes a failing input by removing chunks for as long as it still fails.
+ *
  * @param {string} text
  */
 function shrink(text) {

@@ -1,12 +1,12 @@
-// Circles among imports, types and `import()` included: a file of a circle cannot be read, or moved,
-// without all the others, and neither can a folder.
+// Finds import cycles, including those through type imports and `import()`. A file or directory in
+// a cycle cannot be understood or moved without the rest of the cycle.
 import { dirname, join, normalize } from 'node:path';
 
 const importPattern = /(?:^(?:import|export)\s[^;]*?from |\bimport\()'(\.[^']+)\.js'/gm;
 
 type Imports = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** The files that each of `files` imports, as far as they are among `files`. */
+/** Maps each of `files` to the files that it imports. Imports of files outside `files` are ignored. */
 export function importsOf(files: readonly string[], read: (path: string) => string): Imports {
   const known = new Set(files);
   return new Map(
@@ -20,7 +20,7 @@ export function importsOf(files: readonly string[], read: (path: string) => stri
   );
 }
 
-/** The same between the folders that hold the files. */
+/** Collapses a graph of imports between files into a graph of imports between their directories. */
 export function folderImports(imports: Imports): Imports {
   const folders = new Map<string, Set<string>>();
   for (const [file, targets] of imports) {
@@ -32,7 +32,7 @@ export function folderImports(imports: Imports): Imports {
   return folders;
 }
 
-/** Each circle as the names that it leads through, in order; one for every name where one closes. */
+/** Returns the cycles in the form "a -> b -> a", one for each import that closes a cycle. */
 export function circles(imports: Imports): readonly string[] {
   const found: string[] = [];
   const done = new Set<string>();

@@ -1,10 +1,14 @@
-// Which layer may import which. A package names its layer with an nx tag in its package.json.
+// Checks which layers may import which. A package declares its layer with an nx tag in its
+// package.json.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageNames } from '@corral/kit';
 import { expect, it } from 'vitest';
 
-/** Besides its own layer. The rules are pure, so they do without the clock and sockets of the base. */
+/**
+ * The other layers that each layer may import. The `rules` layer is pure, so it may not use the
+ * clock and sockets in `base`.
+ */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   base: [],
   rules: [],
@@ -29,7 +33,7 @@ const layerOf = (name: string): string =>
     .nx?.tags?.find((tag) => tag.startsWith('layer:'))
     ?.slice('layer:'.length) ?? '';
 
-/** The packages that its manifest declares or its sources import. */
+/** Lists the Corral packages that the package `name` declares in package.json or imports in its sources. */
 function usedBy(name: string): readonly string[] {
   const declared = Object.keys(manifestOf(name).dependencies).flatMap(
     (one) => /^@corral\/(.+)/.exec(one)?.[1] ?? [],

@@ -1,16 +1,17 @@
-// The nx plugin that lets nx.json be the only configuration. nx applies `targetDefaults` only to targets that a project
-// already has, so this gives each project the targets whose filters name it. The plugin's options add what a project's
-// tests need beyond the dependencies in its package.json, so that `nx affected` knows about it.
+// An nx plugin that makes nx.json the only nx configuration. nx applies `targetDefaults` only to
+// targets that a project already has, so this plugin gives each project the targets whose filters
+// match it. The plugin's options declare what a project's tests need beyond the dependencies in its
+// package.json, so that `nx affected` accounts for it.
 import { basename, dirname } from 'node:path';
 
 /**
- * @typedef {object} Needs
- * @property {readonly string[]} [runs] projects whose programs it runs
- * @property {readonly string[]} [reads] globs or named inputs; also for a program that depends on this project in turn
+ * @typedef {object} TestDependencies
+ * @property {readonly string[]} [runs] projects whose programs the tests run
+ * @property {readonly string[]} [reads] globs or named inputs that the tests read. Use this instead of `runs` for a program that itself depends on this project.
  * @typedef {{ readonly filter?: { readonly projects?: readonly string[] } }} TargetDefault
  */
 
-/** @type {import('nx/src/devkit-exports').CreateNodes<Record<string, Needs>>} */
+/** @type {import('nx/src/devkit-exports').CreateNodes<Record<string, TestDependencies>>} */
 export const createNodesV2 = [
   '{{packages/*,bench,e2e,examples,tools}/tsconfig.json,docker/Dockerfile}',
   (files, options, { nxJsonConfiguration: { namedInputs = {}, targetDefaults = {} } }) =>
@@ -33,7 +34,8 @@ export const createNodesV2 = [
 ];
 
 /**
- * A filter is a list of project names, or a list of exceptions that start with "!".
+ * Returns whether a target default applies to the project `name`. Its filter lists either project
+ * names, or exclusions that start with "!".
  *
  * @param {string} name
  * @param {TargetDefault} targetDefault

@@ -1,5 +1,5 @@
-// What cannot be taken from the table of our programs, since others read it as it is written, has each of
-// them: manifests, what npm links, and the Dockerfile.
+// Checks that the package.json files, the bins and the Dockerfile match the `builtinPrograms`
+// table. They cannot be derived from the table, because npm and Docker read them as static files.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { componentImages, builtinPrograms } from '@corral/kit';

@@ -1,12 +1,13 @@
-// The types of the package: the declarations that its entries lead to, with paths in place of the names of
-// our own packages, which nobody else has.
+// Collects the type declarations for the published package. It copies the files that the entry
+// points reach, and replaces `@corral/*` imports with relative paths, because users do not have
+// those packages.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
-/** What a user's own project has: Node's types come with @types/node. */
+/** Imports that resolve in the user's project and stay unchanged. Node's types come from @types/node. */
 const known = /^(node:|vitest$)/;
 
-/** Copies declarations from `packages` to `out`, as `PACKAGE/FILE.d.ts`. */
+/** Copies the declaration files that `entries` reach from `packages` to `out`, as `PACKAGE/FILE.d.ts`. */
 export function collectTypes(entries, { packages, out }) {
   const pending = entries.map((path) => join(packages, path.replace(/\.js$/, '.d.ts')));
   const done = new Set();

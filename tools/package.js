@@ -1,6 +1,6 @@
-// Lays out dist/, which with docker/ is the package `corral`: everything of ours and the libraries that we
-// use in a few files, so that an installation brings nothing else. npm runs it before it packs, also for an
-// installation by git URL.
+// Builds dist/, which together with docker/ makes up the `corral` npm package. Corral's code and
+// its libraries are bundled into a few files, so that the package has no dependencies. npm runs
+// this script before it packs, including for an install from a git URL.
 //
 //   node tools/package.js
 import { execFile } from 'node:child_process';
@@ -25,15 +25,19 @@ const top = join(import.meta.dirname, '..');
 const out = join(top, 'dist');
 const compiled = (path) => join(top, 'packages', path);
 const programs = programNamesIn('everywhere', 'installation');
-/** Only nodes have them as commands: a machine has its own. */
+/** These programs are commands only on nodes, because the host has its own commands with the same names. */
 const programsOnNodes = programNamesIn('process nodes');
 const programsInImages = programNamesIn('component image');
-/** What other programs import; `exports` of package.json names the same. */
+/** The entry points that users import. They must match `exports` in package.json. */
 const library = {
   index: 'cluster/dist/index.js',
   vitest: 'cluster/dist/vitest.js',
   check: 'cluster/dist/client/check/index.js',
 };
+/**
+ * The entry points that Corral loads by path. The keys are file names in dist/ that a running
+ * daemon of an earlier version may still use, so do not rename them.
+ */
 const own = {
   cli: 'cli/dist/main.js',
   keeper: 'cluster/dist/keeper/keeper-main.js',
@@ -43,14 +47,14 @@ const own = {
   'stand-in': 'kubernetes/dist/envtest/stand-in-main.js',
   'needed-node': 'kit/dist/machine/needed-node.js',
 };
-/** Users of corral/vitest have their own. */
+/** Users of corral/vitest install vitest themselves. */
 const external = ['vitest'];
 
 rmSync(out, { recursive: true, force: true });
 const words = [join(import.meta.dirname, 'bundle.js'), '--out', join(out, 'programs')];
 mkdirSync(join(out, 'programs'), { recursive: true });
 const allPrograms = [...programs, ...programsOnNodes, ...programsInImages];
-// Beside the library, since both wait now and then.
+// Bundle the library and the programs in parallel, because each job spends some of its time waiting.
 const [modules, { stderr }] = await Promise.all([
   bundleLibrary(),
   promisify(execFile)(process.execPath, [...words, ...allPrograms]),
@@ -60,7 +64,7 @@ writeLicences(modules);
 writeCommands();
 collectTypes(Object.values(library), { packages: compiled(''), out: join(out, 'types') });
 
-/** Gives the modules that went in. */
+/** Bundles the library and the internal entry points. Returns the IDs of the bundled modules. */
 async function bundleLibrary() {
   const inputs = Object.entries({ ...library, ...own });
   const input = Object.fromEntries(inputs.map(([name, path]) => [name, compiled(path)]));
@@ -70,7 +74,7 @@ async function bundleLibrary() {
     platform: 'node',
     plugins: [bcryptInside, engineClientInside, smallEngineClient],
   });
-  // All in one folder: there findInstallation() looks for the rest.
+  // Write all files to one directory, because `findInstallation` looks for the other files there.
   const { output } = await bundle.write({
     dir: out,
     format: 'esm',
@@ -89,12 +93,13 @@ function writeCommands() {
   copyFileSync(compiled('cli/bin/corral'), join(bin, 'corral'));
   writeFileSync(join(bin, 'corral.js'), startOf('../cli.js', 5));
   for (const name of programs) {
-    // Node starts CommonJS sooner than a module.
+    // Node starts a CommonJS file faster than an ES module.
     const compiled = `../programs/${name}/start.cjs`;
     const isCompiled = existsSync(join(bin, compiled));
     if (!isCompiled) writeFileSync(join(bin, `${name}.js`), startOf(`../programs/${name}.mjs`));
     const file = `$(dirname "$(readlink -f "$0")")/${isCompiled ? compiled : `${name}.js`}`;
-    // Tests under `corral try` that start etcd get the shim, also where this one comes first on their PATH.
+    // Under `corral try`, tests that start etcd must get the shim, even if this script comes first
+    // on their PATH.
     const toShim =
       name === 'etcd' ? '[ -z "$CORRAL_ETCD_SHIM" ] || exec "$CORRAL_ETCD_SHIM" "$@"\n' : '';
     writeFileSync(join(bin, name), `#!/bin/sh\n${toShim}${withoutNode}exec node "${file}" "$@"\n`);
@@ -102,7 +107,7 @@ function writeCommands() {
   for (const name of ['corral', ...programs]) chmodSync(join(bin, name), 0o755);
 }
 
-/** An old Node reads no more than this, and says so. */
+/** Returns a launcher that checks the Node version before it imports `module`, which an old Node may not parse. */
 function startOf(module, exitCode = '') {
   return `import { requireNode } from '../needed-node.js';
 requireNode(${exitCode});
@@ -110,7 +115,7 @@ await import('${module}');
 `;
 }
 
-/** The libraries of others that are part of our files come with their licences. */
+/** Writes the licenses of the bundled third-party libraries to one file. */
 function writeLicences(modules) {
   const folders = new Set(
     modules.flatMap((id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(id) ?? []),

@@ -1,5 +1,6 @@
-// Runs before each file of the quick tests, which need only the sources. A test that starts Node, or a program of
-// this tree that may be of an older build, belongs into a file that ends in .slow.test.ts.
+// Setup file for the quick tests, which must need only the sources. It throws if a test starts Node
+// or a program in this repository, because that program may come from an older build. Such a test
+// belongs in a .slow.test.ts file.
 import { ChildProcess } from 'node:child_process';
 import { createRequire, syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';

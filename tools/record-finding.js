@@ -1,5 +1,5 @@
-// Runs `corral try` with the faulty service of examples/jobs/node, and writes a screenshot of its HTML report to docs/finding.png.
-// Needs `npm run build` before, and Debian's Chromium.
+// Runs `corral try` on the buggy service in examples/jobs/node, and saves a screenshot of the HTML
+// report as docs/finding.png. Needs Debian's Chromium. Run `npm run build` first.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,11 +11,11 @@ import { chromium } from 'playwright-core';
 const root = join(import.meta.dirname, '..');
 const folder = mkdtempSync(join(tmpdir(), 'corral-finding-'));
 const page = join(folder, 'page.html');
-/** That of a run that has found something. */
+/** The exit code of `corral try` when it reports a finding. */
 const foundCode = 9;
 
 try {
-  // With --test, the report has a relative path instead of that of this checkout.
+  // With --test, the report shows a relative path instead of the path of this checkout.
   const only = [
     '--test',
     'jobs.test.js > each letter is sent',

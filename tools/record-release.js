@@ -1,5 +1,8 @@
-// Records what a release promises to its users: node tools/record-release.js NAME [DIRECTORY]
-// DIRECTORY is a built tree of the release; default: this one.
+// Records the public interface of a release, which later versions must keep.
+//
+//   node tools/record-release.js NAME [DIRECTORY]
+//
+// DIRECTORY is a built checkout of the release. It defaults to this checkout.
 import { join } from 'node:path';
 import { runnerImport } from 'vite';
 
@@ -8,7 +11,7 @@ if (name === undefined) {
   process.stderr.write('usage: node tools/record-release.js NAME [DIRECTORY]\n');
   process.exit(2);
 }
-// Node 20 has no `using`.
+// Transpile the `using` declarations, which Node 20 does not support.
 const { module } = await runnerImport(join(import.meta.dirname, 'released/contract.ts'), {
   oxc: { target: 'node20' },
 });

@@ -1,5 +1,5 @@
-// Runs the commands of the README's recording on a terminal of their own, and writes what that showed to
-// docs/recording.svg. Needs `npm run build` before, and script(1) of util-linux.
+// Records the README's terminal session: runs its commands in a pseudo-terminal, and writes the
+// output to docs/recording.svg. Needs script(1) from util-linux. Run `npm run build` first.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,7 +15,10 @@ const commands = [
   'corral fault heal --all',
 ];
 const [columns, height] = [92, 26];
-/** Typing, and reading what a command said, in the recording; the commands take the time that they took. */
+/**
+ * The simulated time for each keystroke and for reading a command's output, and the minimum time
+ * between frames. The commands themselves play back in real time.
+ */
 const [keyMs, readMs, frameMs] = [25, 2_000, 100];
 
 const root = join(import.meta.dirname, '..');
@@ -29,7 +32,7 @@ let now = 0;
 function show(output) {
   screen.write(output);
   const frame = { atMs: Math.round(now), rows: screen.rows() };
-  // What follows at once is one picture with what came before.
+  // Merge output that arrives within `frameMs` of the last frame into that frame.
   if (now - (frames.at(-1)?.atMs ?? -frameMs) < frameMs) {
     frames.push({ ...frame, atMs: frames.pop()?.atMs ?? 0 });
   } else frames.push(frame);
@@ -37,7 +40,7 @@ function show(output) {
 
 /**
  * @param {string} command
- * @returns {Promise<number>} its exit code
+ * @returns {Promise<number>} the command's exit code
  */
 function run(command) {
   const words = ['-qefc', `stty cols ${columns} rows ${height}; ${command}`, '/dev/null'];
@@ -82,7 +85,7 @@ try {
   const options = { title: commands.join(', '), columns, height, endMs: Math.round(now) };
   writeFileSync(join(root, 'docs/recording.svg'), svgOf(frames, options));
 } finally {
-  // Not part of the recording, which is written.
+  // This command does not appear in the recording, because the SVG file is already written.
   await run('corral down --all --yes');
   rmSync(home, { recursive: true, force: true });
 }

@@ -1,5 +1,5 @@
-// Programs that were written against a release keep working: nothing of what it promised is missing.
-// `node tools/record-release.js NAME` records another release.
+// Checks that programs written against an earlier release keep working: everything in its recorded
+// contract must still exist. `node tools/record-release.js NAME` records a new release.
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { listAnswers } from './released/answers.js';
@@ -51,7 +51,8 @@ describe('today', () => {
   let today = empty;
 
   beforeAll(async () => {
-    // Both are told by processes of their own, while the sources are read here.
+    // Start both listings first. They run in child processes while this process reads the exports
+    // from the sources.
     const known = readContracts().flatMap(([, { programs }]) => Object.keys(programs));
     const told = Promise.all([listPrograms(root, known), listAnswers(root)]);
     const exports = listExports(root);

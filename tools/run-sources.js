@@ -1,8 +1,8 @@
-// Runs a program of this working tree from its sources as they are now, so that it never judges code of an older
-// build. Bins of packages load this, for src/main.ts. All programs of the package are bundled into a folder of their
-// own: what a running cluster uses stays as it is.
+// Runs a program from the current sources in this working tree, so that it never tests an older
+// build. Package bins load this script to run their src/main.ts. It bundles all programs of the
+// package into a separate directory, which leaves the files of a running cluster untouched.
 //
-//   node tools/run-sources.js packages/NAME/src/FILE.ts WORD...
+//   node tools/run-sources.js packages/NAME/src/FILE.ts ARG...
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -23,10 +23,16 @@ import { rolldown } from 'rolldown';
 
 const top = join(import.meta.dirname, '..');
 const kept = join(top, '.cache/programs');
-/** A program reads its files when it starts. */
+/**
+ * How long an unused bundle stays in the cache. Running programs do not need it, because they read
+ * it at startup.
+ */
 const keptMs = 24 * 3_600_000;
 
-/** Our packages are those of this tree, wherever npm's links lead; libraries of others stay where npm put them. */
+/**
+ * Resolves `@corral/*` imports to the sources in this working tree, even if npm's symlinks point
+ * elsewhere. Third-party libraries are not bundled, and load from where npm installed them.
+ */
 const placesOfImports = {
   name: 'places-of-imports',
   async resolveId(id, importer) {
@@ -48,7 +54,7 @@ const main = started.endsWith('.ts')
   : join(dirname(realpathSync(started)), '../src/main.ts');
 const home = join(top, 'packages', relative(join(top, 'packages'), main).split('/')[0]);
 const folder = await build();
-// Named in the verdict, and in those of the processes that it starts.
+// The program and its child processes print this in their verdicts, to identify the code under test.
 process.env['CORRAL_JUDGED_CODE'] = describeCode();
 process.setSourceMapsEnabled(true);
 await import(pathToFileURL(join(folder, `${basename(main, '.ts')}.js`)).href);
@@ -59,7 +65,8 @@ async function build() {
     /(^|-)main\.ts$/.test(basename(file)),
   );
   const input = Object.fromEntries(
-    // The one that was asked for comes last: another folder of the package may have one of the same name.
+    // The requested file comes last, so that it wins if another directory has a file with the same
+    // name.
     [...programs.map((file) => join(sources, file)), main].map((file) => [
       basename(file, '.ts'),
       file,
@@ -70,7 +77,7 @@ async function build() {
     input,
     platform: 'node',
     tsconfig: false,
-    // `using` is no syntax of Node 20.
+    // Transpile the `using` declarations, which Node 20 does not support.
     transform: { target: 'node20' },
     resolve: { extensionAlias: { '.js': ['.ts', '.js'] } },
     plugins: [placesOfImports],
@@ -88,7 +95,10 @@ async function build() {
   return keep(id, output);
 }
 
-/** Others may run the same, or make it at this moment. */
+/**
+ * Writes the bundle to the cache, evicts expired bundles, and returns the bundle's directory. Other
+ * processes may be running or writing the same bundle at the same time.
+ */
 function keep(id, output) {
   const folder = join(kept, `${basename(home)}-${id}`);
   mkdirSync(kept, { recursive: true });
@@ -114,7 +124,7 @@ function keep(id, output) {
   return folder;
 }
 
-/** "commit 0123abcd, with changes in packages/raft/src/election.ts" */
+/** Describes the working tree, for example "commit 0123abcd, with changes in packages/raft/src/election.ts". */
 function describeCode() {
   const git = (...words) =>
     execFileSync('git', words, { cwd: top, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });

@@ -1,5 +1,6 @@
-// The pages in the npm package link only to files that it ships. This is here and not in e2e/tests/shipped, so that a change of
-// any page runs it.
+// Checks that the Markdown files in the npm package link only to files that the package contains.
+// This test is in tools/ instead of e2e/tests/shipped, so that CI runs it after a change to any
+// Markdown file.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

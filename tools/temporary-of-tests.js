@@ -1,15 +1,16 @@
-// One folder for all temporary ones of a test run: vitest.config.ts loads this. Tests that are killed leave clusters
-// and files in it, which `corral gc` finds, since the name tells whose they were (kit/src/files/temporary.ts).
+// Gives a test run one parent directory for all its temporary directories. vitest.config.ts loads
+// this file. Killed tests leave clusters and files in that directory, and `corral gc` finds them
+// because its name contains the owner's PID (see kit/src/files/temporary.ts).
 import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 const name = `corral-work.${process.pid}.`;
 
-// A test may run vitest itself.
+// If a test started this vitest process, reuse the directory of the outer run.
 if (!tmpdir().includes('/corral-work.')) {
   const folder = mkdtempSync(join(tmpdir(), name));
-  // Some tests run programs as other users.
+  // Make the directory world-writable, because some tests run programs as other users.
   chmodSync(folder, 0o1777);
   process.env['TMPDIR'] = folder;
   process.once('exit', () => {
@@ -17,7 +18,7 @@ if (!tmpdir().includes('/corral-work.')) {
   });
 }
 
-/** Without their folders nobody would find what still runs. */
+/** A directory that still holds clusters must be kept, or nothing could find their running processes. */
 function hasClusters(folder) {
   return readdirSync(folder).some((home) => {
     const clusters = join(folder, home, 'clusters');

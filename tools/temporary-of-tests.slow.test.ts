@@ -1,4 +1,4 @@
-// The remains of killed tests have to be found.
+// Checks that `corral gc` can find what killed tests leave behind.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,8 @@ it.each([
   ['is gone after a run that ended its clusters', 'corral-cli-a/clusters', false],
   ['stays for gc with a cluster that was left', 'corral-cli-a/clusters/default', true],
 ])('the folder of a test run %s', (_what, left, stays) => {
-  // A short way out of the folder of this very run.
+  // Create the parent outside the current run's directory, or the script would treat this as a
+  // nested run.
   const outside = mkdtempSync(join(tmpdir().replace(/\/corral-work\..*/, ''), 'corral-outside-'));
   onTestFinished(() => rmSync(outside, { recursive: true, force: true }));
   const program = `

@@ -1,10 +1,10 @@
-// What a terminal showed, as an animated SVG: the screen as a grid of styled cells, and each row as text
-// that is visible from one moment to another.
+// Renders terminal output as an animated SVG. The screen is a grid of styled cells, and each
+// version of a row becomes a text element that is visible for a time interval.
 
 /** @typedef {{ readonly text: string, readonly style: string }} Cell */
 /** @typedef {{ readonly atMs: number, readonly rows: readonly (readonly Cell[])[] }} Frame */
 
-/** Codes of SGR that corral uses, and the class of the text behind them. */
+/** Maps the SGR (text style) codes that `corral` prints to CSS classes. */
 const styles = new Map([
   ['1', 'bold'],
   ['2', 'dim'],
@@ -15,7 +15,10 @@ const styles = new Map([
 ]);
 const [cellWidth, lineHeight, margin, fontSize] = [8.4, 18, 16, 14];
 
-/** Knows line feeds, moves within a line, colours and "erase to the end of the line". */
+/**
+ * A minimal terminal emulator. Supports line feeds, cursor moves within a line, colors and "erase
+ * to end of line".
+ */
 export class Screen {
   /** @type {Cell[][]} */
   #rows = [[]];
@@ -23,7 +26,7 @@ export class Screen {
   #style = '';
   #height;
 
-  /** @param {number} height rows; older ones scroll away */
+  /** @param {number} height the number of visible rows; older rows scroll off the top */
   constructor(height) {
     this.#height = height;
   }
@@ -61,13 +64,14 @@ export class Screen {
     if (command === 'G') this.#column = Number(codes) - 1;
     if (command === 'K') this.#rows.at(-1)?.splice(this.#column);
     if (command !== 'm') return;
-    // What ends one style ends all: corral nests none.
+    // Any code that resets one style resets all styles. That is enough, because `corral` never
+    // nests them.
     for (const code of codes.split(';')) this.#style = styles.get(code) ?? '';
   }
 }
 
 /**
- * @param {readonly Frame[]} frames in the order of time
+ * @param {readonly Frame[]} frames in chronological order
  * @param {{ readonly title: string, readonly columns: number, readonly height: number, readonly endMs: number }} options
  * @returns {string}
  */
@@ -88,7 +92,7 @@ export function svgOf(frames, { title, columns, height, endMs }) {
     const end = to < endMs ? `${percent(to)}{opacity:0}` : '';
     return {
       style: `@keyframes k${index}{${steps}${end}}#g${index}{animation-name:k${index}}`,
-      // Without animation the last screen stands.
+      // Hide all but the final screen by default, so that it shows when animation is off.
       text: `<g id="g${index}"${to < endMs ? ' opacity="0"' : ''}>\n${texts.join('\n')}\n</g>`,
     };
   });
@@ -109,8 +113,11 @@ ${groups.map(({ text }) => text).join('\n')}
 }
 
 /**
- * The texts that stood in a row, each with its time.
- * @param {readonly Frame[]} frames @param {number} row @param {number} endMs
+ * Lists the successive contents of a row, each with the time interval in which it is visible.
+ *
+ * @param {readonly Frame[]} frames
+ * @param {number} row
+ * @param {number} endMs
  */
 function lifeOf(frames, row, endMs) {
   /** @type {{ text: string, from: number, to: number }[]} */
@@ -137,7 +144,7 @@ function textOf(cells, row) {
   const shown = runs.filter(({ text }) => text.trim() !== '');
   if (shown.length === 0) return '';
   const y = margin + (row + 1) * lineHeight - 5;
-  // Each run has its own place, so that a symbol of another font moves nothing behind it.
+  // Position each run explicitly, so that a glyph from a fallback font cannot shift the text after it.
   const parts = shown.map(({ column, text, style }) => {
     const x = (margin + column * cellWidth).toFixed(1);
     return `<tspan x="${x}"${style === '' ? '' : ` class="${style}"`}>${escaped(text.trimEnd())}</tspan>`;

@@ -1,4 +1,4 @@
-// The recording of a terminal: what is redrawn, scrolled and coloured.
+// Tests that the terminal recording handles redrawn lines, scrolling and colors.
 import { expect, it } from 'vitest';
 import { Screen, svgOf } from './terminal-svg.js';
 
@@ -19,7 +19,7 @@ it('shows each text of a row for its time, as escaped text in its colours', () =
   expect(svg).toContain(
     '<tspan x="16.0" class="green">ok</tspan><tspan x="32.8"> &lt;step&gt; &amp; more</tspan>',
   );
-  // The first row scrolls away with the third line: the coloured one stands in its place.
+  // The third line scrolls the first row off the screen, so the colored row moves up to the top.
   expect(svg).toMatch(/@keyframes k(\d+)\{0%\{opacity:0\}50\.00%\{opacity:1\}\}/);
   expect(svg.match(/class="green">ok</g)).toHaveLength(2);
   expect(svg).not.toContain('\u001b');

@@ -1,4 +1,4 @@
-// The result of a run of tests: kept in a file, and told in the lines that end the output.
+// Stores the result of a test run in a file, and formats the summary that ends the output.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 
@@ -9,10 +9,14 @@ import { dirname } from 'node:path';
  *   readonly skipped: number,
  *   readonly proven: readonly string[],
  *   readonly notTested: readonly string[],
- * }} Result `proven` are the names of tests of the main job that passed
+ * }} Result `proven` lists the names of the passed tests in the `main-job` vitest project
  */
 
-/** A run that left nothing was killed, or never began. @type {Result} */
+/**
+ * A run without a result file was killed or never started, which counts as one failure.
+ *
+ * @type {Result}
+ */
 const nothing = { passed: 0, failed: 1, skipped: 0, proven: [], notTested: [] };
 
 /** @param {string} file @param {Result} result */
@@ -40,8 +44,8 @@ export function sumOf(results) {
 }
 
 /**
- * The reasons why something is not tested here, each once, what was proven, how to run the rest of the tests if there is
- * one, and last "N passed, N failed[, N skipped]".
+ * Formats the summary: each distinct skip reason, the verified scenarios, a hint on how to run the
+ * remaining tests if `isPartialRun` is set, and finally "N passed, N failed[, N skipped]".
  *
  * @param {Result} result
  * @param {boolean} isPartialRun

@@ -1,7 +1,13 @@
-// Selects test files by project. e2e, examples and bench depend on nearly every package, so nearly every change affects
-// them. Their longest files are about single components, and count as long tests of those projects instead.
+// Selects test files by project. e2e, examples and bench depend on nearly every package, so nearly
+// every change affects them. Their longest test files cover single components, so those files run
+// with the long tests of these components instead.
 
-/** A file that is not listed runs whenever its own project is affected. @type {Readonly<Record<string, readonly string[]>>} */
+/**
+ * Maps a test file to the packages that it covers. A file that is not listed runs whenever its own
+ * project is affected.
+ *
+ * @type {Readonly<Record<string, readonly string[]>>}
+ */
 export const subjects = {
   'bench/test/inside.slow.test.ts': ['kv-raft'],
   'bench/test/large.slow.test.ts': ['kv-raft'],
@@ -36,12 +42,13 @@ export const subjects = {
 };
 
 /**
- * Whether a change calls for a test file. One that is listed above also runs when it has changed itself, or when a file
- * that it may load has.
+ * Returns whether a test file must run for a change. A file in `packagesByTestFile` runs if one of
+ * its packages is affected, if the file itself changed, or if a support file that it may load
+ * changed.
  *
  * @param {string} test
- * @param {{ readonly affected: readonly string[], readonly changed: readonly string[] }} change the directories of the
- *   affected projects, and the changed files
+ * @param {{ readonly affected: readonly string[], readonly changed: readonly string[] }} change
+ *   the directories of the affected projects, and the changed files
  */
 export function isSelected(test, { affected, changed }) {
   if (!affected.some((directory) => test.startsWith(`${directory}/`))) return false;

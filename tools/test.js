@@ -1,13 +1,13 @@
-// Runs tests, and says in the last lines what they have shown.
+// Runs the tests, and prints a summary at the end.
 //
-//   npm test                     the tests that start no program, and those of the main job
-//   npm run test:all             everything
-//   node tools/test.js others    what `npm test` leaves out
-//   node tools/test.js affected  the same, in the projects that a submission affects (tools/affected.js)
-//   node tools/test.js total     tells again, as one sum, what `npm test` and the others gave last
-//   npm test -- packages/raft    more words are vitest's
+//   npm test                     the quick tests, which start no program, and the main-job tests
+//   npm run test:all             all tests
+//   node tools/test.js others    the tests that `npm test` leaves out
+//   node tools/test.js affected  the same, but only in affected projects (see tools/affected.js)
+//   node tools/test.js total     prints the combined summary of the last `npm test` and `others` runs
+//   npm test -- packages/raft    passes further arguments to vitest
 //
-// With CORRAL_IS_BUILT=yes it takes the programs as they are.
+// Set CORRAL_IS_BUILT=yes to skip the build.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -17,7 +17,7 @@ import { selectAffected } from './affected.js';
 import { closingLines, readResult, sumOf, writeResult } from './test-results.js';
 
 const root = join(import.meta.dirname, '..');
-// Its own file: a signal would end npx alone.
+// Run vitest directly instead of through npx, because a signal would stop only npx.
 const vitest = join(root, 'node_modules/vitest/vitest.mjs');
 const [asked = 'quick', ...words] = process.argv.slice(2);
 const part = asked === 'affected' ? 'others' : asked;
@@ -30,7 +30,12 @@ for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM'])) {
   process.on(signal, () => (interruption = signal));
 }
 
-/** Its exit code; an interruption is handed on. @param {string} program @param {readonly string[]} args */
+/**
+ * Runs a program and returns its exit code. Forwards SIGTERM to the program.
+ *
+ * @param {string} program
+ * @param {readonly string[]} args
+ */
 async function run(program, args) {
   const env = { ...process.env, CORRAL_TESTS: part, CORRAL_TEST_RESULTS: fileOf(part) };
   const child = spawn(program, args, { cwd: root, env, stdio: 'inherit' });
@@ -42,12 +47,15 @@ async function run(program, args) {
   return code;
 }
 
-/** Tests that were interrupted leave clusters and programs, which go by the folders that their names tell. */
+/**
+ * Runs `corral gc`, which finds the clusters and processes of interrupted tests by their directory
+ * names, and exits.
+ */
 function leaveNothing() {
   process.stderr.write(
     'interrupted: cleaning up the clusters and processes that the tests started\n',
   );
-  // Clusters of the user are none of its business.
+  // Use an empty CORRAL_HOME, so that `corral gc` does not touch the user's clusters.
   const home = mkdtempSync(join(tmpdir(), 'corral-no-clusters-'));
   const corral = join(root, 'packages/cli/bin/corral.js');
   spawnSync(process.execPath, [corral, 'gc'], { env: { ...process.env, CORRAL_HOME: home } });
@@ -59,7 +67,7 @@ if (part === 'total') {
   tell(sumOf(['quick', 'others'].map(fileOf).map(readResult)), false);
 } else {
   rmSync(fileOf(part), { force: true });
-  // Tests of programs run the built ones, which have to be those of the present sources.
+  // Build first, because some tests run the built programs, which must match the current sources.
   const isBuilt =
     process.env['CORRAL_IS_BUILT'] === 'yes' || (await run('npm', ['run', '-s', 'package'])) === 0;
   const { filters = [], leftOut = [] } =
@@ -67,7 +75,7 @@ if (part === 'total') {
   const hasPassed =
     isBuilt && (await run(process.execPath, [vitest, 'run', ...filters, ...words])) === 0;
   const result = readResult(fileOf(part));
-  // A run that ends before a test has failed is one failure, and so is one without a test.
+  // Count one failure if the run failed without a failing test, or if no test passed.
   const failed = result.failed === 0 && (!hasPassed || result.passed === 0) ? 1 : result.failed;
   writeResult(fileOf(part), { ...result, failed, notTested: [...result.notTested, ...leftOut] });
   tell(readResult(fileOf(part)), part === 'quick');

@@ -1,5 +1,5 @@
-// House rules that a walk over the tracked files can check. Rules that need types or the syntax
-// tree are in .oxlintrc.json.
+// Checks the repository conventions that a scan of the tracked files can verify. Rules that need
+// types or a syntax tree are in .oxlintrc.json.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
@@ -32,7 +32,7 @@ function lines(path: string): string[] {
   return read(path).trimEnd().split('\n');
 }
 
-/** "path:line: text" for every line of `paths` that matches. */
+/** Returns "path:line: text" for every line in `paths` that matches `pattern`. */
 function offences(paths: readonly string[], pattern: RegExp): string[] {
   return paths.flatMap((path) =>
     lines(path)
@@ -89,7 +89,7 @@ describe('files', () => {
     expect(bins.length).toBeGreaterThan(0);
     for (const path of bins) {
       expect(statSync(join(root, path)).mode & 0o777, path).toBe(0o755);
-      // What node cannot know about its start is found out by a shell.
+      // Skip shell scripts. A shell wrapper detects startup conditions that Node itself cannot see.
       if (!path.endsWith('.js')) continue;
       const text = lines(path).slice(1).join('\n');
       const isCommonJs = tracked.includes(join(dirname(path), 'package.json'));
@@ -136,7 +136,7 @@ describe('pages', () => {
       .flatMap((file) => lines(`packages/kv-raft/test/${file}.txt`))
       .filter((line) => /^(- |corral_)/.test(line))
       .map((line) => line.replace('- ', ''));
-    // Several names may stand there as one beginning.
+    // A documented name that ends in "_" is a prefix that covers several metrics.
     const isMeant = (name: string, by: string): boolean =>
       by.endsWith('_') ? name.startsWith(by) : name === by;
     expect(listed.filter((name) => !named.some((by) => isMeant(name, by)))).toEqual([]);
@@ -144,7 +144,7 @@ describe('pages', () => {
   });
 });
 
-/** Headings as GitHub names them in links. */
+/** Returns the link anchors that GitHub generates for the headings in `text`. */
 function headingsOf(text: string): readonly string[] {
   return [...text.matchAll(/^#+ (.+)$/gm)].map(([, title = '']) =>
     title
@@ -236,7 +236,7 @@ describe('code', () => {
       lines(path)
         .filter((line) => path.endsWith('.md') || isComment.test(line))
         .flatMap((line) => line.match(/(?<![\w./*-])\w[\w./-]*\.tsx?\b/g) ?? [])
-        // Readers of a page make files of their own.
+        // Skip bare file names in Markdown, because they may name files that the reader creates.
         .filter((name) => name.includes('/') || !path.endsWith('.md'))
         .filter((name) => !tracked.some((one) => one === name || one.endsWith(`/${name}`)))
         .map((name) => `${path}: ${name}`),

@@ -1,5 +1,6 @@
-// How each cloud-config of a folder fares as the file of one central node, of three, and of a worker. Boots
-// plain processes, prints a table, and leaves nothing. Needs `npm run build` before.
+// Boots each cloud-config in a directory on one central node, on three central nodes, and on a
+// worker. Uses the process runtime, prints a table of results, and cleans up afterward. Run
+// `npm run build` first.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -9,10 +10,10 @@ import { Cluster, readCloudConfig } from '@corral/cluster';
 import { programNamesIn } from '@corral/kit';
 
 /** @typedef {import('@corral/cluster').CloudConfigFile} CloudConfigFile */
-/** @typedef {{ readonly central: number, readonly workers: number, readonly role: 'central' | 'worker' }} Place */
-/** @typedef {{ readonly cell: string, readonly said: readonly string[] }} Result */
+/** @typedef {{ readonly central: number, readonly workers: number, readonly role: 'central' | 'worker' }} Setup */
+/** @typedef {{ readonly cell: string, readonly messages: readonly string[] }} Result */
 
-/** @type {Readonly<Record<string, Place>>} */
+/** @type {Readonly<Record<string, Setup>>} */
 const places = {
   'CENTRAL 1': { central: 1, workers: 0, role: 'central' },
   'CENTRAL 3': { central: 3, workers: 0, role: 'central' },
@@ -33,7 +34,8 @@ Files with "validate-only" in their names are never booted. Exits with 1 if a bo
 `;
 
 /**
- * Programs in the units of a file that are not Corral's.
+ * Lists the programs that the units in a cloud-config run, other than Corral's own.
+ *
  * @param {CloudConfigFile} file
  * @returns {readonly string[]}
  */
@@ -53,7 +55,7 @@ function foreignPrograms({ text }) {
 
 /**
  * @param {CloudConfigFile} file
- * @param {Place} place
+ * @param {Setup} setup
  * @param {string} home
  * @returns {Promise<Result>}
  */
@@ -65,7 +67,7 @@ async function boot(file, { role, central, workers }, home) {
   const cloudConfigs = { [role]: file };
   const spec = { name, central, workers, cloudConfigs, ignoreUnknown: false };
   const signal = AbortSignal.timeout(limitMs);
-  /** @param {import('@corral/cluster').Progress} one */
+  /** @param {import('@corral/cluster').Progress} progress */
   const onProgress = (one) => {
     if (one.kind === 'warning') said.push(one.text);
   };
@@ -84,7 +86,8 @@ async function boot(file, { role, central, workers }, home) {
   } catch (error) {
     const { code = '', message = '', remedies = [] } = /** @type {any} */ (error);
     const cure = remedies.length > 0 ? `. Fix: ${remedies[0]}` : '';
-    // Before anything was started a refusal is what a file that cannot boot should meet.
+    // These errors occur before anything starts. They are the expected result for a file that
+    // cannot boot.
     const cell = ['E_CLOUD_CONFIG', 'E_CONFIG'].includes(code) ? 'refused' : 'FAILED';
     return { cell, said: [...said, `${code} ${message}${cure}`] };
   }
@@ -118,7 +121,7 @@ async function tryFile(path, mayRun, home) {
 }
 
 /**
- * @param {string} why
+ * @param {string} message
  * @returns {never}
  */
 function refuse(why) {
@@ -136,12 +139,13 @@ function readWords() {
       },
     });
   } catch (error) {
-    // What parseArgs advises besides is about names that begin with a dash.
+    // Keep only the first sentence. The rest of the parseArgs message is advice on arguments that
+    // start with a dash.
     return refuse(/** @type {Error} */ (error).message.split('. ')[0] ?? '');
   }
 }
 
-/** @param {string} folder */
+/** @param {string} dir */
 function listFiles(folder) {
   try {
     return readdirSync(folder).filter((name) => /\.ya?ml$/.test(name));

@@ -1,4 +1,4 @@
-// The command line of try-cloud-configs.js; it runs what `npm run build` makes.
+// Tests the command line of try-cloud-configs.js. The script imports the output of `npm run build`.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

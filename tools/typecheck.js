@@ -1,8 +1,9 @@
-// Checks all types, and writes nothing that anybody runs: `tsc -b` notes what it has seen, and would write programs
-// beside it, which nodes of a running cluster take when they start again. So each project has a twin below .cache/types
-// with the same sources and settings, whose notes and declarations stay there.
+// Type-checks the repository without changing any file that can run. An incremental `tsc -b` also
+// emits JavaScript, which the nodes of a running cluster would load at their next restart. So this
+// script gives each project a shadow tsconfig in .cache/types, with the same sources and settings,
+// and keeps the build info and declarations there.
 //
-//   node tools/typecheck.js [DIRECTORY]    everything, or one project and what it depends on
+//   node tools/typecheck.js [DIRECTORY]    checks everything, or one project and its dependencies
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
@@ -26,7 +27,7 @@ function twinOf(path) {
   return join(twins, relative(top, path));
 }
 
-/** With those of all projects that it refers to. */
+/** Writes the shadow tsconfig for the tsconfig at `path`, and for every project that it references. */
 function writeTwin(path) {
   if (seen.has(path)) return;
   seen.add(path);
@@ -43,17 +44,18 @@ function writeTwin(path) {
       emitDeclarationOnly: true,
       declarationMap: false,
       sourceMap: false,
-      // Other packages are their sources, whose declarations are those of their twins.
+      // Resolve other packages to their sources. tsc then uses the declarations of their shadow
+      // projects.
       customConditions: ['@corral/source'],
     },
     references: others.map((other) => ({ path: twinOf(other) })),
   });
   mkdirSync(folder, { recursive: true });
+  // Skip the write if nothing changed, because tsc treats a rewritten file as modified.
   if (read(twinOf(path)) !== text) writeFileSync(twinOf(path), text);
   for (const other of others) writeTwin(other);
 }
 
-/** A file that is written again counts as changed. */
 function read(path) {
   try {
     return readFileSync(path, 'utf8');

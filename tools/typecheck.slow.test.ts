@@ -1,4 +1,4 @@
-// A look at types changes nothing that runs.
+// Checks that tools/typecheck.js finds type errors without writing any file that can run.
 import { spawnSync } from 'node:child_process';
 import {
   cpSync,

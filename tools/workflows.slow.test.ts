@@ -1,5 +1,6 @@
-// The workflows of GitHub Actions: valid by GitHub's own parser, and without logic of their own. The script that they
-// call is tried with stand-ins for the programs that publish.
+// Checks that the GitHub Actions workflows are valid according to GitHub's parser, and contain no
+// inline logic. Also tests tools/publish.sh, which they call, with fakes for the programs that
+// publish.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,7 +16,7 @@ const { version, scripts } = JSON.parse(readFileSync(join(top, 'package.json'), 
   readonly scripts: Readonly<Record<string, string>>;
 };
 
-/** Bundled, since it imports JSON in a way that Node 20 refuses. */
+/** Bundles the parser before importing it, because it imports JSON in a way that Node 20 rejects. */
 async function loadParser(): Promise<typeof Parser> {
   const options = { input: '@actions/workflow-parser', cwd: top, platform: 'browser' } as const;
   const { output } = await build({ ...options, write: false });
@@ -63,7 +64,10 @@ describe.each(readdirSync(folder))('%s', (name) => {
   });
 });
 
-/** Gives the programs that it calls, a line each. `view` is a script that answers for `npm view`. */
+/**
+ * Runs tools/publish.sh with fake programs. `calls` has one line for each program call. `view` is a
+ * shell script that fakes `npm view`.
+ */
 function publish(
   part: string,
   { tag = `v${version}`, view = '' } = {},
@@ -91,7 +95,7 @@ const ours = 'git+https://github.com/some/corral.git';
 const refusing = (code: string): string => `echo 'npm error code ${code}' >&2; exit 1`;
 const release = readFileSync(join(folder, 'release.yml'), 'utf8');
 
-/** The text of a job of the release. */
+/** Returns the YAML text of a job in release.yml. */
 function jobOf(name: string): string {
   return new RegExp(`^  ${name}:\n(    .*\n)+`, 'm').exec(release)?.[0] ?? '';
 }

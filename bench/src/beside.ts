@@ -1,5 +1,6 @@
-// Large requests, and what others see of them: while one goes on, a process of its own writes and reads single keys of
-// all members. One side at a time has the machine, since members that hold much take much of it even idle.
+// Measures large requests and their effect on other clients. While a large request runs, a separate
+// process writes and reads single keys on all members. Only one side runs at a time, because
+// members with a large store use much of the host even when idle.
 import { rpcs } from '@corral/etcd3';
 import { errorMessage } from '@corral/kit';
 import { Caller } from './caller.js';
@@ -11,26 +12,27 @@ import { SteadyClients } from './steady.js';
 import type { Waits } from './steady.js';
 import type { Trio } from './trio.js';
 
-/** A kind of large request. */
+/** One kind of large request to measure. */
 export type Case = {
   readonly what: string;
   /**
-   * How often it is played; by default until the seconds of a turn are over. One that adds to the store needs a
-   * number: else the quicker side, or a longer turn, leaves more for all that is measured behind it.
+   * How many times to send the request. By default it is repeated for the duration of a round. A
+   * request that adds data needs a fixed count, or else the faster side or a longer round would
+   * leave more data for all later measurements.
    */
   readonly times?: number | undefined;
-  /** Milliseconds that the request took. Rejects when it was refused, which counts as endless. */
+  /** Sends the request and returns its duration in milliseconds. If it rejects, the duration counts as infinite. */
   readonly play: (trio: Trio) => Promise<number>;
 };
 
 export type Large = {
   readonly rounds: number;
-  /** Members that hold what the requests are about. */
+  /** Starts a cluster and loads the data that the requests operate on. */
   readonly start: (side: 0 | 1, round: number) => Promise<Trio>;
   readonly cases: readonly Case[];
 };
 
-/** How long others waited, in milliseconds. */
+/** The latency of the background clients, in milliseconds. */
 type Seen = Readonly<Record<keyof Waits, { readonly p99: number; readonly slowest: number }>>;
 
 type Turn = {
@@ -40,12 +42,12 @@ type Turn = {
     readonly seen: Seen;
     readonly elections: number;
   }[];
-  /** MiB of the largest member. */
+  /** The resident memory of the largest member, in MiB. */
   readonly memory: { readonly loaded: number; readonly played: number; readonly again: number };
   readonly restartMs: number;
 };
 
-/** By so much a large request may delay the others. */
+/** How much a large request may add to the p99 latency of other clients. */
 const slowerMostMs = 50;
 
 export async function playLarge(context: Context, large: Large): Promise<readonly Figure[]> {
@@ -74,7 +76,7 @@ async function playCases(
   say: (text: string) => void,
 ): Promise<Pick<Turn, 'quiet' | 'cases'>> {
   using others = new SteadyClients(trio);
-  // Their program is new to what it does.
+  // Warm up the background clients, whose code is not JIT-compiled yet.
   await others.during(() => pause(seconds * 1000));
   const quiet = seenOf((await others.during(() => pause(seconds * 1000))).waits);
   say(`quiet: ${describe(quiet)}`);
@@ -97,7 +99,7 @@ async function playCases(
   return { quiet, cases: played };
 }
 
-/** Plays it so many times, or else until the seconds are over; what it took each time. */
+/** Calls `run` `times` times, or for `seconds` if `times` is undefined. Returns the duration of each call. */
 async function again(
   { times, seconds }: Pick<Case, 'times'> & Pick<Context, 'seconds'>,
   play: () => Promise<number>,
@@ -163,7 +165,7 @@ function figuresOf(results: Pair<readonly Turn[]>, cases: readonly Case[]): read
   ];
 }
 
-/** The waits of single requests: quiet, and in the worst of the cases. */
+/** Returns the background clients' latency metrics, both undisturbed and during the worst of the large requests. */
 function waitsOf(results: Pair<readonly Turn[]>, kind: keyof Waits): readonly Figure[] {
   const quiet = figure(results, `other clients' ${kind}, p99, undisturbed`, 'ms', (turn) => {
     return turn.quiet[kind].p99;

@@ -1,4 +1,5 @@
-// Single calls of the v3 API over gRPC, by Node's own HTTP/2: for all that is not load.
+// A minimal gRPC client for the v3 API, built on node:http2. It sends individual calls, and is not
+// used to generate load.
 import { connect } from 'node:http2';
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
 import type { Rpc } from '@corral/etcd3';
@@ -13,13 +14,13 @@ export class Caller implements Disposable {
 
   constructor(url: string) {
     this.#session = connect(url, { settings: { initialWindowSize: windowBytes } });
-    // Else what is long comes in many small pieces.
+    // With the default window, a long response would arrive in many small chunks.
     this.#session.on('connect', () => this.#session.setLocalWindowSize(windowBytes));
-    // Its calls tell the same.
+    // Ignore session errors, because the pending calls report them too.
     this.#session.on('error', () => undefined);
   }
 
-  /** Rejects with what the member says when it refuses. */
+  /** Sends a unary call. Rejects with the member's error if the status is not OK. */
   call<Request extends object, Response extends object>(
     rpc: Rpc<Request, Response>,
     request: Parameters<Rpc<Request, Response>['request']['encode']>[0],
@@ -45,7 +46,7 @@ export class Caller implements Disposable {
     });
   }
 
-  /** Sends one message, and takes what comes until a text is in it. */
+  /** Opens a stream, sends one message, and reads until the response bytes contain `text`. */
   hear<Request extends object, Response extends object>(
     rpc: Rpc<Request, Response>,
     request: Parameters<Rpc<Request, Response>['request']['encode']>[0],
@@ -55,7 +56,7 @@ export class Caller implements Disposable {
       const stream = this.#session.request({ ...grpc, ':path': rpc.path });
       let end = Buffer.alloc(0);
       stream.on('data', (chunk: Buffer) => {
-        // It may lie in two chunks.
+        // Keep the end of the previous chunk, because `text` may span two chunks.
         end = Buffer.concat([end.subarray(-text.length), chunk]);
         if (!end.includes(text)) return;
         resolve();

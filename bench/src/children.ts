@@ -1,4 +1,4 @@
-// Programs that this one has started: none outlives it.
+// Tracks child processes, so that none of them outlives the benchmark.
 import type { ChildProcess } from 'node:child_process';
 
 const running = new Set<ChildProcess>();

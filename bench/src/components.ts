@@ -1,4 +1,5 @@
-// The parts of a member alone, without peers and without etcd: where a request's time goes.
+// Microbenchmarks of a member's components, without peers and without etcd. They show where the
+// time of a request goes.
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -24,7 +25,7 @@ import { load } from './wrk.js';
 
 type Component = {
   readonly what: string;
-  /** Gives microseconds for one. */
+  /** Returns the time of one operation in microseconds. */
   readonly measure: (folder: string) => Promise<number> | number;
 };
 
@@ -44,7 +45,7 @@ export const components: readonly Component[] = [
   { what: 'HTTP: PUT without disk and peers', measure: (at) => http(at, 1) },
 ];
 
-/** Tells the median of some rounds for each part. */
+/** Prints each component's median over several rounds. */
 export async function measureComponents(say: (line: string) => void): Promise<void> {
   for (const { what, measure } of components) {
     const seen: number[] = [];
@@ -123,7 +124,7 @@ async function log(folder: string, batch: number): Promise<number> {
   return (tookMs * 1000) / (batches * batch);
 }
 
-/** One member with a log that forgets, behind Node's own server. */
+/** Measures a single member with no-op storage, behind Node's own HTTP server. */
 async function http(folder: string, writes: number): Promise<number> {
   const server = startLoneMember();
   const app = createApp({

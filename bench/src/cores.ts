@@ -1,10 +1,10 @@
-// Members and those who ask them take the machine's time from each other. With cores of their own, the rate shows
-// the members alone.
+// Pins members and load generators to separate cores. Otherwise they compete for CPU, and the
+// request rate does not measure the members alone.
 import { execFileSync } from 'node:child_process';
 import { cpus } from 'node:os';
 import type { Trio } from './trio.js';
 
-/** Meanwhile all members share the first core, and the load comes from the others. */
+/** Runs `measure` with all members on the first core and the load generators on the others. */
 export async function withOwnCores<T>(trios: readonly Trio[], play: () => Promise<T>): Promise<T> {
   const last = cpus().length - 1;
   if (last < 1) throw new Error('this row needs two cores: one for members, one for the load');
@@ -12,7 +12,7 @@ export async function withOwnCores<T>(trios: readonly Trio[], play: () => Promis
   const pin = (pid: number | undefined, cores: string): void => {
     if (pid !== undefined) execFileSync('taskset', ['-apc', cores, `${pid}`], { stdio: 'ignore' });
   };
-  // Programs that are started from here run where this one does.
+  // Child processes inherit this process's CPU affinity.
   pin(process.pid, `1-${last}`);
   for (const pid of members) pin(pid, '0');
   try {

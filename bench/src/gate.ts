@@ -1,14 +1,14 @@
-// Whether a change makes requests dearer. CPU time is compared, not rates: others on the machine change
-// it least. What looks dearer is measured once more, for twice as long, and only that counts.
+// Detects whether a change made requests more expensive. It compares CPU time, which other
+// processes on the host affect less than throughput. A suspected regression is measured again with
+// twice as many rounds, and only that result counts.
 import { ratioOf } from './report.js';
 import type { Result } from './report.js';
 
-/** Results in which a request needs more CPU time than theirs by more than `tolerance`, a share. */
+/** Returns the results whose CPU time per request exceeds the other side's by more than `tolerance`, a fraction. */
 export function dearer(results: readonly Result[], tolerance: number): readonly Result[] {
   return results.filter((result) => costOf(result) > 1 + tolerance);
 }
 
-/** For people: by how much. */
 export function describeCost(result: Result): string {
   const percent = Math.round((costOf(result) - 1) * 100);
   return `${result.what}: ${percent} % more CPU time per request`;

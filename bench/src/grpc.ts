@@ -1,16 +1,16 @@
-// The bytes of a gRPC call, for clients that have to cost little.
+// Encodes gRPC calls as raw bytes, for clients that must use very little CPU.
 const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
 const frameTypes = { data: 0, headers: 1, settings: 4 };
 const endOfHeaders = 4;
 
-/** A message with its length, not compressed. */
+/** Adds gRPC's length prefix to an uncompressed message. */
 export function framed(message: Uint8Array): Buffer {
   const head = Buffer.alloc(5);
   head.writeUInt32BE(message.length, 1);
   return Buffer.concat([head, message]);
 }
 
-/** A new connection's first call, which stays open behind its first message. */
+/** Encodes the connection preface and a first call, whose stream stays open after `message`. */
 export function openCall(host: string, path: string, message: Uint8Array): Buffer {
   const headers = Object.entries({
     ':method': 'POST',
@@ -28,7 +28,7 @@ export function openCall(host: string, path: string, message: Uint8Array): Buffe
   ]);
 }
 
-/** A text of at most 126 bytes in a block of headers. */
+/** Encodes a string literal of at most 126 bytes for an HPACK header block. */
 function short(text: string): Buffer {
   return Buffer.concat([Buffer.of(text.length), Buffer.from(text)]);
 }

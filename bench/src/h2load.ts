@@ -1,4 +1,4 @@
-// Load over gRPC by Debian's h2load: one process per member that sends one call again and again.
+// Generates gRPC load with h2load. It runs one process per member, each repeating a single call.
 import { execFile } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import type { LoadResult } from './wrk.js';
 
 export type Call = {
   readonly name: string;
-  /** Such as /etcdserverpb.KV/Put. */
+  /** The gRPC method's path, such as /etcdserverpb.KV/Put. */
   readonly path: string;
   readonly message: Uint8Array;
 };
@@ -24,13 +24,13 @@ type Load = {
 const connectionsPerMember = 2;
 const headers = ['content-type: application/grpc', 'te: trailers'].flatMap((one) => ['-H', one]);
 
-/** Makes a call to all `urls` at once for `seconds`, with so many callers in all. */
+/** Repeats `call` against all `urls` for `seconds`, with `concurrency` calls in flight in total. */
 export async function loadCalls(
   folder: string,
   call: Call,
   { urls, callers, seconds }: Load,
 ): Promise<LoadResult> {
-  // All files are written before the first process reads one.
+  // Write all message files before the first process reads one.
   const words = urls.map((url) => wordsOf(folder, call, url));
   const parts = await Promise.all(
     urls.map(async (url, i) => {
@@ -45,7 +45,9 @@ export async function loadCalls(
       );
       const times = readFileSync(log, 'latin1').trimEnd().split('\n').map(msOf);
       rmSync(log);
-      // An error has status 200 and no message. Messages only grow, with the revisions in them.
+      // A failed gRPC call has HTTP status 200 and no message, so estimate the errors from the
+      // bytes received. Responses are never shorter than the probe's, because their revisions only
+      // grow.
       const errors = Math.max(0, requests - Math.floor(dataBytes / probe.dataBytes));
       return { requests, errors, p50Ms: median(times), p99Ms: quantile(times, 0.99) };
     }),
@@ -62,7 +64,7 @@ export async function loadCalls(
 
 type Times = { readonly url: string; readonly times: number; readonly callers?: number };
 
-/** Makes a call so many times; by default one after the other. */
+/** Sends `call` a fixed number of times, sequentially by default. */
 export async function callTimes(
   folder: string,
   call: Call,
@@ -71,12 +73,13 @@ export async function callTimes(
   await h2load(['-n', `${times}`, '-m', `${callers}`, ...wordsOf(folder, call, url)]);
 }
 
-/** When a call was sent and when its answer was there, in ms since 1970. */
+/** When a call was sent and when its response arrived, in milliseconds since the epoch. */
 export type Timed = { readonly sentAt: number; readonly doneAt: number };
 
 /**
- * The load of `runGrpcLoad` with a process for each connection, which says its number in `header`. Gives the calls of
- * each connection in the order in which they were sent.
+ * Generates the same load as `runGrpcLoad`, but with one process per connection, which sends its
+ * index in the HTTP header `header`. Returns each connection's call timings in the order in which
+ * the calls were sent.
  */
 export function timeCalls(
   folder: string,
@@ -102,19 +105,22 @@ export function timeCalls(
   );
 }
 
-/** Writes the message to a file, and gives the arguments with which h2load sends it to `url`. */
+/** Writes the call's message to a file, and returns the h2load arguments that send it to `url`. */
 function wordsOf(folder: string, { name, path, message }: Call, url: string): string[] {
   const data = join(folder, name);
   writeFileSync(data, framed(message));
   return ['-d', data, ...headers, `${url}${path}`];
 }
 
-/** Callers on each connection to a member: they come in equal numbers. */
+/**
+ * Returns the number of concurrent streams on each of a member's connections, dividing
+ * `concurrency` as evenly as possible.
+ */
 function streamsOf(member: number, urls: readonly string[], callers: number): number {
   return Math.floor((callers / connectionsPerMember + member) / urls.length);
 }
 
-/** Reads the summary that h2load prints at its end. */
+/** Parses the summary that h2load prints when it finishes. */
 export function readSummary(text: string): { requests: number; dataBytes: number } {
   const requests = /^requests: .* (\d+) succeeded/m.exec(text)?.[1];
   const dataBytes = /\((\d+)\) data$/m.exec(text)?.[1];
@@ -124,14 +130,14 @@ export function readSummary(text: string): { requests: number; dataBytes: number
   return { requests: Number(requests), dataBytes: Number(dataBytes) };
 }
 
-/** Runs it, and gives what it prints. */
+/** Runs h2load and returns its stdout. */
 export async function h2load(words: readonly string[]): Promise<string> {
   const running = promisify(execFile)('h2load', words);
   held(running.child);
   return (await running).stdout;
 }
 
-/** The third column of a line of the log: microseconds until the end of the answer. */
+/** Parses a line of h2load's log. Its third column is the time to the end of the response, in microseconds. */
 function msOf(line: string): number {
   return Number(line.split('\t')[2]) / 1000;
 }

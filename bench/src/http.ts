@@ -1,9 +1,9 @@
-// Single requests, for all that is not load: whether a member serves, who leads, what a key holds.
+// Individual HTTP requests that are not part of the load, such as readiness checks, leader lookups
+// and reads of one key.
 import { Agent, request } from 'node:http';
 import { putRequest, rangeRequest, writeJson } from '@corral/etcd3';
 import { poll, systemClock } from '@corral/kit';
 
-/** The API of etcd that requests go to. */
 export type Api = 'v2' | 'v3';
 
 export type Answer = { readonly status: number; readonly text: string };
@@ -14,7 +14,7 @@ const requestMs = 8_000;
 const serveWaitMs = 60_000;
 const agent = new Agent({ keepAlive: true });
 
-/** Rejects when there is no answer. */
+/** Rejects on a connection error or a timeout, but not on an error status. */
 export function exchange(
   method: string,
   url: string,
@@ -40,7 +40,7 @@ export function exchange(
   });
 }
 
-/** Tries until there is a result; requests that fail count as none. Rejects when the time is over. */
+/** Calls `attempt` until it returns a value, ignoring its errors. Rejects after `timeoutMs`. */
 export function until<T>(
   what: string,
   timeoutMs: number,
@@ -51,7 +51,6 @@ export function until<T>(
   return poll(() => attempt(exchange).catch(() => undefined), { ...pace, what, timeoutMs });
 }
 
-/** Resolves when the member takes writes. */
 export async function serves(client: string, api: Api = 'v2', signal?: AbortSignal): Promise<void> {
   const write = async (ask: Exchange): Promise<true | undefined> => {
     const { status } = await (api === 'v3'
@@ -62,7 +61,7 @@ export async function serves(client: string, api: Api = 'v2', signal?: AbortSign
   await until(`write at ${client}`, serveWaitMs, write, signal);
 }
 
-/** Rejects for a member that does not run. */
+/** Rejects if the member is not running. */
 export async function isLeader(client: string, api: Api): Promise<boolean> {
   if (api === 'v3') {
     const { text } = await exchange('POST', `${client}/v3/maintenance/status`, '{}');
@@ -75,7 +74,7 @@ export async function isLeader(client: string, api: Api): Promise<boolean> {
   return status === 200 && (JSON.parse(text) as { state: string }).state === 'StateLeader';
 }
 
-/** A write of the v3 API through its gateway, which needs no gRPC. */
+/** Writes a key through the v3 JSON gateway, which needs no gRPC client. */
 export function putOverJson(
   client: string,
   key: string,

@@ -1,4 +1,4 @@
-// One more member for a cluster that holds much.
+// Measures how long a new member takes to join a cluster with a large store.
 import { rpcs } from '@corral/etcd3';
 import { poll, systemClock } from '@corral/kit';
 import { Caller } from './caller.js';
@@ -7,7 +7,7 @@ import type { Trio } from './trio.js';
 
 const timeoutMs = 300_000;
 
-/** Milliseconds until a new member has all keys of a range. It leaves again. */
+/** Adds a member, and returns the milliseconds until it has all keys in `range`. Removes the member afterwards. */
 export async function joined(
   trio: Trio,
   range: { readonly key: string; readonly rangeEnd: string },

@@ -1,5 +1,5 @@
-// Lists of many objects, by each API, and the clients that ask for them. Debian's h2load reads the answers:
-// it costs little, and takes them as fast as they come.
+// Measures list requests for many objects through each API. h2load reads the responses, because it
+// uses little CPU and keeps up with the server.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rangeRequest, rpcs, writeJson } from '@corral/etcd3';
@@ -8,15 +8,15 @@ import { h2load, readSummary } from './h2load.js';
 
 export type ListApi = 'gRPC' | 'JSON' | 'v2';
 
-/** All clients of one API send it. */
+/** The h2load arguments and the URL path of a list request. */
 type Question = { readonly words: readonly string[]; readonly path: string };
 
-/** The least bytes of a list: less is an error, which gRPC answers with status 200. */
+/** The minimum size of a list response. A smaller one is an error, which gRPC also sends with HTTP status 200. */
 export type Expected = { readonly leastBytes: number };
 
 /**
- * Asks for all keys below `prefix` by so many clients at once; milliseconds until the last has them. Rejects when
- * some were refused.
+ * Lists all keys under `prefix` with `clients` concurrent clients, and returns the milliseconds
+ * until the last one finishes. Rejects if any request failed.
  */
 export async function list(
   folder: string,
@@ -38,7 +38,7 @@ function questionOf(
   { api, prefix }: { readonly api: ListApi; readonly prefix: string },
 ): Question {
   if (api === 'v2') return { words: ['--h1'], path: `/v2/keys/${prefix}?recursive=true` };
-  // The character behind the slash that ends the prefix.
+  // '0' is the character after '/', so this range covers every key under the prefix.
   const range = { key: `${prefix}/`, rangeEnd: `${prefix}0` };
   const data = join(folder, `list-${api}`);
   if (api === 'gRPC') {

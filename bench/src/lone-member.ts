@@ -1,5 +1,5 @@
-// A member without peers, whose log forgets all it is told: what is left is the way of a request through
-// the handlers, the core and the store.
+// Starts a member without peers and with no-op storage. A request then passes only through the
+// handlers, the Raft core and the store.
 import { silentLogger, systemClock } from '@corral/kit';
 import { EtcdServer, encodeChangeContext } from '@corral/kv-raft/host';
 import type { Storage, Transport } from '@corral/kv-raft/host';
@@ -32,7 +32,7 @@ const nobody: Transport = {
   close: () => done,
 };
 
-/** It leads itself within an election time-out. */
+/** The member elects itself within one election timeout. */
 export function startLoneMember(): EtcdServer {
   const context = encodeChangeContext({ peerUrls, session: 0, sequence: 0 });
   const change = { kind: 'add', node: id, context } as const;

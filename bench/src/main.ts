@@ -1,4 +1,4 @@
-// The command behind `npm run bench`.
+// The `npm run bench` command.
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, loadavg, release, tmpdir } from 'node:os';
@@ -24,7 +24,7 @@ const { stdout, stderr } = process;
 const repository = join(import.meta.dirname, '../..');
 const missingProgram = 5;
 const ours = corralOf('corral', repository);
-/** The other side for rows of an API, ready to run; undefined where this machine has none. */
+/** Returns the side to compare with for an API, or undefined if this host has none. */
 type Opponents = (api: Api) => Side | undefined;
 
 function opponents({ against }: BenchOptions, folder: string): Opponents {
@@ -86,7 +86,7 @@ async function play(
       };
       const figures = await row.play(context);
       if (figures.length === 0) continue;
-      // Goals are ratios to etcd.
+      // Goals are defined relative to etcd, so drop them when comparing with another commit.
       const asked = options.against === undefined ? figures : figures.map(withoutGoal);
       const result = { id: row.id, what: row.what, etcd: theirs.version, figures: asked };
       results.push(result);
@@ -100,7 +100,7 @@ async function play(
   return results;
 }
 
-/** What has become dearer, if that was asked. */
+/** If `--tolerance` is set, reruns the benchmarks that exceed it, and returns those that still do. */
 async function judged(
   results: readonly Result[],
   { rows, tolerance }: BenchOptions,
@@ -117,7 +117,7 @@ function withoutGoal({ what, unit, values }: Figure): Figure {
   return { what, unit, values };
 }
 
-/** Programs, each with its package in Debian. */
+/** Lists the required programs, each with its Debian package. */
 function neededBy({ kind, against }: BenchOptions): (readonly [string, string])[] {
   if (kind === 'trace') return [];
   const etcd = kind === 'rows' && against === undefined ? [['etcd', 'etcd-server'] as const] : [];
@@ -136,7 +136,7 @@ async function main(options: BenchOptions): Promise<number> {
     return 0;
   }
   const load = loadavg()[0] ?? 0;
-  // Others may commit while this runs.
+  // Resolve the commit now, because HEAD may move during the run.
   const commit = nameOf('HEAD');
   const folder = mkdtempSync(join(tmpdir(), 'corral-bench-'));
   const cleanUp = (): void => {
@@ -170,7 +170,7 @@ async function main(options: BenchOptions): Promise<number> {
       rounds: options.rounds,
       seconds: options.seconds,
     };
-    // After each row: who interrupts this keeps what was measured.
+    // Save after each benchmark, so that an interrupted run keeps its results.
     const results = await play(options, opponent, folder, (measured) => {
       if (options.write !== undefined) write(options.write, measured, about);
     });
@@ -189,7 +189,7 @@ async function main(options: BenchOptions): Promise<number> {
   }
 }
 
-/** Rows that were not played now stay as an earlier run has left them. */
+/** Writes the result files. Benchmarks that did not run this time keep their previous results. */
 function write(folder: string, played: readonly Result[], about: About): void {
   mkdirSync(folder, { recursive: true });
   const path = join(folder, 'results.json');

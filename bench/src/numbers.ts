@@ -1,10 +1,13 @@
-// What a list of measurements comes to.
+// Statistics and number formatting for measurements.
 
 export function median(numbers: readonly number[]): number {
   return quantile(numbers, 0.5);
 }
 
-/** The value below which `share` of the numbers lie; of few numbers the next higher one. */
+/**
+ * Returns the value below which the fraction `share` of the numbers lie. It rounds up to an actual
+ * value, without interpolating.
+ */
 export function quantile(numbers: readonly number[], share: number): number {
   const sorted = [...numbers].sort((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;
@@ -14,7 +17,7 @@ export function sum<T>(list: readonly T[], of: (one: T) => number): number {
   return list.reduce((total, one) => total + of(one), 0);
 }
 
-/** Three digits are all that such measurements are worth. */
+/** Formats a number with about three significant digits, which is as precise as these measurements are. */
 export function rounded(value: number): string {
   if (!Number.isFinite(value)) return '-';
   const digits = Math.max(0, 2 - Math.floor(Math.log10(Math.abs(value) || 1)));

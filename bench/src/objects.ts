@@ -1,15 +1,16 @@
-// Many objects of one size, the same for both sides: written by transactions as large as a member takes them.
+// Loads many equally sized objects into a cluster. Both sides get the same data, in the largest
+// transactions that a member accepts.
 import { Agent } from 'node:http';
 import { rpcs } from '@corral/etcd3';
 import { Caller } from './caller.js';
 import { exchange } from './http.js';
 import type { Trio } from './trio.js';
 
-/** Members that hold them all and take large transactions. */
+/** Flags that let a member store all objects and accept large transactions. */
 export const largeFlags = ['--max-txn-ops', '10000', '--quota-backend-bytes', `${8 * 2 ** 30}`];
 
 export type Objects = {
-  /** All keys begin with it and a slash. */
+  /** Every key starts with this prefix and a slash. */
   readonly prefix: string;
   readonly count: number;
   readonly valueBytes: number;
@@ -24,7 +25,6 @@ const patienceMs = 60_000;
 const keyOf = ({ prefix }: Objects, i: number): string =>
   `${prefix}/k${i.toString().padStart(7, '0')}`;
 
-/** Writes them by the v3 API. */
 export async function fill(trio: Trio, objects: Objects): Promise<void> {
   const { count, valueBytes } = objects;
   const least = keyOf(objects, 0).length + valueBytes;
@@ -37,7 +37,7 @@ export async function fill(trio: Trio, objects: Objects): Promise<void> {
   });
 }
 
-/** The transaction that writes some of them at once. */
+/** Builds a transaction that writes the objects from index `start` up to, but not including, `end`. */
 export function transactionOf(objects: Objects, begin: number, end: number) {
   const value = 'v'.repeat(objects.valueBytes);
   const success = Array.from({ length: end - begin }, (_, i) => ({
@@ -46,7 +46,7 @@ export function transactionOf(objects: Objects, begin: number, end: number) {
   return { success };
 }
 
-/** Writes them by the v2 API, which takes one at a time. */
+/** Writes the objects through the v2 API, which takes one key per request. */
 export async function fillV2(trio: Trio, objects: Objects): Promise<void> {
   const { client } = await trio.leader();
   const body = `value=${'v'.repeat(objects.valueBytes)}`;
@@ -60,7 +60,7 @@ export async function fillV2(trio: Trio, objects: Objects): Promise<void> {
   agent.destroy();
 }
 
-/** A member that gets so much may refuse some; to write a key twice does no harm. */
+/** Retries a write, because a member under this much load may reject some. Writing a key twice is harmless. */
 async function persistently(write: () => Promise<unknown>): Promise<void> {
   const end = performance.now() + patienceMs;
   for (;;) {

@@ -1,4 +1,4 @@
-// The command line of the benchmarks.
+// Parses the command line of `npm run bench`.
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
 import type { Row } from './row.js';
@@ -10,12 +10,12 @@ export type BenchOptions = {
   readonly rounds: number;
   readonly seconds: number;
   readonly scale: number;
-  /** A commit of this repository to compare with, instead of etcd. */
+  /** A commit of this repository to compare with instead of etcd. */
   readonly against: string | undefined;
-  /** Fails when CPU time a request grew by more than this share. */
+  /** The run fails if the CPU time per request grew by more than this fraction. */
   readonly tolerance: number | undefined;
   readonly json: boolean;
-  /** A folder for the results. */
+  /** The directory in which to save the results. */
   readonly write: string | undefined;
 };
 
@@ -45,7 +45,7 @@ function noteOn({ long, isHuge }: Row): string {
   return long === true ? ' (minutes)' : '';
 }
 
-/** Throws an error with a message for people. */
+/** Throws a user-facing error if the arguments are invalid. */
 export function readOptions(words: readonly string[]): BenchOptions | 'help' {
   const { values, positionals } = parseArgs({
     args: [...words],
@@ -112,7 +112,7 @@ function whole(name: string, text: string): number {
   throw new Error(`${name} ${text}: expected a whole number`);
 }
 
-/** What was wrong with the words, and where to read on. */
+/** Formats an argument error, followed by a pointer to `--help`. */
 export function usageError(error: unknown): string {
   return `${parseArgsErrorMessage(error)}\nSee npm run bench -- --help\n`;
 }

@@ -1,5 +1,5 @@
-// Another commit of this repository, built beside it: what a change costs is measured against its parent
-// in the same run.
+// Builds another commit of this repository in a separate directory, so that one run can compare a
+// change with its parent.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { packageNames } from '@corral/kit';
 
 const ownRepository = join(import.meta.dirname, '../..');
 
-/** Builds `commit` in `dir`; it gets the packages that it names. */
+/** Builds `commit` in `dir`, with the dependencies in that commit's lock file. */
 export function buildCommit(commit: string, folder: string, repository = ownRepository): void {
   mkdirSync(folder, { recursive: true });
   const archive = execFileSync('git', ['archive', commit], {
@@ -24,12 +24,12 @@ export function buildCommit(commit: string, folder: string, repository = ownRepo
   npm('run', '--silent', 'build');
 }
 
-/** It is quicker than an installation, and needs no registry. */
+/** Copying is faster than `npm ci` and needs no registry. */
 function copyInstalled(repository: string, folder: string): void {
   const places = ['.', ...packageNames(repository).map((name) => `packages/${name}`)];
   for (const place of places) {
     const installed = join(repository, place, 'node_modules');
-    // Links to our own packages are relative: in the copy they lead to that commit's.
+    // The workspace symlinks are relative, so in the copy they point to that commit's packages.
     if (!existsSync(installed) || !existsSync(join(folder, place))) continue;
     cpSync(installed, join(folder, place, 'node_modules'), {
       recursive: true,
@@ -38,7 +38,7 @@ function copyInstalled(repository: string, folder: string): void {
   }
 }
 
-/** The short name of a commit; throws with a message for people when there is none. */
+/** Returns a commit's short hash. Throws a user-facing error if the commit does not exist. */
 export function nameOf(commit: string): string {
   try {
     const words = ['rev-parse', '--short', '--verify', '--quiet', `${commit}^{commit}`];

@@ -1,10 +1,10 @@
-// Measures the dashboard's page: its cost for a cluster, how soon it shows a failover, and whether it stays smooth with
-// 60 nodes and 10,000 events.
+// Benchmarks the dashboard. It measures its CPU cost for a cluster, how quickly it shows a
+// failover, and whether it stays responsive with 60 nodes and 10,000 events.
 //
 //   npm run bench:page -- [--seconds 20] [--failovers 5] [--runtime docker]
-//   npm run bench:page -- --picture docs/dashboard.png      makes a picture of the page, and measures nothing
+//   npm run bench:page -- --picture docs/dashboard.png      takes a screenshot instead of measuring
 //
-// Needs Debian's Chromium.
+// Requires Debian's Chromium.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
@@ -29,7 +29,7 @@ const { values } = parseArgs({
 });
 const settleMs = 3_000;
 const fakeServer = join(import.meta.dirname, '../../packages/dashboard/test/support/serve-fake.js');
-/** So much of the past makes a good picture. */
+/** This much history fills the charts for a screenshot. */
 const pastMs = 15_000;
 
 async function main(): Promise<void> {
@@ -67,7 +67,7 @@ async function measure(cluster: Cluster, browser: Browser): Promise<void> {
   );
 }
 
-/** The longest task of a page that nobody touches, while figures come each second. */
+/** Measures the longest main-thread task of an idle dashboard that receives new metrics every second. */
 async function measureLarge(browser: Browser): Promise<void> {
   const server = spawn(process.execPath, [fakeServer, '0', 'large'], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -96,7 +96,7 @@ async function measureLarge(browser: Browser): Promise<void> {
   }
 }
 
-/** A leader was killed while clients wrote. */
+/** Takes a screenshot that shows a leader being killed while clients write. */
 async function draw(cluster: Cluster, browser: Browser, path: string): Promise<void> {
   const page = await open(cluster, browser);
   const load = cluster.workload({ clients: 6, rate: 300 });
@@ -118,7 +118,7 @@ async function open(cluster: Cluster, browser: Browser): Promise<Page> {
   return page;
 }
 
-/** Processor time that the keeper and all below it take, as a part of one core. */
+/** Measures the CPU usage of the daemon and its descendants, as a fraction of one core. */
 async function coresOf(folder: string): Promise<number> {
   const keeper = readdirSync('/proc').find(
     (pid) => /^\d+$/.test(pid) && wordsOf(pid).includes(folder),
@@ -129,7 +129,7 @@ async function coresOf(folder: string): Promise<number> {
   return (cpuMsBelow(Number(keeper)) - before) / (systemClock.now() - begun);
 }
 
-/** None of a process that has ended. */
+/** Returns an empty array if the process has exited. */
 function wordsOf(pid: string): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
@@ -143,7 +143,7 @@ function cpuMsBelow(pid: number): number {
   return children.reduce((sum, child) => sum + cpuMsBelow(Number(child)), cpuMsOf(pid));
 }
 
-/** Milliseconds from the election of the next leader until the page tells of it. */
+/** Kills the leader, and returns the milliseconds from the next election until the dashboard shows it. */
 async function failover(cluster: Cluster, page: Page): Promise<number> {
   const { events } = await cluster.events();
   const last = events.findLast((event) => event.kind === 'election');

@@ -1,19 +1,19 @@
-// How many requests the members of both sides answer in a second, in turns of a few seconds.
+// Measures the request rate of both sides, in alternating rounds of a few seconds.
 import { withOwnCores } from './cores.js';
 import { figure, turns } from './row.js';
 import type { Context, Figure, Goal, Pair } from './row.js';
 import type { Trio } from './trio.js';
 import type { LoadResult } from './wrk.js';
 
-/** For writes; docs/benchmarks.md says why it is no more. */
+/** The goal for writes when the members share one core. docs/benchmarks.md explains why it is not higher. */
 export const writesOnOneCore: Goal = { ratioLeast: 1.4 };
 
 export type Rates = {
-  /** Asks as much as the members can answer. */
+  /** Sends requests as fast as the members can respond. */
   readonly ask: (trio: Trio, seconds: number) => Promise<LoadResult>;
   readonly rate: Goal;
   readonly p99?: Goal | undefined;
-  /** For the rate of members that have a core to themselves. */
+  /** The goal for the rate when the members run on a core of their own. */
   readonly onOneCore?: Goal | undefined;
 };
 
@@ -40,7 +40,8 @@ export async function measureRates(
     figure(results, 'p99', 'ms', ({ p99Ms }) => p99Ms, p99),
     figure(results, 'CPU', 'µs/request', ({ cpuMicros }) => cpuMicros),
   ];
-  // It is a goal beside etcd. Two versions of ours are compared by their CPU time.
+  // The one-core goal applies only against etcd. Two Corral versions are compared by their CPU time
+  // instead.
   if (onOneCore === undefined || trios[1].side.version === undefined) return figures;
   const apart = await withOwnCores(trios, measure);
   return [...figures, figure(apart, 'requests, members on one core', '/s', rateOf, onOneCore)];

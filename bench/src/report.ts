@@ -1,15 +1,18 @@
-// Results as people and programs read them: a table for terminals, the same as Markdown with a picture,
-// and all values as JSON.
+// Formats benchmark results as a terminal table, as Markdown with a chart, and as JSON with all values.
 import { median, rounded } from './numbers.js';
 import type { Figure, Goal, Pair } from './row.js';
 
+/**
+ * The result of one benchmark. The field names are those of results.json, where `what` is the
+ * description and `figures` are the metrics.
+ */
 export type Result = {
   readonly id: string;
   readonly what: string;
   readonly figures: readonly Figure[];
-  /** The version of the etcd on the other side. */
+  /** The etcd version that was compared with. */
   readonly etcd?: string | undefined;
-  /** Of a row that an earlier run has measured. */
+  /** Set if the result comes from an earlier run, to that run's commit. */
   readonly commit?: string | undefined;
 };
 
@@ -18,7 +21,7 @@ export type About = {
   readonly commit: string;
   readonly date: string;
   readonly host: string;
-  /** The system's load average when the run began: others may have used the machine. */
+  /** The load average at the start of the run, which shows whether the host was busy with other work. */
   readonly load: number;
   readonly rounds: number;
   readonly seconds: number;
@@ -36,15 +39,18 @@ type Line = {
 const barWidth = 300;
 const lineHeight = 22;
 const labelWidth = 560;
-/** Ratios beyond this share the end of the picture. */
+/** The chart draws larger ratios at this length. */
 const ratioMax = 8;
 
-/** The ratio of the medians of each round, ours to theirs: what happened to both cancels out. */
+/**
+ * Returns the median of the per-round ratios of Corral to the other side. Noise that affects both
+ * sides in a round cancels out.
+ */
 export function ratioOf({ values: [ours, theirs] }: Figure): number {
   return median(ours.map((value, i) => value / (theirs[i] ?? Number.NaN)));
 }
 
-/** Undefined: nothing is asked of this figure. */
+/** Returns undefined if the metric has no goal. */
 export function isMet(figure: Figure): boolean | undefined {
   const { ratioLeast, ratioMost, most } = figure.goal ?? {};
   const ratio = ratioOf(figure);
@@ -74,7 +80,7 @@ export function renderTable(results: readonly Result[], sides: Pair<string>): st
     .concat('\n');
 }
 
-/** With the version of the other side where all rows have the same. */
+/** Returns the sides' names, adding the etcd version if it is the same for all results. */
 function namesIn(results: readonly Result[], [ours, theirs]: Pair<string>): Pair<string> {
   const [version, ...more] = new Set(results.map(({ etcd }) => etcd));
   return [ours, version === undefined || more.length > 0 ? theirs : `${theirs} ${version}`];
@@ -122,7 +128,10 @@ export function renderJson(results: readonly Result[], about: About): string {
   return `${JSON.stringify({ schema: 1, ...about, rows }, undefined, 2)}\n`;
 }
 
-/** What `renderJson` has written of the same sides, with the commit of each row. */
+/**
+ * Parses the output of `renderJson`, and sets each result's commit. Returns no results if the file
+ * compared different sides.
+ */
 export function readResults(json: string, sides: Pair<string>): readonly Result[] {
   type Row = Omit<Result, 'figures'> & {
     readonly figures: readonly (Omit<Figure, 'values'> & {
@@ -140,14 +149,17 @@ export function readResults(json: string, sides: Pair<string>): readonly Result[
     commit,
     figures: figures.map((figure) => {
       const { ours, theirs, unit, goal } = figure;
-      // JSON has no number for what has no end.
+      // JSON stores Infinity as null.
       const endless = (value: number | null): number => value ?? Infinity;
       return { what: figure.what, unit, values: [ours.map(endless), theirs.map(endless)], goal };
     }),
   }));
 }
 
-/** Bars of all ratios that have a goal: longer is better, the line is where both are equal. */
+/**
+ * Renders an SVG bar chart of the ratios that have a goal. Longer bars are better, and the dashed
+ * line marks parity.
+ */
 export function renderPicture(results: readonly Result[], sides: Pair<string>): string {
   const bars = results.flatMap(({ what, figures }) =>
     figures
@@ -178,7 +190,7 @@ ${rows.join('\n')}
 `;
 }
 
-/** Only where they differ: the v2 rows may need an older etcd. */
+/** Lists the benchmarks by etcd version, unless all used the same one. The v2 benchmarks may need an older etcd. */
 function versions(results: readonly Result[]): string {
   const all = [...new Set(results.map(({ etcd }) => etcd))].filter((one) => one !== undefined);
   if (all.length === 1) return '';
@@ -190,7 +202,7 @@ function versions(results: readonly Result[]): string {
     .join('');
 }
 
-/** Runs differ in that. */
+/** Lists the benchmarks by their number of rounds, which can differ between runs. */
 function roundsPlayed(results: readonly Result[]): string {
   const roundsOf = ({ figures }: Result): number => figures[0]?.values[0].length ?? 0;
   return [...new Set(results.map(roundsOf))]
@@ -225,7 +237,7 @@ function linesOf({ what, figures }: Result): Line[] {
         `${rounded(median(ours))}${unit}`,
         theirs.length === 0 ? '' : rounded(median(theirs)),
       ],
-      // None between nothing and nothing.
+      // Leave the ratio empty if it is undefined, as for 0 divided by 0.
       ratio: Number.isFinite(ratioOf(figure)) ? ratioOf(figure).toFixed(2) : '',
       goal: goalText(figure.goal, unit),
       verdict: met === undefined ? '' : met ? 'met' : 'missed',

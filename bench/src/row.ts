@@ -1,58 +1,68 @@
-// One line of work that both sides get, and what it has to show.
+// Defines a benchmark (one row of the results table), its metrics and their goals.
 import type { Api, Side, Trio } from './trio.js';
 
-/** A figure has to reach all that is given. Ratios are ours to theirs. */
+/**
+ * The limits that a metric must meet. Ratios are Corral's value divided by the other side's. The
+ * field names are those of results.json.
+ */
 export type Goal = {
   readonly ratioLeast?: number;
   readonly ratioMost?: number;
-  /** Of our own value. */
+  /** An absolute maximum for Corral's value. */
   readonly most?: number;
 };
 
-/** Ours first, theirs second: what happens to one happens to the other in the same minute. */
+/** One value for each side. Corral is first, and etcd or another commit is second. */
 export type Pair<T> = readonly [ours: T, theirs: T];
 
 export type Figure = {
-  /** As people say it: "requests", "p99". */
+  /** The metric's name, such as "requests" or "p99". */
   readonly what: string;
   readonly unit: string;
-  /** One value for each round. */
+  /** Each side's value in each round. */
   readonly values: Pair<readonly number[]>;
   readonly goal?: Goal | undefined;
 };
 
 export type Context = {
   readonly sides: Pair<Side>;
-  /** An empty folder for this row alone. */
+  /** An empty directory for this benchmark's exclusive use. */
   readonly folder: string;
-  /** How often each side has its turn. */
+  /** How many times each side is measured. */
   readonly rounds: number;
-  /** Seconds of load in one turn. */
+  /** The duration of the load in each round. */
   readonly seconds: number;
-  /** 1 is the full size of the rows that fill a store. */
+  /** Scales the data size of the benchmarks that fill a store. 1 is the full size. */
   readonly scale: number;
   readonly say: (text: string) => void;
-  /** Three members of each side that all rows of an API share which leave them as they were. */
+  /**
+   * Returns a three-member cluster for each side. It is shared by the benchmarks of one API, which
+   * must leave it as they found it.
+   */
   readonly shared: (api: Api) => Promise<Pair<Trio>>;
 };
 
 export type Row = {
   readonly id: string;
   readonly what: string;
-  /** It takes minutes: played when it is named, or with --all. */
+  /** True if the benchmark takes minutes. It then runs only when named or with --all. */
   readonly long?: boolean;
-  /** Real etcd needs more memory for it than most machines have, so it runs only when it is named. */
+  /** True if real etcd needs more memory for the benchmark than most hosts have. It then runs only when named. */
   readonly isHuge?: boolean;
-  /** All that it asks for; default v2, which the newest etcds lack. */
+  /** The API that the benchmark requires. The default is v2, which the newest etcd versions lack. */
   readonly api?: Api;
-  /** It asks the members that rows share. Others have the machine to themselves. */
+  /**
+   * True if the benchmark uses the shared clusters. For all other benchmarks they are stopped, to
+   * free the host.
+   */
   readonly isWarm?: boolean;
   readonly play: (context: Context) => Promise<readonly Figure[]>;
 };
 
 /**
- * Gives both sides their turns, one after the other in each round. Who was second is first in the next
- * one: what a turn leaves behind, such as pages that are still on their way to the disk, meets both.
+ * Measures both sides in each round, and swaps their order from one round to the next. Aftereffects
+ * of a measurement, such as dirty pages that are still being flushed, then affect both sides
+ * equally.
  */
 export async function turns<T>(
   context: Pick<Context, 'rounds' | 'say'>,
@@ -67,7 +77,7 @@ export async function turns<T>(
   return results;
 }
 
-/** One figure of many results. */
+/** Builds a metric by selecting one value from each round's result. */
 export function figure<T>(
   results: Pair<readonly T[]>,
   what: string,

@@ -1,4 +1,4 @@
-// All rows, in the order of the table.
+// All benchmarks, in the order of the results table.
 import type { Row } from './row.js';
 import { failoverRows } from './rows/failover.js';
 import { growthRows } from './rows/growth.js';

@@ -1,5 +1,5 @@
-// A process that writes and reads single keys at a steady, modest rate, and notes how long each answer
-// takes. It has a process of its own, so that nothing else which the benchmark does can delay it.
+// A process that writes and reads single keys at a low, fixed rate and records each request's
+// latency. It runs separately, so that the benchmark's own work cannot delay it.
 import { rpcs } from '@corral/etcd3';
 import { Caller } from './caller.js';
 import type { Waits } from './steady.js';
@@ -12,7 +12,7 @@ const urls = process.argv.slice(2);
 let waits: { -readonly [Kind in keyof Waits]: number[] } = { writes: [], reads: [] };
 const open = new Set<Promise<void>>();
 
-/** Until it succeeds: that is what a client waits for. */
+/** Retries until the request succeeds, because that is how long a real client would wait. */
 async function ask(url: string, kind: keyof Waits, due: number): Promise<void> {
   const { [kind]: list } = waits;
   const key = `steady/${url}`;
@@ -38,7 +38,8 @@ function callerOf(url: string): Caller {
   return caller;
 }
 
-// A late request counts from when it was due, and delays none of the others.
+// Latency is measured from the time a request was due, and a slow request does not delay later
+// ones. This avoids coordinated omission.
 let due = performance.now();
 setInterval(() => {
   for (; due <= performance.now(); due += everyMs) {
@@ -51,7 +52,8 @@ setInterval(() => {
   }
 }, 1);
 
-// Each message ends a span: its answer is all that was asked in it.
+// Each message from the parent ends a measurement window. The reply has the latencies of all
+// requests that started in it.
 process.on('message', () => {
   const over = waits;
   const asked = [...open];

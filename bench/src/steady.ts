@@ -1,4 +1,4 @@
-// The others: clients that write and read single keys of all members while something large goes on.
+// Background clients that write and read single keys on all members while a large request runs.
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,13 +7,13 @@ import { held } from './children.js';
 import { environment } from './trio.js';
 import type { Trio } from './trio.js';
 
-/** Tests run this file as it is, and a process of its own needs what is compiled. */
+/** The child process needs the compiled file, even when tests import this module as TypeScript source. */
 const program = join(import.meta.dirname, '../dist/steady-main.js');
 
-/** In a shorter time there may be no request at all. */
+/** A shorter window might contain no requests. */
 const spanLeastMs = 150;
 
-/** Milliseconds until the answer, of each request. */
+/** The latency of each request, in milliseconds. */
 export type Waits = { readonly writes: readonly number[]; readonly reads: readonly number[] };
 
 export class SteadyClients implements Disposable {
@@ -24,7 +24,7 @@ export class SteadyClients implements Disposable {
     this.#child = held(fork(program, urls, { env: environment, execArgv: [] }));
   }
 
-  /** How long they waited while `work` went on. */
+  /** Runs `work`, and returns its result with the clients' latencies during that time. */
   async during<T>(work: () => Promise<T>): Promise<{ readonly result: T; readonly waits: Waits }> {
     await this.#next();
     const [result] = await Promise.all([

@@ -1,5 +1,5 @@
-// The members of one side, each a process of its own, with the same flags on both sides. What they used
-// of the machine is read from the system's own accounting.
+// `BenchCluster` runs the members of one side as separate processes, with the same flags for both
+// sides. Their CPU and memory usage is read from /proc.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -13,17 +13,17 @@ import { sum } from './numbers.js';
 
 export type { Api } from './http.js';
 
-/** A program with etcd's flags. */
+/** One side of a comparison, which is a server program that accepts etcd's flags. */
 export type Side = {
   readonly name: string;
-  /** For a real etcd. */
+  /** Set only for a real etcd. */
   readonly version?: string;
   readonly program: readonly string[];
-  /** Flags with which it serves the v3 API, too. */
+  /** The flags that enable the v3 API in addition to v2. */
   readonly v3Flags: readonly string[];
 };
 
-/** The store of a built tree of this repository. */
+/** Returns the side for Corral's store in a built checkout of this repository. */
 export function corralOf(name: string, tree: string): Side {
   const program = [process.execPath, join(tree, 'packages/kv-raft/bin/etcd2.js')];
   return { name, program, v3Flags: ['--enable-v3'] };
@@ -38,36 +38,36 @@ export type Member = {
 
 export type TrioOptions = {
   readonly side: Side;
-  /** Where the members keep their data. */
+  /** The directory in which the members store their data. */
   readonly folder: string;
   readonly members?: number;
-  /** Default v2 alone. */
+  /** The default is v2 only. */
   readonly api?: Api;
-  /** Flags that both programs know. */
+  /** Extra flags, which both sides' programs must support. */
   readonly flags?: readonly string[];
-  /** For programs that have the choice; others ignore it. Default: that of the program. */
+  /** Corral's failover mode, which etcd ignores. Defaults to the program's own default. */
   readonly failover?: 'etcd' | 'quick';
 };
 
 const clockTicksPerSecond = 100;
 
-/** Where this names certificates, every Node program reads them at its start, for 40 ms. */
+/** If this variable is set, every Node process spends 40 ms reading the certificates at startup. */
 const certificates = 'NODE_EXTRA_CA_CERTS';
 
-/** Folders of programs, without those of this repository: it has an etcd of its own. */
+/** PATH without the node_modules directories, which contain Corral's own `etcd` command. */
 const searchPath = (process.env['PATH'] ?? '')
   .split(':')
   .filter((folder) => !folder.includes('node_modules'))
   .join(':');
 
-/** What members, and an empty Node program, are started with. */
+/** The environment for members, and for the empty Node process that serves as a baseline. */
 export const environment = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => name !== certificates)),
   PATH: searchPath,
 };
 const leaderWaitMs = 20_000;
 
-/** The newest real etcd on PATH that has this API. */
+/** Returns the newest real etcd on PATH that supports `api`. */
 export function newestEtcdWith(api: Api): Side | undefined {
   const found = findRealEtcds(searchPath).find(({ hasV2 }) => api === 'v3' || hasV2);
   if (found === undefined) return undefined;
@@ -77,7 +77,6 @@ export function newestEtcdWith(api: Api): Side | undefined {
   return { name: 'etcd', version, program: words, v3Flags: [] };
 }
 
-/** Starts a side's program. */
 export function start(
   { program: [program = '', ...words] }: Side,
   flags: readonly string[],
@@ -87,7 +86,10 @@ export function start(
   return held(spawn(program, [...words, ...flags], { stdio: 'ignore', env }));
 }
 
-/** Numbers of a side's addresses. Two runs on one machine do not meet. */
+/**
+ * The second octet of all member addresses. It depends on the pid, so that concurrent runs on one
+ * host are unlikely to collide.
+ */
 const ofRun = 100 + (process.pid % 150);
 let networks = 0;
 
@@ -109,7 +111,7 @@ export class Trio implements AsyncDisposable {
     }));
   }
 
-  /** All members run and take writes. */
+  /** Starts all members and waits until they accept writes. */
   static async start(options: TrioOptions): Promise<Trio> {
     const trio = new Trio(options);
     try {
@@ -126,7 +128,7 @@ export class Trio implements AsyncDisposable {
     return this.members.map(({ name, peer }) => `${name}=${peer}`).join(',');
   }
 
-  /** The address of one more member, which does not run yet. */
+  /** Returns the name and URLs for an additional member, without starting it. */
   spare(): Member {
     const name = `m${this.members.length + 1}`;
     const [first] = this.members;
@@ -134,7 +136,7 @@ export class Trio implements AsyncDisposable {
     return { name, client: `http://${host}:2379`, peer: `http://${host}:2380`, child: undefined };
   }
 
-  /** `extraFlags` replaces flags that all have. */
+  /** Starts a member's process. `extraFlags` override the common flags. */
   begin(member: Member, more: readonly string[] = []): void {
     const { folder, flags = [], side, api, failover } = this.#options;
     const { name, client, peer } = member;
@@ -172,7 +174,7 @@ export class Trio implements AsyncDisposable {
     );
   }
 
-  /** Calls the wait for a start off as soon as a member ends. */
+  /** Runs `wait` with a signal that aborts as soon as a member exits. */
   async whileAllRun(wait: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
     const lost = new AbortController();
     const unwatch = this.members.map(({ name, child }) => {
@@ -191,7 +193,6 @@ export class Trio implements AsyncDisposable {
     }
   }
 
-  /** The member that leads. */
   leader(): Promise<Member> {
     return until(`a leader of ${this.side.name}`, leaderWaitMs, async () => {
       const leads = await Promise.all(
@@ -201,12 +202,12 @@ export class Trio implements AsyncDisposable {
     });
   }
 
-  /** CPU milliseconds that all members have used so far, system time included. */
+  /** Returns the total user and system CPU time of all members so far. */
   cpuMs(): number {
     return sum(this.members, ({ child }) => cpuMsOf(child?.pid));
   }
 
-  /** Bytes of memory that the members hold, the largest of them. */
+  /** Returns the resident memory of the largest member. */
   rssBytes(): number {
     return Math.max(...this.members.map(({ child }) => rssBytesOf(child?.pid)));
   }
@@ -220,7 +221,7 @@ export class Trio implements AsyncDisposable {
   }
 }
 
-/** Ends a member's process, and resolves when it is gone. */
+/** Kills a member's process and waits for it to exit. */
 export async function end(member: Member, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
   const { child } = member;
   if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
@@ -229,7 +230,7 @@ export async function end(member: Member, signal: NodeJS.Signals = 'SIGKILL'): P
   await gone;
 }
 
-/** CPU milliseconds of a process, from /proc/PID/stat. */
+/** Reads a process's user and system CPU time from /proc/PID/stat. */
 export function cpuMsOf(pid: number | undefined): number {
   if (pid === undefined) return 0;
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');

@@ -1,5 +1,5 @@
-// Members as they are after a while: they hold keys, and their programs have learnt what they are
-// used for. That takes a program in JavaScript some ten seconds, one in Go none.
+// Warms up the shared clusters by loading keys and running writes. A JavaScript server needs about
+// ten seconds for the JIT to optimize it, whereas a Go server needs none.
 import { exchange } from './http.js';
 import type { Context, Pair } from './row.js';
 import type { Trio } from './trio.js';
@@ -9,12 +9,12 @@ const warmUpSeconds = 15;
 const connections = 64;
 const warm = new WeakSet<Trio>();
 
-/** The members that rows share, ready to be measured. */
+/** Returns the shared v2 clusters, and warms them up on first use. */
 export async function warmTrios(context: Context): Promise<Pair<Trio>> {
   const trios = await context.shared('v2');
   const cold = trios.filter((trio) => !warm.has(trio));
   if (cold.length > 0) context.say(`warming up: loading keys, then ${warmUpSeconds} s of writes`);
-  // Both at once: that takes half the time, and is practice enough.
+  // Warm up both sides concurrently, which halves the time and is still enough load.
   await Promise.all(
     cold.map(async (trio) => {
       warm.add(trio);
@@ -27,7 +27,7 @@ export async function warmTrios(context: Context): Promise<Pair<Trio>> {
   return trios;
 }
 
-/** What the reads look for. */
+/** Writes the keys that the read benchmarks fetch. */
 async function fill({ members }: Trio): Promise<void> {
   const client = members[0]?.client ?? '';
   const value = `value=${'v'.repeat(32)}`;

@@ -1,19 +1,18 @@
-// Writes until enough is written, in parts, so that somebody can see how it goes.
+// Sends a given number of writes in short wrk runs, and logs the progress after each.
 import type { Context } from './row.js';
 import type { Trio } from './trio.js';
 import { load } from './wrk.js';
 import type { LoadResult, Workload } from './wrk.js';
 
 export type Writes = {
-  /** The least number of them. */
   readonly wanted: number;
   readonly workload: Workload;
-  /** Who is asked; default all members. */
+  /** The URLs to send to. Defaults to all members. */
   readonly urls?: readonly string[];
   readonly connections?: number;
 };
 
-/** What each part of a few seconds was like. Rejects when a request failed. */
+/** Returns the result of each wrk run. Rejects if any request failed. */
 export async function write(
   { folder, seconds, say }: Context,
   trio: Trio,

@@ -1,5 +1,5 @@
-// Load by Debian's wrk: a script for each workload, one process per member, the results added up. All
-// requests are formatted before the run, so that little of the machine goes into asking.
+// Generates HTTP load with wrk. It runs one process per member with a Lua script for the workload,
+// and adds up the results. The requests are formatted before the run, so that wrk uses little CPU.
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,15 +8,18 @@ import { median, sum } from './numbers.js';
 
 export type Workload = {
   readonly name: string;
-  /** What share of the requests are writes; the others are reads. */
+  /** The fraction of requests that are writes. The rest are reads. */
   readonly writes: number;
   readonly valueBytes?: number;
   readonly keys?: number;
-  /** Keys that no other request names, nor any workload of another name: the store grows. */
+  /**
+   * If true, every write uses a new key that no other request or differently named workload uses,
+   * so the store grows.
+   */
   readonly growing?: boolean;
-  /** Behind the key of a read, such as ?quorum=true. */
+  /** A query string for reads, such as ?quorum=true. */
   readonly query?: string;
-  /** Reads go to this path instead of a key. */
+  /** If set, reads fetch this path instead of a key. */
   readonly path?: string;
 };
 
@@ -25,14 +28,14 @@ export type LoadResult = {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  /** Answers above 399, timeouts, broken connections. */
+  /** Responses with a status of 400 or above, timeouts and connection errors. */
   readonly errors: number;
 };
 
-/** Two loads at once may not write one file. */
+/** Gives each run its own script files, because runs may be concurrent. */
 let loads = 0;
 
-/** Sends a workload to all `urls` at once for `seconds`; `connections` are shared among them. */
+/** Runs a workload against all `urls` for `seconds`, dividing `connections` among them. */
 export async function load(
   folder: string,
   workload: Workload,
@@ -94,7 +97,7 @@ function run(
   });
 }
 
-/** What wrk runs for the URL of this number. */
+/** Builds the wrk script for the URL at `urlIndex`. */
 export function luaOf(workload: Workload, number: number): string {
   const {
     name,
@@ -105,7 +108,7 @@ export function luaOf(workload: Workload, number: number): string {
     query = '',
     path,
   } = workload;
-  // One request in so many is of the other kind.
+  // In a mixed workload, every nth request is of the rarer kind.
   const every = writes > 0 && writes < 1 ? Math.round(1 / Math.min(writes, 1 - writes)) : 0;
   return `
 local keys, value, n = ${keys}, string.rep("v", ${valueBytes}), 0

@@ -1,4 +1,4 @@
-// What counts as dearer.
+// Tests which results count as a CPU regression.
 import { expect, it } from 'vitest';
 import { dearer, describeCost } from '../src/gate.js';
 import type { Result } from '../src/report.js';

@@ -1,4 +1,4 @@
-// The bytes that clients of the benchmark send, read by Node's own server; and what h2load prints.
+// Tests the hand-encoded gRPC bytes against Node's HTTP/2 server, and the parsing of h2load's output.
 import { once } from 'node:events';
 import { createServer } from 'node:http2';
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';

@@ -1,4 +1,5 @@
-// Probes know the store by the names of its files and methods: these have to be true.
+// Probes refer to the store's files and methods by name. These tests fail if those names are out of
+// date.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

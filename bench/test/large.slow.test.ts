@@ -1,4 +1,4 @@
-// The rows of large requests, with few keys: all that they ask is asked, and answered.
+// Runs a large-request benchmark with few keys, to check that all of its requests succeed.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

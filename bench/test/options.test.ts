@@ -1,4 +1,4 @@
-// The words behind `npm run bench --`.
+// Tests the argument parsing of `npm run bench`.
 import { expect, it } from 'vitest';
 import { readOptions, usageError } from '../src/options.js';
 import { rows } from '../src/rows.js';

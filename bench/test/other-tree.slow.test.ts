@@ -1,4 +1,4 @@
-// Another commit is built beside this one.
+// Tests building another commit of a repository in a separate directory.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -14,7 +14,7 @@ it('shares are of the time at work, within the span that is looked at', () => {
     frame(4, 'emit', 'node:events'),
     frame(5, 'apply', '/a/main.cjs', 7),
     frame(6, 'apply', '/a/main.cjs', 9),
-    // The same function, called from elsewhere.
+    // The same function as node 5, reached through a different caller.
     frame(7, 'apply', '/a/main.cjs', 7),
   ];
   const samples = [3, 1, 2, 3, 4, 5, 6, 7, 3];

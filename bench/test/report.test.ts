@@ -1,4 +1,4 @@
-// What the tables say of measurements.
+// Tests the statistics and the output formats of benchmark results.
 import { expect, it } from 'vitest';
 import { quantile, rounded } from '../src/numbers.js';
 import {
@@ -20,7 +20,7 @@ const results: readonly Result[] = [
       {
         what: 'requests',
         unit: '/s',
-        // The second round was slow for both.
+        // The second round was slow for both sides.
         values: [
           [20_000, 6_000, 21_000],
           [10_000, 2_000, 10_000],

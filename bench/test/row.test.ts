@@ -1,4 +1,4 @@
-// Who has a turn when.
+// Tests the order in which the two sides are measured.
 import { expect, it } from 'vitest';
 import { turns } from '../src/row.js';
 

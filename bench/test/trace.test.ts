@@ -1,4 +1,4 @@
-// The drawing of the calls that carry a write.
+// Tests the formatting of the call chains that `--trace` prints.
 import { expect, it } from 'vitest';
 import { drawTrace } from '../src/inside/trace.js';
 

@@ -1,4 +1,4 @@
-// The members of one side.
+// Tests starting the members of one side.
 import { expect, it } from 'vitest';
 import { Trio } from '../src/trio.js';
 

@@ -1,4 +1,4 @@
-// The way of a request, from what probes have noted.
+// Tests reconstructing a request's timeline from the probes' marks.
 import { expect, it } from 'vitest';
 import { markKind } from '../src/inside/marks.js';
 import { causes, waysOf } from '../src/inside/ways.js';

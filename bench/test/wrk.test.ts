@@ -1,4 +1,4 @@
-// The scripts that ask.
+// Tests the Lua scripts that are generated for wrk.
 import { expect, it } from 'vitest';
 import { luaOf } from '../src/wrk.js';
 

@@ -1,4 +1,4 @@
-// The cloud-configs of CoreOS's overview article, as printed.
+// Reads the cloud-configs of CoreOS's overview article, which examples/article reproduces verbatim.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 

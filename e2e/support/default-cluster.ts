@@ -1,4 +1,5 @@
-// The cluster that users get: booted by a bare `corral up`, and used through the built programs and printed addresses.
+// The default cluster as a user gets it. It is booted by `corral up` without flags, and used only
+// through the built commands and the addresses that they print.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -26,11 +27,14 @@ export type Running = {
 };
 
 const cli = dirname(createRequire(import.meta.url).resolve('@corral/cli/package.json'));
-/** Where npm has linked the programs of this repository. */
+/** The directory in which npm links this repository's commands. */
 export const bins = join(cli, '../../node_modules/.bin');
 
 export class DefaultCluster implements AsyncDisposable {
-  /** Also the working directory of commands. The name lets the next run clean up after a killed one. */
+  /**
+   * CORRAL_HOME, and the working directory of commands. Its name contains the pid, so that a later
+   * run can clean up if this one is killed.
+   */
   readonly home = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
   /** The client URLs that `corral up` printed. */
   urls: readonly string[] = [];
@@ -48,7 +52,7 @@ export class DefaultCluster implements AsyncDisposable {
     }
   }
 
-  /** Resolves with the output; rejects unless the command exits with 0. */
+  /** Runs `corral` and returns its stdout. Rejects if the exit code is not 0. */
   async corral(...words: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.run(['corral', ...words]);
     if (code !== 0) throw new Error(`corral ${words.join(' ')} exited with ${code}\n${stderr}`);

@@ -1,4 +1,5 @@
-// Runs before each test file, also where files share a process.
+// A setup file that destroys the shared cluster at the end of each test file. vitest runs it once
+// per file, even if files share a process.
 import { afterAll } from 'vitest';
 import { endShared } from './world.js';
 

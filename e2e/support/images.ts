@@ -1,4 +1,4 @@
-// Component images for a test: built for it, run with dockerode, and read file by file.
+// Helpers that build the component images for a test suite and list their files.
 import { text } from 'node:stream/consumers';
 import { buildImages, removeImages } from '@corral/images';
 import type { Engine, ImageTarget } from '@corral/images';
@@ -7,7 +7,7 @@ import { extract } from '@corral/images/tar';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll } from 'vitest';
 
-/** Without an engine, prints the reason. */
+/** Finds the container engine. If there is none, reports why the image tests are skipped. */
 export async function engineForImages(): Promise<Engine | undefined> {
   const found = await findEngine(process.env);
   if (found.engine === undefined)
@@ -16,8 +16,8 @@ export async function engineForImages(): Promise<Engine | undefined> {
 }
 
 /**
- * Builds the images before the tests of a suite, and afterwards removes those that were not there before. Returns the
- * lookup of their references.
+ * Builds the images before a test suite runs, and afterwards removes the ones that did not exist
+ * before. Returns a function that maps a target to its image reference.
  */
 export function useImages<Target extends ImageTarget>(
   engine: Engine,
@@ -25,10 +25,13 @@ export function useImages<Target extends ImageTarget>(
 ): (target: Target) => string {
   const references = new Map<ImageTarget, string>();
   const names: string[] = [];
-  /** By repository, the image that was `latest`: a build takes that tag from the user's own. */
+  /**
+   * The ID of each repository's `latest` image before the build. A build moves that tag away from
+   * the user's image, so it is restored afterwards.
+   */
   const latest = new Map<string, string>();
   beforeAll(async () => {
-    // One by one, so that a failed build leaves none of the earlier ones behind.
+    // Build one image at a time, so that the earlier ones are still removed if a later build fails.
     for (const target of targets) {
       const repo = `corral/${target}`;
       const [before] = await engine.docker.listImages({
@@ -51,7 +54,10 @@ export function useImages<Target extends ImageTarget>(
   return (target) => references.get(target) ?? `${target} was not built`;
 }
 
-/** The files and links of an image by absolute path, with the text of those that `shouldRead` selects. */
+/**
+ * Maps the absolute path of each file and link in an image to its content. The content is empty
+ * unless `shouldRead` accepts the path.
+ */
 export async function filesOf(
   { docker }: Engine,
   image: string,

@@ -1,10 +1,13 @@
-// What the Docker engine itself says, asked without Corral: a test that looks for leftovers must not ask
-// the one who may have left them.
+// Inspects Docker and /proc directly. A test that checks for leaked resources must not rely on
+// Corral to list them.
 import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
 
-/** What the engine lists of the clusters of a home: a piece of text a kind, and none for none. */
+/**
+ * Lists the Docker containers, networks and volumes that belong to a CORRAL_HOME. Returns one
+ * string of IDs for each resource type that has any.
+ */
 export function onEngine(home: string): string[] {
   const filter = ['--filter', `label=io.corral.home=${home}`];
   return [
@@ -16,17 +19,20 @@ export function onEngine(home: string): string[] {
     .filter((text) => text !== '');
 }
 
-/** Runs docker itself; its output. */
+/** Runs the `docker` command and returns its trimmed stdout. */
 export function docker(...words: readonly string[]): string {
   return execFileSync('docker', words).toString().trim();
 }
 
-/** kill -9 of the keeper; resolves when nothing of it is left, its control socket included. */
+/**
+ * Kills the daemon with SIGKILL, and waits until its process and its sockets (including the control
+ * socket) are gone.
+ */
 export async function killKeeper(home: string): Promise<void> {
   const pid = keeperOf(home) ?? NaN;
   const inodes = socketsOf(pid);
   process.kill(pid, 'SIGKILL');
-  // The sockets of a killed process are closed a little later than its name is gone.
+  // A killed process disappears from the process list slightly before its sockets are closed.
   const isOpen = (): boolean => {
     const open = readFileSync('/proc/net/unix', 'utf8');
     return inodes.some((inode) => open.includes(` ${inode} `));
@@ -45,7 +51,7 @@ function socketsOf(pid: number): readonly string[] {
   });
 }
 
-/** Where a link leads; '' for one that is gone meanwhile. */
+/** Returns the target of a symlink, or '' if the link no longer exists. */
 function linkOf(path: string): string {
   try {
     return readlinkSync(path);
@@ -54,7 +60,7 @@ function linkOf(path: string): string {
   }
 }
 
-/** The pid of the keeper that holds a cluster of a home. */
+/** Finds the pid of a daemon that runs a cluster in the given CORRAL_HOME. */
 export function keeperOf(home: string): number | undefined {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   const found = pids.find((pid) => {

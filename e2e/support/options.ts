@@ -1,13 +1,11 @@
-// Values of options, for the commands of this folder.
+// Parsers for the option values of the commands in e2e/tools. They throw user-facing errors.
 
-/** Throws an error with a message for people. */
 export function oneOf<T extends string>(option: string, text: string, known: readonly T[]): T {
   const found = known.find((one) => one === text);
   if (found !== undefined) return found;
   throw new Error(`${option} ${text}: it is ${known.join(' or ')}`);
 }
 
-/** Throws an error with a message for people. */
 export function positive(name: string, text: string): number {
   const number = Number(text);
   if (text.trim() !== '' && Number.isFinite(number) && number > 0) return number;

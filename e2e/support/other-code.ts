@@ -1,4 +1,5 @@
-// Changed code of the store in a running cluster, and what the nodes say that they run.
+// Helpers that deploy a modified build of the store to a running cluster, and query the version
+// that each node reports.
 import type { RollReport } from '@corral/cluster';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
 import type { TreeCopy } from './tree-copy.js';

@@ -1,4 +1,4 @@
-// Servers of ours as processes that end with the test.
+// Runs Corral's servers as child processes that are killed when the test finishes.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { onTestFinished } from 'vitest';
 
 const top = join(import.meta.dirname, '../..');
 
-/** Runs a server until the test ends; resolves when it answers at `url`. */
+/** Starts a server that runs until the test finishes, and waits until `url` responds successfully. */
 export async function serve(program: string, words: readonly string[], url: string): Promise<void> {
   const server = spawn(process.execPath, [join(top, 'packages', program), ...words], {
     stdio: ['ignore', 'ignore', 'pipe'],
@@ -29,7 +29,7 @@ export async function serve(program: string, words: readonly string[], url: stri
   );
 }
 
-/** A member alone, with its data in `dataDir`; its URL. */
+/** Starts a single-member cluster and returns its client URL. */
 export async function member(folder: string, ...more: string[]): Promise<string> {
   const [client, peer] = await freePorts(2);
   const url = `http://127.0.0.1:${client}`;

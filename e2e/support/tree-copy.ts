@@ -1,4 +1,4 @@
-// A copy of this repository's sources that a test may change: what a person does in an editor.
+// A temporary copy of this repository's sources, which a test can edit as a developer would.
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ export class TreeCopy {
     symlinkSync(join(repository, 'node_modules'), join(this.folder, 'node_modules'));
   }
 
-  /** Replaces text that is there exactly once. */
+  /** Replaces `oldText`, which must occur exactly once in the file. */
   edit(path: string, before: string, after: string): void {
     const file = join(this.folder, path);
     const parts = readFileSync(file, 'utf8').split(before);

@@ -1,6 +1,7 @@
-// Clusters for tests: own home, own name, own addresses; gone afterwards, whatever happened. A test that
-// leaves its cluster whole may share it with the next one of its file: booting costs more than most
-// faults. Every runtime that can run here is in `runtimes`.
+// `ClusterFixture` gives a test a cluster with its own CORRAL_HOME, name and addresses, and removes
+// the cluster afterwards even if the test fails.
+// Booting takes longer than most faults, so a test that leaves its cluster intact can share it with
+// the next test in the same file.
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,30 +23,37 @@ import { EtcdClient } from '@corral/etcd-client';
 import { poll, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 
-/** What can run here: the suite is written against the facade only. */
+/**
+ * The runtimes that are available on this host. Tests use only the public `Cluster` API, so they
+ * can run on any of them.
+ */
 export const runtimes = await runtimesHere();
 
 const homePattern = /^corral-e2e-(\d+)-/;
 let swept: Promise<void> | undefined;
 let count = 0;
-/** What the last test of this file gave back. */
+/** The shared fixture that the previous test in this file released. */
 let idle: World | undefined;
 
-/** Requests a second of each client: load enough, and it leaves room to those who come up. */
+/**
+ * Requests per second for a client that is pinned to one node. This is enough load, and leaves
+ * capacity for nodes that are starting.
+ */
 const clientRate = 20;
 /**
- * The same of one that knows all members and must not see one of them end: a connection that rests is closed
- * without a word, perhaps just when the next request is on its way.
+ * Requests per second for a client that knows all members and must not notice when one of them
+ * stops. The rate is higher because an idle connection is closed without notice, possibly just as
+ * the next request is sent.
  */
 const freeClientRate = 30;
-/** One for each of three members: none of them ends without a client. */
+/** One client for each of three members, so that any member that stops has a client. */
 const clientsWithoutNodes = 3;
 
 export class World {
   readonly cluster: Cluster;
   readonly home: string;
   readonly spec: ClusterSpec;
-  /** How many times as long as usual is waited for what has to come. */
+  /** Multiplies the default timeouts of the wait methods. */
   patience = 1;
   readonly #clients: EtcdClient[] = [];
   readonly #loads: Workload[] = [];
@@ -58,8 +66,9 @@ export class World {
   }
 
   /**
-   * The cluster of the last test that shared one, healed and emptied, when it is as wanted and has the
-   * nodes and the code that it was booted with; else a new one. Tests that share leave it so that this can be.
+   * Reuses the previous test's shared cluster after healing and emptying it, or boots a new one. A
+   * cluster is reused only if its spec matches and it still has the nodes and the code that it was
+   * booted with, so tests that share should not change those.
    */
   static async share(wanted: Wanted = {}): Promise<World> {
     const before = idle;
@@ -74,7 +83,7 @@ export class World {
     return world;
   }
 
-  /** Aborted, it rejects when all is undone. */
+  /** Boots a cluster that is not shared. If `signal` aborts, cleans up and then rejects. */
   static async boot(wanted: Wanted, signal?: AbortSignal): Promise<World> {
     await (swept ??= sweep());
     const home = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
@@ -90,7 +99,7 @@ export class World {
     }
   }
 
-  /** A client that knows the stores of these nodes (default: all). */
+  /** Creates a client whose endpoints are the given nodes (default: all nodes). */
   async client(nodes?: readonly string[], timeoutMs = 10_000): Promise<EtcdClient> {
     const status = await this.cluster.status();
     return this.#connect(
@@ -107,8 +116,8 @@ export class World {
   }
 
   /**
-   * Sets clients to work: one for each node named, through that node alone, or some that know all
-   * central nodes.
+   * Starts a workload. With `through`, each listed node gets one client that uses only that node.
+   * Otherwise, every client knows all central nodes.
    */
   async load(through?: readonly string[], options: WorkloadOptions = {}): Promise<Workload> {
     const clients = through?.length ?? clientsWithoutNodes;
@@ -124,7 +133,7 @@ export class World {
     return load;
   }
 
-  /** Runs a program on a node; its exit code and output. */
+  /** Runs a command on a node, and returns its exit code and output. */
   async run(
     name: string,
     words: readonly string[],
@@ -136,14 +145,14 @@ export class World {
     return { code, stdout: stdout.text, stderr: stderr.text };
   }
 
-  /** kill -9 of the store's process alone. */
+  /** Sends SIGKILL to a node's etcd process, and leaves the rest of the node running. */
   async killStore(name: string): Promise<void> {
     const { pid } = await this.cluster.resolve(name);
     if (pid !== null) process.kill(pid, 'SIGKILL');
     else await this.run(name, ['systemctl', 'kill', '-s', 'SIGKILL', 'etcd2.service']);
   }
 
-  /** The end of the store's log. */
+  /** Returns the last lines of a node's etcd log. */
   async log(name: string, lines = 200): Promise<string> {
     const access = this.cluster.access(await this.cluster.resolve(name), process.env);
     return (await access.lastLines('etcd2.service', lines)).join('\n');
@@ -168,7 +177,7 @@ export class World {
     return this.cluster.waitFor.healthy({ within });
   }
 
-  /** Every central node holds the same value for `key`. */
+  /** Waits until every running central node has `value` at the v2 key `key`. */
   async everywhere(key: string, value: string): Promise<void> {
     const { nodes } = await this.cluster.status();
     for (const node of nodes.filter((one) => one.role === 'central' && one.state === 'running')) {
@@ -183,7 +192,10 @@ export class World {
     }
   }
 
-  /** Every answer that clients got is true, up to a last look at what they wrote. */
+  /**
+   * Stops the workload and asserts that its history is linearizable. The history ends with reads of
+   * the written keys, so a lost write fails the check.
+   */
   async expectNothingLost(load: Workload): Promise<Counts> {
     const verdict = checkHistory(await load.stop(20_000));
     assert.equal(verdict.kind, 'linearizable', JSON.stringify(verdict));
@@ -203,7 +215,10 @@ export class World {
     rmSync(this.home, { recursive: true, force: true });
   }
 
-  /** False where the last test left something that healing does not mend. */
+  /**
+   * Resets the cluster for the next test. Returns false if the previous test changed something that
+   * a reset does not restore.
+   */
   async #renew(): Promise<boolean> {
     try {
       const names = [
@@ -220,13 +235,13 @@ export class World {
   }
 }
 
-/** What runs that were killed have left. */
+/** Removes the clusters and CORRAL_HOME directories of test processes that were killed. */
 async function sweep(): Promise<void> {
   for (const name of readdirSync(tmpdir())) {
     const [, maker] = homePattern.exec(name) ?? [];
     if (maker === undefined || existsSync(`/proc/${maker}`)) continue;
     const home = join(tmpdir(), name);
-    // What is mounted there keeps a cluster from being removed, not from being ended.
+    // A leftover mount makes removing the cluster fail, but its processes are stopped anyway.
     await endAbandoned(home).catch(() => undefined);
     await removeTempDir(home);
   }
@@ -236,7 +251,7 @@ function giveBack(world: World): void {
   idle = world;
 }
 
-/** Ends the cluster that the tests of a file have shared. */
+/** Destroys the cluster that the tests of the current file shared. */
 export async function endShared(): Promise<void> {
   const world = idle;
   idle = undefined;
@@ -245,7 +260,10 @@ export async function endShared(): Promise<void> {
 
 type Wanted = Partial<Omit<ClusterSpec, 'name'>>;
 
-/** Most scenarios need this: the settings of a default cluster, but a store that died is started again after 5 seconds, not after CoreOS's 10. */
+/**
+ * The options for most scenarios. They match the default cluster, except that a crashed member
+ * restarts after 5 seconds instead of CoreOS's 10.
+ */
 export function usual(runtime: RuntimeKind): Wanted {
   const central = {
     file: 'usual.yaml',
@@ -268,7 +286,10 @@ coreos:
   return { runtime, central: 3, workers: 1, cloudConfigs: { central }, set: { defaults: '3.6' } };
 }
 
-/** Scenarios that are not about what clients see of a lost leader need not wait for elections. */
+/**
+ * Fills in the defaults. Quick failover is the default, so that tests wait for a normal election
+ * only if they ask for it.
+ */
 function specOf(wanted: Wanted, name: string): ClusterSpec {
   const usual = { runtime: 'process', central: 3, workers: 2, cloudConfigs: {} } as const;
   const failover = wanted.store === 'etcd' ? undefined : 'quick';
@@ -291,7 +312,7 @@ async function runtimesHere(): Promise<readonly RuntimeKind[]> {
   return ['process'];
 }
 
-/** Names of the central nodes, leader first. */
+/** Returns the names of the central nodes, with the leader first. */
 export function centralNames(status: ClusterStatus): string[] {
   const names = status.nodes.filter((node) => node.role === 'central').map((node) => node.name);
   return names.sort((a, b) => Number(b === status.leader) - Number(a === status.leader));

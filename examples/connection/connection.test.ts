@@ -1,4 +1,5 @@
-// A test of how your own program connects again. Only its connections break; the cluster itself stays well.
+// Tests that an application reconnects to etcd. Only its connections are broken, and the cluster
+// stays healthy.
 //
 //     npx vitest run examples/connection
 import { spawn } from 'node:child_process';
@@ -8,7 +9,7 @@ test('my program connects again', { timeout: 60_000 }, async ({ cluster, onTestF
   const env = { ...process.env, ETCD_ENDPOINTS: (await cluster.endpoints()).join(',') };
   const program = spawn('node', ['heartbeat.js'], { cwd: import.meta.dirname, env });
   onTestFinished(() => void program.kill());
-  await using etcd = await cluster.etcd3(); // goes on, whatever happens to `client`
+  await using etcd = await cluster.etcd3(); // not affected by faults on `client`
   const lastBeat = async () => Number((await etcd.get('heartbeat'))?.value ?? 0);
   const beatsAgain = () => expect.poll(lastBeat, { timeout: 10_000 }).toBeGreaterThan(Date.now());
   await beatsAgain();

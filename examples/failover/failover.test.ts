@@ -1,5 +1,5 @@
-// A test of failover, as you would write one for a program of your own: boot a cluster, set clients to
-// work, cut off the leader and kill the next one, and expect that the cluster kept its word.
+// A failover test. It runs a workload, isolates the leader, kills the next leader, and then checks
+// what the clients observed.
 //
 //     npx vitest run examples/failover
 import { expect, test } from 'corral/vitest';

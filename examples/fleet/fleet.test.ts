@@ -1,4 +1,4 @@
-// A test of units that fleet runs, as you would write one for a service of your own.
+// Tests a service that fleet schedules. Use it as a template for your own units.
 //
 //     npx vitest run examples/fleet
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
-// Two refusals of etcd: it is full, or a program asks for changes that it has forgotten.
+// Tests two etcd errors that applications must handle: a full database, and a watch on a compacted
+// revision.
 //
 //     npx vitest run examples/limits
 import { expect, test } from 'corral/vitest';

@@ -1,12 +1,12 @@
-// A service that may run once only: whoever holds a lock by a lease does the work. The store's leader dies, and
-// the holder keeps its lock. When it leaves, the next one has it.
+// Tests a lease-based lock that lets only one worker run at a time. The holder keeps the lock when
+// etcd's leader is killed, and the next worker gets it once it is released.
 //
 //     npx vitest run examples/lock
 import { expect, test } from 'corral/vitest';
 
 test('one worker at a time holds the lock', { timeout: 120_000 }, async ({ cluster }) => {
   await using etcd = await cluster.etcd3();
-  // Longer than an election takes on a busy machine.
+  // The TTL must outlast an election on a busy host.
   const options = { ttlSeconds: 60 };
   const first = await etcd.lock('jobs', options);
   await etcd.put('done', 'nothing', { lease: first.lease.id });
@@ -17,7 +17,7 @@ test('one worker at a time holds the lock', { timeout: 120_000 }, async ({ clust
   expect(first.lost.aborted).toBe(false);
   expect(await etcd.get('done')).toMatchObject({ value: 'nothing' });
 
-  // A key that was put with a lease is gone when that ends.
+  // Releasing the lock revokes its lease, which deletes the keys attached to it.
   await first.release();
   await using second = await next;
   expect(second.key).not.toBe(first.key);

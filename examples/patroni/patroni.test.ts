@@ -1,5 +1,5 @@
-// PostgreSQL with Patroni, which keeps its leader's lease in the store: the store's leader dies, and writes go
-// on; the PostgreSQL leader dies, and the replica takes over with all data.
+// Tests PostgreSQL with Patroni, which stores its leader lease in etcd. Writes must continue when
+// etcd's leader is killed, and the replica must take over with all data when the primary is killed.
 //
 //     apt-get install patroni postgresql
 //     npx vitest run examples/patroni
@@ -17,13 +17,12 @@ import { beforeEach, vi } from 'vitest';
 const programs = '/usr/lib/postgresql';
 const version = existsSync(programs) ? readdirSync(programs).sort().at(-1) : undefined;
 const isInstalled = version !== undefined && existsSync('/usr/bin/patroni');
-/** PostgreSQL refuses to run as root. */
+/** PostgreSQL refuses to run as root, so root runs it as the `postgres` user. */
 const owner = /^postgres:[^:]*:(\d+):(\d+)/m.exec(readFileSync('/etc/passwd', 'utf8'));
 const identity = userInfo().uid === 0 ? { uid: Number(owner?.[1]), gid: Number(owner?.[2]) } : {};
 
 type Node = {
   readonly patroni: ChildProcess;
-  /** Of Patroni's REST API. */
   readonly api: string;
   readonly address: string;
   readonly data: string;
@@ -61,7 +60,7 @@ test('PostgreSQL survives', { timeout: 180_000 }, async ({ cluster }) => {
   }
 });
 
-/** One that no other test run has: the usual ports are free there. */
+/** Derives a loopback address from the pid, so that concurrent test runs can all use the default ports. */
 function addressOf(node: number): string {
   return `127.${100 + node}.${(process.pid >> 8) & 255}.${process.pid & 255 || 1}`;
 }
@@ -90,7 +89,7 @@ function start(name: string, address: string, folder: string, hosts: string): No
   return { patroni, address, data, api: `http://${address}:8008` };
 }
 
-/** The node that takes writes and has a replica that is up to date, if there is a second node. */
+/** Waits for a primary and, if there is a second node, for a synchronous replica. Returns the primary. */
 async function leaderOf(nodes: readonly Node[]): Promise<Node> {
   const answers = async (path: string): Promise<Node | undefined> => {
     const asked = nodes.map(async (node) => {
@@ -114,7 +113,7 @@ async function sql({ address }: Node, text: string): Promise<string> {
   return (await promisify(execFile)('psql', words)).stdout.trim();
 }
 
-/** The node is gone at once, and gives nothing back. */
+/** Simulates a crash, so that Patroni cannot release its lease. */
 async function kill({ patroni, data }: Node): Promise<void> {
   if (patroni.exitCode !== null || patroni.signalCode !== null) return;
   patroni.kill('SIGKILL');
@@ -122,7 +121,7 @@ async function kill({ patroni, data }: Node): Promise<void> {
   const file = join(data, 'postmaster.pid');
   if (!existsSync(file)) return;
   const [pid] = readFileSync(file, 'utf8').split('\n');
-  // PostgreSQL's own way to end without an orderly stop; SIGKILL would leave shared memory behind.
+  // SIGQUIT is PostgreSQL's immediate shutdown. SIGKILL would leak its shared memory.
   process.kill(Number(pid), 'SIGQUIT');
   await vi.waitFor(() => expect(existsSync(file)).toBe(false), { timeout: 30_000 });
 }

@@ -1,5 +1,5 @@
-// CoreOS's production architecture: a proxy on a central node passes requests to web services on workers, and
-// finds them in the store.
+// Tests CoreOS's production architecture. A proxy on a central node finds the web services on the
+// workers through etcd, and forwards requests to them.
 //
 //     npx vitest run examples/production
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
-// A test of your own service. The leader dies; the service goes on, and all notes that it called saved are there.
+// Tests your own service. When etcd's leader is killed, the service must keep working and must not
+// lose any note that it reported as saved.
 //
 //     npx vitest run examples/service
 import { spawn } from 'node:child_process';
@@ -22,7 +23,7 @@ test('my service keeps its word', { timeout: 60_000 }, async ({ cluster, onTestF
   await cluster.kill('leader');
   await cluster.waitFor.leader();
   clearInterval(steadily);
-  await Promise.all(asked); // a write that was lost with the leader fails after 7 s
+  await Promise.all(asked); // a write that the killed leader lost fails after 7 s
   await expect.poll(() => save('last'), { timeout: 10_000 }).toBe(true);
 
   await using etcd = await cluster.etcd3();

@@ -1,10 +1,14 @@
-// What a cluster answers: the HTTP routes of its servers, and the fields of what `corral` prints as JSON.
+// Records the shape of a cluster's responses: the HTTP routes of its servers, and the JSON output
+// of `corral`.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** "GET /v2/keys/a" or "corral status": the status and the fields with their kinds, "node.key string". */
+/**
+ * Maps a request ("GET /v2/keys/a") or a command ("corral status") to its HTTP status, if it has
+ * one, and its JSON fields with their types ("node.key string").
+ */
 export type Answers = Readonly<Record<string, readonly string[]>>;
 
 const config = `#cloud-config
@@ -37,7 +41,7 @@ const proxyRoutes = 'GET /v2/keys/dir/b|GET /v2/config/local/proxy|GET /metrics|
 const discoveryRoutes = `GET /|GET /new?size=3|PUT /new|GET /TOKEN|GET /TOKEN/_config/size|GET /health
   GET /metrics|GET /robots.txt`;
 
-/** Boots a cluster of processes with the built programs below `root`, asks it, and removes it. */
+/** Boots a cluster of local processes with the programs built in `root`, records its responses, and removes it. */
 export async function listAnswers(root: string): Promise<Answers> {
   const home = mkdtempSync(join(tmpdir(), 'corral-released-'));
   const name = `released-${process.pid}`;
@@ -52,7 +56,7 @@ export async function listAnswers(root: string): Promise<Answers> {
       const [method = '', path = ''] = route.split(' ');
       const token = /[^/]+$/.exec(base)?.[0] ?? '';
       const url = new URL(path.replace('TOKEN', token), base);
-      // What a route leads to is elsewhere.
+      // Do not follow redirects, because their targets are not part of this route.
       const response = await fetch(url, { method, redirect: 'manual' });
       const fields = fieldsOf(parsed(await response.text()));
       answers[`${server}: ${route}`] = [`status ${response.status}`, ...fields];
@@ -117,7 +121,10 @@ function parsed(text: string): unknown {
   }
 }
 
-/** "nodes[].raft.term number"; nothing for null, since it says nothing of what may stand there. */
+/**
+ * Lists the fields of a JSON value as "nodes[].raft.term number". A null field is listed without a
+ * type, because its type is unknown.
+ */
 function fieldsOf(value: unknown): readonly string[] {
   const found = new Set<string>();
   const visit = (one: unknown, path: string): void => {
@@ -126,7 +133,7 @@ function fieldsOf(value: unknown): readonly string[] {
     else if (typeof one !== 'object') found.add(`${path || '.'} ${typeof one}`);
     else {
       for (const [key, item] of Object.entries(one)) {
-        // The name of a member is a key in some answers.
+        // Some responses use member IDs as keys, so replace these with a wildcard.
         const name = /^[0-9a-f]{12,16}$/.test(key) ? '*' : key;
         if (item === null) found.add(`${path}.${name}`);
         visit(item, `${path}.${name}`);

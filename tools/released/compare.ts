@@ -1,7 +1,7 @@
-// What is missing today of what a release promised; more than that is fine.
+// Finds what a released contract has and the current build lacks. Additions are allowed.
 import type { Contract } from './contract.js';
 
-/** One line for each promise that is not kept. */
+/** Returns one line for each breaking change. */
 export function lacking(released: Contract, today: Contract): readonly string[] {
   const exports = Object.entries(released.exports).flatMap(([entry, names]) =>
     Object.entries(names).flatMap(([name, kind]) => {
@@ -27,7 +27,7 @@ export function lacking(released: Contract, today: Contract): readonly string[] 
   return [...exports, ...flags, ...answers];
 }
 
-/** A field without a kind was null, which says nothing of what may stand there. */
+/** A field without a type was null when it was recorded, so it matches every type. */
 function isSame(released: string, today: string): boolean {
   const [field, kind] = released.split(' ');
   const [other, now] = today.split(' ');

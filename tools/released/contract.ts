@@ -1,4 +1,5 @@
-// What users of Corral rely on, as one value: it is recorded once for each release, and compared ever after.
+// The contract of a release: the exports, flags and responses that users rely on. It is recorded
+// once for each release, and all later builds are compared with it.
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { listAnswers } from './answers.js';
@@ -11,12 +12,13 @@ import type { Programs } from './programs.js';
 export type Contract = {
   readonly exports: Exports;
   readonly programs: Programs;
+  /** The response shapes. The field keeps this name because the recorded contract files use it. */
   readonly answers: Answers;
 };
 
 const folder = join(import.meta.dirname, 'contracts');
 
-/** Writes contracts/NAME.json for the built tree below `root`. */
+/** Records the contract of the built checkout at `root` in contracts/NAME.json. */
 export async function recordContract(root: string, name: string): Promise<string> {
   const contract: Contract = {
     exports: listExports(root),
@@ -28,7 +30,7 @@ export async function recordContract(root: string, name: string): Promise<string
   return path;
 }
 
-/** By the name of the release. */
+/** Returns the recorded contracts as pairs of release name and contract. */
 export function readContracts(): readonly (readonly [string, Contract])[] {
   return readdirSync(folder).map((file) => {
     const text = readFileSync(join(folder, file), 'utf8');

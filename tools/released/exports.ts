@@ -1,4 +1,4 @@
-// What the packages export: names by entry, and whether each is a value or a type.
+// Lists the names that each package entry point exports, and whether each name is a value or a type.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageNames } from '@corral/kit';
@@ -11,7 +11,7 @@ type Manifest = {
   readonly exports?: Readonly<Record<string, string | { readonly '@corral/source'?: string }>>;
 };
 
-/** Of the sources below `root`; an entry is "@corral/kit/testing". */
+/** Lists the exports of the sources in `root` by entry point, such as "@corral/kit/testing". */
 export function listExports(root: string): Exports {
   const entries = new Map(
     packageNames(root).flatMap((folder): [string, string][] => {
@@ -43,7 +43,7 @@ export function listExports(root: string): Exports {
       const module = checker.getSymbolOfSourceFile(file);
       const names = module === undefined ? [] : checker.getExportsOfModule(module);
       const kinds = names.map((one): [string, Kind] => {
-        // Without what is exported as a type alone.
+        // A name that is exported with `export type` does not count as a value.
         const isValue = (checker.getSymbolFlags(one, true) & SymbolFlags.Value) !== 0;
         return [one.name, isValue ? 'value' : 'type'];
       });

@@ -1,5 +1,5 @@
-// Prints what `--help` says of many commands of one program, as a JSON array: a start of Node for each of
-// them would take long.
+// Prints the `--help` output of several subcommands of one program as a JSON array. Starting Node
+// once for each subcommand would be slow.
 //
 //   node tools/released/helps.js ROOT PROGRAM '[["status"],["node","add"]]'
 import { join } from 'node:path';
@@ -9,7 +9,10 @@ const [root, program, commands] = process.argv.slice(2);
 const { signal } = new AbortController();
 const colour = { stdout: false, stderr: false };
 
-/** The built programs of many commands, as functions of words and streams. */
+/**
+ * Loaders for the built programs that have subcommands. Each returns a function that takes
+ * arguments and streams.
+ */
 const programs = {
   async corral() {
     const { runCommand } = await load('cli/dist/index.js');

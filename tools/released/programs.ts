@@ -1,13 +1,16 @@
-// What the programs take on their command lines, as their help tells it.
+// Lists the commands and flags of Corral's programs by parsing their help output.
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageNames } from '@corral/kit';
 
-/** By command, such as "corral check run": its flags. */
+/** Maps a command, such as "corral check run", to its flags. */
 export type Programs = Readonly<Record<string, readonly string[]>>;
 
-/** Of the built programs below `root`. `releasedCommands` are asked for, too, where no help names them. */
+/**
+ * Lists the commands and flags of the programs built in `root`. Also probes the `releasedCommands`
+ * that no help text lists, because they may be hidden.
+ */
 export async function listPrograms(root: string, known: readonly string[] = []): Promise<Programs> {
   const bins = packageNames(root).flatMap((folder) => {
     const place = join(root, 'packages', folder);
@@ -49,7 +52,7 @@ async function helpsOf(
   return JSON.parse(text) as string[];
 }
 
-/** All that a program prints. */
+/** Runs a program and returns its stdout and stderr, whatever its exit code. */
 function output(path: string, words: readonly string[]): Promise<string> {
   return new Promise((resolve) => {
     const env = { ...process.env, COLUMNS: '200', NO_COLOR: '1' };
@@ -59,10 +62,10 @@ function output(path: string, words: readonly string[]): Promise<string> {
   });
 }
 
-/** Flags at the beginning of a line, before what is said about them. */
+/** Extracts the flags from the first column of a help text, and ignores flags that the descriptions mention. */
 function flagsIn(help: string, program: string): readonly string[] {
   const flags = help.split('\n').flatMap((line) => {
-    // What is indented further goes on with what is said about the flag before.
+    // A line that is indented further continues the description of the previous flag.
     const [first = ''] = /^\s{0,8}\S/.test(line) ? line.trim().split(/\s{2,}|\t/) : [];
     if (!first.startsWith('-') && !first.startsWith(`${program} `)) return [];
     return first.match(/(?<![\w-])--?[a-z][\w-]*/gi) ?? [];

@@ -1,4 +1,4 @@
-// How a probe gets between the store and its own methods.
+// Lets a probe wrap methods of the store's compiled classes.
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { packagesFolder } from './probed-trio.js';
@@ -7,7 +7,7 @@ export async function load<Module>(file: string): Promise<Module> {
   return (await import(pathToFileURL(join(packagesFolder, file)).href)) as Module;
 }
 
-/** Puts `wrapper` in the place of a method, which it calls by `run`. */
+/** Replaces a method with `wrapper`, which calls the original through `run`. */
 export async function around<Result>(
   file: string,
   name: `${string}.${string}`,

@@ -1,34 +1,38 @@
-// The probe of a member takes notes while requests pass: rows of numbers, which cost the garbage collector nothing.
+// The marks that a probe records as requests pass through a member. They are stored as plain
+// numbers, so that they create no garbage.
 
-/** Each row is its kind, the time in ms since 1970, and three numbers, which are named here. */
+/**
+ * Each mark has a kind, a time in milliseconds since the epoch, and up to three numbers. Each
+ * comment below starts with the meaning of those numbers.
+ */
 export const markKind = {
-  /** sequence, connection, stream: a request was read from its socket. */
+  /** (sequence, connection, stream) A request was read from its socket. */
   read: 1,
-  /** session, sequence: all up to this one go to the leader, this member or another. */
+  /** (session, sequence) All requests up to this one were sent to the leader, which may be this member. */
   handed: 2,
-  /** session, sequence: it has come from another member. */
+  /** (session, sequence) The request arrived from another member. */
   arrived: 3,
-  /** session, sequence, index: the leader has made an entry of it. */
+  /** (session, sequence, index) The leader appended the request to its log. */
   appended: 4,
-  /** index: the log in memory ends there. */
+  /** (index) The in-memory log now ends at this index. */
   received: 5,
-  /** index: the write begins that ends with this entry. */
+  /** (index) A disk write that ends with this entry started. */
   saving: 6,
-  /** index: that write is on the disk. */
+  /** (index) The disk write that ends with this entry completed. */
   saved: 7,
-  /** index: this member knows that it is committed. */
+  /** (index) This member learned that the entry is committed. */
   committed: 8,
-  /** sequence: it was applied, and its answer can be made. */
+  /** (sequence) The request was applied, so its response can be built. */
   applied: 9,
-  /** Answers were written to a socket. */
+  /** Responses were written to a socket. */
   answered: 10,
-  /** ms: the garbage collector began to hold the thread for so long. */
+  /** (ms) A garbage collection started, and blocked the thread for this long. */
   collected: 11,
-  /** ms: since the last look, the thread could run and had no core for so long. */
+  /** (ms) Since the previous sample, the thread waited this long for a CPU. */
   hadNoCore: 12,
 } as const;
 
 export const markLength = 5;
 
-/** The header by which the load names its connections. */
+/** The HTTP header in which the load generator sends its connection's index. */
 export const connectionHeader = 'bench-connection';

@@ -1,5 +1,6 @@
-// Three members with a probe inside: a module that Node loads before the store. The store has no line for it, so
-// it costs nothing where it is not loaded. SIGUSR2 asks a probe for what it has seen since it was last asked.
+// Starts three members with a probe, which is a module that Node preloads before the store. The
+// store has no code for probes, so they cost nothing when not loaded. On SIGUSR2, a probe reports
+// what it has recorded since the previous signal.
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +11,10 @@ import { Trio } from '../trio.js';
 export const packagesFolder = join(import.meta.dirname, '../../../packages');
 const answerWaitMs = 30_000;
 
-/** They run the compiled files and not the bundle, in which a probe would find no classes and no names of files. */
+/**
+ * The members run the compiled files instead of the bundle, in which a probe could not find classes
+ * or file names.
+ */
 export function startProbed(probe: URL, folder: string): Promise<Trio> {
   const main = join(packagesFolder, 'kv-raft/dist/main.js');
   const program = [
@@ -23,7 +27,7 @@ export function startProbed(probe: URL, folder: string): Promise<Trio> {
   return Trio.start({ side, folder, api: 'v3' });
 }
 
-/** One answer for each member, in their order. */
+/** Returns one report for each member, in member order. */
 export function askProbes<Seen>({ members }: Trio, folder: string): Promise<Seen[]> {
   return Promise.all(
     members.map(async ({ name, child }) => {
@@ -39,14 +43,20 @@ export function askProbes<Seen>({ members }: Trio, folder: string): Promise<Seen
   );
 }
 
-/** The source below packages/ of a script that a member runs; undefined for Node's own, and for probes. */
+/**
+ * Maps the URL of a compiled script to its source path under packages/. Returns undefined for
+ * Node's own code and for probes.
+ */
 export function sourceOf(url: string): string | undefined {
   const built = url.startsWith('file:') ? relative(packagesFolder, fileURLToPath(url)) : '';
   if (!/^[\w-]+\/dist\//.test(built)) return undefined;
   return built.replace('/dist/', '/src/').replace(/js$/, 'ts');
 }
 
-/** For a probe, with its `import.meta.url`. */
+/**
+ * Makes a probe write the result of `takeReport` to a file on SIGUSR2. `probeUrl` is the probe's
+ * `import.meta.url`.
+ */
 export function answerWith(probeUrl: string, take: () => unknown): void {
   const folder = decodeURIComponent(new URL(probeUrl).search.slice(1));
   const file = join(folder, `${process.pid}.seen`);

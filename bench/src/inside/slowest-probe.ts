@@ -1,4 +1,5 @@
-// Inside a member: notes when requests pass the methods on their way, and when the thread could not work.
+// The probe for `--slowest`. It runs inside a member, and records when requests reach each method
+// and when the thread was blocked.
 import { openSync, readSync } from 'node:fs';
 import { PerformanceObserver } from 'node:perf_hooks';
 import type { Entry, RaftNode, Ready } from '@corral/raft';
@@ -12,9 +13,9 @@ type Taken = [from: string, commands: readonly Uint8Array[]];
 type Proposed = ReturnType<RaftNode['propose']>;
 type Batch = { readonly runs: readonly (readonly Entry[])[] };
 
-/** The system gives memory only for those that are written. */
+/** The kernel allocates memory only for the part of the array that is actually written. */
 const marksMax = 8_000_000;
-/** A look at the scheduler's account takes some microseconds. */
+/** Limits how often schedstat is read, because each read takes a few microseconds. */
 const lookEveryMs = 0.25;
 
 const marks = new Float64Array(marksMax * markLength);
@@ -55,9 +56,9 @@ const { readRequestId } = await load<{ readRequestId: (data: Uint8Array) => Requ
 const proposals = 'kv-raft/dist/member/requests/proposals.js';
 const storage = 'kv-raft/dist/disk/file-storage.js';
 const core = 'raft/dist/index.js';
-/** The call that is being read. */
+/** The gRPC call whose request is currently being read. */
 let call: GrpcCall | undefined;
-/** As `Proposals` counts them. */
+/** Mirrors the sequence numbers that `Proposals` assigns. */
 let sequence = 0;
 
 await around(

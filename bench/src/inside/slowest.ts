@@ -1,4 +1,5 @@
-// Where the slowest hundredth of the calls waits, and for what: the load of a row on members with a probe inside.
+// Implements `--slowest`. It runs a benchmark's load against probed members, and shows where the
+// slowest 1% of calls wait and why.
 import { loadCalls, timeCalls } from '../h2load.js';
 import type { Call } from '../h2load.js';
 import { median, quantile, rounded, sum } from '../numbers.js';
@@ -8,10 +9,10 @@ import { askProbes, startProbed } from './probed-trio.js';
 import { causes, waysOf } from './ways.js';
 import type { Step, Way } from './ways.js';
 
-/** So many of all calls are looked at, in even steps. */
+/** The maximum number of evenly spaced calls that are sampled for the "All calls" table. */
 const sampleMax = 5_000;
 
-/** A page of text. */
+/** Returns the report as text. */
 export async function explainSlowest(call: Call, folder: string, seconds: number): Promise<string> {
   const ways = await followCalls(call, folder, seconds);
   const times = ways.map(({ ms }) => ms);
@@ -42,7 +43,7 @@ async function followCalls(call: Call, folder: string, seconds: number): Promise
   return waysOf(await askProbes<Float64Array>(trio, folder), timed);
 }
 
-/** Means, since those add up. */
+/** Formats each step's time by cause. It uses means because, unlike medians, they add up to the total. */
 function tableOf(title: string, ways: readonly Way[]): string {
   const steps = ways.flatMap((way) => way.steps());
   const meansOf = (some: readonly Step[]): number[] => {

@@ -1,4 +1,5 @@
-// Inside a member: the call stacks by which a write comes to chosen places: its queues, the sockets, the log and the store.
+// The probe for `--trace`. It runs inside a member, and captures the call stack whenever a write
+// reaches a queue, a socket, the log or the store.
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { around } from './around.js';
@@ -26,9 +27,9 @@ function note(stop: Stack['stop']): void {
   seen.push({ at: process.hrtime.bigint(), frames: callers(), stop });
 }
 
-/** The outermost first, without those that only await the result. */
+/** Returns the current call stack, outermost frame first, without async frames. */
 function callers(): Frame[] {
-  // Node's own code counts on stacks of text.
+  // Restore `Error` afterwards, because Node's own code expects stack traces to be strings.
   const before = Object.getOwnPropertyDescriptors(Error);
   Error.stackTraceLimit = Infinity;
   Error.prepareStackTrace = (_error, sites) => sites;

@@ -1,4 +1,5 @@
-// The calls that carry one write through real members, with the line at which each file hands the write on.
+// Implements `--trace`. It prints the calls that carry one write through real members, with the
+// line at which each file calls the next.
 import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import type { SourceMapPayload } from 'node:module';
@@ -10,7 +11,7 @@ import { Caller } from '../caller.js';
 import type { Call } from '../h2load.js';
 import { askProbes, packagesFolder, sourceOf, startProbed } from './probed-trio.js';
 
-/** A function that is running, and the place in its compiled file at which it calls the next. */
+/** A stack frame, with the position of its call in the compiled file. */
 export type Frame = {
   readonly url: string;
   readonly line: number;
@@ -20,23 +21,23 @@ export type Frame = {
 };
 
 export type Stack = {
-  /** On the clock that all processes of the machine share. */
+  /** A time on the monotonic clock that all processes on the host share. */
   readonly at: bigint;
   readonly frames: readonly Frame[];
-  /** Without a file it is a function of Node. */
+  /** The function at which the stack was captured. `file` is undefined for a Node function. */
   readonly stop: { readonly file: string | undefined; readonly name: string };
 };
 
-/** `file` is a source below packages/. */
+/** One call in a chain. `file` is a source path under packages/. */
 type Step = { readonly name: string; readonly file: string | undefined; readonly line?: number };
 export type Chain = { readonly member: string; readonly steps: readonly Step[] };
 type Span = { readonly from: bigint; readonly to: bigint };
 
 const calls = 20;
-/** Time for the members to finish one write before the next comes. */
+/** Lets the members finish one write before the next is sent. */
 const pauseMs = 30;
 
-/** A page of text. */
+/** Returns the trace as text. */
 export async function showTrace(call: Call, folder: string): Promise<string> {
   await using trio = await startProbed(new URL('./trace-probe.js', import.meta.url), folder);
   const leader = await trio.leader();
@@ -48,17 +49,18 @@ export async function showTrace(call: Call, folder: string): Promise<string> {
       const member = one === leader ? 'leader' : one === asked ? 'follower' : 'other follower';
       return (seen[at] ?? []).map((stack) => ({ ...stack, member }));
     })
-    // The pings of idle links.
+    // Drop the pings of idle peer connections.
     .filter((stack) => !isOf(stack, '#onTimer'))
     .sort((one, other) => Number(one.at - other.at));
-  // The first call opens the connection and makes the key.
+  // Skip the first call, which opens the connection and creates the key.
   const writes = spans
     .slice(1)
     .map(({ from, to }) => stacks.filter(({ at }) => at >= from && at <= to))
-    // The rest of the write before it.
+    // Drop the stacks that belong to the end of the previous write.
     .map((all) => all.slice(all.findIndex(({ stop }) => stop.name === 'Proposals.add')))
     .sort((one, other) => one.length - other.length);
-  // On a busy machine each may meet a tick, which is then shown with it.
+  // Prefer a write that did not overlap a Raft tick. On a busy host all of them may, and the tick
+  // is then shown too.
   const calm = writes.filter((all) => !all.some((stack) => isOf(stack, '#onTick')));
   const shown = calm[Math.floor(calm.length / 2)] ?? writes[0] ?? [];
   return drawTrace(
@@ -85,7 +87,10 @@ async function putInTurn(url: string, { message }: Call): Promise<Span[]> {
   return spans;
 }
 
-/** A line has the functions of one file. A chain goes on from where it leaves the one before it. */
+/**
+ * Formats call chains with one line per file. Each chain starts at the point where it diverges from
+ * the previous one.
+ */
 export function drawTrace(chains: readonly Chain[]): string {
   const lines: string[] = [];
   const shown = new Set<string>();

@@ -1,11 +1,11 @@
-// The way of single requests through all members, put together from what their probes have noted. Pure.
+// Pure functions that reconstruct each request's timeline across all members from the probes' marks.
 import type { Timed } from '../h2load.js';
 import { markKind, markLength } from './marks.js';
 
 export const causes = ['disk', 'garbage collector', 'no core', 'event loop', 'client'] as const;
 export type Cause = (typeof causes)[number];
 
-/** A part of the way, with its milliseconds by cause. */
+/** One step of a request's timeline, with its milliseconds by cause. */
 export type Step = { readonly name: string; readonly ms: Readonly<Record<Cause, number>> };
 export type Way = { readonly ms: number; readonly steps: () => readonly Step[] };
 
@@ -16,10 +16,13 @@ type Mark = {
   readonly third: number;
 };
 type Member = Readonly<Record<keyof typeof markKind, readonly Mark[]>>;
-/** It ends at a time. A member's thread was to do it, if any; else, and for the rest, `cause` is to blame. */
+/**
+ * Describes a step by its end time. GC pauses and CPU waits of the member in `by`, if any, are
+ * attributed first, and the remaining time goes to the given cause.
+ */
 type Stage = readonly [name: string, endsAt: number | undefined, by: Member | undefined, Cause];
 
-/** Calls of which a part was not seen, at both ends of the load, are left out. */
+/** Omits calls that were only partly recorded, which happens at the start and end of the load. */
 export function waysOf(seen: readonly Float64Array[], timed: readonly (readonly Timed[])[]): Way[] {
   const members = seen.map(memberOf);
   const [leader] = members.toSorted((a, b) => b.appended.length - a.appended.length);
@@ -30,7 +33,7 @@ export function waysOf(seen: readonly Float64Array[], timed: readonly (readonly 
   return members.flatMap((asked) => {
     const applies = new Map(asked.applied.map(({ first, at }) => [first, at]));
     return asked.read.flatMap(({ at, first: sequence, second: connection, third: stream }) => {
-      // A client numbers its streams 1, 3, 5.
+      // An HTTP/2 client numbers its streams 1, 3, 5 and so on.
       const call = timed[connection]?.[(stream - 1) / 2];
       const handed = asked.handed[firstWith(asked.handed, ({ second }) => second >= sequence)];
       const id = `${handed?.first} ${sequence}`;
@@ -58,12 +61,12 @@ export function waysOf(seen: readonly Float64Array[], timed: readonly (readonly 
   });
 }
 
-/** A leader lets commands gather while it writes. */
+/** A leader batches commands while a disk write is in progress, so its queueing time counts as disk time. */
 function gathers(asked: Member, leader: Member): Cause {
   return asked === leader ? 'disk' : 'event loop';
 }
 
-/** By the member whose write made the majority. */
+/** Returns the replication steps of the member whose disk write completed the majority. */
 function toMajority(members: readonly Member[], leader: Member, index: number): Stage[] {
   const savedAt = (member: Member): number => reached(member.saved, index) ?? Infinity;
   const sorted = members.toSorted((a, b) => savedAt(a) - savedAt(b));
@@ -85,10 +88,10 @@ function stepsOf({ sentAt, doneAt }: Timed, stages: readonly Stage[]): Step[] {
   let from = sentAt;
   return stages.map(([name, endsAt = from, by, cause]) => {
     const to = Math.min(doneAt, Math.max(from, endsAt));
-    // A thread that has waited looks at its account when it runs again: the wait lies before the look.
+    // A CPU wait is sampled only once the thread runs again, so the wait ends at the mark's time.
     const noCore = overlap(by?.hadNoCore ?? [], from, to, ({ at, first }) => [at - first, at]);
     const collecting = overlap(by?.collected ?? [], from, to, ({ at, first }) => [at, at + first]);
-    // A collection that lacks a core lasts longer, and counts as a collection.
+    // If a garbage collection waits for a CPU, that time counts as garbage collection.
     const ms = {
       disk: 0,
       'garbage collector': collecting,
@@ -103,7 +106,7 @@ function stepsOf({ sentAt, doneAt }: Timed, stages: readonly Stage[]): Step[] {
   });
 }
 
-/** Milliseconds between `from` and `to` that lie within the spans of the marks. */
+/** Returns how many milliseconds between `from` and `to` are covered by the marks' time ranges. */
 function overlap(
   marks: readonly Mark[],
   from: number,
@@ -119,7 +122,7 @@ function overlap(
   }
 }
 
-/** When the marks, which have an index, first named this one or a later one. */
+/** Returns the time of the first mark whose log index is at least `index`. */
 function reached(marks: readonly Mark[], index: number): number | undefined {
   return marks[firstWith(marks, ({ first }) => first >= index)]?.at;
 }
@@ -128,7 +131,7 @@ function after(marks: readonly Mark[], time: number): number | undefined {
   return marks[firstWith(marks, ({ at }) => at >= time)]?.at;
 }
 
-/** The place from which on it holds. */
+/** Returns the index of the first mark that satisfies `predicate`, which must also hold for all later marks. */
 function firstWith(marks: readonly Mark[], holds: (mark: Mark) => boolean): number {
   let [low, high] = [0, marks.length];
   while (low < high) {

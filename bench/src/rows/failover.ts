@@ -1,6 +1,7 @@
-// How long a client of a follower waits when the leader is killed: one writer per follower, one request
-// at a time, default time-outs. Corral's members have --failover quick, but for one row. Every write that was
-// acknowledged is looked for at the end.
+// Measures how long a follower's client waits when the leader is killed. Each follower has one
+// writer that sends one request at a time, and the members use their default timeouts. Corral runs
+// with `--failover quick` in all but one benchmark. At the end, every acknowledged write must still
+// exist.
 import { exchange, putOverJson, rangeOverJson } from '../http.js';
 import type { Answer } from '../http.js';
 import { quantile } from '../numbers.js';
@@ -12,27 +13,27 @@ import { write } from '../writes.js';
 
 const runs = 20;
 const writeMs = 300;
-/** Of 1 KiB each. */
+/** The number of 1 KiB keys in a busy cluster. */
 const dataKeys = 200_000;
-/** A client that has waited so long asks again: the old leader may have taken the request with it. */
+/** The client retries after this long, because the killed leader may have lost its request. */
 const patienceMs = 500;
 
 type Loss = {
-  /** From the signal to the next write of the follower's client that had to wait longest. */
+  /** The time from the kill to the next successful write, for the slowest follower's client. */
   readonly waitMs: number;
-  /** Until the system has ended the leader's process. */
+  /** The time from the kill until the leader's process has exited. */
   readonly goneMs: number;
 };
 
 type Kind = {
   readonly members: number;
-  /** With 200 MiB of data, and others who write as fast as they can. */
+  /** If true, the cluster holds 200 MiB of data, and other clients write as fast as they can. */
   readonly isBusy: boolean;
   readonly p50: Goal;
   readonly p99?: Goal;
-  /** Default v2. */
+  /** Defaults to v2. */
   readonly api?: Api;
-  /** Default quick. */
+  /** Defaults to quick. */
   readonly failover?: 'etcd' | 'quick';
 };
 
@@ -85,7 +86,7 @@ async function play(context: Context, kind: Kind): Promise<readonly Figure[]> {
   return [
     { what: `p50 of ${runs}`, unit: 'ms', values: at(0.5), goal: kind.p50 },
     { what: 'p99', unit: 'ms', values: at(0.99), goal: kind.isBusy ? undefined : p99 },
-    // Before that its connections stay open, and nobody can know.
+    // Until the process exits, its connections stay open, so the followers cannot detect the failure.
     {
       what: 'p50 until the process has exited',
       unit: 'ms',
@@ -121,7 +122,7 @@ async function losses(
   return found;
 }
 
-/** Others at work: what fails for them does not matter. */
+/** Generates background writes, and ignores their errors. */
 async function writeBeside({ folder }: Context, trio: Trio): Promise<void> {
   const urls = trio.members.map(({ client }) => client);
   await load(folder, { name: 'beside', writes: 1 }, { urls, connections: 48, seconds: 2 });
@@ -149,7 +150,8 @@ async function oneLoss(trio: Trio, api: Api, acknowledged: string[]): Promise<Lo
       const { status } = await put(client, key, api).catch(() => ({ status: 0 }));
       if (status >= 300 || status === 0) continue;
       acknowledged.push(key);
-      // What the leader had already done when it died is no write after its death.
+      // Only a write that was sent after the kill counts. The old leader may have committed an
+      // earlier one.
       if (begunAt >= killedAt) return performance.now() - killedAt;
     }
   };

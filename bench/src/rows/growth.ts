@@ -1,6 +1,5 @@
-// A store that grows: writes of new keys until it holds half a million, with a snapshot after every
-// 10,000 entries; what a snapshot does to who asks meanwhile; and how long the members then take to come
-// back.
+// Benchmarks a store that grows to 500,000 keys, with a snapshot every 10,000 entries. They measure
+// the write rate, the latency during a snapshot, and the restart time afterwards.
 import { exchange } from '../http.js';
 import { median, sum } from '../numbers.js';
 import { figure } from '../row.js';
@@ -12,12 +11,12 @@ import { restarted } from './memory.js';
 const keysWanted = 500_000;
 const flags = ['--snapshot-count', '10000'];
 const askEveryMs = 2;
-/** Snapshots that are looked at. */
+/** The number of snapshots to measure. */
 const snapshots = 5;
 
 type Seen = {
   readonly perSecond: number;
-  /** The last fifth of the time against the first. */
+  /** The write rate in the last fifth of the run, divided by the rate in the first fifth. */
   readonly flatness: number;
   readonly p99Ms: number;
   readonly rssMib: number;
@@ -75,7 +74,10 @@ async function grow(context: Context, number: 0 | 1): Promise<Seen> {
   };
 }
 
-/** The slowest answer during each snapshot. Others on the machine would count as well, so it is alone. */
+/**
+ * Returns the slowest response time during each snapshot. It uses a single member, because other
+ * members on the host would add to the latency.
+ */
 async function waits(context: Context, number: 0 | 1): Promise<readonly number[]> {
   const { folder, scale, sides } = context;
   await using trio = await Trio.start({ side: sides[number], folder, flags, members: 1 });
@@ -86,7 +88,7 @@ async function waits(context: Context, number: 0 | 1): Promise<readonly number[]
   return longest;
 }
 
-/** The slowest of many small questions while so much is written that a snapshot is due. */
+/** Writes enough to trigger a snapshot, and returns the slowest of the small requests that were sent meanwhile. */
 async function longestWait(context: Context, trio: Trio): Promise<number> {
   const client = trio.members[0]?.client ?? '';
   let over = false;

@@ -1,5 +1,6 @@
-// Objects through the API server of Kubernetes: on a cluster as `corral up` boots it, by the nodes' own addresses and
-// through their doors, and on three members of etcd. Each has a store and an API server of its own.
+// Benchmarks creating objects through a Kubernetes API server. It compares three backends, each
+// with its own API server: a `corral up` cluster reached directly, one reached through its client
+// proxies, and three etcd members.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
@@ -10,7 +11,7 @@ import { figure } from '../row.js';
 import type { Context, Figure, Row } from '../row.js';
 import { Trio, cpuMsOf, environment } from '../trio.js';
 
-/** CPU times are in µs an object. */
+/** `rate` is in objects per second, and CPU times are in µs per object. */
 type Turn = { readonly rate: number; readonly cpu: Readonly<Record<Program, number>> };
 type Pids = readonly (number | undefined)[];
 type Target = {
@@ -22,7 +23,7 @@ type Program = 'apiServer' | 'members' | 'keeper';
 
 const objects = 2_000;
 const writers = 16;
-/** The first ones do not count: a program in JavaScript learns what it is used for. */
+/** These rounds are not measured, because the JIT needs them to optimize the JavaScript servers. */
 const warmUpRounds = 2;
 
 export const kubernetesRows: readonly Row[] = [
@@ -95,7 +96,8 @@ async function play({ sides, folder, rounds, scale, say }: Context): Promise<rea
   }
   const [ofOwn = [], ofDoors = [], ofTheirs = []] = targets.map(({ turns }) => turns);
   const costs = ofDoors.map(({ rate }, i) => 100 * (1 - rate / (ofOwn[i]?.rate ?? Number.NaN)));
-  // Rates vary by more than the doors cost. The keeper's time beside that of all programs does not.
+  // The rates vary by more than the proxies cost. The daemon's share of the total CPU time is more
+  // stable.
   const cpuCosts = ofDoors.map(({ cpu }, i) => {
     const ofDoorsAlone = cpu.keeper - (ofOwn[i]?.cpu.keeper ?? Number.NaN);
     return (100 * ofDoorsAlone) / (cpu.apiServer + cpu.members + cpu.keeper);
@@ -159,13 +161,13 @@ async function createAll({ api, pids }: Target, count: number): Promise<Turn> {
   };
 }
 
-/** The processes whose words have this text. */
+/** Returns the pids of the processes whose command line contains `text`. */
 function pidsWith(text: string): number[] {
   return readdirSync('/proc').flatMap((pid) => {
     try {
       return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(text) ? [Number(pid)] : [];
     } catch {
-      // It is no process, or has ended.
+      // The entry is not a process, or the process has exited.
       return [];
     }
   });

@@ -1,4 +1,4 @@
-// The largest requests that members get, beside many small ones.
+// Benchmarks the largest kinds of requests, and their effect on concurrent small ones.
 import { join } from 'node:path';
 import { rpcs } from '@corral/etcd3';
 import { playLarge } from '../beside.js';
@@ -80,10 +80,13 @@ function listCases(folder: string, v3: Objects, v2: Objects): readonly Case[] {
   ];
 }
 
-/** Entries behind which a new member gets a snapshot: etcd keeps 5,000 more than this. */
+/**
+ * The members' `--snapshot-count`. A new member gets a snapshot only if the log was compacted, and
+ * etcd keeps 5,000 entries beyond this.
+ */
 const snapshotCount = 5_000;
 const updates = 2;
-/** Each leaves 10,000 versions, which the watch, the new member and the restart have to go through. */
+/** Each transaction adds 10,000 versions, which the later watch, new member and restart all have to process. */
 const transactions = 30;
 const watches = 3;
 

@@ -1,4 +1,4 @@
-// Rows that ask as much as the members can answer, for a few seconds a turn.
+// v2 throughput benchmarks, which send requests as fast as the members can respond.
 import { measureRates, writesOnOneCore } from '../rates.js';
 import type { Context, Figure, Goal, Row } from '../row.js';
 import type { Trio } from '../trio.js';
@@ -11,7 +11,7 @@ type LoadRow = {
   readonly what: string;
   readonly workload: Omit<Workload, 'name'>;
   readonly connections: number;
-  /** Who is asked: all members in equal parts, or the one that leads. */
+  /** Whether the requests are spread evenly over all members, or sent only to the leader. */
   readonly asks: 'all' | 'leader';
   readonly rate: Goal;
   readonly p99?: Goal;
@@ -138,7 +138,7 @@ async function play(row: LoadRow, context: Context): Promise<readonly Figure[]> 
     const to = { urls, connections, seconds: forSeconds };
     return load(folder, { ...row.workload, name: row.id }, to);
   };
-  // Not measured: this kind of request may be new to them.
+  // Warm up without measuring, because the JIT may not have seen this kind of request yet.
   await Promise.all(trios.map((trio) => ask(trio, warmUpSeconds, warmUpConnections)));
   const { rate, p99, onOneCore } = row;
   return measureRates(context, trios, { ask, rate, p99, onOneCore });

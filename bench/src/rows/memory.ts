@@ -1,4 +1,4 @@
-// What a member holds of the machine's memory, and how long a large store takes to come back.
+// Benchmarks a member's memory usage, and the restart time of a large store.
 import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -57,7 +57,7 @@ function heapPerKey(keys: number): number {
   const before = used();
   const more = { dir: false, expiration: undefined, refresh: false };
   for (let i = 0; i < keys; i += 1) {
-    // As it comes from the log: a string of its own.
+    // Allocate a separate string for each value, as decoding the log would.
     const value = Buffer.alloc(valueBytes, `${i}`).toString('latin1');
     store.apply({ kind: 'set', path: `/1/bench/k${i}`, value, ...more });
   }
@@ -82,7 +82,7 @@ async function restart(context: Context): Promise<readonly Figure[]> {
   ];
 }
 
-/** The same with a million keys of the v3 API, and what members hold of them. */
+/** Measures the restart time and the memory usage with a million v3 keys. */
 async function restartV3({ folder, scale, sides, say }: Context): Promise<readonly Figure[]> {
   const objects = { prefix: 'large', count: Math.ceil(1_000_000 * scale), valueBytes };
   const of = async (number: 0 | 1) => {
@@ -103,7 +103,7 @@ async function restartV3({ folder, scale, sides, say }: Context): Promise<readon
   ];
 }
 
-/** All members are killed and started again; milliseconds until a write succeeds. */
+/** Kills and restarts all members, and returns the milliseconds until a write succeeds. */
 export async function restarted(trio: Trio): Promise<number> {
   await Promise.all(trio.members.map((member) => end(member)));
   const begun = performance.now();

@@ -1,4 +1,4 @@
-// Where the time of a leader goes under load: what stands between a rate and a higher one.
+// Profiles the leader's main thread under load, to show what limits its throughput.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { callTimes, loadCalls } from '../h2load.js';
@@ -11,7 +11,7 @@ import type { Api, Member } from '../trio.js';
 import { load } from '../wrk.js';
 import { callers, put, range, txn } from './v3.js';
 
-/** What `node --cpu-prof` writes; times in µs. */
+/** The format that `node --cpu-prof` writes. Times are in µs. */
 export type CpuProfile = {
   readonly nodes: readonly {
     readonly id: number;
@@ -26,7 +26,10 @@ export type CpuProfile = {
 };
 
 const loadSeconds = 15;
-/** Before them its program is still learning; behind them it ends. */
+/**
+ * The part of the profile to analyze. Before it the JIT is still warming up, and after it the
+ * process is shutting down.
+ */
 const lookedAt = { fromEndMs: 7_000, toEndMs: 1_000 };
 
 export const profileRows: readonly Row[] = [
@@ -56,7 +59,7 @@ export const profileRows: readonly Row[] = [
 function profileOf(id: string, what: string, call: Call): Row {
   const ask = async ({ folder }: Context, { members }: Trio): Promise<void> => {
     const urls = members.map(({ client }) => client);
-    // The key has to be there.
+    // Create the key first, because the measured call may read it.
     await callTimes(folder, put, { url: urls[0] ?? '', times: 1 });
     await loadCalls(folder, call, { urls, callers, seconds: loadSeconds });
   };
@@ -82,7 +85,7 @@ async function play(
   const [node = '', ...program] = side.program;
   const flags = ['--cpu-prof', '--cpu-prof-interval', '500', '--cpu-prof-dir', folder];
   const profiled = { ...side, program: [node, ...flags, ...program] };
-  // A member without the v3 API refuses these.
+  // A member without the v3 API rejects these flags.
   const more = api === 'v3' ? largeFlags : [];
   const trio = await Trio.start({ side: profiled, folder, api, flags: more });
   const { child } = await trio.leader();
@@ -103,7 +106,7 @@ async function listAgain({ folder, scale }: Context, trio: Trio): Promise<void> 
   }
 }
 
-/** Shares of the time that it was at work, but for the first. */
+/** Returns each category's share of the busy time. Only the first metric, idle, is a share of the total time. */
 export function sharesOf({ nodes, samples, timeDeltas }: CpuProfile, span = lookedAt): Figure[] {
   const frames = new Map(nodes.map(({ id, callFrame }) => [id, callFrame]));
   const endUs = timeDeltas.reduce((sum, delta) => sum + delta, 0);
@@ -143,6 +146,6 @@ function kindOf({ functionName, url }: CpuProfile['nodes'][number]['callFrame'])
   if (functionName === '(idle)') return 'idle';
   if (functionName === '(garbage collector)') return 'garbage collector';
   if (url.startsWith('node:')) return "Node's code";
-  // Functions without a file are calls out of JavaScript: nearly all write to sockets.
+  // Functions without a file are native calls, and nearly all of them write to sockets.
   return url === '' ? 'of busy time: system calls' : "Corral's code";
 }

@@ -1,4 +1,4 @@
-// The way through a proxy, which is where the containers of a worker node ask.
+// Benchmarks requests through a proxy, which is how the containers on a worker node reach etcd.
 import { join } from 'node:path';
 import { serves } from '../http.js';
 import { figure, turns } from '../row.js';

@@ -1,4 +1,5 @@
-// How far a cluster of 3, 5 or 7 members carries: writes, clients that wait, and workers behind proxies.
+// Benchmarks how clusters of 3, 5 and 7 members scale with writes, watchers, and workers behind
+// proxies.
 import { join } from 'node:path';
 import { serves } from '../http.js';
 import { figure, turns } from '../row.js';
@@ -28,7 +29,7 @@ type Turn = {
   readonly through: LoadResult;
 };
 
-/** One side at a time has the machine: even idle, seven members of the other would take a part of it. */
+/** Runs one side at a time, because even idle members of the other side would use part of the host. */
 async function play(members: number, context: Context): Promise<readonly Figure[]> {
   const { folder, seconds, sides } = context;
   const results = await turns(context, async (side, round): Promise<Turn> => {

@@ -1,4 +1,5 @@
-// From the start of the program to the first answer: one member alone, and three that must elect.
+// Benchmarks the time from process start to the first response, for a single member and for three
+// that must hold an election.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +16,7 @@ export const startRows: readonly Row[] = [
     what: 'start of one member, until the first response',
     play: async (context) => {
       const results = await turns(context, (side, round) => begin(context, side, round, 1));
-      // What no change of ours makes shorter.
+      // Node's own startup time is a floor that Corral cannot improve on.
       const node = await turns(context, (side) => Promise.resolve(side === 0 ? emptyNodeMs() : 0));
       return [
         figure(results, 'time', 'ms', (ms) => ms, { most: 150 }),

@@ -1,4 +1,4 @@
-// The v3 API: calls over gRPC as fast as the members answer them.
+// v3 throughput benchmarks, which send gRPC calls as fast as the members can respond.
 import { putRequest, rangeRequest, txnRequest } from '@corral/etcd3';
 import { loadCalls } from '../h2load.js';
 import type { Call } from '../h2load.js';
@@ -84,7 +84,7 @@ async function play(row: CallRow, context: Context): Promise<readonly Figure[]> 
     return loadCalls(context.folder, call, { urls, callers, seconds });
   };
   const call = { ...row.call, name: row.id };
-  // Not measured: the key has to be there, and a program in JavaScript learns what it is used for.
+  // Create the key and warm up the JIT, without measuring.
   for (const trio of trios) {
     await ask(trio, put, 1);
     await ask(trio, call, warmUpSeconds);

@@ -1,4 +1,5 @@
-// Many clients that wait for one key: how long until the last of them has its answer.
+// Benchmarks watch fan-out, which is the time from one write until the last of many watchers
+// receives the event.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { watchRequest, watchResponse } from '@corral/etcd3';
@@ -10,21 +11,24 @@ import type { Trio } from '../trio.js';
 import { warmTrios } from '../warm.js';
 
 const atOnce = 250;
-/** The same number for both APIs: V8 optimises code only after some use. */
+/**
+ * The number of events to deliver before measuring. It is the same for both APIs, because V8
+ * optimizes code only after enough calls.
+ */
 const warmUpAnswers = 20_000;
-/** The members, the log files, and this program's own. */
+/** File descriptors to leave for the members, the log files and this process's own use. */
 const filesKept = 200;
-/** An answer names it, so no other bytes are taken for its begin. */
+/** A distinctive watch ID, so that other bytes are not mistaken for the response that confirms the watch. */
 const watchId = 2 ** 40 + 77;
 
 type Kind = {
   readonly waiting: number;
   readonly trios: (context: Context) => Promise<Pair<Trio>>;
-  /** The bytes of a client that waits for the key. */
+  /** Returns the bytes that start a watch on `key`. */
   readonly question: (host: string, key: string) => string | Buffer;
-  /** In an answer as soon as the wait has begun. */
+  /** Text that appears in the response once the watch is established. */
   readonly begun: string;
-  /** In the answer that the client waits for. */
+  /** Returns text that appears in the event for `key`. */
   readonly told: (key: string) => string;
   readonly write: (client: string, key: string) => Promise<unknown>;
 };
@@ -33,7 +37,7 @@ export const v2Watch: Kind = {
   waiting: 5_000,
   trios: warmTrios,
   question: (host, key) => `GET /v2/keys/${key}?wait=true HTTP/1.1\r\nHost: ${host}\r\n\r\n`,
-  // etcd and we both send the head of the answer when the wait begins.
+  // Both etcd and Corral send the response headers as soon as the watch starts.
   begun: '\r\n\r\n',
   told: () => '"action"',
   write: (client, key) => exchange('PUT', `${client}/v2/keys/${key}`, 'value=1'),
@@ -72,7 +76,7 @@ async function play(kind: Kind, context: Context): Promise<readonly Figure[]> {
   const waiting = Math.max(1, Math.min(kind.waiting, filesMax() - filesKept));
   if (waiting < kind.waiting)
     context.say(`${waiting} clients: limited by the number of open files`);
-  // Not measured: to wait, and to be told, is new to them.
+  // Warm up the watch code paths without measuring.
   for (const trio of trios) {
     for (let answers = 0; answers < warmUpAnswers; answers += waiting) {
       await fanOut(kind, trio, `warm${answers}`, waiting);
@@ -120,7 +124,7 @@ export async function fanOut(
   return { tookMs, cpuMicros, elections };
 }
 
-/** Resolves when `text` has come in. */
+/** Resolves once the socket has received `text`. */
 function heard(socket: Socket, text: string): Promise<void> {
   return new Promise((resolve, reject) => {
     let seen = '';

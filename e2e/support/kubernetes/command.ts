@@ -1,4 +1,4 @@
-// Runs `corral` as a process, in a folder that goes away with the test.
+// Runs `corral` as a child process in a temporary directory that is removed when the test finishes.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, readdirSync, readlinkSync, rmSync } from 'node:fs';
@@ -29,7 +29,7 @@ export async function corralIn(
   return { code: child.exitCode, stdout, stderr };
 }
 
-/** The command lines of all processes that work in that folder. */
+/** Returns the command lines of the processes whose working directory is inside `dir`. */
 export function processesIn(folder: string): readonly string[] {
   return readdirSync('/proc').flatMap((pid) => {
     try {

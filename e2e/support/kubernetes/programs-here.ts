@@ -1,10 +1,10 @@
-// For tests that need the programs of Kubernetes.
+// Locates the Kubernetes binaries for the tests that need them.
 import { errorMessage } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { findPrograms } from '@corral/kubernetes';
 import type { Programs } from '@corral/kubernetes';
 
-/** Undefined where they are missing, which is told. */
+/** Returns undefined if the binaries are missing, and reports that the Kubernetes tests are skipped. */
 export function programsHere(wanted: Parameters<typeof findPrograms>[1]): Programs | undefined {
   try {
     return findPrograms(process.env, wanted);

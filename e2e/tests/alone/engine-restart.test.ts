@@ -1,5 +1,6 @@
-// The engine under the containers ends and comes back, as at an upgrade, and as at a crash. Only where
-// CORRAL_TEST_ENGINE names a program that restarts an engine nobody else uses (tools/engine.sh).
+// Tests that a cluster survives a restart (as in an upgrade) and a crash of the Docker daemon. They
+// run only if CORRAL_TEST_ENGINE names a script that restarts a daemon that nothing else uses
+// (tools/engine.sh).
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
@@ -16,7 +17,6 @@ if (engine === undefined && runtimes.includes('docker')) {
   );
 }
 
-/** Its own pid is in the file that dockerd writes. */
 function crash(): void {
   process.kill(Number(readFileSync('/var/run/docker.pid', 'utf8')), 'SIGKILL');
 }
@@ -49,7 +49,8 @@ describe.runIf(canRestart)('an engine that goes away', () => {
       );
       await world.leader({ withinMs: 60_000 });
       const off = (await world.cluster.resolve(other)).state;
-      // Its rules ended with the container: the keeper sets them again when it sees it start.
+      // The firewall rules were lost with the container. Corral's daemon restores them when it sees
+      // the container start.
       const dial = ['curl', '-s', '-o', '/dev/null', '--max-time', '1'];
       await poll(
         async () => {

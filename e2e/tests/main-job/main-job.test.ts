@@ -1,5 +1,5 @@
-// What Corral is for, as a user does it, with the programs that `npm ci` installed: a cluster survives the loss of its
-// leader, and `corral try` finds the request whose failure a program does not survive.
+// Tests Corral's two main use cases with the commands that `npm ci` installed. A cluster survives
+// the loss of its leader, and `corral try` finds the request whose failure breaks an application.
 import { execFile } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,7 @@ const top = join(import.meta.dirname, '../../..');
 const bins = join(top, 'node_modules/.bin');
 type Ran = { readonly code: number; readonly stdout: string; readonly stderr: string };
 
-/** A folder for the clusters of one user, and for that user's files. */
+/** Creates a temporary directory that serves as both CORRAL_HOME and the working directory. */
 function newHome(onTestFinished: (undo: () => void) => void): string {
   const home = mkdtempSync(join(tmpdir(), 'corral-main-job-'));
   onTestFinished(() => rmSync(home, { recursive: true, force: true }));
@@ -37,7 +37,7 @@ type Status = {
   readonly nodes: readonly { readonly role: string; readonly clientUrls: readonly string[] }[];
 };
 
-// They mostly wait.
+// These tests spend most of their time waiting, so they run concurrently.
 describe.concurrent('a cluster', () => {
   it('keeps what was written before and after the loss of its leader, on each member', async ({
     onTestFinished,
@@ -78,7 +78,7 @@ describe.concurrent('a cluster', () => {
 });
 
 describe.concurrent('corral try', () => {
-  /** Tries the example's service in a folder of its own, as it is or mended. */
+  /** Runs `corral try` on a copy of examples/jobs/node. With `isFixed`, applies the example's fix first. */
   async function tryService(home: string, isMended: boolean): Promise<Ran> {
     cpSync(join(top, 'examples/jobs/node'), home, { recursive: true });
     writeFileSync(join(home, 'package.json'), '{ "type": "module" }');

@@ -1,5 +1,5 @@
-// The comparison behind `npm run answers`: with the newest etcd of this machine, else with what one has answered when
-// that was recorded.
+// Runs the response comparison of `npm run answers`. The reference is the newest etcd on this host,
+// or recorded responses if no suitable etcd is installed.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { findRealEtcds, reportNotTested } from '@corral/kit/testing';
@@ -7,7 +7,10 @@ import { expect, it } from 'vitest';
 import { faultsOf, isComparable, playAll } from '../../tools/answers/compare.js';
 import { ourServers, realEtcd } from '../../tools/answers/servers.js';
 
-/** `npm run answers -- --record` with this one, which tools/newer-etcd.sh gets, makes recorded/ anew. */
+/**
+ * The etcd version behind the recorded responses. To record them again, download it with
+ * tools/newer-etcd.sh and run `npm run answers -- --record`.
+ */
 const recordedVersion = '3.5.30';
 
 const [newest] = findRealEtcds(process.env['PATH'] ?? '');
@@ -30,7 +33,7 @@ it(`Corral's etcd responds as etcd ${real?.version ?? recordedVersion}, but for 
   expect(faultsOf(played)).toEqual([]);
 });
 
-// Each file of requests boots a cluster, because responses contain revisions.
+// Each request file gets a new cluster, because the responses contain revisions.
 it.for(readdirSync(join(folder, 'requests')))(
   `the default cluster responds to %s as etcd ${recordedVersion} did, but for known differences`,
   async (only) => {

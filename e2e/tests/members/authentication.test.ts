@@ -1,5 +1,5 @@
-// Authentication on the cluster of a bare `corral up`, through `corral etcdctl` and through the printed addresses. The
-// tests of this file are one story, in order.
+// Tests authentication on the default cluster, through `corral etcdctl` and through the addresses
+// that `corral up` prints. The tests share one cluster and depend on running in order.
 import { selectApi } from '@corral/etcd-client/which-api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
@@ -11,7 +11,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster[Symbol.asyncDispose]());
 
-/** With longer timeouts: on a busy machine, hashing a password takes longer than etcdctl waits. */
+/** Runs `corral etcdctl` with long timeouts, because hashing a password on a busy host can exceed the default. */
 function etcdctl(line: string, options?: RunOptions): Promise<Ran> {
   const words = line.split(' ');
   const isV2 = selectApi(words, options?.variables?.['ETCDCTL_API']) === '2';
@@ -29,7 +29,7 @@ async function expectRefused(line: string, why: string | RegExp): Promise<void> 
   expect([code === 0, stdout], line).toEqual([false, '']);
 }
 
-/** The statuses with which all members and all workers' proxies respond to a request without credentials. */
+/** Sends a request without credentials to every member and worker proxy, and returns the distinct status codes. */
 async function anonymous(path: string, request: RequestInit = {}): Promise<readonly number[]> {
   const workers = (await cluster.status()).nodes.filter(({ role }) => role === 'worker');
   const urls = [...cluster.urls, ...workers.flatMap(({ clientUrls }) => clientUrls)];
@@ -42,7 +42,7 @@ const readV3 = (): Promise<readonly number[]> =>
 /** Adds a member that never starts, and removes it again. */
 async function addAndRemove(credentials: string, urls: string): Promise<void> {
   let added = '';
-  // The cluster refuses a new member until all others have been connected for some seconds.
+  // The cluster rejects a new member until all existing members have been connected for a few seconds.
   await expect
     .poll(async () => {
       const { stdout, stderr } = await etcdctl(`${credentials} member add n4 ${urls}`);

@@ -1,4 +1,5 @@
-// Longer runs with a real API server: with controllers, with what a run leaves behind, and a whole search.
+// Slow tests against a real Kubernetes API server. They cover `--controllers`, cleanup after a run,
+// and a complete `corral try` search.
 import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +9,7 @@ import { programsHere } from '../../support/kubernetes/programs-here.js';
 
 const isHere = programsHere({ hasControllers: true }) !== undefined;
 
-/** Each creation fails where the last run has left its object. */
+/** A test script that creates objects with fixed names, so it fails if a previous run left one behind. */
 const script = `
 import { readFileSync } from 'node:fs';
 import { KubernetesApi } from '${root}/packages/kubernetes/dist/control-plane/api.js';
@@ -94,7 +95,8 @@ it.runIf(isHere)(
     expect(JSON.parse(stdout)).toMatchObject({
       findings: [],
       ofTest: expect.arrayContaining(['create configmap in default#1']) as unknown,
-      // The controller does not log as a library would, and a retry may as well be the test's.
+      // The controller does not log the way a controller library does, so a retry could equally
+      // have come from the test.
       unattributed: expect.arrayContaining([
         expect.objectContaining({ id: 'create job in default#1=answer-lost' }),
       ]) as unknown,

@@ -1,5 +1,5 @@
-// Changed code of the store goes into a cluster that serves clients all the while: somebody works on it, or
-// it comes from a release.
+// Tests replacing the store's code in a running cluster, with a developer's modified build or with
+// an earlier release.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -36,7 +36,7 @@ describe('hacking', () => {
   });
 
   it('rolls from release 697853d to this version without a lost write', async () => {
-    // The release cannot read what others have written with the v3 API.
+    // Do not share a cluster, because the old release cannot read v3 data that other tests wrote.
     await using world = await World.boot({ workers: 1 });
     const { cluster } = world;
     await cluster.dev({ component, text: gunzipSync(readFileSync(stored)).toString() });
@@ -48,7 +48,7 @@ describe('hacking', () => {
     await cluster.dev({ component, text, nodes: [follower] });
     const mixed = (await cluster.status()).nodes.map(({ dev }) => dev['etcd2']);
     await load.progress(50);
-    // Then the one that leads is of the older version, and the next leader may be of either.
+    // At this point the leader runs the older version, and the next leader may run either.
     await cluster.dev({ component, text: undefined });
     await load.progress(50);
     await load.halt();
@@ -57,8 +57,8 @@ describe('hacking', () => {
     const { state, nodes } = await cluster.status();
     expect([state, ...nodes.map(({ dev }) => dev)]).toEqual(['healthy', {}, {}, {}, {}]);
     const check = await world.expectNothingLost(load);
-    // The release closes its connections 100 ms after it was told to stop. On a busy machine a write may be on
-    // its way then: its outcome is unknown, which is no loss.
+    // The old release closes its connections 100 ms after it is told to stop. On a busy host, a
+    // write may still be in flight then. Its outcome is unknown, which does not count as a loss.
     expect(check.notTaken, load.failures.join('\n')).toBe(0);
   });
 });

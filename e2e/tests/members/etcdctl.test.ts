@@ -1,4 +1,4 @@
-// `corral etcdctl` on the cluster of a bare `corral up`, which serves the v2 and the v3 API from separate stores.
+// Tests `corral etcdctl` on the default cluster, which serves the v2 and v3 APIs from separate stores.
 import { existsSync } from 'node:fs';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -41,7 +41,7 @@ describe('with all members up', () => {
     let ran: Ran | undefined;
     void watch.exited.then((result) => (ran = result));
     try {
-      // A watch does not say when it has begun.
+      // The watch prints nothing when it starts, so keep writing until it reports a change.
       await expect
         .poll(async () => (await etcdctl('put hello again'), watch.output.stdout))
         .toContain('PUT\nhello\nagain\n');
@@ -81,7 +81,7 @@ describe('with all members up', () => {
     const { nodes, leader } = await cluster.status();
     const next = nodes.find(({ name, role }) => role === 'central' && name !== leader);
 
-    // Twice, since a proxy may happen to forward to the leader.
+    // Move it twice, because a single request could reach the leader by chance.
     for (const target of [next, nodes.find(({ name }) => name === leader)]) {
       const id = target?.memberId ?? '';
       const said = await cluster.corral('exec', 'w1', '--', 'etcdctl', 'move-leader', id);
@@ -91,7 +91,10 @@ describe('with all members up', () => {
 });
 
 describe('with the first member down', () => {
-  /** As `corral env` has left them, with the dead member first. */
+  /**
+   * Runs `etcdctl` directly, with the variables that `corral env` sets. The killed member is the
+   * first endpoint.
+   */
   const script = (line: string): Promise<Ran> => {
     const urls = cluster.urls.join(',');
     const variables = { ETCDCTL_ENDPOINTS: urls, CORRAL_ETCDCTL_ENDPOINTS: urls };

@@ -1,5 +1,6 @@
-// A finding of `corral try`, pasted into the tests of examples/jobs: they fail with the service as it is, and pass with
-// the mended one. In Go, in Python, and with the test library.
+// Pastes a `corral try` finding into the tests of examples/jobs, and checks that they fail with the
+// buggy service and pass with the fixed one. Covers the Go helper, the Python helper and the test
+// library.
 import { execFile, execFileSync } from 'node:child_process';
 import {
   cpSync,
@@ -20,12 +21,12 @@ const root = join(import.meta.dirname, '../../..');
 const scratch = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
-/** As the finding prints it for tests. */
+/** The request pattern that the finding suggests for use in tests. */
 const found = 'Txn: *jobs/0';
-/** Debian's source of etcd, with its client. */
+/** The GOPATH in which Debian installs etcd's source, including its Go client. */
 const goSources = '/usr/share/gocode';
 
-/** The example in a folder of its own. */
+/** Copies examples/jobs for one language into a new directory, and applies its fix if `isFixed` is set. */
 function copyOf(language: string, isMended: boolean): string {
   const folder = join(scratch, `${language}${isMended ? '-mended' : ''}`);
   cpSync(join(root, 'examples/jobs', language), folder, { recursive: true });
@@ -66,11 +67,12 @@ const languages: Readonly<Record<string, Language>> = {
   },
 };
 
-/** Gives the exit code and the output of its tests. */
+/** Adds the fault to the example's test, runs the test under `corral run`, and returns the exit code and output. */
 function testWith(name: string, isMended: boolean): Promise<{ code: unknown; output: string }> {
   const { helper, test, paste, command } = languages[name] as Language;
   const folder = copyOf(name, isMended);
-  // The package is named in the helper, and Debian has the client of Go under a former name.
+  // Replace the helper's placeholder package name. Also use the Go client's older import path,
+  // which is the one that Debian ships.
   const edited = (text: string): string =>
     text.replace('package yours', 'package jobs').replace('etcd/client/v3', 'etcd/clientv3');
   cpSync(join(root, 'examples/testing', helper), join(folder, helper));
@@ -84,7 +86,7 @@ function testWith(name: string, isMended: boolean): Promise<{ code: unknown; out
     CORRAL_RUNTIME: 'process',
     GO111MODULE: 'off',
     GOPATH: goSources,
-    // The client takes long to compile, for other tests too.
+    // Share the build cache with other tests, because the etcd client is slow to compile.
     GOCACHE: join(root, '.cache/go'),
   };
   return new Promise((resolve) => {

@@ -1,4 +1,4 @@
-// `corral try --kubernetes` with default flags on a Ginkgo suite, with a real Ginkgo and a real API server.
+// Runs `corral try --kubernetes` on a Ginkgo test suite, with real Ginkgo and a real API server.
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { findGinkgo } from '@corral/kit/testing';

@@ -1,4 +1,5 @@
-// examples/operator/go, with controller-runtime and envtest. Its modules need a Go proxy.
+// Tests examples/operator/go, which uses controller-runtime and envtest. Downloading its modules
+// requires a Go module proxy.
 import { execFile, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,12 +13,16 @@ import { programsHere } from '../../support/kubernetes/programs-here.js';
 const subject = 'examples/operator/go';
 const go = findNewerGo(subject);
 const env = { ...process.env, ...go };
-/** A first build of controller-runtime takes minutes, and each run starts an API server. */
+/**
+ * The timeout is long because the first build of controller-runtime takes minutes, and each run
+ * starts an API server.
+ */
 const slowMs = 900_000;
 const fault = 'create configmap in default#1=answer-lost';
 
 function hasModules(): boolean {
-  // A workflow has a proxy, and nobody there would notice a skipped test.
+  // Never skip on GitHub Actions. A module proxy is available there, and a skipped test would go
+  // unnoticed.
   if (process.env['GITHUB_ACTIONS']) return true;
   const { status, stderr } = spawnSync(
     'go',

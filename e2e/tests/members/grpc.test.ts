@@ -1,4 +1,4 @@
-// gRPC through the proxy of a worker, as npm's client speaks it.
+// Tests gRPC through a worker's proxy, using @grpc/grpc-js as the client.
 import { Metadata } from '@grpc/grpc-js';
 import { rpcs } from '@corral/etcd3';
 import { expect, it } from 'vitest';

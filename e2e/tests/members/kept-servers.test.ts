@@ -1,4 +1,5 @@
-// In a search, envtest gets API servers that outlive a run, and each run's changes of objects are recorded.
+// Tests that during a search envtest gets API servers that are reused across runs, and that each
+// run's object changes are recorded.
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { request } from 'node:https';
@@ -88,7 +89,7 @@ describe.runIf(programs !== undefined)('in a search', () => {
 
   it('users, roles, tokens and webhooks are those of the run', async () => {
     const test = async (): Promise<void> => {
-      // It is left running, as after a panic.
+      // The environment is deliberately left running, as it would be after a Go panic.
       const one = await start();
       const ann = one.addUser('ann', ['cooks']);
       const accounts = '/api/v1/namespaces/default/serviceaccounts';
@@ -123,7 +124,8 @@ describe.runIf(programs !== undefined)('in a search', () => {
     const test = (cwd: string) => async (): Promise<void> => {
       await using one = await start({}, cwd);
       await one.install(crdOf('Cake'));
-      // The server would delay each create while the CRD is young.
+      // Wait until the CRD's Established time is backdated. The API server delays each create for a
+      // newly established CRD.
       await until(async () => {
         const { body } = await one.ask('GET', `${crds}/cakes.shop.test`);
         type Condition = { type: string; lastTransitionTime: string };
@@ -189,7 +191,7 @@ describe.runIf(programs !== undefined)('in a search', () => {
       await using one = await start({ 'service-cluster-ip-range': '10.7.0.0/24' });
       expect((await one.ask('GET', `${services}/kubernetes`)).body).toContain('10.7.0.1');
     });
-    // Two idle ones, and that of KUBECONFIG.
+    // Two idle servers remain, plus the one that KUBECONFIG points to.
     await expect.poll(serversRunning).toHaveLength(3);
   });
 
@@ -275,7 +277,7 @@ type Kubeconfig = {
   users: [{ user: { token: string } }];
 };
 
-/** As the stage of a search does it. */
+/** Resets the testbed and records one run, in the same way as a search does. */
 async function run(
   test: () => Promise<void>,
   needsNewServer = false,
@@ -293,7 +295,7 @@ function start(flags: Flags = {}, cwd = folder): Promise<Environment> {
   return Environment.start({ variables: testbed.variables, cwd, flags });
 }
 
-/** The same for as long as it is the same server. */
+/** Identifies an API server by the UID of its default namespace. */
 async function idOf(environment: Environment): Promise<string> {
   return uidOf(await environment.ask('GET', '/api/v1/namespaces/default'));
 }

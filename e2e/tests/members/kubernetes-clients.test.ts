@@ -1,4 +1,5 @@
-// Clients other than client-go with a real API server, and suites that bypass it.
+// Tests `corral run --kubernetes` with clients other than client-go, and with test suites that
+// bypass Corral's API server.
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +14,10 @@ const isHere = programsHere({ hasControllers: false }) !== undefined;
 const run = ['run', '--kubernetes', '--central', '1'];
 const repository = '/usr/share/maven-repo';
 
-/** Empty where something is missing, which is told. */
+/**
+ * Returns the command that runs the Java tests. If a dependency is missing, reports that and
+ * returns an empty array.
+ */
 function mavenCommand(): readonly string[] {
   const plugins = ['resources', 'compiler', 'surefire'];
   const pathOf = (name: string): string =>
@@ -31,7 +35,7 @@ function mavenCommand(): readonly string[] {
     const all = readdirSync(pathOf(name)).filter((version) => /^[\d.]+$/.test(version));
     return `-D${name}.version=${all.toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]}`;
   });
-  // Debian's Surefire waits for ten seconds after a JVM that it has forked.
+  // Do not fork, because Debian's Surefire waits ten seconds after a forked JVM finishes.
   const options = ['-q', '-o', `-Dmaven.repo.local=${repository}`, '-DforkCount=0', ...versions];
   return ['env', 'MAVEN_OPTS=-XX:TieredStopAtLevel=1', 'mvn', ...options, 'test'];
 }

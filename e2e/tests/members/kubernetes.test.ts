@@ -1,4 +1,4 @@
-// The control plane of Kubernetes keeps all that it has while the leader of its store is killed.
+// Tests that a Kubernetes control plane loses no data when its etcd leader is killed.
 import { it } from 'vitest';
 import { programsHere } from '../../support/kubernetes/programs-here.js';
 import { runTrial } from '../../tools/kubernetes/trial.js';
@@ -9,7 +9,7 @@ it.runIf(programs !== undefined)('Kubernetes outlives the leader of its store', 
   const outages = ['kill'] as const;
   const say = (): void => undefined;
 
-  // It rejects when anything is lost.
+  // `runTrial` rejects if any data is lost, so no assertion is needed.
   const { signal } = new AbortController();
   await runTrial({ programs: programs!, store: 'corral', outages, objects: 200, say, signal });
 });

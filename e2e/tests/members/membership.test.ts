@@ -1,4 +1,4 @@
-// Members that come, go and come back, and discovery with more machines than seats.
+// Tests adding, removing and restarting members, and discovery with more nodes than the cluster size.
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
 import { World, centralNames } from '../../support/world.js';
 
-/** The same cloud-config for all five: who comes too late finds no seat. */
+/** All five nodes get the same cloud-config, so the ones that register after the cluster is full become proxies. */
 const file = join(import.meta.dirname, '../../../examples/article/central.yaml');
 const config = { file, text: readFileSync(file, 'utf8') };
 const threeSeats = { cloudConfigs: { central: config, worker: config } };
@@ -68,10 +68,12 @@ describe('membership', () => {
 
   it('members grow from one to three, are replaced and shrink to one, and no request of a client that knows all endpoints fails', async () => {
     await using world = await World.boot({ central: 1, workers: 0 });
-    // Writes wait for a leader; a read asks each endpoint for a part of its time only, gone ones too.
+    // Use only writes, because a write waits for a leader. A read gives each endpoint only a share
+    // of its timeout, including endpoints that were removed.
     const load = await world.load(undefined, { mix: { set: 1 } });
     await load.progress(30, 10_000);
-    // A client learns of a member when it is there; one that has left is still among its endpoints.
+    // The clients learn a new member's endpoint once it has joined. They keep the endpoints of
+    // removed members.
     const grow = async (): Promise<void> => {
       await world.cluster.addNode('central');
       await load.learn();
@@ -84,7 +86,7 @@ describe('membership', () => {
 
     for (let size = 1; size < 3; size += 1) await grow();
     const three = (await world.cluster.status()).nodes.map(({ name }) => name);
-    // A follower and the leader are replaced; then they leave one after another, leaders included.
+    // Replace a follower and the leader. Then remove the current leader until one member is left.
     await shrink((await world.cluster.resolve('follower')).name);
     await grow();
     await shrink((await world.leader()).name);
@@ -121,7 +123,8 @@ coreos:
     await load.progress(20, 10_000);
     const { clientUrls } = await world.cluster.resolve(leader);
 
-    // More than a snapshot and the 5,000 entries that stay behind it; what waits for the disk shares one sync.
+    // Write more entries than `snapshot-count` plus the 5,000 that are kept after a snapshot. This
+    // is fast because concurrent writes share one disk sync.
     const taken = await Promise.all(
       Array.from({ length: 40 }, () => writeInARow(clientUrls[0] ?? '', 150)),
     );
@@ -144,7 +147,7 @@ coreos:
   });
 });
 
-/** Writes by one connection that asks for all of them at once; gives how many were taken. */
+/** Sends `count` pipelined writes on one connection, and returns how many succeeded. */
 async function writeInARow(url: string, count: number): Promise<number> {
   const { hostname, port } = new URL(url);
   const socket = connect(Number(port), hostname);

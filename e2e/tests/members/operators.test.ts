@@ -1,4 +1,5 @@
-// `corral run` and `corral try` with a real API server: as envtest starts it, and as one that stays up.
+// Tests `corral run` and `corral try` with a real API server, both one that envtest starts and one
+// that stays up across runs.
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -20,7 +21,8 @@ describe.runIf(isHere)('with an API server', () => {
       hasHelp: true,
       username: 'ann',
       groups: ['cooks', 'guests', 'system:authenticated'],
-      // Refused by fail-next, taken, and forbidden to a user without rights and to nobody.
+      // In order: rejected by fail-next, accepted, forbidden for a user without permissions, and
+      // forbidden for an anonymous user.
       created: [503, 201, 403, 403],
       isInCluster: true,
       codes: [0, expect.anything()],

@@ -1,4 +1,5 @@
-// How `npm run trial:programs` and `trial:operators` judge the reports of `corral try`.
+// Tests how `npm run trial:programs` and `npm run trial:operators` evaluate the reports of
+// `corral try`.
 import { describe, expect, it } from 'vitest';
 import { isSuccess, judge, textOf } from '../../tools/programs/judge.js';
 import type { Result } from '../../tools/programs/judge.js';

@@ -1,4 +1,5 @@
-// `corral try` with some of the programs of `npm run trial:programs`, and the failure that shows their mistake.
+// Runs `corral try` on a sample of the programs of `npm run trial:programs`, with only the fault
+// that exposes each program's bug.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// The verdict on trials of published programs.
+// Tests how the trial of a published program is compared with the faults that are known to break it.
 import { expect, it } from 'vitest';
 import { surprisesIn } from '../../tools/published/published.js';
 

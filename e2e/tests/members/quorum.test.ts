@@ -1,4 +1,5 @@
-// Minorities and majorities: partitions, lost quorum, a leader that sleeps, two of five members gone.
+// Tests quorum behavior under partitions, the loss of a majority, a paused leader and the loss of
+// two of five members.
 import { findWriteGaps } from '@corral/checker';
 import type { ClusterStatus } from '@corral/cluster';
 import { describe, expect, it } from 'vitest';
@@ -76,7 +77,8 @@ describe('quorum', () => {
     await world.healthy();
     await load.progress(20, 15_000);
 
-    // A busy machine, or a second election behind the healing, may make a longer one.
+    // Check all gaps, not only the longest. A busy host or a second election after the heal may
+    // cause a longer one.
     const gaps = findWriteGaps(await load.stop(20_000));
     expect(nodes.map(({ state }) => state)).toEqual(nodes.map(() => 'running'));
     expect(refused).toBeInstanceOf(Error);

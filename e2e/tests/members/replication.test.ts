@@ -1,4 +1,5 @@
-// Replication to every member, through every worker's proxy, and who follows what.
+// Tests replication to every member, reads and writes through the workers' proxies, and a proxy's
+// tracking of membership changes.
 import { describe, expect, it } from 'vitest';
 import { World } from '../../support/world.js';
 

@@ -1,11 +1,12 @@
-// The article's cloud-config of a single node, as printed. failover.test.ts boots the other two.
+// Boots the single-node cloud-config of CoreOS's overview article, unmodified. failover.test.ts
+// boots the article's other two configs.
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { articleFile } from '../../support/article.js';
 import { World } from '../../support/world.js';
 
-// On containers it is another story: containers.test.ts.
+// containers.test.ts covers the same config on the Docker runtime.
 describe("the article's core-01 on process nodes", () => {
   it('core-01.yaml boots a node of that name; Docker alone is skipped, with the reason', async () => {
     const cloudConfigs = { central: articleFile('core-01.yaml') };

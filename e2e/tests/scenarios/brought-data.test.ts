@@ -1,5 +1,5 @@
-// Clusters that begin with the data of a real etcd: each member has them, and what is broken or tried with them does
-// no harm to the original.
+// Tests clusters that start from the data of a real etcd. Every member gets the data, and faults
+// and resets leave the source directory unchanged.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,7 @@ const kinds = [
   ...(hasEtcd ? [['process', 'etcd'] as const] : []),
 ];
 
-/** The data folder of an etcd 3.6, as packages/kv-raft/test/etcd-data/newer-etcd.slow.test.ts has recorded it. */
+/** Recreates the etcd 3.6 data directory that packages/kv-raft/test/etcd-data/newer-etcd.slow.test.ts recorded. */
 function layFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'corral-brought-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -32,7 +32,7 @@ function layFolder(): string {
   return folder;
 }
 
-/** The value of a key, as this very member has it, for somebody who knows the password of root. */
+/** Logs in as root and reads a key from one member's local state, with a serializable read. */
 async function valueOn(url: string, key: string): Promise<string | undefined> {
   const ask = async (path: string, body: object, headers = {}): Promise<unknown> => {
     const answer = await fetch(`${url}/v3/${path}`, {

@@ -1,4 +1,5 @@
-// The image of the `corral` command. Apart from the other images, since it is built on a Debian from a mirror.
+// Tests the image of the `corral` command. It is tested separately from the other images because
+// its build needs a Debian mirror.
 import { findTool, systemBinDirs } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { createContainer } from '@corral/images/engine';
@@ -14,7 +15,7 @@ if (engine !== undefined && !canBuild) {
 describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
   const image = useImages(engine!, ['cli']);
 
-  /** Its output; fails unless it exits with 0. */
+  /** Runs the image, asserts that it exits with 0, and returns its output. */
   async function run(options: Parameters<typeof createContainer>[1]): Promise<string> {
     const container = await createContainer(engine!, {
       ...options,

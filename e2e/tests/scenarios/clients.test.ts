@@ -1,5 +1,6 @@
-// Faults between programs of this machine and the store, as real clients see them: gRPC, and HTTP that keeps its
-// connections. A network would do the same to them.
+// Tests network faults between the host's applications and the cluster, as seen by a real gRPC
+// client and a keep-alive HTTP client. The clients should observe what they would on a faulty
+// network.
 import { once } from 'node:events';
 import { Agent, request } from 'node:http';
 import { connect } from 'node:net';
@@ -12,15 +13,15 @@ import { World, runtimes, usual } from '../../support/world.js';
 
 type Clients = {
   readonly world: World;
-  /** The node that all of them talk to. */
+  /** The name of the leader. */
   readonly node: string;
   readonly url: URL;
-  /** Each resolves with `ok`, or with how the connection failed. */
+  /** `put` (gRPC) and `get` (HTTP) resolve with `ok`, or with the error code if the request failed. */
   readonly put: () => Promise<string>;
   readonly get: (path?: string) => Promise<string>;
 };
 
-/** A client of each API that has asked once, so that its connection is there. */
+/** Creates a gRPC client and an HTTP client, and sends one request with each to open its connection. */
 async function clientsOf(runtime: (typeof runtimes)[number]): Promise<Clients> {
   const world = await World.share({ ...usual(runtime), enableV3: true });
   onTestFinished(() => world[Symbol.asyncDispose]());
@@ -45,7 +46,7 @@ async function clientsOf(runtime: (typeof runtimes)[number]): Promise<Clients> {
       const asked = request(new URL(path, url), { agent });
       const fail = (error: NodeJS.ErrnoException): void => resolve(error.code ?? '');
       asked.on('error', fail);
-      // A watcher gets the head of its answer at once.
+      // A v2 watch receives its response headers immediately, so wait for the end of the body.
       asked.on('response', (answer) => {
         answer.on('error', fail);
         answer.resume().on('end', () => resolve('ok'));
@@ -75,7 +76,7 @@ describe.each(runtimes)('clients of %s nodes', (runtime) => {
     await connected;
     late.destroy();
 
-    // Corral itself still sees the node.
+    // The status call wins the race, because the partition does not affect Corral's own requests.
     expect(first).toBe(node);
     expect(await asked).toEqual(['ok', 'ok']);
   });
@@ -139,7 +140,10 @@ describe.each(runtimes)('clients of %s nodes', (runtime) => {
   });
 });
 
-/** `end` resolves with the status by which the stream ends. */
+/**
+ * Opens a v3 watch stream. `opened` resolves on its first response, and `closeStatus` resolves with
+ * the gRPC status that ends it.
+ */
 function openWatch(url: URL): { readonly isOpen: Promise<unknown>; readonly end: Promise<string> } {
   const client = new Client(url.host, credentials.createInsecure());
   const { path, request: asked } = rpcs.watch;

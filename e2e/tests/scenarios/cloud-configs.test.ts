@@ -1,5 +1,5 @@
-// Cloud-configs as people have them: unfinished, for etcd 0.4, from another cluster, changed later. All
-// of them boot, and none is rewritten.
+// Tests that real-world cloud-configs boot without being rewritten. They may be incomplete, written
+// for etcd 0.4, copied from another cluster, or edited after the first boot.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ const urls = [
   '    listen-peer-urls: http://$private_ipv4:2380',
 ];
 
-/** A file on disk, as people have them. */
+/** Writes a cloud-config with the given lines under `coreos:` to a temporary file, and reads it back. */
 function saved(...lines: readonly string[]): CloudConfigFile {
   const folder = mkdtempSync(join(tmpdir(), 'corral-cloud-config-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

@@ -1,4 +1,5 @@
-// Events that only containers know: a reboot inside, and one that somebody removed.
+// Docker-only tests of a node's lifecycle, covering a reboot from inside the node and a container
+// that was removed externally.
 import { poll, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { docker, killKeeper } from '../../support/on-engine.js';
@@ -42,7 +43,7 @@ export function containerLife(): void {
     docker('rm', '-f', nodes.find(({ name }) => name === 'n3')?.container ?? '');
 
     const started = await world.cluster.act('n3', 'start').catch((error: unknown) => error);
-    // The next keeper takes over what runs, and its boot fails for the same reason.
+    // The next daemon adopts the running containers, and its boot fails with the same error.
     await killKeeper(world.home);
     const adopted = await world.cluster.start().catch((error: unknown) => error);
     const after = await world.cluster.status();

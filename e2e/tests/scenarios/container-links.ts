@@ -1,10 +1,10 @@
-// Faults on the links of containers, as the kernel carries them out: told from inside the nodes, by
-// what their programs see.
+// Docker-only tests of link faults, which the kernel enforces. The effects are measured by programs
+// inside the nodes.
 import { expect, it } from 'vitest';
 import { killKeeper } from '../../support/on-engine.js';
 import { World, centralNames, usual } from '../../support/world.js';
 
-/** Losing all of them, or none, by chance: below one in a million. */
+/** With 50% packet loss, the chance of losing all of these datagrams or none is below one in a million. */
 const datagrams = 100;
 const receive = `
 const socket = require('dgram').createSocket('udp4');
@@ -14,7 +14,8 @@ socket.on('message', (data) => {
   else require('fs').writeSync(1, count + '\\n'), process.exit();
 });
 socket.bind(7000, () => require('fs').writeFileSync('/tmp/receives', ''));`;
-// The name is looked up once: else each datagram waits for an answer of its own, and the end may overtake.
+// Resolves the name only once. Otherwise each datagram would wait for its own DNS lookup, and the
+// end marker could overtake the others.
 const send = `
 const socket = require('dgram').createSocket('udp4');
 require('dns').lookup(process.argv[1], 4, (error, address) => {
@@ -27,7 +28,7 @@ require('dns').lookup(process.argv[1], 4, (error, address) => {
   }, 20);
 });`;
 
-/** How many of the datagrams that one node sends to another arrive. */
+/** Sends `datagramCount` UDP datagrams from one node to another, and returns how many arrive. */
 async function arriving(world: World, from: string, to: string): Promise<number> {
   const begin = `rm -f /tmp/receives /tmp/count; (node -e "$0" >/tmp/count 2>&1 </dev/null &)
     until [ -e /tmp/receives ]; do sleep 0.05; done`;
@@ -37,7 +38,10 @@ async function arriving(world: World, from: string, to: string): Promise<number>
   return Number((await world.run(to, ['sh', '-c', end])).stdout);
 }
 
-/** What curl says of one question: 0, or 28 when nothing comes in time. */
+/**
+ * Requests /version from one node to another. Returns curl's exit code, which is 0 on success and
+ * 28 on a timeout.
+ */
 async function ask(world: World, from: string, to: string): Promise<number> {
   const url = `http://${to}:2379/version`;
   return (await world.run(from, ['curl', '-s', '-o', '/dev/null', '--max-time', '1', url])).code;
@@ -80,7 +84,7 @@ export function containerLinks(): void {
     expect(some).toBeGreaterThan(0);
     expect(some).toBeLessThan(datagrams);
     expect([others, all]).toEqual([datagrams, datagrams]);
-    // 400 kB at 200 kB a second, but for what the kernel lets through at first.
+    // 400 kB at 200 kB/s takes two seconds, minus the initial burst that the kernel allows.
     expect(held).toBeGreaterThan(1);
     expect(await seconds()).toBeLessThan(held);
     expect(left.stdout).not.toMatch(/htb|netem|-j /);

@@ -1,5 +1,6 @@
-// What only nodes with an operating system of their own have: the article's core-01 as printed, an
-// engine inside, units of every kind, a reboot.
+// Tests features that need nodes with their own operating system, such as the article's
+// core-01.yaml, Docker inside a node and all unit types. Also tests how Docker resources are
+// isolated and cleaned up.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
@@ -16,7 +17,7 @@ import { World, runtimes } from '../../support/world.js';
 const runtime = 'docker';
 const corral = join(import.meta.dirname, '../../../packages/cli/bin/corral.js');
 
-/** Asks over http; the answer's text, or why there is none. */
+/** Sends an HTTP GET, and returns the response body or the error message. */
 function ask(url: string): Promise<string> {
   return new Promise((resolve) => {
     const asked = request(url, (response) => {
@@ -58,7 +59,7 @@ describe.runIf(runtimes.includes('docker'))('nodes with systemd', () => {
     };
     expect(info.RegistryConfig.InsecureRegistryCIDRs).toContain('0.0.0.0/0');
     expect(ping).toBe('OK');
-    // Its key is none, and no reason to stop.
+    // The article's SSH key is invalid. That is logged, but does not stop the boot.
     expect(journal.stdout).toMatch(/SSH key of user core is not valid: "121313dqx1e123e12…"/);
     const units = new Map(node?.units.map((unit) => [unit.name, unit]));
     expect(units.get('etcd2.service')?.state).toBe('active');
@@ -70,7 +71,8 @@ describe.runIf(runtimes.includes('docker'))('nodes with systemd', () => {
   it('runs timers, sockets and oneshots of a cloud-config as systemd does', async () => {
     const central = {
       file: 'units.yaml',
-      // An own etcd2.service says Type=notify as the original's did; tmp and run hold programs, too.
+      // This custom etcd2.service uses Type=notify, as CoreOS's did. The oneshot also checks that
+      // /tmp and /run allow executables.
       text: `#cloud-config
 write_files:
   - path: /tmp/once

@@ -1,4 +1,5 @@
-// The dashboard's page on a whole cluster: what is clicked happens, and what happens is shown.
+// Tests the dashboard in a browser against a real cluster. Its buttons must affect the cluster, and
+// the cluster's events must appear on the page.
 import { browserOptions, hasBrowserFor } from '@corral/kit/testing';
 import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';
@@ -29,7 +30,7 @@ describe.skipIf(!hasBrowserFor('the dashboard on a whole cluster'))('the dashboa
       const load = await world.load();
 
       await page.getByRole('button', { name: 'Kill the leader' }).click();
-      // In the middle of the failover.
+      // Reload while the failover is in progress.
       await page.reload();
 
       await verdict(page, `Degraded: ${leader!} killed`).waitFor();
@@ -64,7 +65,7 @@ describe.skipIf(!hasBrowserFor('the dashboard on a whole cluster'))('the dashboa
     for await (const news of cluster.watch()) {
       if (news.kind !== 'rates') continue;
       const { at, writesPerSecond } = news.rates;
-      // The first look is over: from now on each write is in one of the next.
+      // Start writing after the first sample, so that every write is counted in a later sample.
       if (last === undefined) {
         before = await stored();
         for (let i = 0; i < 50; i += 1) await client.keys.set('/counted', String(i));

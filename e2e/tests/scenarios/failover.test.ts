@@ -1,5 +1,6 @@
-// Replication and failover in the article's cluster: three central nodes and two workers, which find each other through
-// the public discovery address. The README runs this file.
+// Tests replication and failover in the cluster of CoreOS's overview article. Its three central
+// nodes and two workers find each other through the public discovery URL. The README runs this
+// file.
 import { describe, expect, it } from 'vitest';
 import { articleFile } from '../../support/article.js';
 import { World, runtimes } from '../../support/world.js';

@@ -1,5 +1,5 @@
-// Containers inside of two nodes, each with an address of its own from flanneld: they reach each other, also
-// after a reboot, and faults on the link between the nodes hold for them, too.
+// Tests Docker containers inside two nodes, with addresses from flanneld. The containers must reach
+// each other, including after a reboot, and be affected by faults on the link between their nodes.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
@@ -11,12 +11,12 @@ const text = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
 const config = '/coreos.com/network/config';
 const dropIn = '/etc/systemd/system/flanneld.service.d/50-network-config.conf';
 
-/** An image of what the node has itself, and a container that sends back what it gets. */
+/** Builds an image from the node's own socat binary, and starts a container that runs a TCP echo server. */
 const serve = `set -e
 tar -chf - -C / usr/bin/socat $(ldd /usr/bin/socat | grep -o '/[^ ]*' | cut -c 2-) | docker import - socat
 docker run -d --name echo --restart always --stop-signal KILL socat /usr/bin/socat -d -d TCP-LISTEN:7,fork,reuseaddr PIPE`;
 
-/** Resolves when the state of the unit, and what it says, are as wanted. */
+/** Waits until flanneld.service on a node matches `expected`, which is tested against "state: reason". */
 async function flanneld(world: World, node: string, want: RegExp): Promise<void> {
   const look = async (): Promise<true | undefined> => {
     const { units } = await world.cluster.resolve(node);
@@ -39,14 +39,14 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
   const addressOn = (node: string): Promise<string> =>
     sh(node, "docker inspect -f '{{.NetworkSettings.IPAddress}}' echo");
 
-  /** True when a new container of n1 is answered by that of w1. */
+  /** Returns true if a new container on n1 gets a reply from the echo container on w1. */
   async function reaches(): Promise<boolean> {
     const dial = `TCP:${await addressOn('w1')}:7,connect-timeout=1`;
     const script = `echo across | docker run --rm -i socat /usr/bin/socat -t 5 - ${dial}`;
     return (await world.run('n1', ['sh', '-c', script])).stdout === 'across\n';
   }
 
-  /** Routes come a moment after the leases that they lead to. */
+  /** Polls, because flanneld adds a route shortly after the subnet's lease appears. */
   const untilReached = (): Promise<true> =>
     poll(async () => ((await reaches()) ? true : undefined), {
       clock: systemClock,
@@ -100,13 +100,13 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
   it('have the same subnet after a reboot, whatever asks for the engine first', async () => {
     const before = await addressOn('w1');
     const boot = await sh('w1', 'cat /proc/sys/kernel/random/boot_id');
-    // It starts before the cloud-config is applied.
+    // Once enabled, docker.service starts before the cloud-config is applied.
     await sh('w1', 'systemctl enable docker.service');
 
     await world.run('w1', ['systemctl', 'reboot']).catch(() => undefined);
     await poll(
       async () => {
-        // The new boot has its id before it listens for those who want the engine.
+        // The boot ID changes before the Docker socket accepts connections, so check both.
         const script = 'cat /proc/sys/kernel/random/boot_id && docker version >/dev/null';
         const now = await sh('w1', script).catch(() => boot);
         return now === boot ? undefined : true;
@@ -126,7 +126,7 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
     await Promise.all(
       ['n1', 'w1'].map((node) => sh(node, `rm ${dropIn} && systemctl daemon-reload`)),
     );
-    // It returns, as a boot does.
+    // The restart returns even though there is no network config, just as a boot does.
     await sh('w1', 'docker stop echo && rm /run/flannel/subnet.env && systemctl restart flanneld');
     await flanneld(world, 'w1', /^active: waiting for the network configuration/);
     const taken = '{"PublicIP":"10.255.0.1","BackendType":"vxlan"}';
@@ -145,13 +145,13 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
 
     expect(await addressOn('w1')).not.toContain(`${before}.`);
     expect(await sh('n1', `ip route get ${await addressOn('w1')}`)).toContain('dev flannel.1');
-    // It drops the packets of vxlan as well.
+    // A partition also drops vxlan packets.
     await expectCut();
   });
 
   it('lose their connections by a reset of the link', async () => {
     const dial = `TCP:${await addressOn('w1')}:7`;
-    // A reset is a warning to it.
+    // socat logs a reset as a warning, which `-d` enables.
     await sh('n1', `docker run -d --name held socat /usr/bin/socat -d ${dial} PIPE`);
     const script = 'docker inspect -f "{{.State.Pid}}" held | xargs -I% nsenter -t % -n ss -Htn';
     await poll(async () => ((await sh('n1', script)).startsWith('ESTAB') ? true : undefined), {

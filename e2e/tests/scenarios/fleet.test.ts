@@ -1,5 +1,5 @@
-// fleet as a cloud-config starts it: units are submitted on one node, run on the one that they ask for, go on
-// while the store changes its leader, and move when their node is lost.
+// Tests fleet as a cloud-config starts it. A unit that is submitted on one node runs on a node with
+// matching metadata, survives an etcd leader change, and moves when its node is lost.
 import { readFileSync, readdirSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
@@ -24,7 +24,7 @@ coreos:
       command: start
 `;
 const worker = cloudConfig('disk=ssd').replace(/ {4}initial-adv.*\n.*\n/, '    proxy: on\n');
-/** No other process sleeps as long. */
+/** The pid in the duration makes this command line unique on the host. */
 const sleep = `sleep 1000.${process.pid}`;
 const unit = `[Service]
 ExecStart=/bin/sh -c 'echo here is $(hostname); exec ${sleep}'
@@ -39,7 +39,8 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
       central: { file: 'central.yaml', text: cloudConfig('disk=hdd') },
       worker: { file: 'worker.yaml', text: worker },
     };
-    // A new leader is the same to fleet on both, and containers take long to boot.
+    // fleet handles a leader change in the same way on both runtimes, and containers boot slowly,
+    // so Docker gets only one member.
     const central = runtime === 'docker' ? 1 : 3;
     await using world = await World.boot({ runtime, central, workers: 2, cloudConfigs });
     const { nodes, leader } = await world.cluster.status();
@@ -72,7 +73,7 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
     const other = first === 'w1' ? 'w2' : 'w1';
     const status = await fleetctl('status a');
     expect(status).toContain('Active: active (running)');
-    // Each line once.
+    // The journal shows each line exactly once.
     expect((await fleetctl('journal a')).match(/here is \w+/g)).toEqual([`here is ${first}`]);
 
     if (central > 1) {
@@ -94,7 +95,7 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
     await world.cluster.heal();
     const there = await world.run(first, ['systemctl', 'status', 'a.service']);
     expect(there.stderr).toContain('Unit a.service could not be found');
-    // Containers take more than the usual limit on a machine that is busy with others.
+    // On a host that runs other containers too, this test can exceed the default timeout.
   }, 300_000);
 });
 
@@ -102,7 +103,7 @@ function pidIn(status: string): string | undefined {
   return /Main PID: (\d+)/.exec(status)?.[1];
 }
 
-/** Processes of this machine with this command line. */
+/** Counts the host's processes that have exactly this command line. */
 function countProcesses(words: string): number {
   const found = readdirSync('/proc').filter((name) => {
     try {

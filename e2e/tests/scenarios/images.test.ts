@@ -1,4 +1,5 @@
-// The images of single packages: what they hold, and a cluster that is made of nothing else.
+// Tests the contents of the single-component images, and a cluster that is built from those images
+// alone.
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { request } from 'node:http';
@@ -10,14 +11,17 @@ import { engineForImages, filesOf, useImages } from '../../support/images.js';
 
 const engine = await engineForImages();
 
-/** What the engine adds to each container, and Node with what it needs of a system. */
+/**
+ * Files that every image may contain. Docker adds some to each container, and the rest are Node and
+ * the system files that it needs.
+ */
 const ofAnyImage = [
   /^\/(\.dockerenv|dev\/console|etc\/(hostname|hosts|mtab|resolv\.conf))$/,
   /^\/(usr\/bin\/node|etc\/(passwd|group|nsswitch\.conf))$/,
   /^(\/usr)?\/lib(64|\/[\w-]+)?\/(ld-linux|lib(c|m|dl|pthread|gcc_s|stdc\+\+)\.so)[\w.-]*$/,
 ];
 const health = '/usr/lib/corral/health.mjs';
-/** A bundle with its V8 code cache. */
+/** Lists the files of a bundle that ships with a V8 code cache. */
 const compiled = (name: string): readonly string[] =>
   ['.mjs', '/inputs.json', '/main.cjs', '/main.compiled', '/start.cjs'].map(
     (end) => `/usr/lib/corral/${name}${end}`,
@@ -47,7 +51,7 @@ const contents = [
     target: 'discovery-service',
     entry: '/discovery-service',
     files: [health, ...compiled('discovery-service')],
-    // It keeps its tokens in an embedded store.
+    // The discovery service keeps its tokens in an embedded store.
     packages: ['discovery-service', ...store],
   },
   {
@@ -69,7 +73,7 @@ describe.runIf(engine !== undefined)('the images of packages', () => {
     const files = await filesOf(engine!, image(wanted.target), (path) => /\.[cm]js$/.test(path));
 
     const own = [...files.keys()].filter((path) => !ofAnyImage.some((usual) => usual.test(path)));
-    // The bundler puts the path of each module above its code.
+    // The bundler writes each module's path in a comment above its code.
     const modules = [...files.values()]
       .join('\n')
       .matchAll(/^\/\/ \S*packages\/([\w-]+)\/dist\//gm);
@@ -113,7 +117,7 @@ describe.runIf(engine !== undefined)('the images of packages', () => {
         }),
       ),
     ]);
-    // The proxy has to know the survivors before the leader goes.
+    // The proxy must learn all members before the leader is killed.
     for (const { name } of members) {
       await expect.poll(() => proxy.text('/v2/config/local/proxy')).toContain(`//${name}:2379`);
     }
@@ -127,7 +131,8 @@ describe.runIf(engine !== undefined)('the images of packages', () => {
     await leaderAmong(survivors);
 
     for (const member of survivors) await expect.poll(() => member.get('before')).toBe('one');
-    // Idempotent, since the proxy responds with 502 if it first tries its connection to the killed member.
+    // Retry this idempotent write, because the proxy returns 502 if it first uses its connection to
+    // the killed member.
     await expect.poll(() => proxy.put('after', 'two')).toBe('two');
     await leader.start();
     for (const one of [...members, proxy]) {
@@ -138,7 +143,7 @@ describe.runIf(engine !== undefined)('the images of packages', () => {
     expect(await proxy.healthCheck()).toBe(0);
     await Promise.all(members.map(({ container }) => container.kill()));
     expect(await proxy.healthCheck()).toBe(1);
-    // Process 1 without a handler for SIGTERM would be killed, and exit with 137.
+    // Without a SIGTERM handler, PID 1 would be killed after the timeout and exit with 137.
     await proxy.container.stop({ t: 60 });
     expect((await proxy.container.inspect()).State.ExitCode).toBe(0);
   });
@@ -146,7 +151,10 @@ describe.runIf(engine !== undefined)('the images of packages', () => {
 
 type Container = Awaited<ReturnType<typeof createContainer>>;
 
-/** Creates a network, and returns what starts containers on it. All are removed when the test ends. */
+/**
+ * Creates a Docker network, and returns a function that starts a container on it. The network and
+ * the containers are removed when the test finishes.
+ */
 async function onOwnNetwork() {
   const Name = `corral-test-images-${randomUUID()}`;
   const network = await createNetwork(engine!, { Name });
@@ -170,7 +178,8 @@ async function onOwnNetwork() {
       Image,
       HostConfig: {
         NetworkMode: Name,
-        // The name of a killed container fails to resolve at once, and no query leaves the network.
+        // With these DNS settings, a killed container's name fails to resolve immediately, and no
+        // query leaves the network.
         Dns: ['127.0.0.1'],
         DnsOptions: ['ndots:1'],
         DnsSearch: ['.'],
@@ -198,14 +207,17 @@ class Service {
     this.#port = port;
   }
 
-  /** The engine publishes another port at each start. */
+  /** Starts the container and looks up its host port, which Docker picks anew at each start. */
   async start(): Promise<void> {
     await this.container.start();
     const { Ports: ports } = (await this.container.inspect()).NetworkSettings;
     this.#url = `http://127.0.0.1:${ports[`${this.#port}/tcp`]?.[0]?.HostPort ?? ''}`;
   }
 
-  /** Not fetch(): its first request hangs if the engine accepts and closes it before the server listens. */
+  /**
+   * Returns the body of a GET, or of a PUT if `form` is given. It avoids fetch(), whose first
+   * request hangs if Docker accepts and closes the connection before the server listens.
+   */
   async text(path: string, form?: string): Promise<string> {
     const sent = request(this.#url + path, {
       method: form === undefined ? 'GET' : 'PUT',
@@ -221,18 +233,18 @@ class Service {
     return this.#value(key, `value=${value}`);
   }
 
-  /** No quorum read: a member responds from its own copy. */
+  /** Reads without quorum, so a member responds from its local copy. */
   get(key: string): Promise<string> {
     return this.#value(key);
   }
 
-  /** The value, or else the whole response. */
+  /** Returns the key's value, or the complete response body if it contains no value. */
   async #value(key: string, form?: string): Promise<string> {
     const text = await this.text(`/v2/keys/${key}`, form);
     return /"value":"(\w+)"/.exec(text)?.[1] ?? text;
   }
 
-  /** The exit code of the image's health check, which the engine would run only after a minute. */
+  /** Runs the image's health check and returns its exit code. Docker itself would run it only after a minute. */
   async healthCheck(): Promise<number | null> {
     const [, ...Cmd] = (await this.container.inspect()).Config.Healthcheck?.Test ?? [];
     const exec = await this.container.exec({ Cmd });

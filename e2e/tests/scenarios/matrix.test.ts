@@ -1,4 +1,5 @@
-// The short form of the fault matrix (`npm run matrix` plays all of it), and that it can fail.
+// Runs the short scenarios of the fault matrix (`npm run matrix` runs all of them), and tests that
+// the matrix detects violations.
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { longestGapMs } from '../../tools/matrix/rows/latency.js';
@@ -31,7 +32,7 @@ describe('the fault matrix', () => {
     const row: Row = {
       ...liar,
       run: async (stage) => {
-        // Keys of their own: no later write hides that an earlier one is gone.
+        // Use a new key for every write, so that no later write hides the loss of an earlier one.
         const load = await stage.load({ keys: 'fresh' });
         const client = await stage.world.client();
         await client.keys.delete(load.directory, { recursive: true });

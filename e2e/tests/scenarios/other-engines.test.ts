@@ -1,5 +1,6 @@
-// Engines of other kinds than the one of the machine: one with cgroup v2, which has to hold a cluster, and one without
-// root, whose lack of control groups has to be named. (tools/other-engine.sh)
+// Tests two other Docker daemon setups, which tools/other-engine.sh starts. A daemon with cgroup v2
+// must run a cluster, and a rootless daemon must be rejected with an error that names its missing
+// cgroups.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,12 +12,15 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { runtimes } from '../../support/world.js';
 
 const tree = join(import.meta.dirname, '../../..');
-/** The script ends with it where the machine lacks something. */
+/** The exit code of tools/other-engine.sh when the host lacks a prerequisite. */
 const lacking = 77;
 
 type Ran = { readonly code: number; readonly stdout: string; readonly stderr: string };
 
-/** Lines of the shell beside such an engine, with `corral` of this tree and a home of their own. */
+/**
+ * Runs a shell script against a Docker daemon of the given kind, with this repository's `corral`
+ * and a temporary CORRAL_HOME.
+ */
 function beside(kind: string, script: string, image = ''): Promise<Ran> {
   const home = mkdtempSync(join(tmpdir(), 'corral-other-engine-'));
   onTestFinished(() => rmSync(home, { recursive: true, force: true }));

@@ -1,4 +1,5 @@
-// When clients of two stores saw the same of an outage, and which etcd is one of the two.
+// Tests how `npm run outages` compares what the clients of two stores observed, and how it picks
+// the etcd to compare with.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,6 @@
-// The production architecture with a network for containers: one of a worker reaches the web service in one of
-// another worker, and does so again when all nodes have booted from another image.
+// Tests the production architecture with a container network. A container on one worker must reach
+// a web service on another worker, both before and after all nodes are upgraded to a different
+// image.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
@@ -10,7 +11,10 @@ import { World, runtimes } from '../../support/world.js';
 const folder = join(import.meta.dirname, '../../../examples/production');
 const textOf = (file: string): string => readFileSync(join(folder, file), 'utf8');
 
-/** The image of a container with another label; the test removes it. */
+/**
+ * Creates a copy of a container's image that differs only by a label. The copy is removed when the
+ * test finishes.
+ */
 function otherImage(container: string): string {
   const image = `corral/node:e2e-${process.pid}`;
   const made = docker('create', docker('inspect', '-f', '{{.Image}}', container));
@@ -23,7 +27,7 @@ function otherImage(container: string): string {
 describe.runIf(runtimes.includes('docker'))('the production architecture in containers', () => {
   it('has a web service for containers of other workers, also after an upgrade', async () => {
     const worker = { file: 'worker.yaml', text: textOf('worker.yaml') };
-    // One central node: that the store goes on without one of three is tested elsewhere.
+    // One central node is enough, because other tests cover the loss of one of three members.
     const wanted = { runtime: 'docker', preset: 'production', central: 1 } as const;
     await using world = await World.boot({ ...wanted, cloudConfigs: { worker } });
     const fleet = world.cluster.fleet();

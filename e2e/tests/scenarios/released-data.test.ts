@@ -1,4 +1,5 @@
-// Programs of today open the data that a release stored, whole.
+// Tests that the current programs can open the data that earlier releases stored, without losing
+// any of it.
 import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -15,7 +16,7 @@ const top = join(import.meta.dirname, '../../..');
 const releases = ['697853d', '1d3751a6', 'd0acffe8', '745b3ee7', 'f94488f1'] as const;
 type Release = (typeof releases)[number];
 
-/** A copy of one of the folders that the release stored. */
+/** Extracts one directory from a release's archive to a temporary location, and returns its path. */
 function stored(release: Release, name: string): string {
   const folder = mkdtempSync(join(tmpdir(), 'corral-stored-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
@@ -33,7 +34,10 @@ function answered(release: Release, what: string): unknown {
   return withoutTtl(readFileSync(join(top, `e2e/corpus/released/${release}-${what}.json`), 'utf8'));
 }
 
-/** Time goes on: what is left of a life is not what it was, its end is. */
+/**
+ * Parses JSON without the `ttl` fields. The remaining TTL shrinks over time, whereas the expiration
+ * time stays the same.
+ */
 function withoutTtl(text: string): unknown {
   return JSON.parse(text, (key, value: unknown) => (key === 'ttl' ? undefined : value));
 }
@@ -92,7 +96,8 @@ describe.each(['697853d', '1d3751a6'] as const)('data of %s without the v3 API',
     expect(status).toMatchObject({ state: 'healthy' });
     expect(status, 'it never had the v3 API').not.toHaveProperty('v3');
     expect(await Promise.all(values)).toEqual(['v1\n', 'v2\n', 'v3\n']);
-    // Faults can reach its clients now, also those that ask the members for addresses.
+    // The members now advertise client proxy addresses, so faults also affect clients that get
+    // their endpoints from the member list.
     const urls = async (): Promise<number> =>
       (await corral('etcdctl', '-n', 'kept', 'member', 'list')).match(/127\.\d+\.250\.\d/g)
         ?.length ?? 0;
@@ -165,8 +170,9 @@ describe.each([
       ['kept/k3', 'v3'],
       ['\xff\0\xfe', '\xc3(\x80'],
     ]);
-    // A cluster keeps its defaults. Those of etcd 2.3 accept any number of unstarted members, while those of 3.6 (from
-    // f94488f1 on) reject the third at the latest.
+    // A cluster keeps the defaults that it was created with. The etcd 2.3 defaults accept any
+    // number of unstarted members. The 3.6 defaults (used since f94488f1) reject the third one at
+    // the latest.
     const responses: string[] = [];
     for (const port of await freePorts(3)) {
       const added = await fetch(`${url}/v2/members`, {
@@ -201,7 +207,7 @@ describe('data of 1d3751a6 with fleet', () => {
 
 describe.each([
   ['745b3ee7', []],
-  // Version 2 accepts a fault for one test.
+  // Version 2 of the file format accepts a fault for one specific test.
   ['f94488f1', ['--test', 'jobs.test.js > each letter is sent']],
 ] as const)('corral-try.json of %s', (release, testFlags) => {
   it('still accepts its finding', async () => {
@@ -226,7 +232,10 @@ describe.each([
   });
 });
 
-/** Commands for a stored cluster, which is removed at the end. */
+/**
+ * Returns a function that runs `corral` in a released cluster's CORRAL_HOME. The cluster is removed
+ * when the test finishes.
+ */
 async function commandsFor(
   home: string,
   name: string,
@@ -244,7 +253,10 @@ async function commandsFor(
   return corral;
 }
 
-/** The stored cluster has its addresses for good: of several runs on this machine one has it at a time. */
+/**
+ * Takes a host-wide lock on a released cluster's addresses by listening on one of them. The
+ * addresses are fixed, so only one test run at a time can use the cluster.
+ */
 async function turnAtAddresses(cluster: number): Promise<void> {
   const turn = await poll(
     async () => {

@@ -1,4 +1,5 @@
-// A cluster for each test without a boot: what a test has broken and written is gone.
+// Tests `Cluster.reset()`, which removes a test's faults and data so that the next test can reuse
+// the cluster without a boot.
 import { describe, expect, it } from 'vitest';
 import { World, centralNames, runtimes } from '../../support/world.js';
 

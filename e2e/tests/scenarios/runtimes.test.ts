@@ -1,5 +1,6 @@
-// Faults that processes and containers may answer differently, on one cluster of each runtime: it is whole
-// after most of them, and a boot takes longer. Faults among members alone are in e2e/tests/members.
+// Tests faults whose behavior may differ between the process and Docker runtimes. The tests share
+// one cluster per runtime, because most leave it intact and a boot takes longer than they do.
+// Runtime-independent faults are tested in e2e/tests/members.
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
@@ -150,7 +151,7 @@ describe.each(runtimes)('%s nodes', (runtime) => {
     await world.expectNothingLost(load);
   });
 
-  // For processes this is in packages/cluster/test/nodes/process/dev-code.slow.test.ts.
+  // packages/cluster/test/nodes/process/dev-code.slow.test.ts covers the process runtime.
   it.runIf(runtime === 'docker')(
     'the discovery service, which is on no node, runs other code and goes back to its own',
     async () => {
@@ -178,7 +179,7 @@ describe.each(runtimes)('%s nodes', (runtime) => {
     await using world = await World.share(usual(runtime));
     using tree = new TreeCopy();
     const before = await world.leader();
-    // Each of its clients knows all members.
+    // Each client of this workload knows all members.
     const load = await world.load();
     await load.progress(30, 10_000);
     tree.edit('packages/kv-raft/src/config/version.ts', `'3.6.14'`, `'3.6.77'`);

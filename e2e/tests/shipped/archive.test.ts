@@ -1,4 +1,5 @@
-// The archive of `npm run release`, on a Debian that has no Node and no network, for a user who is not root.
+// Tests the archive that `npm run release` builds, as a non-root user on a Debian without Node or a
+// network.
 import { execFile } from 'node:child_process';
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -69,9 +70,9 @@ const script = `set -e
   corral down >&2
   corral ls -o json`;
 
-/** Undefined where npm does not give a Node. */
+/** Returns undefined if npm cannot download a Node binary. */
 async function makeArchive(folder: string): Promise<typeof made> {
-  // Without a network npm would try again for minutes, before it takes what it has kept.
+  // Disable retries. Without a network, npm would retry for minutes before it falls back to its cache.
   const env = { ...process.env, npm_config_fetch_retries: '0', XZ_OPT: '-0' };
   try {
     const { stdout } = await run(process.execPath, [tool, folder, process.arch], { env });
@@ -85,7 +86,7 @@ async function makeArchive(folder: string): Promise<typeof made> {
   }
 }
 
-/** `corral image build` makes nodes from it, and leaves it on the engine. */
+/** Finds the base Debian image that `corral image build` builds nodes from and leaves in Docker. */
 async function bareDebian(): Promise<string | undefined> {
   const words = ['images', '--quiet', '--filter', 'label=io.corral.image=root'];
   const { stdout } = await run('docker', words).catch(() => ({ stdout: '' }));

@@ -1,4 +1,4 @@
-// Programs that configure machines and clusters, as they are shipped.
+// Smoke tests for the distributed forms of coreos-cloudinit and corral.
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,5 +1,6 @@
-// Every way to start the store, the proxy and the discovery service, with the programs as they are
-// shipped. That something starts and serves is the point; how it behaves is tested elsewhere.
+// Smoke tests that start etcd2, its proxy mode and the discovery service in every supported way, in
+// their distributed forms. They check only that the programs start and serve requests. Other tests
+// cover behavior.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePort, createTestAuthority, hasOpenssl, startDns } from '@corral/kit/testing';
@@ -60,7 +61,7 @@ describe.each(programs)('%s', { concurrent: true }, (_name, shipped) => {
   );
 });
 
-// These need nothing of Node that the first test does not need.
+// These tests use no Node features beyond those of the test above, so one distribution is enough.
 describe.each(programs.slice(-1))('%s', { concurrent: true }, (_name, shipped) => {
   it('keeps users and data over a restart; a backup begins a new cluster, which grows', async () => {
     await using folder = await temporaryFolder();
@@ -143,7 +144,10 @@ describe.each(programs.slice(-1))('%s', { concurrent: true }, (_name, shipped) =
   });
 });
 
-/** Has a Node program ask this server for SRV records, not those of the machine. */
+/**
+ * Returns environment variables that make a Node program query `server` for SRV records, instead of
+ * the host's DNS servers.
+ */
 async function askingOnly(server: string, folder: string): Promise<Record<string, string>> {
   const file = join(folder, 'dns.cjs');
   const text = `const { Resolver } = require('node:dns/promises');

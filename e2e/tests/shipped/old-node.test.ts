@@ -1,4 +1,5 @@
-// Each program says which Node it needs before an old one reads it, and a machine without Node hears it, too.
+// Tests that each command reports the required Node version before an old Node parses its code, and
+// that `corral` reports a missing Node.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { programNamesIn } from '@corral/kit/own-programs';
@@ -8,7 +9,7 @@ import { temporaryFolder } from './support/shipped.js';
 
 const folder = join(import.meta.dirname, '../../../node_modules/.bin');
 
-// None of these does anything where a Node is taken that should not be.
+// These commands are harmless even if the version check wrongly accepts an old Node.
 it.each([
   ...['up --dry-run', 'status', 'down', '--help'].map((words) => `corral ${words}`),
   ...programNamesIn('everywhere', 'installation').map((name) => `${name} --version`),

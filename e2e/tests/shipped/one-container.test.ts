@@ -1,5 +1,5 @@
-// The container that is a whole cluster, from outside: the examples that start it from three languages and kill its
-// leader, and what `docker` itself says of it.
+// Tests the image that runs a whole cluster in one container. Runs the Go, Python and Node examples
+// that start it and kill its leader, and inspects it with `docker`.
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -15,12 +15,12 @@ import { temporaryFolder } from './support/shipped.js';
 const run = promisify(execFile);
 const clone = join(import.meta.dirname, '../../..');
 const examples = join(import.meta.dirname, '../../../examples/container');
-/** Debian's source of etcd has its client under the name that it had then. */
+/** The GOPATH of Debian's etcd source, which has the Go client under its older import path. */
 const goSources = '/usr/share/gocode';
 
 type Language = {
   readonly command: readonly [string, ...string[]];
-  /** Without it the example cannot run. */
+  /** A path that must exist for the example to run, and the command that installs it. */
   readonly needs: { readonly path: string; readonly by: string };
   readonly environment?: Readonly<Record<string, string>>;
   readonly prepare?: (folder: string) => void;
@@ -36,7 +36,7 @@ const languages: Readonly<Record<string, Language>> = {
     environment: {
       GO111MODULE: 'off',
       GOPATH: goSources,
-      // The other test with Go compiles the same client.
+      // Share the build cache with findings.test.ts, which compiles the same client.
       GOCACHE: join(clone, '.cache/go'),
     },
     prepare(folder) {
@@ -55,7 +55,8 @@ const languages: Readonly<Record<string, Language>> = {
   node: {
     command: [process.execPath, '--test', 'failover.test.js'],
     needs: { path: join(clone, 'node_modules/testcontainers'), by: 'npm ci' },
-    // Its second container, which removes the first when the test is killed, comes from a registry.
+    // Disable Ryuk, the testcontainers helper that cleans up after a killed test, because its image
+    // must be pulled from a registry.
     environment: { TESTCONTAINERS_RYUK_DISABLED: 'true' },
     prepare(folder) {
       writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
@@ -66,7 +67,7 @@ const languages: Readonly<Record<string, Language>> = {
 
 const ports = [2379, 22379, 32379, 8080];
 
-/** Why there can be no such container here. */
+/** Returns the reason why the container cannot run on this host, or undefined if it can. */
 async function obstacle(): Promise<string | undefined> {
   const engine = await run('docker', ['version']).catch(() => undefined);
   if (engine === undefined) return 'no Docker engine answers';
@@ -74,7 +75,7 @@ async function obstacle(): Promise<string | undefined> {
     const server = createServer().listen(port, '127.0.0.1');
     const listening = await once(server, 'listening').catch(() => undefined);
     server.close();
-    // An etcd of the machine often has the first.
+    // An etcd that is installed on the host often occupies port 2379.
     if (listening === undefined) return `port ${port} of 127.0.0.1 is taken`;
   }
   return undefined;
@@ -83,7 +84,7 @@ async function obstacle(): Promise<string | undefined> {
 const why = await obstacle();
 if (why !== undefined) reportNotTested(`a cluster in one container is not tested here: ${why}`);
 
-// One after the other: they use the same ports.
+// These tests run sequentially, because they use the same ports.
 describe.runIf(why === undefined)('one container', { timeout: 300_000 }, () => {
   beforeAll(async () => {
     await buildImages(await connectEngine(process.env), { targets: ['cluster'], pull: false });
@@ -134,7 +135,7 @@ describe.runIf(why === undefined)('one container', { timeout: 300_000 }, () => {
         'http://localhost:32379',
       ]);
       expect(stranger.status).toBe(404);
-      // 137 is that of one that had to be killed.
+      // The exit code would be 137 if Docker had to kill the container.
       expect(await docker('inspect', '--format={{.State.ExitCode}}', id)).toBe('0');
     } finally {
       await docker('rm', '--force', id);

@@ -1,5 +1,5 @@
-// The package as a project gets it that is not Corral's: packed here, installed into an empty folder beside
-// nothing but vitest, TypeScript and Node's types.
+// Tests the npm package as another project gets it. The package is packed, then installed into an
+// empty project that has only vitest, TypeScript and type definitions.
 import { execFile } from 'node:child_process';
 import { mkdir, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -62,7 +62,7 @@ it('is installed whole, and serves a test, a strict compiler and its own command
       .map((name) => runOnOldNodes(join(project, 'node_modules/.bin', name), ['--version'])),
   );
   const checked = await node('node_modules/typescript/bin/tsc').catch((error: unknown) => error);
-  // They mostly wait.
+  // Use four workers, because these tests spend most of their time waiting.
   const words = ['run', '--exclude', 'examples/**', '--maxWorkers', '4'];
   const tests = node('node_modules/vitest/vitest.mjs', ...words, '--reporter', 'json').catch(
     (error: unknown) => error as { readonly stdout: string },
@@ -70,13 +70,13 @@ it('is installed whole, and serves a test, a strict compiler and its own command
   await corral('up', 'mine', '--runtime', 'process', '--central', '1', '--workers', '0');
   const { stdout: keys } = await corral('exec', 'n1', '-n', 'mine', '--', 'etcdctl', 'ls', '/');
   const { stdout: removed } = await corral('down', 'mine');
-  // The store does this for etcdctl, which has to find it.
+  // etcdctl delegates `snapshot restore` to the etcd2 program, so it must be able to find that program.
   const restored = await run('node_modules/.bin/etcdctl', ['snapshot', 'restore', 'none.db'], {
     ...inProject,
     env: { ...inProject.env, ETCDCTL_API: '3' },
   }).catch((error: unknown) => error);
   if (runtime === 'docker') {
-    // Their image is made of what the package brings.
+    // The node image must be buildable from the package's files alone.
     await corral('up', 'boxes', '--runtime', 'docker', '--central', '1', '--workers', '0');
     await corral('down', 'boxes');
   }
@@ -87,7 +87,7 @@ it('is installed whole, and serves a test, a strict compiler and its own command
   expect(missing).toMatchObject({
     stderr: expect.stringContaining(`fix     cp -r ${shipped}/examples .\n`) as string,
   });
-  // The others may have been changed since they were copied.
+  // The suggested command uses `cp -n`, because the user may have edited the other copied examples.
   expect(removedOne).toMatchObject({
     stderr: expect.stringContaining(`fix     cp -rn ${shipped}/examples .\n`) as string,
   });
@@ -109,7 +109,10 @@ it('is installed whole, and serves a test, a strict compiler and its own command
   expect(restored).toMatchObject({ stderr: 'Error: open none.db: no such file or directory\n' });
 }, 400_000);
 
-/** Packs without the scripts of npm, which would build what other tests use meanwhile. */
+/**
+ * Packs the package and installs it into a new project. npm's lifecycle scripts are skipped,
+ * because they would rebuild files that other tests are using.
+ */
 async function installInto(folder: string) {
   await run('npm', ['pack', '--ignore-scripts', '--pack-destination', folder], { cwd: clone });
   const file = (await readdir(folder)).find((name) => name.endsWith('.tgz')) ?? '';
@@ -126,7 +129,7 @@ async function installInto(folder: string) {
   return { npm, project };
 }
 
-/** By the name of the test file: `passed`, or why not. */
+/** Maps each test file in vitest's JSON report to `passed` or to its failure messages. */
 function verdicts(json: string): Readonly<Record<string, string>> {
   const { testResults } = JSON.parse(json) as {
     readonly testResults: readonly {

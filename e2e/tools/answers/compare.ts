@@ -1,6 +1,8 @@
-// Plays the same requests to a real etcd and to Corral's, and judges the differences by known.txt. Each entry there has
-// lines with a file and a request, where * stands for any text, and below them the reason. One that begins with
-// `etcd 3.5:` holds for that version alone, one that begins with `default cluster:` for that server alone.
+// Sends the same requests to a real etcd and to Corral, and checks the differences in their
+// responses against known.txt.
+// Each entry in known.txt has one or more pattern lines (a file name and a request, with * as a
+// wildcard), followed by an indented reason. A reason that starts with `etcd 3.5:` applies only to
+// that version. One that starts with `default cluster:` applies only to that server.
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
@@ -11,37 +13,51 @@ import { ourServers } from './servers.js';
 import type { Server } from './servers.js';
 
 export type Played = Line & {
+  /** The real etcd's response. */
   readonly real: string;
+  /** Corral's response. */
   readonly ours: string;
-  /** `reference` without the CORS header, where our server is one that sends none. */
+  /**
+   * The response that Corral must give. It is `reference` without the CORS header if the Corral
+   * server does not send that header.
+   */
   readonly expected: string;
-  /** Why the two may differ. */
+  /** The known.txt entry that allows the responses to differ. */
   readonly known: Known | undefined;
 };
 
 export type Known = {
   readonly pattern: string;
   readonly reason: string;
-  /** The default cluster shares the reasons of Corral's etcd, but with its other timing it may not need them all. */
+  /**
+   * True if the entry may go unused. The default cluster inherits the entries for a single member,
+   * but its timing differs, so it may not need them all.
+   */
   readonly isOptional: boolean;
 };
 
-/** Removed line by line, not by known.txt, which would excuse the rest of every HTTP response too. */
+/**
+ * This header is removed in code, because a known.txt entry would excuse every other difference in
+ * each HTTP response too.
+ */
 const corsHeader = '\naccess-control-allow-origin: *';
 
 export type Programs = {
-  /** Default: what an etcd answered when that was recorded. */
+  /** The real etcd to compare with. Defaults to the recorded responses. */
   readonly real?: Server | undefined;
   readonly ours: Server;
   readonly realVersion: string;
-  /** One file of requests; default: all. */
+  /** Sends only the requests in this file. Defaults to all files. */
   readonly only?: string | undefined;
 };
 
-/** 3.4 has another JSON gateway, asks for fewer rights, and some of the requests end it. */
+/**
+ * Requires etcd 3.5 or later. etcd 3.4 has a different JSON gateway, checks fewer permissions, and
+ * crashes on some of the requests.
+ */
 export const isComparable = (version: string): boolean => /^3\.([5-9]|\d\d)\./.test(version);
 
-/** `toolDir` is that of this file's source. */
+/** Sends every request to both servers and pairs their responses. `toolDir` is this file's source directory. */
 export async function playAll(folder: string, programs: Programs): Promise<readonly Played[]> {
   const known = readKnown(folder, programs);
   const files = readdirSync(join(folder, 'requests')).sort();
@@ -66,11 +82,17 @@ export async function playAll(folder: string, programs: Programs): Promise<reado
   return played;
 }
 
-/** Two members that say nothing are no proof of anything. */
+/**
+ * Returns true if Corral gave the expected response. Two missing responses prove nothing, so they
+ * do not count as a match.
+ */
 export const isAlike = ({ expected, ours }: Played): boolean =>
   expected === ours && ours !== noAnswer;
 
-/** Faults for people to mend: differences without a reason, and reasons without a difference. */
+/**
+ * Describes the differences that known.txt does not explain, and the known.txt entries that no
+ * difference needs anymore.
+ */
 export function faultsOf(played: readonly Played[]): readonly string[] {
   const differing = played.filter((one) => !isAlike(one));
   const needed = new Set(differing.map(({ known }) => known));
@@ -89,10 +111,10 @@ export function describe({ place, text, real, ours, known }: Played): string {
   return `${place}  ${text}\n  etcd   ${indented(real)}\n  Corral ${indented(ours)}${why}`;
 }
 
-/** The file of an etcd's answers: `> ` and a request, and the answer below it. */
+/** A recording has each request on a line that starts with `> `, followed by etcd's response. */
 const recordOf = (folder: string, file: string): string => join(folder, 'recorded', file);
 
-/** Keeps what the real etcd has answered. */
+/** Saves the real etcd's responses as the new recording. */
 export function record(folder: string, played: readonly Played[]): void {
   for (const file of new Set(played.map(fileOf))) {
     const answers = played.filter((one) => fileOf(one) === file);

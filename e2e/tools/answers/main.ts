@@ -1,5 +1,5 @@
-// The command behind `npm run answers`: lists the requests that the newest real etcd on PATH and Corral answer
-// differently.
+// The `npm run answers` command. It lists the requests to which Corral and the newest real etcd on
+// PATH respond differently.
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
@@ -56,7 +56,7 @@ async function main(): Promise<number> {
   return faults > 0 ? 1 : 0;
 }
 
-/** Returns the number of faults. */
+/** Prints the comparison with one server, and returns the number of problems. */
 function report(played: readonly Played[], compared: string, listsKnown: boolean): number {
   const faults = faultsOf(played);
   const known = played.filter((one) => !isAlike(one) && one.known !== undefined);

@@ -1,9 +1,10 @@
-// Messages as people write them: `{key: a, limit: 2}`, with the names of etcd's .proto files.
+// Parses and formats gRPC messages in a compact YAML notation such as `{key: a, limit: 2}`. Field
+// names are those of etcd's .proto files.
 import type { Field, MessageTable } from '@corral/etcd3';
 import { protoNameOf } from '@corral/etcd3';
 import { parse } from 'yaml';
 
-/** Throws for a name that the message does not have. */
+/** Throws if the text contains a field that the message type does not have. */
 export function readMessage(table: MessageTable, text: string): object {
   return messageOf(table, parse(text, { intAsBigInt: true }));
 }
@@ -43,7 +44,7 @@ function valueOf(field: Field, value: unknown): unknown {
   }
 }
 
-/** Fields that are zero are left out. */
+/** Omits fields that have their zero value. */
 export function writeMessage(table: MessageTable, message: object): string {
   const values = message as Readonly<Record<string, unknown>>;
   const written = Object.entries(table.fields).flatMap(([name, field]) => {

@@ -1,5 +1,6 @@
-// Sends the requests of a script to one member, and writes down what it answers. What differs between any two members
-// is masked: ids, terms, sizes and times, and the other members with which its cluster began.
+// Sends the requests of a script to one member and formats its responses as text. Values that
+// differ between any two members are masked: IDs, terms, sizes, times and the cluster's other
+// initial members.
 import { connect } from 'node:http2';
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
 import type { RpcName } from '@corral/etcd3';
@@ -20,7 +21,7 @@ const headerNames = [
   'x-content-type-options',
   'access-control-allow-origin',
 ];
-/** What should come comes at once; a machine may be busy. */
+/** Responses normally arrive immediately. The timeout is long only because the host may be busy. */
 const answerMs = 5_000;
 export const noAnswer = `nothing within ${answerMs} ms`;
 
@@ -32,10 +33,10 @@ export class Player implements Disposable {
   readonly #tokens = new Map<string, string>();
   #memberId = '';
   #clusterId = '';
-  /** As the member advertises itself. */
+  /** The name and URLs that the member advertises. */
   #self = { name: '', peerUrl: '', clientUrl: '' };
   #otherIds: readonly bigint[] = [];
-  /** The member that was added last. */
+  /** The ID of the most recently added member. */
   #addedId = '$ADDED';
 
   constructor(url: string) {
@@ -48,6 +49,7 @@ export class Player implements Disposable {
     this.#client[Symbol.dispose]();
   }
 
+  /** Executes one line of a script, and returns the masked response. */
   async play(line: string): Promise<string> {
     if (this.#memberId === '') await this.#meet();
     const [, user, asked = ''] = /^(?:([\w.-]+)> )?(.*)$/.exec(line) ?? [];
@@ -95,7 +97,8 @@ export class Player implements Disposable {
     const answer = (await this.#toEnd(opened)).replace(/\nend$/, '');
     if (name === 'memberAdd')
       this.#addedId = /member: \{ID: (\d+)/.exec(answer)?.[1] ?? this.#addedId;
-    // etcd 3.5 responds before its Raft counts the change as applied, and drops the next one if it comes before that.
+    // etcd 3.5 responds before Raft marks a membership change as applied, and drops a second change
+    // that arrives in between. A linearizable read closes that gap.
     if (/^member(Add|Remove|Update|Promote)$/.test(name)) {
       await this.#call('memberList', '{linearizable: true}', metadata);
     }
@@ -104,7 +107,7 @@ export class Player implements Disposable {
     return answer;
   }
 
-  /** For what another call does meanwhile. */
+  /** Repeats a range request until it finds a key. Scripts use this to wait for the effect of a concurrent call. */
   async #until(text: string): Promise<string> {
     for (;;) {
       const answer = await this.#call('range', text, {});
@@ -146,7 +149,7 @@ export class Player implements Disposable {
     }
   }
 
-  /** A message, `end`, or what the call failed with. */
+  /** Returns the stream's next message, `end` if the stream has finished, or the gRPC error. */
   async #next({ name, stream }: Stream): Promise<string> {
     try {
       const answer = await stream.next();
@@ -164,13 +167,13 @@ export class Player implements Disposable {
     const answer = await sendRawRequest(this.#url, asked);
     const told = headerNames.flatMap((name) => {
       const value = answer.headers[name];
-      // The length tells how long the ids are.
+      // Mask the content length, because it depends on the number of digits in the IDs.
       return value === undefined ? [] : [`${name}: ${name === 'content-length' ? '*' : value}`];
     });
     return [answer.status, ...told, answer.body.trimEnd()].join('\n').trimEnd();
   }
 
-  /** The first answers of a stream in JSON, which the client ends then. */
+  /** Reads the first lines of a streaming JSON response, then closes the stream. */
   async #lines(rest: string): Promise<string> {
     const [, count = '', path = '', body = ''] = /^(\d+) (\S+) ?(.*)$/.exec(rest) ?? [];
     const response = await openRawRequest(this.#url, { method: 'POST', path, body });
@@ -183,7 +186,7 @@ export class Player implements Disposable {
     return [response.statusCode, ...lines].join('\n');
   }
 
-  /** Those of these names that there are. */
+  /** Returns those of the space-separated metric names that the member exports. */
   async #metrics(names: string): Promise<string> {
     const { body } = await sendRawRequest(this.#url, { method: 'GET', path: '/metrics' });
     const found = [...body.matchAll(/^# TYPE (\S+)/gm)].map(([, name = '']) => name);
@@ -213,13 +216,13 @@ export class Player implements Disposable {
     stream.on('response', note);
     stream.on('trailers', note);
     stream.on('error', (error: Error) => told.push(error.message));
-    // Ids make it longer or shorter.
+    // Record only that data arrived, because its length depends on the IDs.
     stream.on('data', () => told.push('an answer'));
     await new Promise((resolve) => stream.once('close', resolve));
     return told.join('\n');
   }
 
-  /** Member lists as a cluster of one has them, whose member is named "one". */
+  /** Rewrites member lists to look like those of a single-member cluster whose member is named "one". */
   #asOnlyMember(answer: string): string {
     const withoutOthers = this.#otherIds.reduce((text, id) => {
       const member = `\\{"?ID"?: ?"?${id}[^}]*\\}`;
@@ -243,30 +246,30 @@ export class Player implements Disposable {
     return (
       masks
         .reduce((text, [pattern, mask]) => text.replace(pattern, mask), named)
-        // Go's maps have no order.
+        // Sort the health check lines, because etcd prints them in Go's random map order.
         .replace(/^\[[+-]\][^]*/m, (checks) => checks.split('\n').sort().join('\n'))
     );
   }
 }
 
-/** What differs between two members of one program, in messages and in JSON. */
+/** Masks for values that differ even between two runs of the same server, in both gRPC messages and JSON. */
 const masks: readonly (readonly [pattern: RegExp, mask: string])[] = [
-  // etcd finds it out some seconds after its start.
+  // etcd determines its storage version only a few seconds after it starts.
   [/"?storageVersion"?: ?"?[\w.]+"?, /g, ''],
   [/("storage":")[\w.]+/g, '$1*'],
   [/cluster_id: CLUSTER, member_id: MEMBER, (revision: \d+, )?raft_term: \d+/g, '$1ids'],
   [/(raft_?(?:term|index|appliedindex)"?: ?"?)\d+/gi, '$1*'],
   [/((?:dbSize|dbSizeInUse|hash|remaining_bytes)"?: ?"?)\d+/g, '$1*'],
   [/(token"?: ?"?)[\w.]+/g, '$1*'],
-  // Databases differ in their size.
+  // A snapshot's content and size differ from one database to the next.
   [/("?remaining_bytes"?: ?"?\*"?, ?)?("blob":")[^"]+/g, '$2*'],
   [/,"version":"[\d.]+"(?=\}\})/g, ''],
-  // Lists have the order of ids.
+  // Member lists are sorted by ID, so put the added member last.
   [/(members: \[)(\{ID: ADDED.*?\}), (\{ID: MEMBER.*?\})\]/g, '$1$3, $2]'],
-  // Leases whose id the member chose, alone and in the keys of locks.
+  // Lease IDs that the member generated, both as fields and inside lock keys.
   [/((?:ID|lease)"?: ?"?)\d{15,}/g, '$1*'],
   [/\/[\da-f]{13,16}\b/g, '/*'],
-  // The rest of the time of a lease: all have hundreds of seconds.
+  // A lease's remaining TTL. All leases in the scripts last hundreds of seconds.
   [/(TTL"?: ?"?)\d{3}(?="?, ?"?grantedTTL)/g, '$1*'],
 ];
 

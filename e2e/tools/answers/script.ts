@@ -1,22 +1,24 @@
-// The files of requests. A line is a request; `a line with <one|two>` is two of them, for each way to choose.
+// Parses the request scripts. Each line is one request. A line that contains `<one|two>` expands to
+// one request for each alternative.
 //
-//   range {key: a, limit: 2}           a call of gRPC with its message
-//   watch#w {create_request: {…}} 2    a message on the stream w, and the next two answers there (else one)
-//   watch#w 1                          the next answer there
-//   watch#w end                        the client ends its side, and reads to the end
-//   until {key: a}                     asks for a range until there is something
-//   root> put {key: a}                 with the token that the last `authenticate` of root gave
-//   POST /v3/kv/range {"key": "YQ=="}  HTTP; `metrics NAME NAME` tells which of them there are
-//   lines 2 /v3/watch {}               HTTP, and the first two lines of the answer
-//   raw /etcdserverpb.KV/Put 0a0161    a call of gRPC with these bytes, and `name: value` for headers
+//   range {key: a, limit: 2}           a gRPC call with its request message
+//   watch#w {create_request: {…}} 2    sends on stream w and reads two responses (default: one)
+//   watch#w 1                          reads the next response on stream w
+//   watch#w end                        half-closes stream w and reads to the end
+//   until {key: a}                     repeats a range request until it finds a key
+//   root> put {key: a}                 uses the token from root's last `authenticate`
+//   POST /v3/kv/range {"key": "YQ=="}  an HTTP request
+//   metrics NAME NAME                  lists which of these metrics exist
+//   lines 2 /v3/watch {}               an HTTP request, reading the first two lines of the response
+//   raw /etcdserverpb.KV/Put 0a0161    a gRPC call with these bytes, and optionally a `name: value` header
 //   # a comment
 //
-// $MEMBER is the id of the member, $ADDED that of the one that was added last, $PEER the member's address for others, $LONG(n) stands for n letters, and
-// $REPEAT(n){…} for n elements of a list.
+// $MEMBER is the member's ID, $PEER is its peer URL, and $ADDED is the ID of the most recently
+// added member. $LONG(n) expands to n letters, and $REPEAT(n){…} to n list elements.
 import { readFileSync } from 'node:fs';
 
 export type Line = {
-  /** `keys.txt:12` */
+  /** The file and line number, such as `keys.txt:12`. */
   readonly place: string;
   readonly text: string;
 };
@@ -30,7 +32,7 @@ export function readScript(folder: string, file: string): readonly Line[] {
     });
 }
 
-/** `a <b|c>` is `a b` and `a c`. The last choice changes first. */
+/** Expands `a <b|c>` to `a b` and `a c`. With several groups, the last one varies fastest. */
 function choicesOf(line: string): readonly string[] {
   const choice = /<([^<>|]*(?:\|[^<>|]*)+)>/.exec(line);
   if (choice === null) return [line];

@@ -1,5 +1,5 @@
-// The servers that are compared: a real etcd and Corral's, each a new cluster of one with the same flags, and the
-// cluster of a bare `corral up`.
+// The servers that `npm run answers` compares. The real etcd and Corral's etcd each run as a new
+// single-member cluster with the same flags. The third server is Corral's default cluster.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,7 +16,7 @@ type Running = AsyncDisposable & { readonly url: string };
 
 export type Server = {
   readonly name: string;
-  /** A new one, without keys, that is ready for these requests. */
+  /** Starts an empty server that is ready to handle the given script. */
   readonly start: (lines: readonly Line[]) => Promise<Running>;
 };
 
@@ -27,7 +27,10 @@ export const ourServers = {
   cluster: { name: 'default cluster', start: startCluster },
 } as const satisfies Readonly<Record<string, Server>>;
 
-/** Requests go to the printed address of the leader, since the one member that it is compared with leads too. */
+/**
+ * Starts the default cluster and returns the leader's client URL, because the single member that it
+ * is compared with is a leader too.
+ */
 async function startCluster(lines: readonly Line[]): Promise<Running> {
   const cluster = await DefaultCluster.up();
   try {
@@ -47,7 +50,10 @@ async function startCluster(lines: readonly Line[]): Promise<Running> {
   }
 }
 
-/** Like etcd, it does once all members have been connected for some seconds. A URL that is in use changes nothing. */
+/**
+ * Like etcd, Corral accepts new members only after all members have been connected for a few
+ * seconds. The probe uses a peer URL that is already taken, so it never adds a member.
+ */
 async function acceptsMembers(url: string, peerURLs: readonly string[]): Promise<true | undefined> {
   const request = { method: 'POST', path: '/v3/cluster/member/add' };
   const { body } = await sendRawRequest(url, { ...request, body: JSON.stringify({ peerURLs }) });
@@ -67,7 +73,7 @@ async function startMember(file: string): Promise<Running> {
     'listen-peer-urls': peerUrl,
     'initial-advertise-peer-urls': peerUrl,
     'initial-cluster': `one=${peerUrl}`,
-    // It elects itself, which needs no second.
+    // A single member elects itself, so it does not need the default one-second election timeout.
     'heartbeat-interval': '10',
     'election-timeout': '50',
     'bcrypt-cost': '4',
@@ -94,7 +100,8 @@ async function isReady(url: string, child: ChildProcess): Promise<true | undefin
   if (child.exitCode !== null) throw new Error(`the member ended with ${child.exitCode}`);
   try {
     const { status } = await sendRawRequest(url, { method: 'GET', path: '/health' });
-    // etcd is healthy before it has decided the cluster's version, and until then it refuses a downgrade differently.
+    // etcd reports healthy before it has decided the cluster version. Until then, it rejects a
+    // downgrade with a different error.
     const { body } = await sendRawRequest(url, { method: 'GET', path: '/version' });
     return status === 200 && /"etcdcluster":"\d/.test(body) ? true : undefined;
   } catch {

@@ -1,4 +1,5 @@
-// An environment as controller-runtime's envtest starts it, for tests that drive a testbed in their own process.
+// Starts etcd and an API server in the same way as controller-runtime's envtest, for tests that
+// drive a `Testbed` in their own process.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
@@ -30,7 +31,7 @@ export class Environment implements AsyncDisposable {
   readonly #serving: ReturnType<typeof createTestAuthority>;
   readonly #users: ReturnType<typeof createTestAuthority>;
   readonly #admin: Login;
-  /** The API server first. */
+  /** The running child processes, with the API server before etcd. */
   readonly #programs: ChildProcess[] = [];
 
   private constructor(options: Options, etcdPort: number, port: number) {
@@ -66,7 +67,7 @@ export class Environment implements AsyncDisposable {
     return { cert: readFileSync(cert), key: readFileSync(key) };
   }
 
-  /** As envtest does at its start. */
+  /** Creates or updates a CRD and waits until it is served, as envtest does on startup. */
   async install(crd: { readonly metadata: { readonly name: string } }): Promise<void> {
     const path = `${crds}/${crd.metadata.name}`;
     const found = await this.ask('GET', path);
@@ -78,7 +79,7 @@ export class Environment implements AsyncDisposable {
     await this.discover(crd.metadata.name);
   }
 
-  /** Waits until the CRD of that name is served, in version v1. */
+  /** Waits until API discovery lists the named CRD in version v1. */
   async discover(name: string): Promise<void> {
     const [plural = '', ...group] = name.split('.');
     await until(async () =>
@@ -103,7 +104,7 @@ export class Environment implements AsyncDisposable {
     return { status: response.statusCode ?? 0, body: await text(response) };
   }
 
-  /** Its etcd keeps running. */
+  /** Restarts the API server and leaves etcd running. */
   async restartServer(): Promise<void> {
     await end(this.#programs.splice(0, 1), 'SIGTERM');
     await this.#startServer();

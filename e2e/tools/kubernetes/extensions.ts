@@ -1,4 +1,4 @@
-// CRDs and webhooks, as the suite of an operator has them.
+// CRDs and webhooks like those that an operator's test suite installs.
 import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -21,7 +21,10 @@ export function crdOf(kind: string, group = 'shop.test'): Crd {
   };
 }
 
-/** With a version v2, and a webhook that adds `note` to what it converts. */
+/**
+ * Starts a conversion webhook that adds `note` to every object that it converts. Returns a CRD with
+ * versions v1 and v2 that uses the webhook.
+ */
 export async function convertedCrd(
   kind: string,
   note: string,
@@ -39,7 +42,7 @@ export async function convertedCrd(
   return { ...server, crd: { metadata, spec: { ...spec, versions, conversion } } };
 }
 
-/** It denies all config maps. */
+/** Starts an admission webhook that denies the creation of ConfigMaps, and returns its configuration. */
 export async function denyingWebhook(): Promise<AsyncDisposable & { configuration: object }> {
   const { clientConfig, ...server } = await serve(() => ({ allowed: false }));
   const webhook = {

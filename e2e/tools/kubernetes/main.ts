@@ -1,4 +1,4 @@
-// The command behind `npm run trial:kubernetes`.
+// The `npm run trial:kubernetes` command.
 import { parseArgs } from 'node:util';
 import { ClusterError, parseArgsErrorMessage, errorMessage } from '@corral/kit';
 import { findNewestEtcd } from '@corral/kit/testing';
@@ -33,7 +33,8 @@ async function main(): Promise<void> {
   if (store === 'etcd') process.env['PATH'] = findNewestEtcd(process.env['PATH']).path;
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    // The second one ends this process as it is.
+    // The handler runs only once, so a second signal of the same kind kills the process without
+    // cleanup.
     process.once(signal, () => interrupted.abort(new Error('interrupted')));
   }
   const say = (line: string): void => console.log(line);
@@ -52,7 +53,7 @@ async function main(): Promise<void> {
       return true;
     },
   );
-  // Requests may still wait for a server that is gone.
+  // Exit explicitly, because pending requests to a stopped server could keep the process alive.
   process.exit(signal.aborted ? 130 : failed ? 1 : 0);
 }
 

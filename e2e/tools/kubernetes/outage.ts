@@ -1,4 +1,5 @@
-// Objects that many writers create while the leader of the store is broken, and what the writers saw.
+// Creates Kubernetes objects concurrently during an outage of the etcd leader, and measures what
+// the writers observe.
 import type { Cluster } from '@corral/cluster';
 import { errorMessage, systemClock } from '@corral/kit';
 import { Refusal } from '@corral/kubernetes';
@@ -10,27 +11,28 @@ export const outageKinds: readonly OutageKind[] = ['kill', 'pause', 'cut'];
 export type Sighting = {
   readonly kind: OutageKind;
   readonly names: readonly string[];
-  /** Until the last object was there. */
+  /** The time until all objects were created. */
   readonly ms: number;
   readonly longestMs: number;
   readonly refused: number;
-  /** Refused requests whose object was there all the same. */
+  /** The number of objects that were created by a request that had returned an error. */
   readonly refusedYetWritten: number;
 };
 
 type Tally = { longestMs: number; refused: number; refusedYetWritten: number };
 
 const writers = 16;
-/** The leader is gone for so long. */
+/** How long the fault on the leader lasts. */
 const outageMs = 10_000;
-/** A write that fails is sent again after this time, until the store has had more than enough. */
+/** The delay before a failed write is retried. Retries stop after `retryTimeoutMs`. */
 const restMs = 100;
 const patienceMs = 60_000;
 export const configMaps = '/api/v1/namespaces/default/configmaps';
 
 /**
- * The leader breaks while the second third of the objects is written, and the last one begins behind that. Resolves when
- * all are there, and the cluster is whole again.
+ * Creates objects in three equal batches. The fault is injected during the second batch, and the
+ * third batch starts only after that. Resolves when all objects exist and the cluster is healthy
+ * again.
  */
 export async function writeInOutage(
   cluster: Cluster,
@@ -78,7 +80,7 @@ async function create(
       await plane.api.ask('POST', configMaps, { metadata: { name }, data: { name } });
       break;
     } catch (error) {
-      // The name is nobody else's.
+      // No other writer uses this name, so a conflict means that an earlier attempt succeeded.
       if (tries > 0 && error instanceof Refusal && error.status === 409) {
         tally.refusedYetWritten += 1;
         break;
@@ -96,7 +98,7 @@ async function create(
   tally.longestMs = Math.max(tally.longestMs, systemClock.now() - from);
 }
 
-/** Resolves when that is proven, with its name. */
+/** Injects a fault into the leader, and returns the leader's name once the fault is verified. */
 async function breakLeader(cluster: Cluster, kind: OutageKind): Promise<string> {
   const { name } = await cluster.waitFor.leader();
   if (kind === 'cut') await cluster.isolate(name);

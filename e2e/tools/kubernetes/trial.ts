@@ -1,5 +1,6 @@
-// Kubernetes on a cluster: a deployment, a watch, and objects that are written while the leader is killed, paused and
-// cut off. Then a snapshot begins a new cluster, on which everything is as it was.
+// Runs Kubernetes on a cluster, with a deployment, a watch, and writes that continue while the
+// leader is killed, paused and isolated. Then restores a snapshot into a new cluster and checks
+// that the objects are unchanged.
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,24 +17,24 @@ import type { Programs } from '@corral/kubernetes';
 export type TrialOptions = {
   readonly programs: Programs;
   readonly store: 'corral' | 'etcd';
-  /** The objects are written in equal parts while each of these lasts. */
+  /** The outages to run in turn. Each one gets an equal share of the objects. */
   readonly outages: readonly OutageKind[];
   readonly objects: number;
   readonly say: (line: string) => void;
-  /** Aborted, the trial rejects when all that it has started is gone. */
+  /** If this signal aborts, the trial stops everything that it started and then rejects. */
   readonly signal: AbortSignal;
 };
 
 type List = { readonly items: readonly KubernetesObject[] };
 const deployments = '/apis/apps/v1/namespaces/default/deployments';
 const replicasEach = 10;
-/** Each namespace has it. */
+/** Kubernetes creates this ConfigMap in every namespace. */
 const rootCertificate = 'kube-root-ca.crt';
 const ofCertificates = [rootCertificate, 'extension-apiserver-authentication'];
-/** Controllers have time-outs of their own. */
+/** This timeout is long because the controllers have their own timeouts before they retry. */
 const patienceMs = 90_000;
 
-/** Throws an error that names what Kubernetes lost, or did not do. */
+/** Throws an error that describes what Kubernetes lost or failed to do. */
 export async function runTrial(options: TrialOptions): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'corral-kubernetes-'));
   const snapshot = join(folder, 'snapshot.db');
@@ -66,7 +67,10 @@ type Running = {
   readonly signal: AbortSignal;
 };
 
-/** Kubernetes on a cluster, for as long as `work` takes, or until somebody interrupts it. */
+/**
+ * Boots a cluster with a Kubernetes control plane, and keeps both running until `work` finishes or
+ * the trial is interrupted.
+ */
 async function within<T>(
   { programs, say, signal: interrupted }: TrialOptions,
   wanted: Parameters<typeof World.boot>[0],
@@ -91,7 +95,10 @@ async function within<T>(
   }
 }
 
-/** Gives the objects that are in the snapshot. */
+/**
+ * Writes objects during each outage, checks them, and saves a snapshot. Returns the objects that
+ * the snapshot should contain.
+ */
 async function breakLeaders(
   { outages, objects, say }: TrialOptions,
   { world: { cluster }, plane, signal }: Running,
@@ -129,7 +136,10 @@ async function breakLeaders(
   return everything(api);
 }
 
-/** The controllers, the scheduler and the nodes have done their part for each pod. */
+/**
+ * Waits until the deployment has `replicas` ready pods, which requires the controllers, the
+ * scheduler and the nodes to work.
+ */
 async function untilRunning(api: KubernetesApi, replicas: number): Promise<void> {
   await poll(
     async () => {
@@ -140,7 +150,10 @@ async function untilRunning(api: KubernetesApi, replicas: number): Promise<void>
   );
 }
 
-/** Asked at the members themselves: the API server answers from a cache. */
+/**
+ * Checks that every etcd member stores exactly these ConfigMaps. It queries the members directly,
+ * because the API server responds from a cache.
+ */
 async function checkStored(cluster: Cluster, names: readonly string[]): Promise<void> {
   const prefix = '/registry/configmaps/default/';
   const code = (text: string): string => Buffer.from(text).toString('base64');
@@ -163,7 +176,10 @@ async function checkWatched(watched: readonly string[], names: readonly string[]
   assert.deepEqual(watched.toSorted(), expected, 'the watch saw something else');
 }
 
-/** Name and revision of each object that stays as it is. Each control plane writes certificates of its own. */
+/**
+ * Lists the name and resource version of the objects that must survive a restore. Certificates are
+ * excluded, because each control plane writes its own.
+ */
 async function everything(api: KubernetesApi): Promise<readonly string[]> {
   const paths = ['/api/v1/configmaps', '/api/v1/namespaces', '/api/v1/services'];
   const lists = await Promise.all(paths.map((path) => api.ask<List>('GET', path)));

@@ -1,4 +1,4 @@
-// The command behind `npm run matrix`.
+// The `npm run matrix` command.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { cpus, release } from 'node:os';
 import { join } from 'node:path';
@@ -47,7 +47,8 @@ async function main(options: MatrixOptions): Promise<number> {
   const { json, runtime, subject, seed } = options;
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    // The second one ends this process as it is.
+    // The handler runs only once, so a second signal of the same kind kills the process without
+    // cleanup.
     process.once(signal, () => {
       stderr.write('interrupted; what was broken is being undone\n');
       interrupted.abort(new Error('interrupted'));
@@ -66,7 +67,7 @@ async function main(options: MatrixOptions): Promise<number> {
     );
   } else stdout.write(`\n${renderTable(summaries, stdout.columns || 120)}`);
   if (options.write !== undefined) write(options.write, options, summaries);
-  // What an interrupted row still waits for keeps nobody here.
+  // Exit explicitly, because an interrupted scenario may still have pending waits.
   if (interrupted.signal.aborted) process.exit(130);
   return summaries.some(({ verdict }) => verdict === 'broken') ? 9 : 0;
 }

@@ -1,4 +1,4 @@
-// The command line of the matrix.
+// Parses the command line of `npm run matrix`.
 import { parseArgs } from 'node:util';
 import type { RuntimeKind } from '@corral/cluster';
 import { apiNames } from '@corral/cluster';
@@ -16,7 +16,7 @@ export type MatrixOptions = {
   readonly seed: number;
   readonly minutes: number | undefined;
   readonly json: boolean;
-  /** A folder for the table as Markdown. */
+  /** The directory in which to save the table as Markdown. */
   readonly write: string | undefined;
 };
 
@@ -41,7 +41,7 @@ ${rows
 Exit codes: 0 every row that could run passed, 2 usage error, 9 a guarantee was violated, 130 interrupted.
 `;
 
-/** Throws an error with a message for people. */
+/** Throws a user-facing error if the arguments are invalid. */
 export function readOptions(words: readonly string[], seed: number): MatrixOptions | 'help' {
   const { values, positionals } = parseArgs({
     args: [...words],
@@ -85,7 +85,7 @@ function readSubject(storeName: string, asked: string | undefined): Subject {
   return { api, store };
 }
 
-/** What was wrong with the words, and where to read on. */
+/** Formats an argument error, followed by a pointer to `--help`. */
 export function usageError(error: unknown): string {
   return `${parseArgsErrorMessage(error)}\nSee npm run matrix -- --help\n`;
 }

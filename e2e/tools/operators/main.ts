@@ -1,5 +1,5 @@
-// The command behind `npm run trial:operators`: `corral try --kubernetes` finds the mistake of each controller, and
-// nothing in the mended one.
+// The `npm run trial:operators` command. It checks that `corral try --kubernetes` finds the bug in
+// each sample controller, and nothing in the fixed version.
 import { findTool } from '@corral/kit';
 import { runSeries } from '../programs/series.js';
 import { operators } from './operators.js';

@@ -1,5 +1,6 @@
-// Mistakes of controllers of Kubernetes, of the kinds that Sieve and Acto report. Each has a folder with the controller,
-// its test, `mended.diff`, which mends that mistake alone, and a link to the client of examples/operator/node.
+// Sample Kubernetes controllers with the kinds of bugs that Sieve and Acto report. Each has a
+// directory with the controller, its test, a `mended.diff` that fixes only that bug, and a symlink
+// to the client in examples/operator/node.
 import type { Program } from '../programs/programs.js';
 
 export const operators: readonly Program[] = [

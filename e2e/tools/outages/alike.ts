@@ -1,8 +1,9 @@
-// Whether clients saw the same of two stores. The same outage differs from time to time with one store, too:
-// shares of clients are compared within a wide band, and times within a factor of two.
+// Decides whether the clients of two stores observed the same behavior. An outage varies between
+// runs even with one store, so shares of clients are compared with a wide tolerance, and times
+// within a factor of two.
 import type { Outcome, Sightings } from './outage.js';
 
-/** One kind of outcome: the share of clients that had it, and the median of their times. */
+/** One kind of outcome, with the share of clients that observed it and their median time. */
 export type Share = { readonly what: string; readonly share: number; readonly ms: number };
 
 export type Compared = {
@@ -12,10 +13,10 @@ export type Compared = {
 };
 
 const shareBand = 0.5;
-/** An outcome that fewer clients saw on both sides is chance. */
+/** An outcome is ignored as noise if its share is below this for both stores. */
 const shareMin = 0.2;
 const factorMax = 2;
-/** A machine that is busy makes such differences by itself. */
+/** A busy host alone causes time differences of this size. */
 const noticedMs = 150;
 
 export function compare(one: Sightings, other: Sightings): readonly Compared[] {
@@ -25,7 +26,7 @@ export function compare(one: Sightings, other: Sightings): readonly Compared[] {
   });
 }
 
-/** The most frequent kind first. */
+/** Groups outcomes by their result, with the most frequent first. */
 export function sharesOf(outcomes: readonly Outcome[]): readonly Share[] {
   const kinds = [...new Set(outcomes.map(({ what }) => what))];
   return kinds
@@ -54,7 +55,7 @@ function areClose(a: number, b: number): boolean {
   return more - less <= noticedMs || more <= factorMax * less;
 }
 
-/** As Markdown. */
+/** Formats the comparison as a Markdown table. */
 export function tableOf(rows: readonly Compared[], stores: readonly [string, string]): string {
   const lines = rows.map(({ row, sides, isAlike }) => {
     const cells = [row, ...sides.map(textOf), isAlike ? 'yes' : '**no**'];
@@ -69,7 +70,10 @@ export function tableOf(rows: readonly Compared[], stores: readonly [string, str
     .join('');
 }
 
-/** "60 % ok after 0.1 s; 40 % no answer after 15.0 s"; what few saw is left out, and so are codes. */
+/**
+ * Formats one cell, such as "60 % ok after 0.1 s; 40 % no answer after 15.0 s". Rare outcomes and
+ * status codes are omitted.
+ */
 function textOf(shares: readonly Share[]): string {
   return shares
     .filter(({ share }) => share >= shareMin)

@@ -1,30 +1,30 @@
-// Clients that hide nothing: each request goes to one member, once, and is told as the member or the
-// connection ended it.
+// Minimal etcd clients without retries or failover. Each request goes to one member exactly once,
+// and reports the member's response or the connection error.
 import { Agent, request } from 'node:http';
 import { Client, Metadata, credentials, status } from '@grpc/grpc-js';
 import type { ClientDuplexStream, ServiceError, StatusObject } from '@grpc/grpc-js';
 import { rpcs } from '@corral/etcd3';
 import { systemClock } from '@corral/kit';
 
-/** `result` in the words of etcd; times are those of the system's clock. */
+/** The outcome of one request. `result` is `ok` or an error text, and `from` and `to` are `systemClock` times. */
 export type Answer = {
   readonly what: string;
   readonly from: number;
   readonly to: number;
-  /** The one that it was to write through the v3 API. */
+  /** The key that the request tried to write. It is set only for v3 puts. */
   readonly key?: string;
 };
 
 export type Operation = 'put' | 'read';
 
-/** One client with a connection of its own. */
+/** A client with its own connection. */
 export interface Asker {
-  /** The v3 API alone takes another key for one request. */
+  /** Sends one request. Only v3 clients support `key`, which overrides the default key. */
   ask(key?: string): Promise<Answer>;
   close(): void;
 }
 
-/** Longer than any time-out of a member, which can begin when an outage of ten seconds is over. */
+/** Longer than any server-side timeout, even one that starts only after a ten-second outage. */
 const patienceMs = 20_000;
 const asIs = (bytes: Buffer): Buffer => bytes;
 
@@ -46,7 +46,7 @@ export function openV3(url: string, operation: Operation, usualKey: string): Ask
   };
 }
 
-/** A read asks for a quorum, as those of the v3 API do. */
+/** Creates a v2 client. It uses quorum reads, to match the linearizable reads of the v3 API. */
 export function openV2(url: string, operation: Operation, key: string): Asker {
   const agent = new Agent({ keepAlive: true });
   const isPut = operation === 'put';
@@ -76,7 +76,7 @@ export function openV2(url: string, operation: Operation, key: string): Asker {
   return { ask: () => timed(send), close: () => agent.destroy() };
 }
 
-/** A watch of a key that nobody changes, until it ends or `signal` aborts. */
+/** Watches a key that never changes, until the stream ends or `signal` aborts. */
 export function watchSilently(
   url: string,
   { asksForLeader, signal }: { readonly asksForLeader: boolean; readonly signal: AbortSignal },
@@ -89,7 +89,7 @@ export function watchSilently(
   );
 }
 
-/** Gives the id of a new lease, on which `key` lies. */
+/** Grants a lease, attaches `key` to it, and returns the lease's ID. */
 export async function grantLease(url: string, seconds: number, key: string): Promise<bigint> {
   const client = connect(url);
   const id = BigInt(Math.ceil(systemClock.wallTime()));
@@ -102,7 +102,10 @@ export async function grantLease(url: string, seconds: number, key: string): Pro
   return id;
 }
 
-/** False also where nobody answers. Without `isLinearizable` the member looks at its own data, which needs no leader. */
+/**
+ * Returns false if the key does not exist or the request fails. Unless `isLinearizable` is set, the
+ * member reads its local state, which works without a leader.
+ */
 export async function holdsKey(url: string, key: string, isFresh = false): Promise<boolean> {
   const { path, request, response } = rpcs.range;
   const client = connect(url);
@@ -114,7 +117,7 @@ export async function holdsKey(url: string, key: string, isFresh = false): Promi
   return answer !== undefined && response.decode(answer).kvs.length > 0;
 }
 
-/** One renewal, as clients send it: over a stream. */
+/** Sends one keep-alive over a stream, as etcd's clients do. */
 export function renewLease(url: string, id: bigint, signal: AbortSignal): Promise<Answer> {
   const { path, request, response } = rpcs.leaseKeepAlive;
   const options = { path, first: request.encode({ id }), metadata: new Metadata(), signal };
@@ -135,7 +138,10 @@ type StreamOptions = {
   readonly signal: AbortSignal;
 };
 
-/** `ok` when a message was `isDone`, `silent` when `signal` aborts before the stream has ended. */
+/**
+ * Opens a stream and sends one message. Returns `ok` once `isDone` accepts a response, `silent` if
+ * `signal` aborts first, or else the status that ended the stream.
+ */
 export function inStream(
   url: string,
   { path, first, metadata, signal }: StreamOptions,
@@ -149,7 +155,7 @@ export function inStream(
     metadata,
   );
   return new Promise<string>((resolve) => {
-    // The status tells why the stream ended.
+    // Ignore the error event, because the status event also reports why the stream ended.
     stream.on('error', () => undefined);
     stream.on('status', (state: StatusObject) => resolve(wordsOf(state)));
     stream.on('data', (message: Buffer) => {
@@ -191,7 +197,7 @@ function wordsOf({ code, details }: Pick<StatusObject, 'code' | 'details'>): str
 }
 
 function answerOf(code: number, text: string): string {
-  // Nobody has written the key yet.
+  // A 404 counts as success, because the key may not have been written yet.
   if ([200, 201, 404].includes(code)) return 'ok';
   const [, cause = text.trim()] = /"cause":"([^"]*)"/.exec(text) ?? [];
   return `${code} ${cause}`;

@@ -1,4 +1,5 @@
-// The command behind `npm run outages`: the same outages for two kinds of members, and what clients saw.
+// The `npm run outages` command. It injects the same outages into two stores and compares what
+// their clients observe.
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
@@ -32,7 +33,6 @@ the clients of two stores observed.
 "--stores etcd,etcd" shows how much a store's results vary between runs.
 `;
 
-/** Throws an error with a message for people. */
 function readOptions(): Options | 'help' {
   const { values } = parseArgs({
     options: {

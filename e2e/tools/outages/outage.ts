@@ -1,4 +1,5 @@
-// One outage of the leader, with clients at work on its members: what each kind of client saw of it.
+// Runs one outage of the leader while clients use every member, and records what each kind of
+// client observes.
 import { randomUUID } from 'node:crypto';
 import type { Cluster } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
@@ -8,22 +9,28 @@ import type { Answer, Asker } from './client.js';
 export type OutageKind = 'pause' | 'kill' | 'cut' | 'stop' | 'no-leader';
 export const outageKinds: readonly OutageKind[] = ['pause', 'kill', 'cut', 'stop', 'no-leader'];
 
-/** The end of a request, and how long after the outage had begun. */
+/** How a request ended, and how long that took from the start of the outage. */
 export type Outcome = { readonly what: string; readonly ms: number };
-/** By what the clients did, and where. */
+/** Outcomes by kind of client, such as "v3 put at a follower". */
 export type Sightings = ReadonlyMap<string, readonly Outcome[]>;
 
 const clientsOfEach = 6;
-/** Between two requests of a client. */
+/** The pause between a client's requests. */
 const restMs = 20;
-/** A client that waited no longer was not disturbed. */
+/** A request that takes at most this long counts as unaffected by the outage. */
 const disturbedMs = 60;
-/** Clients are at work for so long before; a lease that is as old is nearly over then. */
+/**
+ * How long the clients run before the outage. The short lease is granted at the start, so it has
+ * nearly expired by then.
+ */
 const beforeMs = 4_000;
 const leaseSeconds = 5;
-/** All time-outs of etcd are over by then. */
+/** Long enough for all of etcd's timeouts to expire. */
 const outageMs = 10_000;
-/** After so long without a leader, writes on their way have time enough left to find one. */
+/**
+ * The duration of the `no-leader` outage. It is short enough for pending writes to reach the new
+ * leader before they time out.
+ */
 const leaderlessMs = 5_000;
 
 type Disturbance = Outcome & { readonly key?: string | undefined };
@@ -31,7 +38,7 @@ const calm: Disturbance = { what: 'ok', ms: 0 };
 
 type Work = { readonly what: string; readonly answers: Promise<readonly Answer[]> };
 
-/** `hasV2`: clients of the v2 API are at work, too. */
+/** Runs one outage. With `hasV2`, v2 clients run alongside the v3 clients. */
 export async function playOutage(
   cluster: Cluster,
   kind: OutageKind,
@@ -61,7 +68,7 @@ export async function playOutage(
 
   const begun = systemClock.now();
   const broken = breakNode(cluster, leader.name, kind);
-  // One that comes before the outage is there finds the leader.
+  // Renew only after the fault is in effect. An earlier renewal would still reach the leader.
   const renewal = broken.then(() => renewLease(follower, kept, signal));
   const expiry = untilGone(follower, 'left');
   await systemClock.sleep(outageMs);
@@ -78,7 +85,8 @@ export async function playOutage(
   for (const { what, answers } of works) {
     const found = disturbance(await answers, begun);
     const { key } = found;
-    // Each request had a time-out or an answer: nothing is on its way any more.
+    // Every request has completed or timed out by now, so this read shows whether a failed write
+    // was applied.
     const isWritten = found.what !== 'ok' && key && (await holdsKey(follower, key, true));
     const outcome = { what: `${found.what}${isWritten ? ', yet written' : ''}`, ms: found.ms };
     seen.set(what, [...(seen.get(what) ?? []), outcome]);
@@ -93,7 +101,7 @@ export async function playOutage(
   ]);
 }
 
-/** Each has one connection, from before the outage to its end. */
+/** Starts the clients for one member. Each keeps a single connection from before the outage until its end. */
 function clientsAt(
   url: string,
   where: string,
@@ -109,11 +117,11 @@ function clientsAt(
   );
 }
 
-/** One request after the other; only those that were disturbed are kept. */
+/** Sends requests in sequence until `signal` aborts, and returns those that failed or were slow. */
 async function askOn(asker: Asker, signal: AbortSignal): Promise<readonly Answer[]> {
   const answers: Answer[] = [];
   while (!signal.aborted) {
-    // Afterwards one can see whether it was written.
+    // Use a unique key, so that a later read can tell whether this write was applied.
     const answer = await asker.ask(randomUUID());
     if (answer.what !== 'ok' || answer.to - answer.from > disturbedMs) answers.push(answer);
     await systemClock.sleep(restMs);
@@ -122,7 +130,7 @@ async function askOn(asker: Asker, signal: AbortSignal): Promise<readonly Answer
   return answers;
 }
 
-/** The first that failed, else the one that waited longest. */
+/** Returns the first request that failed during the outage, or else the slowest one. */
 function disturbance(answers: readonly Answer[], begun: number): Disturbance {
   const outcomes: readonly Disturbance[] = answers
     .filter(({ to }) => to > begun)
@@ -131,7 +139,10 @@ function disturbance(answers: readonly Answer[], begun: number): Disturbance {
   return outcomes.find(({ what }) => what !== 'ok') ?? longest;
 }
 
-/** A write every 50 ms, whether the last one has an answer or not; gives when each success came. */
+/**
+ * Starts a write every 50 ms without waiting for the previous one, and returns the times at which
+ * writes succeeded.
+ */
 async function writeSteadily(url: string, signal: AbortSignal): Promise<readonly number[]> {
   const asker = openV3(url, 'put', 'steady');
   const successes: number[] = [];

@@ -1,8 +1,12 @@
-// Judges the two searches of a program, with its bug and fixed, and a series of programs.
+// Evaluates the two searches of a sample program (buggy and fixed), and the results of a whole
+// series of programs.
 import type { Program } from './programs.js';
 import type { Trial } from './trial.js';
 
-/** `unproven`: the fixed program has no finding, but the search did not show that it survives. */
+/**
+ * `alarm` means that the fixed program has a finding. `unproven` means that it has none, but the
+ * search did not show that it survives the faults.
+ */
 export type Result = 'found' | 'missed' | 'alarm' | 'unproven' | 'broke off' | 'not tried';
 
 export function judge(
@@ -22,7 +26,7 @@ export function isSuccess(results: readonly Result[], missedMax: number): boolea
   return tried.length > 0 && isJudged && missed.length <= missedMax;
 }
 
-/** A cell of the table. */
+/** Formats a trial as one table cell. */
 export function textOf(trial: Trial): string {
   const { found, survived, toReview, passedUp, open, verdict, exitCode } = trial;
   return [

@@ -1,5 +1,5 @@
-// The command behind `npm run trial:programs`: `corral try` finds the mistake of each program, and nothing in the
-// mended one.
+// The `npm run trial:programs` command. It checks that `corral try` finds the bug in each sample
+// program, and nothing in the fixed version.
 import { programs } from './programs.js';
 import { runSeries } from './series.js';
 

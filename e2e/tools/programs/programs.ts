@@ -1,19 +1,23 @@
-// Mistakes of programs that lean on etcd, and where people met them. Each has a folder with the program, its test,
-// and `mended.diff`, which mends that mistake alone.
+// The sample applications of `npm run trial:programs`. Each has a bug that is common in etcd
+// clients, and links to a report of that bug in a real project. Its directory contains the program,
+// its test, and a `mended.diff` that fixes only that bug.
 
 export type Program = {
-  /** Its folder. */
+  /** The name of the program's directory. */
   readonly name: string;
   readonly mistake: string;
-  /** The fault kinds that expose this mistake. A finding of another kind does not count. */
+  /** The fault kinds that expose the bug. A finding of any other kind does not count. */
   readonly exposedBy: readonly string[];
-  /** A word in the command lines of its own processes, which may die. */
+  /**
+   * The value for `corral try --kill`, which is a word in the command lines of the processes that
+   * may be killed.
+   */
   readonly kill?: string;
 };
 
 const github = 'https://github.com';
 
-/** They last long enough for a short lease to expire, or for another client to act between two requests. */
+/** Faults that last long enough for a short lease to expire, or for another client to act between two requests. */
 const outages = ['leader-killed', 'no-leader', 'unavailable'];
 const brokenWatches = ['watch-ended', 'watch-compacted', 'leader-killed'];
 const delayedWrites = ['overtaken', ...outages];

@@ -1,5 +1,5 @@
-// What `npm run trial:programs` and `trial:operators` share: they try each program of a list as it is and mended, and
-// print a table.
+// The runner behind `npm run trial:programs` and `npm run trial:operators`. It runs `corral try` on
+// the buggy and the fixed version of each sample program, and prints a table.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,25 +13,28 @@ import { missingFor, tryProgram } from './trial.js';
 import type { Trial } from './trial.js';
 
 export type Series = {
-  /** Its directory in e2e/corpus, and its script behind `trial:`. */
+  /** The directory in e2e/corpus, which is also the npm script's name after `trial:`. */
   readonly name: string;
   readonly usage: string;
-  /** What `usage` calls the name of a program. */
+  /** The placeholder for a program name in `usage`. */
   readonly placeholder: string;
   readonly programs: readonly Program[];
-  /** More of `corral try`. */
+  /** Extra flags for `corral try`. */
   readonly flags: readonly string[];
-  /** Why nothing can be tried on this machine. */
+  /** The reason why the series cannot run on this host, if any. */
   readonly obstacle?: string | undefined;
-  /** So many mistakes may be missed: of all programs, and of those that the command line names. */
+  /** How many bugs may be missed when running all programs, and when running those named on the command line. */
   readonly missedMax: { readonly ofAll: number; readonly ofNamed: number };
-  /** The exit code where more are missed, a fixed program does not pass, a trial breaks off, or none is tried. */
+  /**
+   * The exit code if too many bugs are missed, a fixed program does not pass, a search aborts, or
+   * no program could run.
+   */
   readonly failureCode: number;
 };
 
 const root = join(import.meta.dirname, '../../../..');
 
-/** Does what the command line asks for, and gives the exit code. */
+/** Runs the programs that the command line selects, and returns the exit code. */
 export async function runSeries(series: Series): Promise<number> {
   try {
     const names = readNames(series);
@@ -45,7 +48,6 @@ export async function runSeries(series: Series): Promise<number> {
   }
 }
 
-/** Throws an error with a message for people. */
 function readNames({ placeholder, programs }: Series): readonly string[] | 'help' {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
@@ -56,7 +58,7 @@ function readNames({ placeholder, programs }: Series): readonly string[] | 'help
   return positionals.map((word) => oneOf(placeholder, word, names));
 }
 
-/** The exit code. */
+/** Runs the named programs, or all of them if `names` is empty, and returns the exit code. */
 async function playAll(series: Series, names: readonly string[]): Promise<number> {
   if (series.obstacle !== undefined) {
     process.stderr.write(`${series.obstacle}\n`);
@@ -83,7 +85,7 @@ async function playAll(series: Series, names: readonly string[]): Promise<number
   return isSuccess(results, missedMax) ? 0 : series.failureCode;
 }
 
-/** Prints a line for the program as it is, and one for the mended one. */
+/** Tests the buggy and the fixed version of a program, and prints a table row for each. */
 async function play(
   { name, mistake, exposedBy, kill }: Program,
   series: Series,
@@ -100,7 +102,7 @@ async function play(
   }
   const tried = (isMended: boolean): Promise<Trial | string> =>
     tryProgram(folder, { isMended, root, scratch, kill, flags: series.flags }).catch(errorMessage);
-  // Both wait most of the time.
+  // Run both concurrently, because they spend most of their time waiting.
   const [wrong, right] = await Promise.all([tried(false), tried(true)]);
   if (typeof wrong === 'string' || typeof right === 'string') {
     const problems = [wrong, right].filter((one) => typeof one === 'string');

@@ -1,4 +1,4 @@
-// Runs `corral try` with a program in a folder of its own, as it is or mended.
+// Runs `corral try` on a temporary copy of a sample program, either buggy or fixed.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -6,16 +6,16 @@ import { basename, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { systemClock } from '@corral/kit';
 
-/** Debian's source of etcd, with its client. */
+/** The GOPATH in which Debian installs etcd's source, including its Go client. */
 const goSources = '/usr/share/gocode';
 
 type Language = {
-  /** How the name of a test ends. */
+  /** Matches the file name of the program's test. */
   readonly test: RegExp;
-  /** Runs once, before the command runs again and again. */
+  /** A build command that runs once, before the search runs `command` many times. */
   readonly build?: readonly string[];
   readonly command: (test: string) => readonly string[];
-  /** Undefined where it is there. */
+  /** Returns the Debian packages to install, or undefined if nothing is missing. */
   readonly missing: () => string | undefined;
 };
 
@@ -50,31 +50,31 @@ function languageOf(folder: string): { readonly language: Language; readonly tes
   throw new Error(`${folder} has no test`);
 }
 
-/** Debian's packages that the program in this folder needs, where they are missing. */
+/** Returns the Debian packages that a program needs, or undefined if they are installed. */
 export function missingFor(folder: string): string | undefined {
   return languageOf(folder).language.missing();
 }
 
 export type Trial = {
-  /** The failures that break it. */
+  /** The IDs of the faults that break the program. */
   readonly found: readonly string[];
-  /** The fault kinds of `findingIds`. */
+  /** The fault kind of each entry in `findingIds`. */
   readonly foundKinds: readonly string[];
-  /** How many it survives. */
+  /** The number of faults that the program survived. */
   readonly survived: number;
   readonly toReview: number;
   readonly passedUp: number;
   readonly verdict: string;
-  /** Null after a signal. */
+  /** Null if `corral try` was killed by a signal. */
   readonly exitCode: number | null;
-  /** Without a clear answer. */
+  /** The IDs of the faults without a conclusive result. */
   readonly open: readonly string[];
   readonly time: string;
 };
 
 type Fault = { readonly id: string; readonly kind: string };
 
-/** What `corral try -o json` prints. */
+/** The parts of the output of `corral try -o json` that are used here. */
 export type Report = {
   readonly verdict: string;
   readonly findings: readonly (Fault & { readonly alike: readonly Fault[] })[];
@@ -86,18 +86,17 @@ export type Report = {
   readonly untried: readonly string[];
 };
 
-/** Throws an error with what the command said, where it could not try anything. */
+/** Runs the search. Throws an error with the command's output if it produced no report. */
 export async function tryProgram(
   folder: string,
   options: {
     readonly isMended: boolean;
-    /** The folder of the repository. */
     readonly root: string;
-    /** A folder that the caller removes. */
+    /** A temporary directory, which the caller must remove. */
     readonly scratch: string;
-    /** What `corral try --kill` takes. */
+    /** The value for `corral try --kill`. */
     readonly kill?: string | undefined;
-    /** More of `corral try`. */
+    /** Extra flags for `corral try`. */
     readonly flags?: readonly string[];
   },
 ): Promise<Trial> {
@@ -129,7 +128,7 @@ export async function tryProgram(
     text(child.stderr),
     once(child, 'exit'),
   ]);
-  // In place of a report there may be an error.
+  // The command may print a JSON error instead of a report.
   type Printed = Report | { readonly findings?: undefined };
   const report = said === '' ? undefined : (JSON.parse(said) as Printed);
   if (report?.findings === undefined) throw new Error(`${basename(own)}: ${complaint}${said}`);

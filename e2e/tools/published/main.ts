@@ -1,4 +1,5 @@
-// The command behind `npm run trial:published`: what `corral try` finds in programs that people use.
+// The `npm run trial:published` command. It runs `corral try` on real, published applications and
+// recipes.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,7 +24,6 @@ const root = join(import.meta.dirname, '../../../..');
 
 type Choice = { readonly programs: readonly Published[]; readonly flags: readonly string[] };
 
-/** Throws an error with a message for people. */
 function readChoice(): Choice | 'help' {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
@@ -48,7 +48,10 @@ function say(...cells: readonly string[]): void {
   process.stdout.write(`| ${cells.join(' | ')} |\n`);
 }
 
-/** Prints a line for the program. False where something else breaks it than is known, or nothing was learned. */
+/**
+ * Tests a program and prints its table row. Returns false if the result differs from the known one,
+ * or if the search produced no report.
+ */
 async function play(
   program: Published,
   flags: readonly string[],
@@ -75,7 +78,7 @@ async function play(
   return surprises.length === 0;
 }
 
-/** The exit code. */
+/** Returns the exit code. */
 async function main({ programs, flags }: Choice): Promise<number> {
   const scratch = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
   const results: boolean[] = [];

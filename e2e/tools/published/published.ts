@@ -1,14 +1,21 @@
-// Published programs and recipes, each with an ordinary test in the folder of its name.
+// The published applications and recipes that are tested. Each has an ordinary test in the
+// directory of the same name.
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { Trial } from '../programs/trial.js';
 
 export type Published = {
-  /** Its folder. */
+  /** The name of the program's directory. */
   readonly name: string;
-  /** Packages of Debian that its test needs, the program's own first. Without any it is npm's `etcd3`. */
+  /**
+   * The Debian packages that the test needs, starting with the program's own. If empty, the program
+   * is npm's `etcd3`.
+   */
   readonly debian: readonly string[];
-  /** Failures that break it each time, as `corral try --only` takes them. Without any it survives all. */
+  /**
+   * The faults that reliably break the program, in the format of `corral try --only`. If empty, it
+   * must survive all faults.
+   */
   readonly breaks: readonly string[];
 };
 
@@ -68,7 +75,10 @@ export const published: readonly Published[] = [
   },
 ];
 
-/** What a trial shows otherwise than it is known: failures that break the program no longer, or now. */
+/**
+ * Describes how a trial differs from the known result. That is either a known fault that no longer
+ * breaks the program, or a failure of a program that should survive.
+ */
 export function surprisesIn(
   { breaks }: Pick<Published, 'breaks'>,
   { found, survived }: Pick<Trial, 'found' | 'survived'>,
@@ -78,7 +88,7 @@ export function surprisesIn(
   return survived === 0 ? ['it survived nothing'] : found.map((one) => `now ${one}`);
 }
 
-/** The package and its version, or those that are missing. */
+/** Returns the program's package and version, or the packages that are missing. */
 export function installed({
   debian,
 }: Published): { readonly version: string } | { readonly missing: string } {

@@ -1,4 +1,5 @@
-// The command behind `npm run trial:swarm`. Each step is a command that people could type themselves.
+// The `npm run trial:swarm` command. It deploys an exported stack to a Docker Swarm and checks it
+// under faults, using only commands that a user could type.
 import { chmodSync, cpSync, mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -6,11 +7,11 @@ import { removeTempDir } from '@corral/cluster';
 import { errorMessage, poll, systemClock } from '@corral/kit';
 import { Steps } from './steps.js';
 
-/** The exit code of a check that found a lost write or a wrong answer. */
+/** The exit code of `corral check` when it finds a lost write or an incorrect response. */
 const foundWrong = 9;
 const machines = ['w1', 'w2', 'w3'] as const;
 
-/** An engine asks a registry for the image at each start of a container, unless the variable is set. */
+/** Without this variable, Docker contacts a registry for the image every time it starts a service container. */
 const engine = `  units:
     - name: docker.service
       command: start
@@ -20,7 +21,7 @@ const engine = `  units:
             [Service]
             Environment=DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1
 `;
-/** It manages the swarm, and has the only store that is not of the stack. */
+/** The cloud-config of the swarm manager. It runs the only etcd that is not part of the stack. */
 const manager = `#cloud-config
 coreos:
   etcd2:
@@ -30,7 +31,7 @@ coreos:
     initial-advertise-peer-urls: http://$private_ipv4:2380
 ${engine}`;
 
-/** Writes the stack; its text. */
+/** Exports a cluster as stack.yaml and returns the file's content. */
 async function exportStack(steps: Steps, folder: string): Promise<string> {
   await steps.run('corral up default --runtime process --central 3 --workers 0 --enable-v3');
   await steps.run('corral export swarm default --out .');
@@ -38,7 +39,10 @@ async function exportStack(steps: Steps, folder: string): Promise<string> {
   return readFileSync(join(folder, 'stack.yaml'), 'utf8');
 }
 
-/** Makes a swarm of the engines inside of nodes; the endpoint that each machine will have. */
+/**
+ * Forms a swarm from the Docker daemons inside the nodes, and returns the etcd endpoint that each
+ * machine will have.
+ */
 async function makeSwarm(steps: Steps, folder: string): Promise<ReadonlyMap<string, string>> {
   writeFileSync(join(folder, 'manager.yaml'), manager);
   writeFileSync(join(folder, 'machine.yaml'), `#cloud-config\ncoreos:\n${engine}`);
@@ -60,7 +64,7 @@ async function makeSwarm(steps: Steps, folder: string): Promise<ReadonlyMap<stri
   return endpoints;
 }
 
-/** Follows the comments of the stack. */
+/** Deploys the stack by following the instructions in its comments. */
 async function deploy(steps: Steps, stack: string): Promise<void> {
   const [, image = ''] = /^ {2}image: (\S+)$/m.exec(stack) ?? [];
   for (const machine of machines) {
@@ -70,7 +74,7 @@ async function deploy(steps: Steps, stack: string): Promise<void> {
     await steps.run(`corral exec n1 -- ${label.replace('MACHINE-', 'w')}`);
   }
   await steps.run('corral cp stack.yaml n1:/root/stack.yaml');
-  // No registry has the image.
+  // Do not resolve the image, because it is not in any registry.
   await steps.run(
     'corral exec n1 -- docker stack deploy --resolve-image never -c /root/stack.yaml default',
   );
@@ -90,7 +94,7 @@ async function untilHealthy(endpoints: Iterable<string>): Promise<void> {
   }
 }
 
-/** For `--nemesis`: kills the machine with the endpoint, and starts it again. */
+/** Writes the `--nemesis` script, which kills or restarts the machine that hosts a given endpoint. */
 function writeNemesis(path: string, endpoints: ReadonlyMap<string, string>): void {
   const cases = [...endpoints].map(([machine, endpoint]) => `${endpoint}) node=${machine} ;;\n`);
   writeFileSync(
@@ -119,7 +123,7 @@ async function play(steps: Steps, folder: string): Promise<void> {
   await steps.run('corral exec n1 -- docker stack ps default');
 }
 
-/** The report of a failed check outlives the trial. */
+/** Copies the report of a failed check to the current directory, so that it survives the cleanup. */
 function keepReport(folder: string): void {
   const name = readdirSync(folder).find((one) => one.startsWith('corral-check-'));
   if (name === undefined) return;
@@ -134,7 +138,7 @@ if (process.argv.length > 2) {
   process.exit(['--help', '-h'].includes(process.argv[2] ?? '') ? 0 : 2);
 }
 
-// Tests remove what a killed run leaves in a folder of this name.
+// If this run is killed, the e2e tests later clean up any directory with this name pattern.
 const folder = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
 const programs = join(import.meta.dirname, '../../../../packages/cli/bin');
 const steps = new Steps(folder, {
@@ -143,7 +147,7 @@ const steps = new Steps(folder, {
   CORRAL_HOME: join(folder, 'home'),
 });
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-  // The second one ends this process as it is.
+  // The handler runs only once, so a second signal of the same kind kills the process without cleanup.
   process.once(signal, () => {
     steps.interrupt();
   });

@@ -1,9 +1,9 @@
-// Commands one after the other, as in a terminal: each is shown with its output.
+// Runs shell commands one at a time, and prints each with its output as a terminal would.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 
 export class Steps {
-  /** That of the command that failed. */
+  /** The exit code of the command that failed, or 0. */
   exitCode = 0;
   readonly #folder: string;
   readonly #environment: NodeJS.ProcessEnv;
@@ -15,7 +15,7 @@ export class Steps {
     this.#environment = environment;
   }
 
-  /** Runs a line of shell; its output. Rejects when it fails. */
+  /** Runs a shell command and returns its stdout. Rejects if it fails. */
   async run(line: string): Promise<string> {
     const { signal } = this.#interrupted;
     signal.throwIfAborted();
@@ -26,7 +26,7 @@ export class Steps {
     throw new Error(`ended with ${code}: ${line}`);
   }
 
-  /** Runs whatever happened before. */
+  /** Runs a command even after a failure or an interruption. */
   async last(line: string): Promise<void> {
     const { code } = await this.#shell(line);
     if (code !== 0) this.exitCode ||= code;
@@ -40,7 +40,7 @@ export class Steps {
 
   async #shell(line: string): Promise<{ readonly code: number; readonly output: string }> {
     process.stdout.write(`$ ${line}\n`);
-    // A group of its own: Ctrl-C reaches it once, by `interrupt`.
+    // Use a separate process group, so that Ctrl-C reaches the command only once, through `interrupt`.
     const child = spawn('sh', ['-c', line], {
       cwd: this.#folder,
       env: this.#environment,

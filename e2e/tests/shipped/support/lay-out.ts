@@ -1,5 +1,5 @@
-// Lays out the package before the first of these tests: several pack it, and it is gone for a moment each time that it
-// is laid out anew.
+// Global setup that builds the npm package directory once, before these tests start. Several tests
+// pack that directory, and it is briefly missing each time it is rebuilt.
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 

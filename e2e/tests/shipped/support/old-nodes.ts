@@ -1,4 +1,5 @@
-// Nodes that are too old for our programs: those among CORRAL_TEST_NODES, and this very one, which says that it is.
+// Runs Corral's commands on unsupported Node versions. These are the old binaries in
+// CORRAL_TEST_NODES, plus the current Node with a faked version number.
 import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -7,7 +8,10 @@ import { checkNodeVersion } from '@corral/kit/needed-node';
 import { namedNodes, temporaryFolder } from './shipped.js';
 import type { Ran } from './shipped.js';
 
-/** Ends a program that goes on with an old Node. Dozens may start at once. */
+/**
+ * Kills a program that keeps running on an old Node. The timeout is long because dozens of programs
+ * may start at once.
+ */
 const limitMs = 100_000;
 const pretended = '18.20.8';
 const pretence = `const versions = { ...process.versions, node: '${pretended}' };
@@ -15,7 +19,10 @@ Object.defineProperty(process, 'versions', { value: versions });
 Object.defineProperty(process, 'version', { value: 'v${pretended}' });
 `;
 
-/** Runs a command with each of these Nodes, which has to say what is expected. */
+/**
+ * Runs a command on each old Node, and returns each result with the error message that the command
+ * should print.
+ */
 export async function runOnOldNodes(
   file: string,
   words: readonly string[] = [],

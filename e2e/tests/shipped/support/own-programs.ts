@@ -1,10 +1,14 @@
-// Services of users, a good one and others, each with the test of examples/service.
+// Generates variants of the service in examples/service, some correct and some buggy, each with a
+// copy of the example's test.
 
 const firstPort = 8_123;
-/** The part of the service that answers to an error of etcd. */
+/** The statement with which the service handles an etcd error by moving to the next endpoint. */
 const goesOn = 'endpoints.push(endpoints.shift());';
 
-/** The words of each service in place of the good one's; `follower`: it asks one first. */
+/**
+ * Each variant replaces `from` with `to` in the correct service. With `follower`, the service
+ * contacts a follower first.
+ */
 const kinds = [
   { name: 'good' },
   { name: 'good-in-an-outage', isOutage: true },
@@ -15,8 +19,9 @@ const kinds = [
 ] as const;
 
 /**
- * Files by their names: `originalTest` for each service, which has a port of its own, with the outage of docs/test-library.md for
- * one of them; and that page's own test, `workloadTest`.
+ * Returns the files of all variants by name (`services`), and the workload test from
+ * docs/test-library.md (`workloadTest`). Each variant has its own port. The test of the `isOutage`
+ * variant includes that page's outage snippet.
  */
 export function ownPrograms(page: string, service: string, test: string) {
   const blocks = blocksOf(page);

@@ -1,4 +1,4 @@
-// Flags of members whose ports were free a moment ago.
+// Builds command-line flags for etcd members, using ports that were free at the time of the call.
 import { join } from 'node:path';
 import { freePorts } from '@corral/kit/testing';
 
@@ -6,7 +6,7 @@ export type Plan = {
   readonly name: string;
   readonly url: string;
   readonly peerUrl: string;
-  /** All but how the member finds others. */
+  /** All flags except those that tell the member how to find its peers. */
   readonly words: readonly string[];
 };
 
@@ -37,7 +37,6 @@ export async function planMembers(
   });
 }
 
-/** `--initial-cluster` of these members. */
 export function cluster(...plans: readonly Plan[]): readonly string[] {
   return ['--initial-cluster', plans.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join()];
 }

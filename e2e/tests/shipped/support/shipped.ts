@@ -1,5 +1,5 @@
-// Our programs as users get them: the commands of an installation, and the one file each that images
-// hold; under every Node that is at hand.
+// Runs Corral's programs in the forms that users get, on every available Node version. The forms
+// are the installed commands and the single-file bundles that the images contain.
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,7 +22,7 @@ export type Ran = { readonly code: number; readonly stdout: string; readonly std
 
 export class Shipped {
   readonly #node: string;
-  /** The folder of one-file programs; undefined: the commands of the installation. */
+  /** The directory of the single-file bundles, or undefined to run the installed commands. */
   readonly #folder: string | undefined;
 
   constructor(node: string, folder?: string) {
@@ -36,7 +36,7 @@ export class Shipped {
         ? [join(installation, 'node_modules/.bin', program)]
         : [this.#node, join(this.#folder, `${program}.mjs`)];
     const kept = Object.entries(process.env).filter(([name]) => !/^(ETCD|CORRAL_)/.test(name));
-    // Commands name their interpreter by "env node".
+    // The commands start with `#!/usr/bin/env node`, so PATH selects the Node version.
     const PATH = `${dirname(this.#node)}:${process.env['PATH'] ?? ''}`;
     const env = { ...Object.fromEntries(kept), PATH, ...environment };
     return new Running(
@@ -44,14 +44,14 @@ export class Shipped {
     );
   }
 
-  /** Runs a program to its end. */
+  /** Runs a program and waits for it to exit. */
   async run(program: Program, words: readonly string[], environment?: Environment): Promise<Ran> {
     await using running = this.start(program, words, environment);
     const code = await running.ended();
     return { code, stdout: running.stdout, stderr: running.stderr };
   }
 
-  /** The output of etcdctl; throws its complaint. */
+  /** Runs etcdctl and returns its trimmed stdout. Throws with its stderr if it fails. */
   async etcdctl(words: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.run('etcdctl', [...patient, ...words]);
     if (code !== 0) throw new Error(`etcdctl ${words.join(' ')} ended with ${code}: ${stderr}`);
@@ -74,7 +74,7 @@ export class Running {
     child.stderr?.setEncoding('utf8').on('data', (text: string) => (this.stderr += text));
   }
 
-  /** Waits until it has said this. */
+  /** Waits until stderr contains `text`. Throws if the program exits first. */
   async says(text: string): Promise<void> {
     const look = (): true | undefined => {
       const { exitCode, signalCode } = this.#child;
@@ -85,7 +85,7 @@ export class Running {
     await poll(look, { what: `"${text}"`, timeoutMs: waitMs, clock: systemClock });
   }
 
-  /** The exit code; -1 when a signal ended it. */
+  /** Returns the exit code, or -1 if a signal terminated the program. */
   async ended(): Promise<number> {
     await this.#closed;
     return this.#child.exitCode ?? -1;
@@ -102,8 +102,9 @@ export class Running {
 }
 
 /**
- * The ways in which these programs are shipped, by a name for tests; called in a file's own scope. The commands
- * under this very Node are left out: the tests of packages start them.
+ * Returns the distributions of `programs`, each with a label for test titles. Call it at the top
+ * level of a test file, because it registers hooks. It omits the installed commands on the current
+ * Node, which the packages' own tests cover.
  */
 export function allShipped(
   ...programs: readonly OneFile[]
@@ -114,17 +115,18 @@ export function allShipped(
     execFileSync(process.execPath, [tool, '--out', bundles, ...programs]);
   });
   afterAll(() => rmSync(bundles, { recursive: true, force: true }));
-  // Images have the Node that they were built with.
+  // Images contain the Node version that built them, so the bundles are tested only on the current
+  // Node.
   const inImages = new Shipped(process.execPath, bundles);
   return [...allInstalled().slice(1), [`one file each, Node ${process.version}`, inImages]];
 }
 
-/** The commands of the installation, under every Node. */
+/** Returns the installed commands once for each supported Node that is available. */
 export function allInstalled(): readonly (readonly [string, Shipped])[] {
   return nodes().map(([version, node]) => [`commands, Node ${version}`, new Shipped(node)]);
 }
 
-/** The Node that runs this, and those that CORRAL_TEST_NODES names and that our programs take. */
+/** Returns the version and path of the current Node, and of each supported Node in CORRAL_TEST_NODES. */
 function nodes(): readonly (readonly [string, string])[] {
   const named = namedNodes().filter(
     ([version]) => checkNodeVersion(version.slice(1)) === undefined,
@@ -137,7 +139,7 @@ function nodes(): readonly (readonly [string, string])[] {
   return [[process.version, process.execPath], ...named];
 }
 
-/** Those of CORRAL_TEST_NODES, which has colons between them: versions, and paths of binaries. */
+/** Returns the version and path of each Node binary in CORRAL_TEST_NODES, a colon-separated list of paths. */
 export function namedNodes(): readonly (readonly [string, string])[] {
   const paths = (process.env['CORRAL_TEST_NODES'] ?? '').split(':').filter((path) => path !== '');
   return paths.map((node) => {
@@ -146,7 +148,7 @@ export function namedNodes(): readonly (readonly [string, string])[] {
   });
 }
 
-/** A folder that goes with the test. */
+/** Creates a temporary directory that is removed on disposal. */
 export async function temporaryFolder(): Promise<AsyncDisposable & { readonly path: string }> {
   const path = await mkdtemp(join(tmpdir(), 'corral-shipped-'));
   return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };

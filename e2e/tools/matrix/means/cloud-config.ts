@@ -1,9 +1,10 @@
-// Cloud-configs of the matrix: the usual central node with other settings of etcd2, or more in its unit.
+// Builds the cloud-config of a central node for a matrix scenario, with extra etcd2 settings or
+// extra lines in its unit.
 import type { CloudConfigFile } from '@corral/cluster';
 
 export function centralConfig(options: {
   readonly etcd2?: Readonly<Record<string, string | number>>;
-  /** Lines of the [Service] section of etcd2.service. */
+  /** Lines to add to the [Service] section of etcd2.service. */
   readonly service?: readonly string[];
 }): CloudConfigFile {
   const settings = {

@@ -1,4 +1,4 @@
-// The files of a node's store while the node is down, as this machine reaches them.
+// Locates and corrupts a member's data files on the host while its node is down.
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { docker } from '../../../support/on-engine.js';
@@ -6,7 +6,10 @@ import type { Stage } from '../stage/stage.js';
 
 const place = 'var/lib/etcd2';
 
-/** Of a container it is the layer that the engine keeps of it: only to be touched while it is down. */
+/**
+ * Returns the host path of a node's etcd data directory. For a container this is inside Docker's
+ * writable layer, which may be changed only while the container is down.
+ */
 export async function dataFolder(stage: Pick<Stage, 'cluster'>, node: string): Promise<string> {
   const { root, container } = await stage.cluster.resolve(node);
   if (root !== null) return join(root, place);
@@ -16,17 +19,17 @@ export async function dataFolder(stage: Pick<Stage, 'cluster'>, node: string): P
   throw new Error(`the engine's files of ${node} are not on this machine: ${folder}`);
 }
 
-/** Paths of the log's segments, oldest first. */
+/** Returns the paths of the WAL segments, oldest first. */
 export function segmentsOf(folder: string): readonly string[] {
   return filesOf(join(folder, 'member/wal'), '.wal');
 }
 
-/** Paths of the snapshots, oldest first. */
+/** Returns the paths of the snapshots, oldest first. */
 export function snapshotsOf(folder: string): readonly string[] {
   return filesOf(join(folder, 'member/snap'), '.snap');
 }
 
-/** Where the zeros begin that a segment was prepared with. */
+/** Returns the offset at which a WAL segment's preallocated zeros begin. */
 export function writtenEnd(path: string): number {
   const bytes = readFileSync(path);
   let end = bytes.length;
@@ -34,14 +37,14 @@ export function writtenEnd(path: string): number {
   return end;
 }
 
-/** Puts zeros over a part of a file, as a lost write leaves it. */
+/** Overwrites a range of a file with zeros, to simulate a lost write. */
 export function clear(path: string, from: number, to: number): void {
   const bytes = readFileSync(path);
   bytes.fill(0, Math.max(0, from), to);
   writeFileSync(path, bytes);
 }
 
-/** Puts bytes there that are no record. */
+/** Overwrites a range of a file with bytes that are not a valid WAL record. */
 export function scribble(path: string, from: number, to: number): void {
   const bytes = readFileSync(path);
   bytes.fill('half a record', from, to);

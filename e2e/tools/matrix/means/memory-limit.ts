@@ -1,5 +1,5 @@
-// A limit for the memory of one node's store, kept by the kernel: control groups, by hand for a plain
-// process, by the engine for a container.
+// Limits the memory of one member with cgroups. For a process node the cgroup is created directly,
+// and for a container Docker sets the limit.
 import { accessSync, constants, existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RuntimeKind } from '@corral/cluster';
@@ -8,9 +8,9 @@ import { storePid } from '../stage/process-facts.js';
 import type { Stage } from '../stage/stage.js';
 import { until } from '../stage/until.js';
 
-/** (cgroups(7): version 1 has a tree for each resource) */
+/** cgroup v1 has a separate hierarchy for each resource (cgroups(7)). */
 const tree = '/sys/fs/cgroup/memory';
-/** In bytes, as a container sees itself with control groups of version 2 or 1. */
+/** Prints a container's memory usage in bytes from inside it, with either cgroup v2 or v1. */
 const usage =
   'cat /sys/fs/cgroup/memory.current 2>/dev/null || cat /sys/fs/cgroup/memory/memory.usage_in_bytes';
 
@@ -28,8 +28,8 @@ export function memoryLimitMissing(runtime: RuntimeKind): string | undefined {
 }
 
 /**
- * Lets a store take so much more than it has; until it is started again (a process), or the row ends (a
- * container).
+ * Limits a member to `mebibytes` more than it currently uses. The limit lasts until the member
+ * restarts (process runtime) or the scenario ends (Docker runtime).
  */
 export async function limitMemory(stage: Stage, node: string, mebibytes: number): Promise<void> {
   const { container } = await stage.cluster.resolve(node);
@@ -44,12 +44,13 @@ export async function limitMemory(stage: Stage, node: string, mebibytes: number)
   }
   const group = join(tree, `corral-${process.pid}-${node}`);
   mkdirSync(group);
-  // What a process has already stays on the account of its old group.
+  // Memory that the process already uses stays charged to its old cgroup, so this limit covers only
+  // new allocations.
   writeFileSync(join(group, 'memory.limit_in_bytes'), String(mebibytes * 1024 * 1024));
   writeFileSync(join(group, 'cgroup.procs'), String(await storePid(stage, node)));
   stage.undo(async () => {
     await stage.cluster.act(node, 'restart');
-    // The kernel counts the processes of a group until they are quite gone.
+    // A cgroup cannot be removed until its processes have fully exited.
     await until(`${group} to be empty`, () => isRemoved(group), 5_000);
   });
 }

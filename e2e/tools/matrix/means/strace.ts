@@ -1,4 +1,4 @@
-// System calls of a node's store that fail or take long: strace, attached to the running process.
+// Makes a member's system calls fail or slow down, by attaching strace to its running process.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { storePid } from '../stage/process-facts.js';
 import type { Stage } from '../stage/stage.js';
 import { until } from '../stage/until.js';
 
-/** Why calls cannot be disturbed here. */
+/** Returns the reason why strace cannot be used on this host, or undefined if it can. */
 export function straceMissing(): string | undefined {
   if (spawnSync('strace', ['-V']).error !== undefined) return 'strace is not installed';
   const scope = '/proc/sys/kernel/yama/ptrace_scope';
@@ -17,8 +17,9 @@ export function straceMissing(): string | undefined {
 }
 
 /**
- * Disturbs one kind of call, from its next one on, until `release`: `pwrite64:error=EIO`,
- * `pwrite64:delay_enter=100000` (microseconds). (strace(1), Tampering)
+ * Injects a fault into every later call of one system call, until `release` is called. `injection`
+ * is an strace expression such as `pwrite64:error=EIO` or `pwrite64:delay_enter=100000` (in
+ * microseconds). See strace(1), "Tampering".
  */
 export async function disturb(
   stage: Stage,

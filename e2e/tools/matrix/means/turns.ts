@@ -1,4 +1,5 @@
-// Which nodes are away while a cluster reboots its nodes, and which machines take the reboot lock for it.
+// Monitors a coordinated reboot. It records how many nodes are down at once, and which machines
+// hold the reboot lock.
 import type { EtcdClient } from '@corral/etcd-client';
 import { systemClock } from '@corral/kit';
 import type { Stage } from '../stage/stage.js';
@@ -7,9 +8,9 @@ const key = '/coreos.com/updateengine/rebootlock/semaphore';
 const lookMs = 50;
 
 export class Turns {
-  /** The most nodes that were seen to be down at once. */
+  /** The largest number of nodes that were observed down at the same time. */
   awayMost = 0;
-  /** Each machine that got the lock, in their order; several at once are one text. */
+  /** The machines that acquired the lock, in order. Simultaneous holders are joined into one entry. */
   readonly holders: string[] = [];
   readonly #over = new AbortController();
   #work: Promise<unknown> = Promise.resolve();

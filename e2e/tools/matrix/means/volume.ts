@@ -1,5 +1,6 @@
-// A disk of its own for the data of a node: small, so that it can be full, or one whose power can be cut.
-// Mounts need root; the node is down while its data move.
+// Mounts a dedicated volume on a node's data directory. It is either a small one that can be filled
+// up, or one that can simulate a power failure. Mounting requires root, and the node is stopped
+// while its data is moved.
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   closeSync,
@@ -19,13 +20,13 @@ import { dataFolder } from './data-folder.js';
 
 const ballast = 'ballast';
 
-/** Why a node cannot have a disk of its own here. */
+/** Returns the reason why a volume cannot be mounted here, or undefined if it can. */
 export function volumeMissing(runtime: RuntimeKind): string | undefined {
   if (runtime === 'docker') return 'all containers share the disk of the engine';
   return process.getuid?.() === 0 ? undefined : 'mounting a disk for a node needs root';
 }
 
-/** Why no power can be cut here. */
+/** Returns the reason why a power failure cannot be simulated here, or undefined if it can. */
 export function powerCutMissing(runtime: RuntimeKind): string | undefined {
   const missing = volumeMissing(runtime);
   if (missing !== undefined) return missing;
@@ -36,7 +37,7 @@ export function powerCutMissing(runtime: RuntimeKind): string | undefined {
 }
 
 export class Volume {
-  /** Where it is mounted: the data folder of the node. */
+  /** The mount point, which is the node's data directory. */
   readonly folder: string;
   readonly #stage: Stage;
   readonly #image: string | undefined;
@@ -48,14 +49,14 @@ export class Volume {
     this.#image = image;
   }
 
-  /** Of memory, with so much room. */
+  /** Mounts a tmpfs of the given size. */
   static small(stage: Stage, node: string, mebibytes: number): Promise<Volume> {
     return Volume.#give(stage, node, undefined, (folder) =>
       run('mount', '-t', 'tmpfs', '-o', `size=${mebibytes}m,mode=700`, 'tmpfs', folder),
     );
   }
 
-  /** An ext4 in a file, which can lose its power. */
+  /** Mounts an ext4 file system on a loop device. This kind of volume supports `cutPower`. */
   static real(stage: Stage, node: string, mebibytes: number): Promise<Volume> {
     const image = join(stage.world.home, `${node}.disk`);
     run('truncate', '-s', `${mebibytes}M`, image);
@@ -94,7 +95,7 @@ export class Volume {
     return volume;
   }
 
-  /** Leaves no room at all. */
+  /** Fills the volume with a ballast file until no space is left. */
   fill(): void {
     const file = openSync(join(this.folder, ballast), 'w');
     for (let bytes = 1024 * 1024; bytes >= 512;) {
@@ -113,8 +114,8 @@ export class Volume {
   }
 
   /**
-   * What was not synced is gone; nothing can be written any more. (EXT4_IOC_SHUTDOWN without a flush of
-   * the journal: what the kernel's own tests call a power failure)
+   * Simulates a power failure, which loses unsynced data and makes further writes fail. It uses
+   * EXT4_IOC_SHUTDOWN without a journal flush, as the kernel's own tests do.
    */
   cutPower(): void {
     const shutdown =
@@ -125,10 +126,11 @@ export class Volume {
     this.#stage.broke('power cut');
   }
 
-  /** The machine is switched on again: the disk has what it had. */
+  /** Remounts the volume with the data that had reached the disk, as after a reboot. */
   async restorePower(): Promise<void> {
     this.#unmount();
-    // A container that starts meanwhile holds a copy of each mount for a moment, dead as it is.
+    // Wait for the loop device to be released. A container that is starting briefly holds a copy of
+    // every mount, including this dead one.
     const image = this.#image ?? '';
     await until(`${image} to be free`, () => run('losetup', '-j', image) === '');
     run('mount', '-o', 'loop', this.#image ?? '', this.folder);
@@ -154,7 +156,7 @@ function run(file: string, ...words: readonly string[]): string {
   return execFileSync(file, words, { stdio: ['ignore', 'pipe', 'pipe'] }).toString();
 }
 
-/** A store that was killed leaves a socket, which cpSync refuses to copy. */
+/** Skips sockets, because a killed member leaves one behind and `cpSync` cannot copy it. */
 function copy(from: string, to: string): void {
   cpSync(from, to, { recursive: true, filter: (path) => !lstatSync(path).isSocket() });
 }

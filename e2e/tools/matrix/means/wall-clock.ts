@@ -1,4 +1,4 @@
-// The wall clock of one node's store, by libfaketime: the monotonic clock stays the machine's.
+// Shifts one member's wall clock with libfaketime. The monotonic clock is not affected.
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RuntimeKind } from '@corral/cluster';
@@ -9,7 +9,7 @@ const library = findLibrary();
 const hourMs = 3_600_000;
 const clockFile = '/var/lib/wall-clock';
 
-/** Why clocks cannot be set here. */
+/** Returns the reason why clocks cannot be shifted here, or undefined if they can. */
 export function clocksMissing(runtime: RuntimeKind): string | undefined {
   if (runtime === 'docker') return 'the image of the nodes has no libfaketime';
   return library === undefined
@@ -24,15 +24,15 @@ const variables = [
 ];
 
 /**
- * For the unit of the store, so that `shiftWallClock` has an effect on it. A store that runs on the machine itself gets
- * no LD_PRELOAD from its unit: another program has to start it, inside the node.
+ * The lines that etcd2.service needs for `shiftWallClock` to work. A member that runs directly on
+ * the host does not get LD_PRELOAD from its unit, so `env` has to start it inside the node.
  */
 export const clockService: readonly string[] = [
   'ExecStart=',
   `ExecStart=/usr/bin/env ${variables.join(' ')} /usr/bin/etcd2`,
 ];
 
-/** Resolves when the store says so itself, in the Date of its answers. */
+/** Shifts a member's wall clock, and waits until the Date header of its responses shows the offset. */
 export async function setClock(stage: Stage, node: string, offsetHours: number): Promise<void> {
   const { root, clientUrls } = await stage.cluster.resolve(node);
   writeFileSync(join(root ?? '', clockFile), `${offsetHours < 0 ? '' : '+'}${offsetHours}h\n`);

@@ -1,4 +1,5 @@
-// All rows of the matrix, in the order of their numbers.
+// Lists all scenarios of the fault matrix in order of their IDs, and selects them by command-line
+// arguments.
 import { clocks } from './clocks.js';
 import { crashes } from './crashes.js';
 import { crowds } from './crowds.js';
@@ -31,8 +32,9 @@ export const rows: readonly Row[] = [
 ].sort((a, b) => numberOf(a) - numberOf(b));
 
 /**
- * The rows that words name: E5 is E5, E5b and so on, E5b that one, E7-E12 a range; all that need no
- * naming without a word. Undefined when a word names none.
+ * Returns the scenarios that the selectors match, or undefined if a selector matches none. `E5`
+ * matches E5 and its variants such as E5b, `E5b` matches only that variant, and `E7-E12` is a
+ * range. Without selectors, returns all scenarios that are not opt-in.
  */
 export function chooseRows(words: readonly string[]): readonly Row[] | undefined {
   if (words.length === 0) return rows.filter((row) => row.onlyNamed !== true);
@@ -51,7 +53,7 @@ function isNamed(row: Row, word: string): boolean {
   return row.id === name || `E${number}` === name;
 }
 
-/** Those without a number come last. */
+/** Returns Infinity for an ID without a number, so that it sorts last. */
 function numberOf({ id }: Row): number {
   const number = Number.parseInt(id.slice(1), 10);
   return Number.isNaN(number) ? Infinity : number;

@@ -1,11 +1,10 @@
-// Wall clocks that jump by an hour or by ten years, on one node and on all.
+// Scenarios in which the wall clock of one node or all nodes jumps by hours or by ten years.
 import { systemClock } from '@corral/kit';
 import { centralConfig } from '../means/cloud-config.js';
 import { clockService, clocksMissing, setClock } from '../means/wall-clock.js';
 import { longestGapMs } from './latency.js';
 import type { Row } from './row.js';
 
-/** In hours. */
 const tenYears = 87_600;
 
 export const clocks: readonly Row[] = [
@@ -40,7 +39,8 @@ export const clocks: readonly Row[] = [
         await stage.progress(load, 20);
       }
       const lease = await client.keys.get('/lease', { quorum: true }).catch(() => undefined);
-      // etcd: the leader's clock decides, so a jump forwards ends leases early.
+      // As in etcd, the leader's clock decides when a key expires, so a forward jump expires keys
+      // early.
       stage.notes.push(
         `a lease of an hour ${lease === undefined ? 'ended early' : 'is still there'}`,
       );

@@ -1,4 +1,4 @@
-// Nodes that are killed: the leader, a minority, all at once, one after another.
+// Scenarios that kill the leader, a minority, all nodes at once, or random nodes repeatedly.
 import { systemClock } from '@corral/kit';
 import type { Stage } from '../stage/stage.js';
 import { failures, longestGapMs, median, writeTimesMs } from './latency.js';
@@ -45,7 +45,7 @@ export const crashes: readonly Row[] = [
       const calm = writeTimesMs(load.history, { from: before, to: from }).p99;
       const { p99 } = writeTimesMs(load.history, { from, to });
       stage.saw('p99 before', calm, 'ms');
-      // Below 50 ms it is the machine that speaks.
+      // Always allow 50 ms, because smaller differences are noise from the host.
       stage.saw('p99 after', p99, 'ms', { most: Math.max(50, 2 * calm) });
     },
   },
@@ -75,7 +75,10 @@ export const crashes: readonly Row[] = [
   },
 ];
 
-/** The next victim falls while the last one may still be catching up; one is down at a time. */
+/**
+ * Kills and restarts a random member until the time is up. Only one member is down at a time, but
+ * the previous one may still be catching up when the next is killed.
+ */
 async function killAgainAndAgain(stage: Stage): Promise<void> {
   const { prng, cluster, minutes = 0.5 } = stage;
   const names = await stage.names();

@@ -1,4 +1,5 @@
-// Many clients at once: watchers that lose their member, and those who mean no good.
+// Scenarios with many clients, covering watchers that lose their member and clients that try to
+// exhaust the server.
 import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { connect } from 'node:net';
@@ -18,15 +19,18 @@ const slowWanted = 1_000;
 const bell = '/bell';
 const rings = 3;
 
-/** Sockets that the rest of this process needs: the nodes share its limits. */
+/** File descriptors to leave for the rest of this process, whose limits the nodes share. */
 const reserved = 2_000;
 /**
- * Docker's proxy stands before each port of a container. With 3,600 connections that of Docker 20.10 was
- * gone, and nobody could reach the node any more.
+ * Every published container port goes through docker-proxy. With 3,600 connections, the
+ * docker-proxy of Docker 20.10 died and the node became unreachable.
  */
 const dockerProxyMax = 2_000;
 
-/** Without it a store takes 10 MB as etcd does, and is as busy with them. */
+/**
+ * Limits the size of request bodies. Without this, a member accepts 10 MB bodies as etcd does, and
+ * they slow it down just as much.
+ */
 const limited = centralConfig({ service: ['Environment=ETCD_LIMIT_FORM_BYTES=1500000'] });
 
 export const crowds: readonly Row[] = [
@@ -55,7 +59,8 @@ async function killUnderWatchers(stage: Stage): Promise<void> {
   const { nodes } = await stage.cluster.status({ units: false });
   const urls = nodes.flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
   const count = socketsFor(stage, watchersWanted);
-  // One for each: a signal that thousands listen to takes as many steps for each that comes and goes.
+  // Use one controller per watcher. With a shared signal, adding or removing each of its thousands
+  // of listeners would take linear time.
   const ends = Array.from({ length: count }, () => new AbortController());
   const endAll = (): Promise<void> => {
     for (const end of ends) end.abort();
@@ -73,7 +78,8 @@ async function killUnderWatchers(stage: Stage): Promise<void> {
     const client = clients[i % clients.length] ?? bellman;
     const options = { waitIndex: etcdIndex + 1, signal };
     for await (const { node } of client.watch(bell, options)) {
-      // Every ring carries its number: one that is left out is never made up for.
+      // Accept only the next number in the sequence, so that a watcher that misses an event never
+      // catches up.
       if (node.value === String((heard[i] ?? 0) + 1)) heard[i] = Number(node.value);
     }
   };
@@ -103,7 +109,7 @@ async function killUnderWatchers(stage: Stage): Promise<void> {
   const after = await memoryMiB(stage, other);
   stage.saw('memory of a member before', before, 'MiB');
   stage.saw('during', during, 'MiB');
-  // The heap is not given back at once.
+  // Compare with the peak, because V8 does not return heap memory immediately.
   stage.saw('after', after, 'MiB', { most: 1.25 * during });
 }
 
@@ -124,7 +130,8 @@ async function abuse(stage: Stage): Promise<void> {
       socket.on('error', () => undefined);
       socket.write(first);
       sockets.push(socket);
-      // What is tried is that they stay, not how fast they come: the next ones wait until these are in.
+      // Wait for the member to accept each batch. The scenario tests connections that stay open,
+      // not a high connection rate.
       if (i % 500 === 499) await (await fetch(new URL('/version', target))).text();
     }
   };
@@ -152,10 +159,10 @@ async function abuse(stage: Stage): Promise<void> {
   stage.lasts('changes of leader', stage.leaders.changesSince(from));
 }
 
-/** One for all: clients that are busy with making text would be slower than the store. */
+/** All requests share this body. Otherwise building the strings would make the clients slower than the member. */
 const largeBody = Buffer.from(`value=${'x'.repeat(9_900_000)}`);
 
-/** The status of the answer; 0 without one. */
+/** Returns the response's status code, or 0 if the request failed. */
 function putLarge(target: URL): Promise<number> {
   return new Promise((resolve) => {
     const asked = request(new URL('/v2/keys/huge', target), {
@@ -171,7 +178,10 @@ function putLarge(target: URL): Promise<number> {
   });
 }
 
-/** `requested`, or what the limit of open files leaves (`ulimit -n`), which the row then tells. */
+/**
+ * Caps a number of sockets to what `ulimit -n` or docker-proxy allows, and adds a note to the
+ * result if it was reduced.
+ */
 function socketsFor(stage: Stage, wanted: number): number {
   const limits = readFileSync('/proc/self/limits', 'utf8');
   const [, soft = '1024'] = /^Max open files\s+(\d+)/m.exec(limits) ?? [];

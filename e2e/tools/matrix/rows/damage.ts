@@ -1,4 +1,4 @@
-// Files of a member that are not what it wrote: cut, flipped, gone, or an older copy.
+// Scenarios that truncate, corrupt, delete or roll back a member's files.
 import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import type { ClusterStatus } from '@corral/cluster';
 import { errorMessage } from '@corral/kit';
@@ -17,7 +17,7 @@ import type { Row } from './row.js';
 
 const acknowledgedIsGone = /entries that (it|this member) had acknowledged are gone/;
 
-/** Snapshots come often, and the log behind them is short. */
+/** Takes snapshots often, which keeps the log after the latest snapshot short. */
 const manySnapshots = centralConfig({ etcd2: { 'snapshot-count': 500 } });
 
 export const damage: readonly Row[] = [
@@ -90,7 +90,7 @@ export const damage: readonly Row[] = [
       const [, follower = ''] = await stage.names();
       const load = await stage.load({ clients: 12 });
       for (const how of ['flipped', 'gone']) {
-        // Two are kept from the second on.
+        // Write enough for a second snapshot, after which the member keeps two.
         await stage.progress(load, 1_500);
         await stage.kill(follower);
         const snapshots = snapshotsOf(await dataFolder(stage, follower));
@@ -124,8 +124,9 @@ export const damage: readonly Row[] = [
 ];
 
 /**
- * Damages a killed follower. It must not take part again, and say why in words that match `expectedError`; the
- * others go on, and a new member takes its place.
+ * Kills a follower and corrupts its data. The follower must refuse to rejoin with an error that
+ * matches `expectedError`, while the other members keep serving. It is then replaced with a new
+ * member.
  */
 async function damaged(
   stage: Stage,
@@ -146,10 +147,11 @@ async function damaged(
   await refusesAndIsReplaced(stage, follower, says);
 }
 
-/** Starts a node whose store must end by itself, and replaces it. */
+/** Starts a node whose member must exit on its own, checks its error, and replaces it. */
 async function refusesAndIsReplaced(stage: Stage, node: string, says: RegExp): Promise<void> {
   const [load] = stage.loads;
-  // Some find out at their start, others when the leader speaks to them.
+  // Starting may fail. Some damage is detected at startup, and some only when the leader contacts
+  // the member.
   await stage.cluster.act(node, 'start').catch(() => undefined);
   const seen = await stage.world
     .until((status) => (isDown(status, node) ? true : undefined), `${node} to refuse`)
@@ -166,7 +168,7 @@ function isDown({ nodes }: ClusterStatus, name: string): boolean {
   return nodes.find((node) => node.name === name)?.raft === null;
 }
 
-/** The text of the last error in a log of JSON lines. */
+/** Returns the last error message in a JSON Lines log. */
 function errorsIn(log: string): string {
   const messages = log.split('\n').flatMap((line) => {
     const [, text = ''] =
@@ -195,7 +197,10 @@ async function rollBack(stage: Stage): Promise<void> {
   await refusesAndIsReplaced(stage, follower, acknowledgedIsGone);
 }
 
-/** The copy of a segment has what stood there before it was cleared; each copy replaces the last. */
+/**
+ * Returns true if the segment's `.broken` backup contains the torn bytes that the member cleared at
+ * `offset`. Each backup overwrites the previous one.
+ */
 function isKept(path: string, at: number): boolean {
   const copy = `${path}.broken`;
   return existsSync(copy) && readFileSync(copy)[at] !== 0;

@@ -1,4 +1,4 @@
-// The discovery service that is gone, late, or asked for the wrong thing.
+// Scenarios in which the discovery service is down, starts late, or has a missing or mismatched token.
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -97,7 +97,11 @@ export const discovery: readonly Row[] = [
   },
 ];
 
-/** Boots a cluster whose nodes ask a service of our own, which may come late or not know them. */
+/**
+ * Starts a local discovery service, and passes `body` a function that boots a cluster against it.
+ * With `isLate`, the service starts only after a node's first attempt fails. Without `size`, the
+ * service does not know the token.
+ */
 async function withService(
   stage: Stage,
   service: { readonly isLate: boolean; readonly size: number | undefined },
@@ -130,7 +134,7 @@ async function withService(
   }
 }
 
-/** Resolves when somebody has dialled a port and got nothing. */
+/** Listens on `port`, drops the first connection, and then frees the port. */
 async function askedInVain(port: number): Promise<void> {
   const server = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
   await once(server, 'connection');
@@ -138,7 +142,7 @@ async function askedInVain(port: number): Promise<void> {
   await once(server, 'close');
 }
 
-/** The message and the lines of the log that come with it. */
+/** Returns the error's message and its details, which include the node's log lines. */
 function explained(error: unknown): string {
   const details = error instanceof ClusterError ? JSON.stringify(error.details) : '';
   return `${errorMessage(error)}\n${details}`;

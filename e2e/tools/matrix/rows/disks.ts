@@ -1,4 +1,4 @@
-// Disks that are full, fail, or take their time.
+// Scenarios with disks that are full, return errors, or are slow.
 import type { EtcdClient } from '@corral/etcd-client';
 import { errorMessage, systemClock } from '@corral/kit';
 import { centralConfig } from '../means/cloud-config.js';
@@ -9,7 +9,7 @@ import type { Stage } from '../stage/stage.js';
 import { longestGapMs, writeTimesMs } from './latency.js';
 import type { Row } from './row.js';
 
-/** CoreOS waits ten seconds before it starts the store again; here nobody learns from that. */
+/** Restarts etcd after one second. CoreOS's ten-second delay would only make these scenarios slower. */
 const restartSoon = centralConfig({ service: ['RestartSec=1s', 'StartLimitInterval=0'] });
 const diskMiB = 48;
 
@@ -122,7 +122,7 @@ async function failSync(stage: Stage): Promise<void> {
   stage.holds('it was started again', (await storePid(stage, leader)) !== pid);
 }
 
-/** The median of what writes take from now on. */
+/** Returns the median write latency over the next `durationMs`. */
 async function p50Of(stage: Stage, ms: number): Promise<number> {
   const from = systemClock.now();
   await stage.sleep(ms);
@@ -130,7 +130,7 @@ async function p50Of(stage: Stage, ms: number): Promise<number> {
   return load === undefined ? Number.NaN : writeTimesMs(load.history, { from }).p50;
 }
 
-/** Fills disks, then writes more than the members have in reserve. */
+/** Fills the disks of the selected nodes, then writes more than the members have preallocated. */
 async function fillDisks(stage: Stage, who: (names: string[]) => string[]): Promise<void> {
   const full = who(await stage.names());
   const volumes = new Map<string, Volume>();
@@ -140,7 +140,8 @@ async function fillDisks(stage: Stage, who: (names: string[]) => string[]): Prom
   const load = await stage.load({ clients: 4 });
   for (const volume of volumes.values()) volume.fill();
   const from = systemClock.now();
-  // Who refuses since it is full must not be the one that is asked.
+  // If only one disk is full, send the writes to the other members, because the full member would
+  // reject them.
   const others = (await stage.names()).filter((name) => !isMinority || !full.includes(name));
   const client = await stage.world.client(others, 3_000);
   const refusals = await writeMuch(client, 40);
@@ -150,7 +151,8 @@ async function fillDisks(stage: Stage, who: (names: string[]) => string[]): Prom
     const log = await stage.world.log(full[0] ?? '', 400);
     stage.holds(
       'its log says that the disk is full',
-      // Started again meanwhile, it has the system's words for it.
+      // If the member has restarted in the meantime, it logs the system's error text instead of its
+      // own.
       /disk is full|no space left/.test(log),
       log.slice(-300),
     );
@@ -171,7 +173,7 @@ async function fillDisks(stage: Stage, who: (names: string[]) => string[]): Prom
   stage.saw('whole again after', back, 'ms', { most: 30_000 });
 }
 
-/** Mebibytes of log, in large values of one key; what was said of those that failed. */
+/** Grows the log by overwriting one key with large values, and returns the errors of the writes that failed. */
 async function writeMuch(client: EtcdClient, mebibytes: number): Promise<readonly string[]> {
   const value = 'x'.repeat(256 * 1024);
   const refusals: string[] = [];

@@ -1,4 +1,4 @@
-// Runs that take as long as they are told to: the soak, and a million checked operations.
+// Long-running scenarios, namely a soak test and a run of one million checked operations.
 import type { Workload } from '@corral/cluster';
 import { drawStrikes, strikeKinds, strikeOnce } from '@corral/cluster/check';
 import type { Strike, Struck } from '@corral/cluster/check';
@@ -11,10 +11,13 @@ import type { Row } from './row.js';
 import { followTrend } from './trend.js';
 
 const minuteMs = 60_000;
-/** Both runtimes have these, whatever the kernel. */
+/** The fault kinds that both runtimes support on any kernel. */
 const kinds = strikeKinds.filter((kind) => kind !== 'slow' && kind !== 'drop');
 const soakMinutes = 60;
-/** Of all clients: others can use the machine meanwhile. */
+/**
+ * Requests per second for all clients together. The rate is low, so that the host stays usable
+ * during the soak test.
+ */
 const soakRate = 100;
 const millionOperations = 1_000_000;
 
@@ -63,7 +66,10 @@ async function soak(stage: Stage): Promise<void> {
   await compareWithNew(stage, load);
 }
 
-/** Latency at the end beside that of a new cluster at the same time: the machine is the same for both. */
+/**
+ * Compares the final latency with that of a fresh cluster. Both run at the same time, so the host's
+ * load affects them equally.
+ */
 async function compareWithNew(stage: Stage, load: Workload): Promise<void> {
   const fresh = await World.boot(stage.world.spec);
   stage.undo(() => fresh.end());
@@ -83,15 +89,16 @@ async function compareWithNew(stage: Stage, load: Workload): Promise<void> {
 async function million(stage: Stage): Promise<void> {
   const begun = systemClock.now();
   const until = begun + (stage.minutes ?? Infinity) * minuteMs;
-  // Where cores are few, answers take long, and only many clients keep all members busy. Writes without
-  // an answer stay open for ever: spread over many keys they cost the checker little.
+  // On a host with few cores, responses are slow and it takes many clients to keep all members
+  // busy. A write without a response stays pending in the history forever, so spread the writes
+  // over many keys to keep the check fast.
   const load = await stage.load({
     clients: 256,
     keys: 2_000,
     through: await stage.names(),
     watched: false,
   });
-  // One at a time: while a majority is gone no operation is done.
+  // Target one member at a time, because no operation completes without a majority.
   const strikes = strikesOf(stage, 1);
   let faults = 0;
   while (answered(load.counts) < millionOperations && systemClock.now() < until) {
@@ -105,7 +112,7 @@ async function million(stage: Stage): Promise<void> {
   stage.saw('operations a second', (answered(load.counts) * 1_000) / (systemClock.now() - begun));
 }
 
-/** As `corral check` draws them, for at most so many of the three members at once. */
+/** Generates random faults as `corral check` does. Each affects at most `targetsMax` of the three members. */
 function strikesOf({ prng }: Stage, victimsMax: number): Generator<Strike, never> {
   return drawStrikes(prng, { kinds, central: 3, victimsMax });
 }

@@ -1,11 +1,14 @@
-// What a history says of time: pauses without any acknowledged write, and how long answers took.
+// Computes write latencies, write gaps and failures from a workload's history.
 import type { History, Operation } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 
-/** A stretch of the history, in its own clock. */
+/** A time range, on the same clock as the history. */
 export type Span = { readonly from: number; readonly to?: number };
 
-/** The longest time without an acknowledged write; up to now, if none has come since. */
+/**
+ * Returns the longest interval in the range without an acknowledged write, including a gap that is
+ * still open at the end. The range ends now by default.
+ */
 export function longestGapMs(history: History, { from, to = systemClock.now() }: Span): number {
   const times = acknowledged(history, { from, to }).map(({ returnedAt = 0 }) => returnedAt);
   times.sort((a, b) => a - b);
@@ -18,7 +21,7 @@ export function longestGapMs(history: History, { from, to = systemClock.now() }:
   return Math.max(longest, to - last);
 }
 
-/** Quantiles of the time that acknowledged writes took; NaN where there was none. */
+/** Returns latency quantiles of the acknowledged writes in the range, or NaN if there are none. */
 export function writeTimesMs(
   history: History,
   span: Span,
@@ -29,7 +32,7 @@ export function writeTimesMs(
   return { p50: at(0.5), p99: at(0.99), count: times.length };
 }
 
-/** Requests of a stretch that failed, or of which nobody knows. */
+/** Returns the operations that started in the range and either failed or have an unknown outcome. */
 export function failures(history: History, { from, to = Infinity }: Span): readonly Operation[] {
   return history.operations.filter(
     ({ invokedAt, outcome }) =>

@@ -1,4 +1,4 @@
-// Links that are slow, narrow, that stand still or break: what a bad network does to TCP.
+// Scenarios with network links that are slow, bandwidth-limited, stalled or reset.
 import { linksBetween } from '@corral/cluster';
 import type { LinkName } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
@@ -44,7 +44,8 @@ export const links: readonly Row[] = [
         jitterMs: 0,
         bytesPerSecond: 125_000,
       });
-      // Nothing but its way to one follower takes that long.
+      // Verify that the limit works. Only replication over a throttled link can make this write
+      // take a second.
       const client = await stage.world.client();
       const value = 'x'.repeat(128 * 1024);
       const largeMs = await stage.time(() => client.keys.set('/large', value));
@@ -77,7 +78,10 @@ export const links: readonly Row[] = [
   },
 ];
 
-/** `delayMs` each way; jitter is a tenth of it. */
+/**
+ * Delays every link by `delayMs` in each direction, with 10% jitter, and checks the write latency
+ * and the number of elections.
+ */
 async function delayed(stage: Stage, delayMs: number): Promise<void> {
   const [load] = stage.loads;
   const links = await allLinks(stage);
@@ -89,7 +93,7 @@ async function delayed(stage: Stage, delayMs: number): Promise<void> {
   if (load === undefined) throw new Error('no clients are at work');
   const to = systemClock.now();
   const roundTripMs = 2 * delayMs;
-  // A follower's client pays one for the way to the leader, too.
+  // A follower's client needs an extra round trip to reach the leader.
   stage.saw(`${delayMs} ms: p50`, writeTimesMs(load.history, { from, to }).p50, 'ms', {
     least: roundTripMs,
     most: 3 * roundTripMs + 200,

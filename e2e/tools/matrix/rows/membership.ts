@@ -1,4 +1,4 @@
-// Members that come and go while others fail, and restarts one after another.
+// Scenarios with membership changes during faults, rolling restarts and rolling upgrades.
 import { errorMessage, systemClock } from '@corral/kit';
 import { hasErrorCode } from '@corral/cluster/errors';
 import { TreeCopy } from '../../../support/tree-copy.js';
@@ -18,7 +18,8 @@ export const membership: readonly Row[] = [
       const { cluster, world } = stage;
       const [, dead = ''] = await stage.names();
       await stage.kill(dead);
-      // In this order: etcd adds no fourth member beside two that run.
+      // Remove the killed member first, because etcd refuses to add a fourth member while only two
+      // are running.
       await cluster.removeNode(dead);
       await cluster.addNode('central');
       await world.healthy();
@@ -49,9 +50,10 @@ export const membership: readonly Row[] = [
       const client = await stage.world.client();
       const added: string[] = [];
       let refusal = 'none was refused';
-      // Until its members have been connected for five seconds, the cluster takes no change.
+      // Retry on "unhealthy cluster". The cluster rejects changes until its members have been
+      // connected for five seconds.
       while (added.length < 5 && /^none|unhealthy cluster/.test(refusal)) {
-        // Nobody listens there.
+        // Nothing listens on this port, so the member never starts.
         await client.members.add([`http://127.0.0.1:${added.length + 1}`]).then(
           ({ id }) => added.push(id),
           (error: unknown) => (refusal = errorMessage(error)),
@@ -89,7 +91,7 @@ export const membership: readonly Row[] = [
     promise: 'no request of a client that knows them all fails; one election each at most',
     async run(stage) {
       const names = await stage.names();
-      // On a busy machine an answer may be late; it has to come.
+      // Use a long timeout. On a busy host a response may be slow, which must not count as a failure.
       const load = await stage.load({ timeoutMs: 30_000 });
       const from = systemClock.now();
       for (const name of names) {

@@ -1,4 +1,5 @@
-// Links that are cut, both ways or one way, in every shape that has stopped a cluster somewhere.
+// Scenarios with one-way and two-way partitions, in topologies that are known to have stalled real
+// clusters.
 import { linksBetween } from '@corral/cluster';
 import type { LinkName } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
@@ -132,11 +133,11 @@ async function isolateLeader(stage: Stage): Promise<void> {
   stage.holds('its write fails', !write.ok, 'it was acknowledged');
   stage.holds('its quorum read fails', !read.ok, 'it was answered');
   stage.holds('its plain read is answered', local.ok, 'it failed');
-  // etcd: 5 s and two election time-outs.
+  // etcd's request timeout is 5 s plus two election timeouts.
   stage.saw('it said so after', Math.max(write.ms, read.ms), 'ms', { most: 8_000 });
 }
 
-/** Cuts what travels from the first group to the second; clients ask every node. */
+/** Drops the traffic from the first group of nodes to the second, while clients send requests to every node. */
 async function cutOneWay(
   stage: Stage,
   ends: (leader: string, others: string[]) => readonly [string[], string[]],
@@ -150,7 +151,7 @@ async function cutOneWay(
   await stage.sleep(5_000);
   const end = systemClock.now();
   await stage.progress(load, 50);
-  // An election time-out is 1 to 2 s.
+  // An election timeout is between 1 and 2 s.
   stage.saw('no write for', longestGapMs(load.history, { from: begun, to: end }), 'ms', {
     most: 4_500,
   });
@@ -158,7 +159,10 @@ async function cutOneWay(
   stage.notes.push(name === leader ? 'the same leads' : 'another leads');
 }
 
-/** Some links are cut, yet somebody reaches a majority: the cluster has to live with it. */
+/**
+ * Cuts some links but leaves at least one member connected to a majority, and checks that the
+ * cluster keeps working.
+ */
 async function partly(stage: Stage, links: readonly LinkName[]): Promise<void> {
   const names = await stage.names();
   const load = await stage.load({ clients: names.length * 2, through: names });

@@ -1,4 +1,4 @@
-// Nodes that stand still for a while and go on as if nothing had been: SIGSTOP, or the engine's pause.
+// Scenarios that pause a node with SIGSTOP or `docker pause`, and later resume it.
 import { systemClock } from '@corral/kit';
 import { centralConfig } from '../means/cloud-config.js';
 import { memoryMiB } from '../stage/process-facts.js';
@@ -32,7 +32,7 @@ export const pauses: readonly Row[] = [
       const load = await stage.load({ clients: 16, through: [leader] });
       const before = await memoryMiB(stage, leader);
       await stage.pause(follower);
-      // More than a snapshot and the 5,000 entries that stay behind it.
+      // Write more entries than `snapshot-count` plus the 5,000 that are kept after a snapshot.
       await stage.progress(load, 7_000);
       const after = await memoryMiB(stage, leader);
       await stage.cluster.heal();
@@ -50,7 +50,10 @@ export const pauses: readonly Row[] = [
   },
 ];
 
-/** Clients ask each node alone: some wait at the one that stands still, and hear what it says first. */
+/**
+ * Pauses the leader while each client is pinned to one node. The paused leader's clients therefore
+ * get its first responses after it resumes, which must not be stale.
+ */
 async function pauseLeader(stage: Stage, seconds: number): Promise<void> {
   const names = await stage.names();
   const [leader = ''] = names;

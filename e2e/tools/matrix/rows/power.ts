@@ -1,4 +1,4 @@
-// Power that fails, and memory that runs out.
+// Scenarios with a power failure and with memory exhaustion.
 import { request } from 'node:http';
 import type { ClientRequest } from 'node:http';
 import { centralConfig } from '../means/cloud-config.js';
@@ -11,7 +11,7 @@ import type { Row } from './row.js';
 
 const diskMiB = 96;
 const memoryMiB = 64;
-/** The store keeps a body until it is complete. etcd takes up to 10 MiB. */
+/** The size of each request body. A member buffers a body until it is complete, and etcd accepts up to 10 MiB. */
 const bodyMiB = 8;
 const bodies = 40;
 
@@ -38,7 +38,7 @@ export const power: readonly Row[] = [
       const load = await stage.load({ clients: 16 });
       for (let i = 0; i < 3; i += 1) {
         await stage.progress(load, 500);
-        // The disks first: nothing that is written after that moment counts.
+        // Cut the disks before killing the nodes, so that nothing written after this moment survives.
         for (const volume of volumes) volume.cutPower();
         await Promise.all(names.map((name) => stage.kill(name)));
         for (const volume of volumes) await volume.restorePower();
@@ -67,7 +67,7 @@ async function exhaustMemory(stage: Stage): Promise<void> {
   stage.holds('it was started again', (await storePid(stage, follower)) !== pid);
 }
 
-/** A write of which nearly all is sent, and then nothing more. */
+/** Sends all but the last byte of a large write, and leaves the request open. */
 function putWithoutEnd(url: string): ClientRequest {
   const bytes = bodyMiB * 1024 * 1024;
   const asked = request(new URL('/v2/keys/large', url), {

@@ -1,4 +1,4 @@
-// Workers, which reach the members through their proxy: members that flap, all dead, or replaced.
+// Scenarios for a worker's proxy, whose backend members flap, are all down, or are replaced.
 import { systemClock } from '@corral/kit';
 import { failures } from './latency.js';
 import type { Row } from './row.js';

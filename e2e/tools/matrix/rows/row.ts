@@ -1,22 +1,29 @@
-// A row of the fault matrix: one named scenario, and what was promised for it.
+// Defines a scenario of the fault matrix, which is a fault together with the behavior that is
+// guaranteed under it.
 import type { ClusterSpec, RuntimeKind } from '@corral/cluster';
 import type { Stage } from '../stage/stage.js';
 
 export type Row = {
-  /** As `npm run matrix -- E5` names it; variants of a row share its number: E5, E5b. */
+  /**
+   * The ID that selects the scenario, as in `npm run matrix -- E5`. Variants share a number, such
+   * as E5 and E5b.
+   */
   readonly id: string;
   readonly fault: string;
   readonly promise: string;
-  /** The difference to three central nodes and no worker. */
+  /** Overrides for the default spec, which has three central nodes and no workers. */
   readonly cluster?: Partial<Omit<ClusterSpec, 'name' | 'runtime'>>;
-  /** Why it cannot be injected here; undefined when it can. */
+  /** Returns the reason why the fault cannot be injected on this host, or undefined if it can. */
   readonly missing?: (runtime: RuntimeKind) => string | undefined;
-  /** Breaks things and tells the stage what was seen; what it throws is a broken promise. */
+  /** Injects the faults and records observations in `context`. A thrown error counts as a violation. */
   readonly run: (stage: Stage) => Promise<void>;
-  /** It looks into files of Corral's store, or asks by the v2 API: no real etcd has these. */
+  /**
+   * True if the scenario cannot run against a real etcd, because it inspects Corral's data files or
+   * uses the v2 API.
+   */
   readonly needsCorral?: boolean;
-  /** Part of `npm test`. */
+  /** True if the e2e test suite also runs this scenario. */
   readonly short?: boolean;
-  /** Only run when it is named: it takes as long as it is told to. */
+  /** True for long-running scenarios, which run only when they are selected by ID. */
   readonly onlyNamed?: boolean;
 };

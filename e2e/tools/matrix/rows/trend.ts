@@ -1,4 +1,5 @@
-// Memory, open files and files on disk of members that live long. One look every few seconds.
+// Checks long-running members for leaks, by sampling their memory, open files and files on disk
+// every few seconds.
 import { readdirSync } from 'node:fs';
 import { dataFolder } from '../means/data-folder.js';
 import { memoryOf, openFilesOf, storePid } from '../stage/process-facts.js';
@@ -15,11 +16,11 @@ const figures = [
 ] as const;
 
 /**
- * Looks from now on. What it gives ends that, tells the medians of the first and of the last third, and bounds the
- * growth.
+ * Starts sampling, and returns a function that stops it. That function records the medians of the
+ * first and last third of the samples, and checks the growth between them.
  */
 export function followTrend(stage: Stage): () => Promise<void> {
-  /** In the order of `resources`. */
+  /** Each sample has one value per entry of `resources`, in the same order. */
   const looks: (readonly number[])[] = [];
   const lookAt = async (node: string): Promise<void> => {
     const pid = await storePid(stage, node);
@@ -29,7 +30,7 @@ export function followTrend(stage: Stage): () => Promise<void> {
   };
   const end = keepLooking(stage.cluster, lookMs, async ({ nodes }) => {
     for (const { name, role, state } of nodes) {
-      // It may be killed between two questions.
+      // Ignore errors, because the node may be killed after its status was read.
       if (role === 'central' && state === 'running') await lookAt(name).catch(() => undefined);
     }
   });

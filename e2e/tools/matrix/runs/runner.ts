@@ -1,4 +1,4 @@
-// Plays rows: a fresh cluster for each run, the scenario, then the judgement that all rows share.
+// Runs one scenario on a fresh cluster, followed by the checks that apply to every scenario.
 import { once } from 'node:events';
 import { ClusterError } from '@corral/cluster';
 import type { ApiName, RuntimeKind } from '@corral/cluster';
@@ -9,40 +9,46 @@ import type { Figure } from '../stage/figure.js';
 import { judge } from '../stage/judge.js';
 import { Stage } from '../stage/stage.js';
 
-/** Whose promises are tried, and by which API clients ask it. */
+/** The store under test, and the API that the clients use. */
 export type Subject = { readonly api: ApiName; readonly store: 'corral' | 'etcd' };
 
 export type RunResult = {
   readonly row: Row;
   readonly runtime: RuntimeKind;
   readonly seed: number;
-  /** `not judged`: nothing was wrong but what a machine this busy explains as well. */
+  /**
+   * `not judged` means that the only limits exceeded were ones that the host's load could explain.
+   * `not here` means that the scenario was skipped.
+   */
   readonly verdict: 'held' | 'broken' | 'not judged' | 'not here';
-  /** The faults that were in force, as was seen. */
+  /** The faults that were verified to be in effect. */
   readonly injected: readonly string[];
   readonly figures: readonly Figure[];
-  /** Observations that are no figures. */
+  /** Observations that are not numeric. */
   readonly notes: readonly string[];
-  /** Each broken promise in a sentence; of `not here` the reason. */
+  /** One sentence for each violation, or the reason why the scenario was skipped. */
   readonly reasons: readonly string[];
   readonly ms: number;
 };
 
-/** Rows judge how soon things come; that they come is waited for, also where others use the machine. */
+/**
+ * Lengthens the fixture's timeouts, so that waits succeed on a busy host too. Scenarios check their
+ * time limits separately.
+ */
 const patience = 4;
 
 export type RunOptions = {
   readonly runtime: RuntimeKind;
-  /** Default: Corral's store, by the v2 API. */
+  /** Defaults to Corral's store with the v2 API. */
   readonly subject?: Subject;
   readonly seed: number;
   readonly minutes?: number | undefined;
   readonly say?: (text: string) => void;
-  /** Ends the row where it is; all of it is undone. */
+  /** Aborts the scenario and cleans up after it. */
   readonly signal?: AbortSignal;
 };
 
-/** Never rejects: what goes wrong is the result. */
+/** Never rejects. Errors are reported in the result. */
 export async function runRow(row: Row, options: RunOptions): Promise<RunResult> {
   const { runtime, seed, minutes, say = () => undefined, signal } = options;
   const { api, store } = options.subject ?? { api: 'v2', store: 'corral' };
@@ -83,7 +89,10 @@ export async function runRow(row: Row, options: RunOptions): Promise<RunResult> 
   return { ...seen, verdict: 'not judged', reasons: [...unjudged, busy] };
 }
 
-/** What clients were told is judged also where the row went wrong: it is what matters most. */
+/**
+ * Runs the scenario, then the common checks. They run even if the scenario threw, because the
+ * correctness of the clients' responses matters most.
+ */
 async function play(row: Row, stage: Stage, signal: AbortSignal | undefined): Promise<void> {
   stage.leaders.start();
   try {
@@ -103,7 +112,10 @@ async function play(row: Row, stage: Stage, signal: AbortSignal | undefined): Pr
   }
 }
 
-/** As `work`, or rejects at once; what goes on in it then fails on a cluster that is gone. */
+/**
+ * Waits for `work`, but rejects as soon as `signal` aborts. The abandoned work then fails, because
+ * its cluster is gone.
+ */
 async function untilAborted(work: Promise<void>, signal?: AbortSignal): Promise<void> {
   if (signal === undefined) return work;
   signal.throwIfAborted();

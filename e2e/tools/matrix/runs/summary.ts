@@ -1,4 +1,5 @@
-// From runs to rows of the table: figures of all repetitions side by side, and one verdict. Pure.
+// Pure functions that merge the runs of a scenario into one table row, with the range of each
+// metric and a single verdict.
 import type { Row } from '../rows/row.js';
 import type { Figure } from '../stage/figure.js';
 import type { RunResult } from './runner.js';
@@ -7,13 +8,13 @@ export type Summary = {
   readonly row: Row;
   readonly verdict: RunResult['verdict'];
   readonly runs: number;
-  /** What was seen, in short pieces. */
+  /** Short descriptions of the injected faults, the metrics and the notes. */
   readonly seen: readonly string[];
-  /** Why it is broken or cannot be tried here; each once, with the seeds. */
+  /** The distinct violations with their seeds, or the reason why the scenario was skipped. */
   readonly reasons: readonly string[];
 };
 
-/** All runs of one row. */
+/** Summarizes all runs of one scenario. */
 export function summarise(runs: readonly [RunResult, ...RunResult[]]): Summary {
   const [{ row }] = runs;
   const worst = (['broken', 'not judged'] as const).find((one) =>
@@ -34,7 +35,7 @@ function seenIn(runs: readonly RunResult[]): string[] {
   return [...injectedIn(runs), ...[...byWhat.values()].map(spread), ...notes];
 }
 
-/** `injected: kill (3), cut` */
+/** Formats the faults with their counts, such as `injected: kill (3), cut`. */
 function injectedIn(runs: readonly RunResult[]): string[] {
   const counts = new Map<string, number>();
   for (const what of runs.flatMap((run) => run.injected)) {
@@ -44,7 +45,7 @@ function injectedIn(runs: readonly RunResult[]): string[] {
   return words.length === 0 ? [] : [`injected: ${words.join(', ')}`];
 }
 
-/** `no write for 13..40 ms` */
+/** Formats one metric's range over all runs, such as `write gap 13..40 ms`. */
 function spread(figures: readonly Figure[]): string {
   const values = figures.map(({ value }) => value);
   const [least, most] = [Math.min(...values), Math.max(...values)];

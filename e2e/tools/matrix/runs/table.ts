@@ -1,12 +1,13 @@
-// The matrix as people read it: a table for terminals, the same as Markdown, and one line for each run.
+// Formats the matrix's results as a terminal table, as a Markdown table, and as one progress line
+// per run.
 import type { RunResult, Subject } from './runner.js';
 import type { Summary } from './summary.js';
 
 const heads = ['', 'fault', 'promised', 'seen', 'verdict'];
-/** How the width is shared between fault, promise and what was seen. */
+/** The share of the flexible width that the fault, guarantee and observed columns each get. */
 const shares = [0.25, 0.3, 0.45];
 const verdictWidth = 10;
-/** E12b, million */
+/** Wide enough for the longest ID, `million`. */
 const idWidth = 7;
 
 export function renderTable(summaries: readonly Summary[], width: number): string {
@@ -39,7 +40,7 @@ ${table.join('\n')}
 `;
 }
 
-/** Told as soon as a run has ended. */
+/** Formats the line that is printed as soon as a run finishes. */
 export function runLine({ row, verdict, seed, ms, reasons }: RunResult): string {
   const why = reasons.length === 0 ? '' : `: ${reasons.join('; ')}`;
   const time = verdict === 'not here' ? '' : ` in ${(ms / 1000).toFixed(1)} s, seed ${seed}`;
@@ -52,7 +53,7 @@ function cellsOf({ row, verdict, runs, seen, reasons }: Summary): string[] {
   return [row.id, row.fault, row.promise, pieces.join('; '), `${verdict}${times}`];
 }
 
-/** One row of the table, its cells wrapped side by side. */
+/** Renders one table row, wrapping each cell to its column's width. */
 function block(cells: readonly string[], widths: readonly number[]): string {
   const columns = cells.map((cell, i) => wrap(cell, widths[i] ?? 0));
   const height = Math.max(...columns.map((column) => column.length));

@@ -1,20 +1,20 @@
-// Figures and the bounds that were promised for them. Limits of time are meant for a machine of one's own, so they
-// depend on how busy this one is.
+// Metrics and their limits. Time limits assume an idle host, so they are scaled by how busy the
+// host is.
 import { readFileSync } from 'node:fs';
 
-/** Something measured, with the bound that was promised for it. */
+/** A measured value, with its optional limits. */
 export type Figure = {
   readonly what: string;
   readonly value: number;
-  /** Written behind the value: `ms`, `MiB`; '' for a count. */
+  /** The unit to print after the value, such as `ms` or `MiB`. It is '' for a count. */
   readonly unit: string;
   readonly most?: number;
   readonly least?: number;
 };
 
 /**
- * Where others use the machine, too, everything may take longer by as much as they slow it down. More than
- * `slowdownMax` is not made up for: the nodes themselves may be what is slow.
+ * Multiplies a time limit by the host's slowdown. The factor is capped at `slowdownMax`, because
+ * the nodes themselves may be the cause of the slowdown.
  */
 export function onBusyMachine(figure: Figure, slowdown: number): Figure {
   const { most, unit } = figure;
@@ -22,7 +22,7 @@ export function onBusyMachine(figure: Figure, slowdown: number): Figure {
   return { ...figure, most: most * Math.min(slowdown, slowdownMax) };
 }
 
-/** Behind this, what takes too long or changes too often is not judged. */
+/** Above this slowdown, exceeding a time limit or a limit on leader changes is inconclusive and not a violation. */
 export const slowdownMax = 3;
 
 export function isWithin({ value, most = Infinity, least = -Infinity }: Figure): boolean {
@@ -32,13 +32,16 @@ export function isWithin({ value, most = Infinity, least = -Infinity }: Figure):
 type Times = { readonly ran: number; readonly waited: number };
 
 /**
- * How busy the machine is, as this process feels it: what it did, and how long it stood in the queue for a processor
- * meanwhile.
+ * Estimates how busy the host is, by comparing this process's CPU time with the time that it waited
+ * in the run queue.
  */
 export class ProcessorShare {
   readonly #begun = timesNow();
 
-  /** How many times as long as alone everything took since this was made; 1 where nobody can say. */
+  /**
+   * How many times slower this process has run than on an idle host, since the meter was created.
+   * It is 1 if the kernel provides no data.
+   */
   get slowdown(): number {
     const { ran, waited } = timesNow();
     const [running, waiting] = [ran - this.#begun.ran, waited - this.#begun.waited];
@@ -46,7 +49,7 @@ export class ProcessorShare {
   }
 }
 
-/** In nanoseconds, of the thread that runs JavaScript. (proc(5), /proc/pid/schedstat) */
+/** Reads the scheduler statistics of the JavaScript thread from /proc/pid/schedstat (proc(5)). */
 function timesNow(): Times {
   try {
     const [ran = 0, waited = 0] = readFileSync('/proc/self/schedstat', 'utf8')
@@ -54,7 +57,7 @@ function timesNow(): Times {
       .map(Number);
     return { ran, waited };
   } catch {
-    // A kernel that does not count.
+    // This kernel does not keep scheduler statistics.
     return { ran: 0, waited: 0 };
   }
 }

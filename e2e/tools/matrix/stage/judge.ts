@@ -1,12 +1,15 @@
-// What holds after every row, whatever was broken: the cluster comes back whole, no acknowledged write
-// is lost, what clients saw is linearizable, all members hold the same, and no term had two leaders.
+// The checks that run after every scenario. The cluster must recover, lose no acknowledged write,
+// and have a linearizable history. All members must converge, and no term may have had two leaders.
 import { acknowledgedChanges, checkHistory, checkLocks, checkWatch } from '@corral/checker';
 import type { History } from '@corral/checker';
 import type { Counts } from '@corral/cluster';
 import { patienceMs } from './stage.js';
 import type { Stage } from './stage.js';
 
-/** Heals what is still broken, lets clients work on, and judges all that happened. */
+/**
+ * Heals the remaining faults, lets the workloads make some more progress, and checks everything
+ * that they recorded.
+ */
 export async function judge(stage: Stage): Promise<void> {
   const { cluster, world, loads, leaders } = stage;
   await cluster.heal();
@@ -26,12 +29,15 @@ export async function judge(stage: Stage): Promise<void> {
   if (doubles.length > 0) stage.reasons.push(`two leaders in one term: ${doubles.join('; ')}`);
 }
 
-/** Operations whose answer tells something; a request that nobody took proves nothing. */
+/**
+ * Counts the operations with a definite response. Requests that were not accepted or have an
+ * unknown outcome prove nothing.
+ */
 export function answered({ operations, notTaken, unknown }: Counts): number {
   return operations - notTaken - unknown;
 }
 
-/** The last look at every key is part of the history: a write that was lost contradicts it. */
+/** The history ends with a read of every key, so a lost write makes it non-linearizable. */
 function judgeHistory(stage: Stage, history: History): void {
   judgeWitnesses(stage, history);
   const verdict = checkHistory(history);
@@ -47,7 +53,7 @@ function judgeHistory(stage: Stage, history: History): void {
   stage.reasons.push(`not linearizable: ${verdict.reason} (${verdict.key}): ${part.join(' ')}`);
 }
 
-/** Watchers and holders of locks, of the v3 API. */
+/** Checks the v3 watchers and lock holders that a history recorded. */
 function judgeWitnesses(stage: Stage, history: History): void {
   const { watchers, holds } = history;
   if (watchers !== undefined) {
@@ -61,7 +67,7 @@ function judgeWitnesses(stage: Stage, history: History): void {
   else stage.saw('locks held', verdict.holds, '', { least: 1 });
 }
 
-/** Every change once, in order, and none left out. */
+/** Checks that the v2 watchers received every change exactly once and in order. */
 async function judgeWatchers(stage: Stage): Promise<void> {
   for (const load of stage.loads) {
     const watchers = stage.watchers.filter((watcher) => watcher.load === load);

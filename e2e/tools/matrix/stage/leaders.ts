@@ -1,4 +1,4 @@
-// Who leads, looked at all the time: how often that changes, and whether two ever led in one term.
+// Polls the cluster's status to count leader changes and to detect two leaders in one term.
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import { keepLooking } from './until.js';
@@ -26,7 +26,7 @@ export class Leaders {
     await this.#end?.();
   }
 
-  /** Each leader of each term that was seen, oldest first. */
+  /** Every observed combination of leader and term, oldest first. */
   get reigns(): readonly Reign[] {
     return this.#reigns;
   }
@@ -35,19 +35,19 @@ export class Leaders {
     return this.#highestTerm;
   }
 
-  /** How often another one led, since a moment of systemClock. */
+  /** Counts the leaders that were first observed at or after `since`, a `systemClock` time. */
   changesSince(at: number): number {
     return this.#reigns.filter((reign) => reign.at >= at).length;
   }
 
-  /** Terms in which more than one node said that it leads. */
+  /** Describes each term in which more than one node claimed to be the leader. */
   get doubles(): readonly string[] {
     return [...this.#byTerm]
       .filter(([, names]) => names.size > 1)
       .map(([term, names]) => `term ${term}: ${[...names].join(' and ')}`);
   }
 
-  /** Looks at once. */
+  /** Records the leaders and terms in one status. */
   note(status: ClusterStatus): void {
     for (const { name, raft } of status.nodes) {
       if (raft === null) continue;

@@ -1,9 +1,12 @@
-// The process of a node's store as this machine sees it: its pid, its memory, its open files.
+// Inspects a member's process from the host, to get its pid, state, memory and open files.
 import { readFileSync, readdirSync } from 'node:fs';
 import type { Cluster } from '@corral/cluster';
 import { docker } from '../../../support/on-engine.js';
 
-/** Also of a store in a container, whose processes are visible here. Throws when there is none. */
+/**
+ * Returns the host pid of a node's etcd process, even if it runs in a container. Throws if there is
+ * no such process.
+ */
 export async function storePid(
   { cluster }: { readonly cluster: Cluster },
   node: string,
@@ -18,7 +21,10 @@ export async function storePid(
   return inside;
 }
 
-/** `still`: stopped by a signal, or frozen with its container. (proc(5), /proc/pid/stat) */
+/**
+ * Reads /proc/pid/stat (proc(5)). `still` means that the process is stopped by a signal or frozen
+ * with its container.
+ */
 export function lifeOf(pid: number): 'alive' | 'still' | 'gone' {
   try {
     const [, state = ''] = /\) (\w) /.exec(readFileSync(`/proc/${pid}/stat`, 'utf8')) ?? [];
@@ -36,7 +42,7 @@ export async function memoryMiB(
   return memoryOf(await storePid({ cluster }, node));
 }
 
-/** Resident memory of a process. (proc(5), VmRSS) */
+/** Returns the resident memory of a process (VmRSS in proc(5)). */
 export function memoryOf(pid: number): number {
   const [, kib] = /VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
   return Number(kib) / 1024;

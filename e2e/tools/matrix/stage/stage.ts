@@ -1,5 +1,6 @@
-// Where a row plays: a cluster of its own, clients at work on it, who has led it, and what the row saw
-// there. What a row breaks by other means than the cluster's faults it undoes with `defer`.
+// `ScenarioContext` holds everything that a scenario works with, including its cluster, workloads
+// and leader history, and collects its observations. A scenario that changes anything outside the
+// cluster's fault API must register a cleanup with `defer`.
 import type {
   ApiName,
   Cluster,
@@ -19,22 +20,22 @@ import { lifeOf, storePid } from './process-facts.js';
 import { until } from './until.js';
 import { Watcher } from './watcher.js';
 
-/** For what has to come, where it is judged elsewhere how soon. */
+/** A generous timeout for events that must happen eventually. Time limits are checked separately. */
 export const patienceMs = 60_000;
 const slowWriteMs = 30;
-/** Worth a word. */
+/** The slowdown at which a violation's message mentions the host's load. */
 const busy = 1.5;
 
 export type StageOptions = {
   readonly world: World;
   readonly runtime: RuntimeKind;
-  /** By which clients ask. */
+  /** The API that the clients use. */
   readonly api: ApiName;
   readonly seed: number;
   readonly prng: Prng;
-  /** How long rows that go on for a while do so; undefined = as short as is of use. */
+  /** The duration of scenarios that run for a set time. If undefined, each uses its own default. */
   readonly minutes: number | undefined;
-  /** Tells people what goes on in a row that takes long. */
+  /** Reports the progress of a long scenario. */
   readonly say: (text: string) => void;
 };
 
@@ -53,9 +54,9 @@ export class Stage {
   readonly figures: Figure[] = [];
   readonly notes: string[] = [];
   readonly reasons: string[] = [];
-  /** What would be broken promises on a machine of one's own. */
+  /** Exceeded limits that would be violations on an idle host. */
   readonly unjudged: string[] = [];
-  /** Why this machine cannot do what the row asks of it, as far as only trying could tell. */
+  /** Set if injecting a fault showed that this host does not support it. */
   unavailable: string | undefined;
   readonly #share = new ProcessorShare();
   readonly #undo: (() => Promise<unknown>)[] = [];
@@ -72,15 +73,16 @@ export class Stage {
     this.leaders = new Leaders(this.cluster);
   }
 
-  /** Names of the central nodes, leader first. */
+  /** Returns the names of the central nodes, with the leader first. */
   async names(): Promise<string[]> {
     await this.world.leader();
     return centralNames(await this.cluster.status({ units: false }));
   }
 
   /**
-   * Sets clients to work, and one that watches all that they write; resolves when the first writes are
-   * through. With the v3 API others take locks beside the first of them. All of it is judged at the end.
+   * Starts a workload and, unless `watched` is false, watchers for its keys. Resolves after the
+   * first writes are acknowledged. With the v3 API, the first call also starts a lock workload. All
+   * of them are checked at the end of the scenario.
    */
   async load(options: WorkloadOptions & { readonly watched?: boolean } = {}): Promise<Workload> {
     const { watched = true, ...work } = options;
@@ -103,40 +105,43 @@ export class Stage {
     return load;
   }
 
-  /** Resolves when so many more writes have been acknowledged; on a busy machine that may take long. */
+  /** Waits until `count` more writes are acknowledged. The timeout grows with `count`, to allow for a busy host. */
   progress(load: Workload, count: number): Promise<void> {
     return load.progress(count, patienceMs + count * slowWriteMs);
   }
 
-  /** SIGKILL to everything on a node; its store is looked for afterwards. */
+  /** Sends SIGKILL to all processes of a node, and verifies that its etcd process is gone. */
   kill(node: string): Promise<void> {
     return this.#strike(node, 'kill', 'gone');
   }
 
-  /** SIGSTOP to everything on a node; its store is looked at afterwards. */
+  /** Sends SIGSTOP to all processes of a node, and verifies that its etcd process is stopped. */
   pause(node: string): Promise<void> {
     return this.#strike(node, 'pause', 'still');
   }
 
-  /** Any fault, with the look that kills and pauses get. */
+  /** Injects a fault of any kind. Kills and pauses are verified, as in `kill` and `pause`. */
   async inject(spec: FaultSpec): Promise<void> {
     if (spec.kind === 'kill') await this.kill(spec.node);
     else if (spec.kind === 'pause') await this.pause(spec.node);
     else await this.cluster.inject(spec);
   }
 
-  /** Something broken by other means than the cluster's faults, and seen to be so. */
+  /**
+   * Adds a fault to the timeline that the scenario injected and verified itself, outside the
+   * cluster's fault API.
+   */
   broke(what: string): void {
     this.cluster.timeline.note(systemClock.now(), what, 'fault');
   }
 
-  /** Each fault that was in force, without the names of nodes. Links are probed when they are cut. */
+  /** The faults that were in effect, without node names. The cluster verifies a cut link by probing it. */
   get injected(): readonly string[] {
     const faults = this.cluster.timeline.marks.filter(({ kind }) => kind === 'fault');
     return faults.map(({ text }) => text.replace(/ [nw]\d.*/, ''));
   }
 
-  /** A figure, and what was promised for it on a machine of one's own. */
+  /** Records a metric, and a violation if it is outside `limits`. Time limits are given for an idle host. */
   saw(what: string, value: number, unit = '', bound: Pick<Figure, 'most' | 'least'> = {}): void {
     const { slowdown } = this;
     const figure = onBusyMachine({ what, value: rounded(value), unit, ...bound }, slowdown);
@@ -154,8 +159,9 @@ export class Stage {
   }
 
   /**
-   * How often something changed that lasts while every member gets a processor in time. A leader that
-   * waits for one as long as an election time-out is replaced, and has to be: that proves nothing.
+   * Records a count of leader or term changes, and checks it against `max`. On a very busy host an
+   * excess is only inconclusive, because a leader that gets no CPU for an election timeout is
+   * rightly replaced.
    */
   lasts(what: string, changes: number, most = 0): void {
     const isCalm = this.slowdown < slowdownMax;
@@ -164,23 +170,23 @@ export class Stage {
     this.unjudged.push(`${what}: ${changes}, promised at most ${most}`);
   }
 
-  /** How many times as long as on a machine of one's own things took since the row began. */
+  /** How many times slower the host has been than when idle, since the scenario started. */
   get slowdown(): number {
     return this.#share.slowdown;
   }
 
-  /** Something that has to be so, in the words of the promise. */
+  /** Records `description` as a note if `condition` is true, and as a violation otherwise. */
   holds(what: string, isSo: boolean, seen = 'it is not so'): void {
     if (isSo) this.notes.push(what);
     else this.reasons.push(`${what}: ${seen}`);
   }
 
-  /** Runs when the row is over, the latest first, whatever happened. */
+  /** Registers a cleanup that runs when the scenario ends, even if it throws. Cleanups run in reverse order. */
   undo(end: () => Promise<unknown>): void {
     this.#undo.push(end);
   }
 
-  /** What cannot be undone is told, and keeps nothing else from it. */
+  /** Runs all cleanups. A failed cleanup is recorded as a violation and does not stop the others. */
   async undoAll(): Promise<void> {
     for (let end = this.#undo.pop(); end !== undefined; end = this.#undo.pop()) {
       await end().catch((error: unknown) => {
@@ -189,7 +195,7 @@ export class Stage {
     }
   }
 
-  /** Nobody works, watches or looks any more, whatever happened. */
+  /** Stops the leader tracker, the workloads and the watchers. */
   async end(): Promise<void> {
     await this.leaders.stop();
     await Promise.all([
@@ -202,16 +208,16 @@ export class Stage {
     return systemClock.sleep(ms);
   }
 
-  /** Milliseconds that something took. */
+  /** Runs `action` and returns its duration. */
   async time(act: () => Promise<unknown>): Promise<number> {
     const begun = systemClock.now();
     await act();
     return systemClock.now() - begun;
   }
 
-  /** Rejects when the store of the node does not become what the fault makes of it. */
+  /** Injects the fault, and rejects unless the node's etcd process reaches `expectedState`. */
   async #strike(node: string, kind: 'kill' | 'pause', wanted: 'gone' | 'still'): Promise<void> {
-    // There is none on a node that is down already.
+    // A node that is already down has no pid.
     const pid = await storePid(this, node).catch(() => undefined);
     await this.cluster.inject({ kind, node });
     if (pid === undefined) return;

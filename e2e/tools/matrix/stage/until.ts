@@ -1,13 +1,16 @@
-// Waiting for what a fault has to bring about, and looking at a cluster all the time.
+// Helpers that wait for a condition and that poll a cluster's status in the background.
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
 
-/** `description` goes on in words like "the disk to be free". Rejects with them after `timeoutMs`. */
+/**
+ * Waits until `condition` is true. `description` completes "waiting for …" in the timeout error,
+ * for example "the disk to be free".
+ */
 export async function until(what: string, isSo: () => boolean, timeoutMs = 10_000): Promise<void> {
   await poll(() => isSo() || undefined, { clock: systemClock, what, timeoutMs });
 }
 
-/** Looks again and again; gives what ends that. */
+/** Calls `onStatus` with the cluster's status in a loop, and returns a function that stops the loop. */
 export function keepLooking(
   cluster: Cluster,
   pauseMs: number,
@@ -16,7 +19,7 @@ export function keepLooking(
   let isOver = false;
   const run = async (): Promise<void> => {
     while (!isOver) {
-      // A keeper that is busy with a fault answers later.
+      // Skip a failed query. A daemon that is busy injecting a fault will respond to a later one.
       const status = await cluster.status({ units: false }).catch(() => undefined);
       if (status !== undefined) await look(status);
       await systemClock.sleep(pauseMs);

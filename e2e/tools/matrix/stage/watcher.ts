@@ -1,5 +1,5 @@
-// A client that watches all that a workload writes, over all that happens to the cluster: what it
-// heard is judged by the checker.
+// A v2 client that watches a workload's keys throughout a scenario, and records the events for the
+// checker.
 import { acknowledgedChanges } from '@corral/checker';
 import type { Change, Watcher as Heard } from '@corral/checker';
 import type { Workload } from '@corral/cluster';
@@ -32,12 +32,15 @@ export class Watcher {
     const { etcdIndex } = await client.keys.get('', { quorum: true });
     const watcher = new Watcher({ client, load, name, from: etcdIndex + 1 });
     watcher.#listening = watcher.#listen();
-    // Who ends it hears why it failed; until then nobody waits.
+    // Avoid an unhandled rejection. `close` awaits this promise later and rethrows the error.
     watcher.#listening.catch(() => undefined);
     return watcher;
   }
 
-  /** After the end of the load: waits for its last change. Rejects when that does not come. */
+  /**
+   * Waits for the workload's last change, then returns the recorded events. Call it after the
+   * workload has stopped. Rejects if that change never arrives.
+   */
   async stop(): Promise<Heard> {
     const changes = acknowledgedChanges(this.load.history);
     const last = changes.reduce((highest, { index }) => Math.max(highest, index), 0);
@@ -60,13 +63,13 @@ export class Watcher {
     };
   }
 
-  /** At once; what was heard is not judged. */
+  /** Stops watching immediately, without waiting for outstanding events. */
   async end(): Promise<void> {
     this.#end.abort();
     await this.#listening;
   }
 
-  /** It knows of everything up to this index. */
+  /** The highest index that the watcher has either received or skipped. */
   get #upTo(): number {
     return Math.max(this.#changes.at(-1)?.index ?? 0, (this.#cleared.at(-1)?.next ?? 0) - 1);
   }
@@ -88,10 +91,12 @@ export class Watcher {
           waitIndex = index + 1;
         }
       } catch (error) {
-        // Who is held by a member that stands still can miss more than the history keeps.
+        // Error 401 means that the event history was cleared. A watcher that is connected to a
+        // paused member can fall that far behind.
         if (!isEtcdError(error, 401)) throw error;
         const now = await this.#client.keys.get('', { quorum: true }).catch(() => undefined);
-        // Without a quorum nobody knows: the next watch is told 401 again.
+        // The current index is unknown without a quorum. Retry, and the next watch will fail with
+        // 401 again.
         if (now === undefined) {
           await systemClock.sleep(againMs);
           continue;
