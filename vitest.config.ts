@@ -1,5 +1,5 @@
-// One vitest configuration for the whole repository. Sources are resolved through the "@corral/source"
-// export condition, so unit tests need no build.
+// The vitest configuration for the whole repository. Packages resolve to their sources through the
+// "@corral/source" export condition, so unit tests need no build.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -12,48 +12,54 @@ import type { TestSpecification } from 'vitest/node';
 import { packageNames } from './packages/kit/src/bundle/package-names.js';
 import './tools/temporary-of-tests.js';
 
-/** Which part `tools/test.js` or nx asks for: quick, others, e2e or all. */
+/** The group of tests that `tools/test.js` or nx requests: quick, others, e2e or all. */
 const part = process.env['CORRAL_TESTS'] ?? 'all';
-/** Programs and tests run on the sources of our packages. */
+/** Resolves Corral's packages to their sources, both in tests and in the code under test. */
 const ssr = { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } };
 const excludedFromSearch = ['**/node_modules/**', '**/dist/**', '**/dist-test/**'];
-/** Tests that start programs, need some on the machine, or take longer than a few seconds. */
+/** Tests that start programs, need programs installed on the host, or take longer than a few seconds. */
 const slow = '**/*.slow.test.ts';
-/** Tests that change their process or replace modules. */
+/** Tests that change the state of their process or mock modules. */
 const isolated = '**/*.isolated.test.ts';
 const slowIsolated = '**/*.isolated.slow.test.ts';
 
-// Each program of Node would read these at its start, for 40 ms. Tests speak to this machine alone.
+// Every Node process would spend 40 ms loading these certificates at startup. Tests connect only to
+// the host.
 delete process.env['NODE_EXTRA_CA_CERTS'];
-// nx sets it, and the programs under test would color the output that tests compare.
+// nx sets this variable, which would make the programs under test color the output that tests compare.
 delete process.env['FORCE_COLOR'];
 
 const usual = {
-  // One process runs many files, with modules that it has loaded once: to load them takes longer than most tests.
+  // Let one process run many test files and reuse its modules, because loading them takes longer
+  // than most tests.
   isolate: false,
   unstubEnvs: true,
   exclude: [...excludedFromSearch, isolated, slowIsolated],
   retry: 0,
-  // They end what hangs. A test that boots nodes takes half a minute here, and several times as long on a busy machine.
+  // These timeouts only stop hung tests. A test that boots nodes takes about 30 seconds, and
+  // several times as long on a busy machine.
   testTimeout: 180_000,
   hookTimeout: 180_000,
-  // Without this what a test waits for has to come within a second, which a busy machine does not promise.
+  // By default `expect.poll` gives up after one second, which is too short on a busy machine.
   expect: { poll: { timeout: 30_000 } },
 };
 
-/** Kept modules know where others lay, which manifests decide. */
+/**
+ * Keys the module cache, because cached modules contain resolved import paths that depend on the
+ * package.json files.
+ */
 const manifests = createHash('sha256');
 for (const name of packageNames(import.meta.dirname)) {
   manifests.update(readFileSync(new URL(`./packages/${name}/package.json`, import.meta.url)));
 }
 const moduleCache = `.cache/modules/${manifests.digest('hex').slice(0, 16)}`;
 
-/** Examples import the package, as their readers do. */
+/** The examples import the `corral` package by its published name, as users do. */
 const resolve = { alias: { 'corral/vitest': '@corral/cluster/vitest' } };
 
 /**
- * Small files that take long, in the order in which they begin. Until vitest has seen how long each takes, it begins
- * with the largest.
+ * Small test files that run long, in the order in which they should start. Until vitest has
+ * recorded durations, it starts the largest files first.
  */
 const long = [
   '/shipped/package.test.ts',
@@ -72,7 +78,10 @@ const long = [
   '/remedies/processes.slow.test.ts',
 ];
 
-/** Begins with the longest files, and their projects: one that comes last leaves the other processes idle. */
+/**
+ * Starts the longest files and their projects first. A long file that starts last leaves the other
+ * workers idle.
+ */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
@@ -83,7 +92,7 @@ class LongestFirst extends BaseSequencer {
   }
 }
 
-/** The tests below a folder. */
+/** Defines a vitest project for the tests in `dir` that match `include`. */
 function project(
   name: string,
   folder: string,
@@ -91,19 +100,19 @@ function project(
   more: TestProjectInlineConfiguration['test'] = {},
 ): TestProjectInlineConfiguration {
   const test = { name, include: [`${folder}/${include}`], ...usual, ...more };
-  // What would extend this file would read it anew for each project.
+  // Do not extend the root config, because vitest would then load this file again for each project.
   return { extends: false, resolve, ssr, test };
 }
 
 const alone = { isolate: true, exclude: excludedFromSearch };
-/** These start no program of ours, or say so. */
+/** Adds the setup file that makes a quick test fail if it starts one of Corral's programs. */
 const guarded = { setupFiles: ['./tools/quick-tests.ts'] };
 const ofClusters = { setupFiles: ['./e2e/support/end-shared.ts'] };
 const hasContainers = (): boolean => spawnSync('docker', ['version']).status === 0;
 
-/** `npm test`: what needs only the sources, and the main job. */
+/** The projects of `npm test`: the tests that need only the sources, and the `main-job` end-to-end tests. */
 const quick = (): TestProjectInlineConfiguration[] => [
-  // One project: its processes load a module once, however many packages need it.
+  // Use one project for all packages, so that each worker loads a shared module only once.
   project('quick', '{packages/*/test,bench/test,tools}', '**/*.test.ts', {
     ...guarded,
     exclude: [...usual.exclude, slow],
@@ -115,20 +124,23 @@ const quick = (): TestProjectInlineConfiguration[] => [
 const others = (): TestProjectInlineConfiguration[] => [
   project('slow', '{packages/*/test,bench/test,tools}', slow),
   project('slow-isolated', 'packages', slowIsolated, alone),
-  // As vitest runs them for a user: `test.override` would hold in the next file of the same process.
+  // Isolate the examples, as vitest does by default for users. Otherwise `test.override` would leak
+  // into the next file in the same process.
   project('examples', 'examples', '**/*.test.ts', { isolate: true }),
-  // Behind all others: these promise times. A cluster of containers waits less than one of processes.
+  // These tests assert timing, so they run after the projects above. Container clusters spend less
+  // time idle than process clusters, so they get fewer workers.
   project('e2e', 'e2e/tests', 'scenarios/**/*.test.ts', {
     ...ofClusters,
     maxWorkers: hasContainers() ? 2 : 3,
     sequence: { groupOrder: 1 },
   }),
-  // Small clusters of process nodes, which mostly wait, and promise no time: beside all others.
+  // These tests use small process clusters that are mostly idle, and assert no timing, so they run
+  // alongside the others.
   project('members', 'e2e/tests', 'members/**/*.test.ts', ofClusters),
   project('shipped', 'e2e/tests', 'shipped/**/*.test.ts', {
     globalSetup: ['./e2e/tests/shipped/support/lay-out.ts'],
   }),
-  // Nothing else may run beside these.
+  // These tests must not run concurrently with any other test.
   project('alone', 'e2e/tests', 'alone/**/*.test.ts', {
     ...ofClusters,
     fileParallelism: false,
@@ -146,9 +158,10 @@ function projectsOfPart(): TestProjectInlineConfiguration[] {
 export default defineConfig({
   test: {
     reporters: ['default', './tools/closing-line-reporter.js'],
-    // A module that many projects load is compiled once. They share it since they have one root.
+    // Compile each module once, even if many projects load it. The projects share the cache because
+    // they have the same root.
     experimental: { fsModuleCache: true, fsModuleCachePath: moduleCache },
-    // Most tests wait for other processes or for time, and leave a core idle now and then.
+    // Use more workers than cores, because most tests wait for other processes or for timers.
     maxWorkers: availableParallelism() + 2,
     sequence: { sequencer: LongestFirst },
     projects: projectsOfPart(),
