@@ -86,6 +86,6 @@ function timed(words) {
   });
   const tookMs = performance.now() - begun;
   closeSync(output);
-  if (status !== 0 && status !== 1) throw new Error(`${words.join(' ')} ended with ${status}`);
+  if (status !== 0 && status !== 1) throw new Error(`${words.join(' ')} exited with ${status}`);
   return tookMs;
 }

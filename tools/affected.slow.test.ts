@@ -39,14 +39,14 @@ function cleanClone(...options: string[]): { clone: string; commits: readonly st
   return { clone: join(directory, 'clone'), commits };
 }
 
-describe('the base', () => {
-  it('of a clean clone of main is the commit in .ci/base', () => {
+describe('chooseBase', () => {
+  it('uses the commit in .ci/base in a clean clone of main', () => {
     const { clone, commits } = cleanClone();
 
     expect(chooseBase(clone, undefined)).toEqual({ commit: commits[0], source: '.ci/base' });
   });
 
-  it('of new commits is where they left origin/main', () => {
+  it('uses the merge base with origin/main when the clone has new commits', () => {
     const { clone, commits } = cleanClone();
     commit(clone);
     commit(clone);
@@ -54,20 +54,20 @@ describe('the base', () => {
     expect(chooseBase(clone, undefined)).toEqual({ commit: commits[3], source: 'origin/main' });
   });
 
-  it('can be given', () => {
+  it('uses the commit in CORRAL_CI_BASE when it is set', () => {
     const { clone, commits } = cleanClone();
 
     expect(chooseBase(clone, commits[1])).toEqual({ commit: commits[1], source: 'CORRAL_CI_BASE' });
   });
 
   it.each(['none', '', '0'.repeat(40), 'HEAD', '--all'])(
-    'is missing when given as "%s"',
+    'returns no base when CORRAL_CI_BASE is "%s"',
     (given) => {
       expect(chooseBase(cleanClone().clone, given)).toBeUndefined();
     },
   );
 
-  it('is missing in a shallow clone, and without .ci/base', () => {
+  it('returns no base in a shallow clone or without .ci/base', () => {
     const { clone } = cleanClone();
     rmSync(join(clone, '.ci/base'));
 
@@ -84,7 +84,7 @@ type Graph = {
   readonly dependencies: Record<string, readonly { readonly target: string }[]>;
 };
 
-describe('the project graph', () => {
+describe('the nx project graph', () => {
   let graph: Graph;
 
   beforeAll(() => {
@@ -107,7 +107,7 @@ describe('the project graph', () => {
     return found;
   }
 
-  it('gives every package its targets, and five of them an image', () => {
+  it('gives every package the standard targets, and five packages an image target', () => {
     for (const target of ['build', 'lint', 'test', 'test-all', 'typecheck'])
       expect(projectsWith(target), target).toEqual(expect.arrayContaining([...packageNames(root)]));
     expect(projectsWith('image')).toEqual([
@@ -120,20 +120,20 @@ describe('the project graph', () => {
     expect(projectsWith('e2e')).toEqual(['e2e']);
   });
 
-  it('caches no result, which could be stale', () => {
+  it('disables caching for all targets, because results could be stale', () => {
     const targets = Object.values(graph.nodes).flatMap(({ data }) => Object.values(data.targets));
 
     expect(targets.filter(({ cache }) => cache === true)).toEqual([]);
   });
 
-  it('has every test file in a project', () => {
+  it('assigns every test file to a project', () => {
     const roots = Object.values(graph.nodes).map(({ data }) => `${data.root}/`);
     const tests = git(root, 'ls-files', '*.test.ts').split('\n');
 
     expect(tests.filter((file) => !roots.some((one) => file.startsWith(one)))).toEqual([]);
   });
 
-  it('has a path for every import, tests included', () => {
+  it('has a dependency path for every import of a Corral package, including in tests', () => {
     // Skip the tools project, because every change affects it anyway.
     const projects = Object.entries(graph.nodes).filter(([name]) => name !== 'tools');
     const missing = projects.flatMap(([name, { data }]) => {
@@ -162,13 +162,13 @@ describe('the project graph', () => {
     expect(missing).toEqual([]);
   });
 
-  it('leads from the e2e tests to every program of a cluster', () => {
+  it('makes the e2e project depend on the package of every built-in program', () => {
     const known = closureOf('e2e');
 
     expect(builtinPrograms.filter((program) => !known.has(program.package))).toEqual([]);
   });
 
-  it('lists all packages of the store in the input "store-program"', () => {
+  it('covers all of kv-raft\'s dependencies in the named input "store-program"', () => {
     const nxJson = readFileSync(join(root, 'nx.json'), 'utf8');
     const [, listed = ''] =
       /"store-program": \[\s*"\{workspaceRoot\}\/packages\/\{(.*?)\}/.exec(nxJson) ?? [];
@@ -188,7 +188,7 @@ describe('the project graph', () => {
     ['docker/node/usr/lib/corral/launch', ['packages/cluster', 'examples'], ['packages/kv-raft']],
     ['vitest.config.ts', ['packages/raft', 'packages/kit', 'e2e'], []],
     ['docs/store.md', ['tools'], ['e2e']],
-  ])('knows what a change of %s affects', (file, affected, unaffected) => {
+  ])('reports the projects that a change to %s affects', (file, affected, unaffected) => {
     const found = projectDirectories(root, '--affected', `--files=${file}`);
 
     expect(found).toEqual(expect.arrayContaining(affected));

@@ -35,7 +35,7 @@ function startInside() {
   execFileSync('ip', ['link', 'set', 'lo', 'up']);
   const door = createSocketServer().listen(0, '127.0.0.1', () => {
     const { port } = door.address();
-    process.send('door', door);
+    process.send('listener', door);
     process.once('message', () => {
       process.disconnect();
       door.close();

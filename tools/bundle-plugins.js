@@ -5,7 +5,7 @@ import { relative } from 'node:path';
 
 /** Inlines the source of bcryptjs, because a single-file program cannot read it from node_modules. */
 export const bcryptInside = {
-  name: 'bcrypt-inside',
+  name: 'inline-bcrypt',
   load: {
     filter: { id: /kv-raft\/dist\/auth\/bcrypt-source\.js$/ },
     handler(id) {
@@ -20,7 +20,7 @@ export const bcryptInside = {
  * Both need extra files at run time, which a bundle does not have.
  */
 export const smallEngineClient = {
-  name: 'small-engine-client',
+  name: 'stub-unused-docker-modules',
   load: {
     filter: { id: /dockerode\/lib\/(session|buildkit)\.js$|docker-modem\/lib\/ssh\.js$/ },
     handler: () => `module.exports = () => { throw new Error('not part of Corral'); };`,
@@ -29,7 +29,7 @@ export const smallEngineClient = {
 
 /** Stubs Fastify's schema compilers, which Corral's servers disable (see kit/src/net/hosts.ts). */
 export const schemalessServer = {
-  name: 'schemaless-server',
+  name: 'stub-schema-compilers',
   load: {
     filter: { id: /@fastify\/(ajv|fast-json-stringify)-compiler\/index\.js$/ },
     handler: () => `module.exports = () => { throw new Error('not part of Corral'); };`,
@@ -38,7 +38,7 @@ export const schemalessServer = {
 
 /** Replaces the module that locates dockerode at run time with a static import, so that dockerode is bundled. */
 export const engineClientInside = {
-  name: 'engine-client-inside',
+  name: 'inline-docker-client',
   load: {
     filter: { id: /images\/dist\/engine\/client\.js$/ },
     handler: () => `import Docker from 'dockerode'; export const loadClient = () => Docker;`,
@@ -52,7 +52,7 @@ export const engineClientInside = {
  * the directory that will hold the bundle.
  */
 export const placesKept = (folder) => ({
-  name: 'places-kept',
+  name: 'preserve-module-paths',
   transform: {
     filter: { code: /\bimport(\.meta\b|\((?!['"]))/ },
     handler(code, id) {

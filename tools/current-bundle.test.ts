@@ -29,24 +29,24 @@ beforeEach(() => {
 
 afterEach(() => rmSync(path, { recursive: true }));
 
-it('a whole bundle that is newer than all it was made of is current', () => {
+it('treats a complete bundle that is newer than its inputs as current', () => {
   expect(judged()).toBe(true);
 });
 
 it.each(['launch.cjs', 'main.cjs', 'main.compiled', 'inputs.json', 'input'])(
-  'a bundle without %s is not current',
+  'treats a bundle without %s as stale',
   (name) => {
     rmSync(join(path, name));
     expect(judged()).toBe(false);
   },
 );
 
-it.each(['tool.js', 'input'])('a bundle that is older than %s is not current', (name) => {
+it.each(['tool.js', 'input'])('treats a bundle that is older than %s as stale', (name) => {
   put(name, '', 1_001);
   expect(judged()).toBe(false);
 });
 
-it('a bundle is made of packages, and of a page that changes without them', () => {
+it("lists each package's .tsbuildinfo and the validator page as stamp files", () => {
   const modules = ['kit/dist/a.js', 'kit/dist/b/c.js', 'validator/dist/built-page.js'];
   expect(touchedFor(modules.map((name) => `/corral/packages/${name}`))).toEqual([
     '/corral/packages/kit/dist/.tsbuildinfo',

@@ -50,7 +50,7 @@ function usedBy(name: string): readonly string[] {
   return [...new Set([...declared, ...imported])];
 }
 
-it.each(names)('%s has a layer, and imports only from those that it may', (name) => {
+it.each(names)('%s declares a layer and imports only from allowed layers', (name) => {
   const layer = layerOf(name);
   const allowed = [layer, ...(mayImport[layer] ?? [])];
 
@@ -59,7 +59,7 @@ it.each(names)('%s has a layer, and imports only from those that it may', (name)
   expect(usedBy(name).filter((other) => !allowed.includes(layerOf(other)))).toEqual([]);
 });
 
-it('packages/README.md has one line for each package, with its layer', () => {
+it('packages/README.md lists every package once, with its layer', () => {
   const rows = [...read('README.md').matchAll(/^\| \[([\w-]+)\]\(\1\/README\.md\) +\| (\w+) /gm)];
   const listed = rows.map(([, name = '', layer = '']) => `${name}: ${layer}`);
 

@@ -12,17 +12,18 @@ function binsOf(folder: string): Readonly<Record<string, string>> {
   return (JSON.parse(manifest) as { readonly bin?: Readonly<Record<string, string>> }).bin ?? {};
 }
 
-it('every program of packages/kit/src/bundle/own-programs.ts is where it has to be, and no other', () => {
+it('the bins, entry files and Dockerfile stages match the table of built-in programs', () => {
   const problems: string[] = [];
   const compare = (folder: string, wanted: ReadonlyMap<string, string>): void => {
     const bins = binsOf(folder);
     const place = join(folder, 'package.json');
     for (const [name, file] of wanted) {
-      if (bins[name] !== file) problems.push(`${place} lacks in "bin": "${name}": "${file}"`);
+      if (bins[name] !== file)
+        problems.push(`${place} is missing this "bin" entry: "${name}": "${file}"`);
     }
     for (const name of Object.keys(bins)) {
       if (!wanted.has(name))
-        problems.push(`${place} has in "bin" what is not in the table: ${name}`);
+        problems.push(`${place} has a "bin" entry that is not in the table: ${name}`);
     }
   };
   const commands = builtinPrograms.filter(({ place }) =>
@@ -36,7 +37,8 @@ it('every program of packages/kit/src/bundle/own-programs.ts is where it has to 
   }
   for (const { name, package: home, main } of builtinPrograms) {
     for (const path of [`packages/${home}/bin/${name}.js`, `packages/${home}/src/${main}.ts`]) {
-      if (!existsSync(join(root, path))) problems.push(`${path} is not there, which is ${name}`);
+      if (!existsSync(join(root, path)))
+        problems.push(`${path} is missing for the program ${name}`);
     }
   }
   const dockerfile = readFileSync(join(root, 'docker/Dockerfile'), 'utf8');

@@ -11,14 +11,14 @@ import { listPrograms } from './released/programs.js';
 
 const root = join(import.meta.dirname, '..');
 
-describe('a promise', () => {
+describe('findBreakingChanges', () => {
   const released: Contract = {
     exports: { '@corral/kit': { Clock: 'type', poll: 'value' } },
     programs: { 'corral up': ['--central', '-o'], 'corral ls': [] },
     answers: { 'corral ls': ['[].name string', '[].leader'] },
   };
 
-  it('is kept where there is more', () => {
+  it('accepts added exports, flags and fields', () => {
     const today: Contract = {
       exports: { '@corral/kit': { Clock: 'value', poll: 'value', more: 'value' } },
       programs: { 'corral up': ['--central', '--more', '-o'], 'corral ls': ['-o'] },
@@ -28,7 +28,7 @@ describe('a promise', () => {
     expect(lacking(released, today)).toEqual([]);
   });
 
-  it('that is broken is named, with what to do', () => {
+  it('reports each missing export, command, flag and field', () => {
     const today: Contract = {
       exports: { '@corral/kit': { poll: 'type' } },
       programs: { 'corral up': ['-o'] },
@@ -46,7 +46,7 @@ describe('a promise', () => {
   });
 });
 
-describe('today', () => {
+describe('the current build', () => {
   const empty: Contract = { exports: {}, programs: {}, answers: {} };
   let today = empty;
 
@@ -60,7 +60,7 @@ describe('today', () => {
     today = { exports, programs, answers };
   }, 180_000);
 
-  it.each(readContracts())('has all that %s promised', (_name, released) => {
+  it.each(readContracts())('keeps everything in the contract of release %s', (_name, released) => {
     expect(lacking(released, today)).toEqual([]);
   });
 });

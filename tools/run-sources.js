@@ -34,7 +34,7 @@ const keptMs = 24 * 3_600_000;
  * elsewhere. Third-party libraries are not bundled, and load from where npm installed them.
  */
 const placesOfImports = {
-  name: 'places-of-imports',
+  name: 'resolve-to-sources',
   async resolveId(id, importer) {
     if (/^([./]|node:)/.test(id) || importer === undefined) return null;
     const [, home, subpath = ''] = /^@corral\/([^/]+)(\/.+)?$/.exec(id) ?? [];

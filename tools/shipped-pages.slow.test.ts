@@ -8,7 +8,7 @@ import { expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '..');
 
-it('ships every file that a shipped page links to, and every example that it names', () => {
+it('the npm package contains every file and example that its Markdown files refer to', () => {
   const args = ['pack', '--dry-run', '--json', '--ignore-scripts'];
   const output = execFileSync('npm', args, { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 26 });
   const [{ files }] = JSON.parse(output) as [{ readonly files: readonly { path: string }[] }];

@@ -7,15 +7,15 @@ import { listAbandonedTempDirs } from '@corral/kit/temporary';
 import { expect, it, onTestFinished } from 'vitest';
 
 it.each([
-  ['is gone after a run that ended its clusters', 'corral-cli-a/clusters', false],
-  ['stays for gc with a cluster that was left', 'corral-cli-a/clusters/default', true],
-])('the folder of a test run %s', (_what, left, stays) => {
+  ['is removed if no cluster is left', 'corral-cli-a/clusters', false],
+  ['is kept for `corral gc` if a cluster is left', 'corral-cli-a/clusters/default', true],
+])('the temporary directory of a test run %s', (_what, left, stays) => {
   // Create the parent outside the current run's directory, or the script would treat this as a
   // nested run.
   const outside = mkdtempSync(join(tmpdir().replace(/\/corral-work\..*/, ''), 'corral-outside-'));
   onTestFinished(() => rmSync(outside, { recursive: true, force: true }));
   const program = `
-    await import(${JSON.stringify(join(import.meta.dirname, 'temporary-of-tests.js'))});
+    await import(${JSON.stringify(join(import.meta.dirname, 'test-temp-dir.js'))});
     const { mkdirSync } = await import('node:fs');
     const { tmpdir } = await import('node:os');
     mkdirSync(tmpdir() + '/${left}', { recursive: true });

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { Screen, svgOf } from './terminal-svg.js';
 
-it('shows each text of a row for its time, as escaped text in its colours', () => {
+it('renders redrawn and scrolled rows as escaped, colored SVG text', () => {
   const screen = new Screen(2);
   const frames = [
     'first\r\n / step',

@@ -15,25 +15,25 @@ const bad = {
   notTested: ['keys are not read back', noEngine],
 };
 
-it('two runs are one sum, below each reason once and what was proven', () => {
+it('sums the counts of two runs and prints each skip reason once', () => {
   expect(closingLines(sumOf([good, bad]), false)).toBe(
     `${noEngine}\nkeys are not read back\nverified: it boots\n5 passed, 1 failed, 1 skipped\n`,
   );
   expect(closingLines(sumOf([]), false)).toBe('0 passed, 0 failed\n');
 });
 
-it('a part of the tests says how to run the rest', () => {
+it('tells how to run the remaining tests after a partial run', () => {
   expect(closingLines(good, true)).toMatch(
     /\n.*`npm run test:all`.*\n2 passed, 0 failed, 1 skipped\n$/,
   );
 });
 
-it('a run keeps what its tests gave, and which tests of the main job passed', () => {
+it('writes the counts, skip reasons and passed main-job tests to the result file', () => {
   const root = mkdtempSync(join(tmpdir(), 'corral-results-'));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   const test = {
     globals: true,
-    reporters: [join(import.meta.dirname, 'closing-line-reporter.js')],
+    reporters: [join(import.meta.dirname, 'summary-reporter.js')],
     projects: ['quick', 'main-job'].map((name) => ({
       extends: true,
       test: { name, include: [`${name}/*.js`] },
@@ -69,6 +69,6 @@ it('a run keeps what its tests gave, and which tests of the main job passed', ()
   });
 });
 
-it('a run that left no result is a failure', () => {
+it('counts a run without a result file as a failure', () => {
   expect(readResult('/none')).toMatchObject({ passed: 0, failed: 1 });
 });

@@ -9,14 +9,20 @@ const ofCli = ['packages/cli', 'e2e'];
 it.each([
   ['its project is affected', 'packages/cli/test/a.slow.test.ts', ofCli, [], true],
   ['its project is not affected', 'packages/raft/test/a.slow.test.ts', ofCli, [], false],
-  ['a project with a similar name is', 'packages/cli-b/test/a.slow.test.ts', ofCli, [], false],
-  ['it has no subject', 'e2e/tests/scenarios/failover.test.ts', ofCli, [], true],
-  ['its subject is affected', fleet, [...ofCli, 'packages/fleet'], [], true],
-  ['its subject is not affected', fleet, ofCli, ['packages/cli/src/main.ts'], false],
-  ['it has changed', fleet, ofCli, [fleet], true],
+  [
+    'only a project with a similar name is affected',
+    'packages/cli-b/test/a.slow.test.ts',
+    ofCli,
+    [],
+    false,
+  ],
+  ['it is not assigned to a package', 'e2e/tests/scenarios/failover.test.ts', ofCli, [], true],
+  ['its assigned package is affected', fleet, [...ofCli, 'packages/fleet'], [], true],
+  ['its assigned package is not affected', fleet, ofCli, ['packages/cli/src/main.ts'], false],
+  ['the file itself has changed', fleet, ofCli, [fleet], true],
   ['its support code has changed', fleet, ofCli, ['e2e/support/world.ts'], true],
   ['another test has changed', fleet, ofCli, ['e2e/tests/members/quorum.test.ts'], false],
-])('selects a test file or not: %s', (_, test, affected, changed, isWanted) => {
+])('decides whether a test file runs when %s', (_, test, affected, changed, isWanted) => {
   expect(isSelected(test, { affected, changed })).toBe(isWanted);
 });
 

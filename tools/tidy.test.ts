@@ -42,12 +42,12 @@ function offences(paths: readonly string[], pattern: RegExp): string[] {
 }
 
 describe('files', () => {
-  it('every production file starts with a comment that says what it owns', () => {
+  it('every production file starts with a header comment', () => {
     const bare = production.filter((path) => !/^(\/\/|\/\*)/.test(read(path)));
     expect(bare).toEqual([]);
   });
 
-  it('every production file is imported by another or is an entry', () => {
+  it('every production file is imported somewhere or is an entry point', () => {
     const imported = new Set<string>();
     for (const path of sources) {
       for (const match of read(path).matchAll(/(?:from|import\(|new URL\()\s*'(\.[^']+)\.js'/g)) {
@@ -65,7 +65,7 @@ describe('files', () => {
     expect(production.filter((path) => !imported.has(path) && !entries.test(path))).toEqual([]);
   });
 
-  it('every package, the first page and the commands say which Node is needed', () => {
+  it('every package.json, the README and the corral launcher state the minimum Node version', () => {
     const manifests = tracked.filter((path) => /^(packages\/[^/]+\/)?package\.json$/.test(path));
     for (const path of manifests)
       expect(json(path)['engines'], path).toEqual({ node: `>=${nodeVersionMin}` });
@@ -73,7 +73,7 @@ describe('files', () => {
       expect(read(path), path).toContain(`Node ${nodeVersionMin} or later`);
   });
 
-  it('tools load built files that have a source', () => {
+  it('every built file that a tool imports has a source file', () => {
     const tools = tracked.filter((path) => /^(tools|bench)\/[^/]+\.js$/.test(path));
     const loaded = tools.flatMap((path) =>
       [...read(path).matchAll(/packages\/([\w-]+)\/dist\/([\w/-]+)\.js'/g)].map(
@@ -84,7 +84,7 @@ describe('files', () => {
     expect(loaded.filter((path) => !tracked.includes(path))).toEqual([]);
   });
 
-  it('bins have mode 755, and are stubs in JavaScript, which ask for Node before they load it all', () => {
+  it('bins have mode 755, and JavaScript bins are stubs that check the Node version first', () => {
     const bins = tracked.filter((path) => /^packages\/[^/]+\/bin\/(?!package\.json)/.test(path));
     expect(bins.length).toBeGreaterThan(0);
     for (const path of bins) {
@@ -102,10 +102,10 @@ describe('files', () => {
   });
 });
 
-describe('pages', () => {
+describe('Markdown files', () => {
   const pages = tracked.filter((path) => path.endsWith('.md'));
 
-  it('link to files and headings that are there', () => {
+  it('link only to existing files and headings', () => {
     const dead = pages.flatMap((page) =>
       [...read(page).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].flatMap(
         ([link, path = '', heading]) => {
@@ -120,14 +120,14 @@ describe('pages', () => {
     expect(dead).toEqual([]);
   });
 
-  it('under docs/ are all in the table of the first page', () => {
+  it('are all linked from the README if they are in docs/', () => {
     const first = read('README.md');
     const inDocs = pages.filter((path) => path.startsWith('docs/'));
     expect(inDocs.filter((path) => !first.includes(`(${path})`))).toEqual([]);
     expect(lines('README.md').length).toBeLessThanOrEqual(100);
   });
 
-  it('name the metrics of etcd that a member lacks, and those that it alone has', () => {
+  it('document which etcd metrics a member lacks, and which metrics it adds', () => {
     const [, section = ''] = read('docs/store.md').split('## Metrics of a member');
     const named = [...section.matchAll(/`((?:etcd|process|corral)_[a-z_]+)`/g)].map(
       ([, name = '']) => name,
@@ -155,7 +155,7 @@ function headingsOf(text: string): readonly string[] {
 }
 
 describe('code', () => {
-  it('names one etcd as that whose place the programs take', () => {
+  it('reports the same etcd version in the server, etcdctl and the CLI help', () => {
     const files = [
       'packages/kv-raft/src/config/version.ts',
       'packages/etcd-client/src/etcdctl3/cli/help.ts',
@@ -166,13 +166,13 @@ describe('code', () => {
     expect(named[0]).toBeDefined();
   });
 
-  it('holds no focused, skipped or retried test without a printed reason', () => {
+  it('has no focused, statically skipped or retried tests', () => {
     expect(offences(tests, /\b(it|test|describe)\.(only|skip|todo|fails)\b|retry: *[1-9]/)).toEqual(
       [],
     );
   });
 
-  it('changes the process of a test file, or replaces modules, only where no other file runs', () => {
+  it('mocks modules or changes process state only in isolated test files', () => {
     const shared = sources.filter((path) =>
       /^packages\/.*(?<!\.isolated|\.isolated\.slow)\.test\.ts$/.test(path),
     );
@@ -180,27 +180,27 @@ describe('code', () => {
     expect(offences(shared, lasting)).toEqual([]);
   });
 
-  it('holds no unfinished work and no hole in the types', () => {
+  it('has no to-do markers, suppressed checks or `any` types', () => {
     const unfinished =
       /\b(TODO|FIXME|XXX)\b|@ts-(ignore|nocheck)|(es|ox)lint-disable|\bas any\b|: any\b/;
     const own = sources.filter((path) => path !== 'tools/tidy.test.ts');
     expect(offences(own, unfinished)).toEqual([]);
   });
 
-  it('lists the names that it exports, and has unions of literals in place of enums', () => {
+  it('uses neither `export *` nor enums', () => {
     expect(offences(sources, /^export \*|^(export )?(declare )?(const )?enum /)).toEqual([]);
   });
 
-  it('writes properties and elements plainly, not as groups that save lines', () => {
+  it('does not spread object or array literals just to save lines', () => {
     const own = tracked.filter((path) => /\.[jt]sx?$/.test(path) && path !== 'tools/tidy.test.ts');
     expect(offences(own, /\.\.\.(\{|\[[^[\]]*\][,)\]])/)).toEqual([]);
   });
 
-  it('reaches other packages by name, never by path', () => {
+  it('imports other packages by name, never by relative path', () => {
     expect(offences(sources, /from '(\.\.\/)+(packages\/)?[a-z-]+\/src\//)).toEqual([]);
   });
 
-  it('imports in one direction, between files and between folders', () => {
+  it('has no import cycles between files or between directories', () => {
     const programs = sources.filter((path) => /^(packages\/[^/]+\/src|e2e)\//.test(path));
     const all = importsOf(programs, read);
     expect(circles(all)).toEqual([]);
@@ -216,7 +216,7 @@ describe('code', () => {
     expect(circles(folderImports(imports))).toEqual(['src -> src/c -> src']);
   });
 
-  it('of the harness imports from one wing to the next, and never back', () => {
+  it('imports only downward between the layers of the cluster package', () => {
     const wings = ['client', 'keeper', 'nodes', 'model'];
     const wingOf = (path: string): number => wings.indexOf(path.split('/')[3] ?? '');
     const files = production.filter((path) => wingOf(path) >= 0);
@@ -229,7 +229,7 @@ describe('code', () => {
     expect(back).toEqual([]);
   });
 
-  it('names only files that are there, in comments and on pages', () => {
+  it('mentions only existing TypeScript files in comments and Markdown', () => {
     const pages = tracked.filter((path) => path.endsWith('.md'));
     const isComment = /^\s*(\/\/|\/?\*)|\s\/\/ /;
     const gone = [...production, ...pages].flatMap((path) =>
@@ -244,12 +244,12 @@ describe('code', () => {
     expect(gone).toEqual([]);
   });
 
-  it('names no place of the machine it was written on', () => {
+  it('contains no paths from the development machine', () => {
     const own = tracked.filter((path) => path !== 'package-lock.json');
     expect(offences(own, /(^|[^\w.])\/work\/|\.\.\/shared\//)).toEqual([]);
   });
 
-  it('keeps the lock file free of registry addresses', () => {
+  it('has no registry URLs in the lock file', () => {
     expect(read('package-lock.json')).not.toContain('"resolved": "http');
   });
 });
@@ -257,13 +257,13 @@ describe('code', () => {
 describe.each(packages)('package %s', (name) => {
   const folder = `packages/${name}`;
 
-  it('has the standard entries', () => {
+  it('has the standard files and directories', () => {
     for (const entry of ['package.json', 'README.md', 'tsconfig.json', 'src/index.ts', 'test']) {
       expect(existsSync(join(root, folder, entry)), entry).toBe(true);
     }
   });
 
-  it('has a README with an example, its guarantees, and the page that tells more', () => {
+  it('has a README with an example, a guarantees section and a link to the docs', () => {
     const text = read(`${folder}/README.md`);
     expect(text.startsWith(`# @corral/${name}\n`) || text.startsWith(`# ${name}\n`)).toBe(true);
     expect(text).toContain('```');
@@ -271,7 +271,7 @@ describe.each(packages)('package %s', (name) => {
     expect(text).toMatch(/\]\(\.\.\/\.\.\/docs\/[a-z-]+\.md/);
   });
 
-  it('references exactly the packages that it depends on', () => {
+  it('has tsconfig references to exactly the Corral packages that it depends on', () => {
     const manifest = json(`${folder}/package.json`) as { dependencies: Record<string, string> };
     const wanted = Object.keys(manifest.dependencies)
       .filter((dependency) => dependency.startsWith('@corral/'))
@@ -280,7 +280,7 @@ describe.each(packages)('package %s', (name) => {
     expect(build.references.map((reference) => reference.path).sort()).toEqual(wanted.sort());
   });
 
-  it('has every error code of its own in a test', () => {
+  it('has each of its error codes covered by a test', () => {
     const own = production.filter((path) => path.startsWith(`${folder}/src/`));
     const codes = new Set(own.flatMap((path) => read(path).match(/'E_[A-Z0-9_]+'/g) ?? []));
     const tested = tests.map(read).join('\n');

@@ -8,7 +8,7 @@ function run(...words: readonly string[]) {
   return spawnSync(process.execPath, [file, ...words], { encoding: 'utf8' });
 }
 
-it('--help prints the usage', () => {
+it('prints the usage for --help', () => {
   const { stdout, stderr, status } = run('--help');
 
   expect(stdout).toMatch(/^usage: node tools\/try-cloud-configs\.js DIRECTORY \[--units\]/);
@@ -19,7 +19,7 @@ it.each([
   [['--unit', 'x'], /^Unknown option '--unit'/],
   [[], /^DIRECTORY is missing/],
   [['/none/here'], /^\/none\/here cannot be read: ENOENT/],
-])('%j is refused in one line, with the cure', (words, why) => {
+])('rejects the arguments %j with a one-line error that points to --help', (words, why) => {
   const { stdout, stderr, status } = run(...words);
 
   expect(stderr).toMatch(why);

@@ -64,7 +64,7 @@ beforeEach(() => {
 
 afterEach(() => rmSync(tree, { recursive: true }));
 
-it('finds an error that a change of another package brings, and writes no program', () => {
+it('reports an error caused by a change in a dependency, and writes no dist directory', () => {
   const before = check();
   write('packages/a/src/index.ts', `export const count = 'one';\n`);
   const after = check();

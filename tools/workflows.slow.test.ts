@@ -33,7 +33,7 @@ async function mistakesIn(content: string): Promise<readonly string[]> {
   return context.errors.getErrors().map(({ message }) => message);
 }
 
-it('a workflow with a mistake is not valid', async () => {
+it('the workflow parser reports an unknown key and an unknown job', async () => {
   const job = 'on: push\njobs:\n  a:\n    runs-on: x\n    steps: [{ run: x }]\n';
 
   expect(await mistakesIn(job)).toEqual([]);
@@ -48,7 +48,7 @@ describe.each(readdirSync(folder))('%s', (name) => {
     expect(await mistakesIn(text)).toEqual([]);
   });
 
-  it('only calls what the repository has', () => {
+  it('runs only simple commands that exist in the repository', () => {
     const commands = [...text.matchAll(/^ *(?:- )?run: (.*)$/gm)].map(
       ([, command = '']) => command,
     );
@@ -100,12 +100,12 @@ function jobOf(name: string): string {
   return new RegExp(`^  ${name}:\n(    .*\n)+`, 'm').exec(release)?.[0] ?? '';
 }
 
-it('a release publishes nothing before the name on npm is checked', () => {
+it('the release workflow checks the npm package name before it publishes anything', () => {
   expect(jobOf('name')).toContain('run: tools/publish.sh name\n');
   for (const job of ['archives', 'image']) expect(jobOf(job)).toContain('needs: name\n');
 });
 
-it('npm trusts the run itself, which takes npm 11.5.1: Node 24.15 has a later one', () => {
+it('the release workflow uses trusted publishing, with Node 24.15 or later for npm 11.5.1', () => {
   const [, major = '', minor = ''] = /node-version: (\d+)\.(\d+)/.exec(jobOf('package')) ?? [];
 
   expect(Number(major) * 1000 + Number(minor)).toBeGreaterThanOrEqual(24_015);
@@ -114,7 +114,7 @@ it('npm trusts the run itself, which takes npm 11.5.1: Node 24.15 has a later on
 });
 
 describe('publish.sh', () => {
-  it('makes the package on npm without a tag, and leaves the version for the release', () => {
+  it('creates the npm package without a git tag, under a prerelease version', () => {
     expect(publish('first', { tag: '' })).toMatchObject({
       code: 0,
       calls: `npm pkg set name=corral-cluster repository.url=git+https://github.com/Some/Corral.git
@@ -125,18 +125,23 @@ npm publish --tag first --access public
     });
   });
 
-  it('publishes nothing under a tag that is not the version', () => {
+  it('publishes nothing if the git tag does not match the package version', () => {
     expect(publish('package', { tag: 'v0.0.1' })).toMatchObject({ code: 1, calls: '' });
   });
 
   it.each([
-    ['is of this repository', onNpm(ours), 0, /^$/],
-    ['is not there yet', refusing('E404'), 1, /publish\.sh first/],
-    ['is of another', onNpm('git://github.com/other/corral.git'), 1, /another project.*npm_name/],
+    ['belongs to this repository', onNpm(ours), 0, /^$/],
+    ['does not exist yet', refusing('E404'), 1, /publish\.sh first/],
+    [
+      'belongs to another repository',
+      onNpm('git://github.com/other/corral.git'),
+      1,
+      /another project.*npm_name/,
+    ],
     ['names no repository', onNpm(''), 1, /another project/],
-    ['has this version', onNpm(ours, version), 1, /version .* is already published/],
-    ['cannot be asked for', refusing('E503'), 1, /E503/],
-  ])('knows a name on npm that %s', (_, view, code, said) => {
+    ['already has this version', onNpm(ours, version), 1, /version .* is already published/],
+    ['cannot be looked up', refusing('E503'), 1, /E503/],
+  ])('checks an npm package that %s', (_, view, code, said) => {
     expect(publish('name', { view })).toEqual({
       code,
       calls: '',
@@ -144,7 +149,7 @@ npm publish --tag first --access public
     });
   });
 
-  it('publishes the package from the place that its provenance names', () => {
+  it('sets the repository URL and publishes the package with provenance', () => {
     expect(publish('package')).toMatchObject({
       code: 0,
       calls: `npm pkg set name=corral-cluster repository.url=git+https://github.com/Some/Corral.git
@@ -154,7 +159,7 @@ npm publish --provenance --access public
     });
   });
 
-  it('joins the images that were pushed for each processor', () => {
+  it('combines the per-architecture images into one multi-platform image', () => {
     const image = `ghcr.io/some/corral/cluster:${version}`;
 
     expect(publish('image').calls).toMatch(`docker push ${image}-`);

@@ -39,7 +39,7 @@ export class Caller implements Disposable {
       stream.on('error', reject);
       stream.on('close', () => {
         const bytes = Buffer.concat(chunks);
-        if (refusal !== '' || bytes.length < headBytes) reject(new Error(refusal || 'no answer'));
+        if (refusal !== '' || bytes.length < headBytes) reject(new Error(refusal || 'no response'));
         else resolve(rpc.response.decode(bytes.subarray(headBytes)));
       });
       stream.end(framed(rpc.request.encode(request)));

@@ -37,7 +37,7 @@ export async function loadCalls(
       const streams = streamsOf(i, urls, callers);
       const to = words[i] ?? [];
       const probe = readSummary(await h2load(['-n', '1', ...to]));
-      if (probe.dataBytes === 0) throw new Error(`${url} refuses ${call.path}`);
+      if (probe.dataBytes === 0) throw new Error(`${url} rejected ${call.path}`);
       const log = join(folder, `${call.name}-${i}.log`);
       const load = ['-D', `${seconds}`, '-c', `${connectionsPerMember}`, '-m', `${streams}`];
       const { requests, dataBytes } = readSummary(

@@ -27,7 +27,7 @@ export async function joined(
       return found?.count === count ? true : undefined;
     };
     const pace = { clock: systemClock, intervalMs: 20, intervalMaxMs: 20 };
-    await poll(attempt, { ...pace, what: 'all keys of a new member', timeoutMs });
+    await poll(attempt, { ...pace, what: 'the new member to have all keys', timeoutMs });
     return performance.now() - begun;
   } finally {
     await caller.call(rpcs.memberRemove, { id: added.member?.id ?? 0n });

@@ -11,10 +11,10 @@ const done = Promise.resolve();
 
 const forgetful: Storage = {
   save: () => done,
-  createSnapshot: () => Promise.reject(new Error('nothing is kept here')),
+  createSnapshot: () => Promise.reject(new Error('no-op storage has no snapshots')),
   commitSnapshot: () => done,
   readSnapshot: () => {
-    throw new Error('nothing is kept here');
+    throw new Error('no-op storage has no snapshots');
   },
   onSpace: () => undefined,
   onFailure: () => undefined,

@@ -55,7 +55,7 @@ export async function fillV2(trio: Trio, objects: Objects): Promise<void> {
     const { status } = await exchange('PUT', `${client}/v2/keys/${keyOf(objects, i)}`, body, {
       agent,
     });
-    if (status > 201) throw new Error(`${client} refuses a key: status ${status}`);
+    if (status > 201) throw new Error(`${client} rejected a key: status ${status}`);
   });
   agent.destroy();
 }

@@ -59,11 +59,13 @@ async function measure(cluster: Cluster, browser: Browser): Promise<void> {
   await systemClock.sleep(settleMs);
   const shared = await coresOf(cluster.folder);
   const percent = (cores: number): string => `${(cores * 100).toFixed(1)} %`;
-  say(`an idle cluster of 3 + 2: ${percent(alone)} of a core, ${percent(shared)} with its page`);
+  say(
+    `an idle cluster of 3 + 2: ${percent(alone)} of a core, ${percent(shared)} with the dashboard open`,
+  );
   const told: number[] = [];
   for (let i = 0; i < Number(values.failovers); i += 1) told.push(await failover(cluster, page));
   say(
-    `a new leader is told of after ${median(told).toFixed(0)} ms, at most ${Math.max(...told)} ms`,
+    `a new leader is displayed after ${median(told).toFixed(0)} ms, at most ${Math.max(...told)} ms`,
   );
 }
 

@@ -180,7 +180,7 @@ export class Trio implements AsyncDisposable {
     const unwatch = this.members.map(({ name, child }) => {
       const onExit = (code: number | null, signal: string | null): void => {
         const command = child?.spawnargs.map(shellQuote).join(' ') ?? '';
-        const what = `${name} of ${this.side.name} ended with ${code ?? signal} before it served`;
+        const what = `${name} of ${this.side.name} exited with ${code ?? signal} before it was ready`;
         lost.abort(new Error(`${what}. To see why, run it yourself: ${command}`));
       };
       child?.once('exit', onExit);

@@ -12,7 +12,7 @@ const resultOf = (id: string, ours: number, theirs: number): Result => ({
   ],
 });
 
-it('only CPU time is compared, and only beyond the tolerance', () => {
+it('reports only CPU time regressions that exceed the tolerance', () => {
   const results = [resultOf('get', 55, 50), resultOf('put', 65, 50), resultOf('watch', 40, 50)];
 
   expect(dearer(results, 0.2).map(describeCost)).toEqual(['PUT: 30 % more CPU time per request']);

@@ -8,7 +8,7 @@ import { expect, it } from 'vitest';
 import { framed, openCall } from '../src/grpc.js';
 import { readSummary } from '../src/h2load.js';
 
-it('opens a call that stays open', async () => {
+it('encodes a call whose stream stays open after the first message', async () => {
   const server = createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
@@ -30,7 +30,7 @@ it('opens a call that stays open', async () => {
   }
 });
 
-it('reads how many calls h2load made, and how many bytes of messages came back', () => {
+it("parses the request count and data bytes from h2load's summary", () => {
   const text = [
     'requests: 20 total, 22 started, 20 done, 19 succeeded, 1 failed, 1 errored, 0 timeout',
     'traffic: 692.74KB (709363) total, 19.97KB (20452) headers (space savings 94.73%), 33B (640) data',

@@ -19,7 +19,7 @@ beforeAll(() => {
   execFileSync(process.execPath, [compiler, '-b', project], { stdio: 'inherit' });
 }, 120_000);
 
-it('--trace leads from socket to socket, through the files of the page of one write', () => {
+it('--trace follows a write from socket to socket through the files that the README lists', () => {
   const page = readFileSync(join(repository, 'packages/kv-raft/src/README.md'), 'utf8');
 
   const text = bench('--trace');
@@ -40,7 +40,7 @@ it('--trace leads from socket to socket, through the files of the page of one wr
 }, 120_000);
 
 it.runIf(hasLoad)(
-  '--slowest follows calls through the disk to their answers',
+  '--slowest reports the traced calls and the time spent on disk writes',
   () => {
     const text = bench('--slowest', '--rounds', '1', '--seconds', '2');
 

@@ -23,7 +23,7 @@ beforeAll(() => {
 });
 
 it.runIf(hasH2load)(
-  'a large row gives both sides the same work, and has a figure for each request and for those who ask meanwhile',
+  'gives both sides the same work and reports a positive value for each metric',
   async () => {
     const row = largeRows.find(({ id }) => id === 'v3-large-changes');
     const folder = mkdtempSync(join(tmpdir(), 'corral-bench-'));
@@ -37,7 +37,7 @@ it.runIf(hasH2load)(
       seconds: 0.1,
       scale: 0.001,
       say: (text) => said.push(text),
-      shared: () => Promise.reject(new Error('they are not to be shared')),
+      shared: () => Promise.reject(new Error('this benchmark must not use the shared clusters')),
     });
 
     expect(said.flatMap((text) => /^\w+: transaction .*: \d+ x/.exec(text) ?? [])).toEqual([

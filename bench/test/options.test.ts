@@ -8,7 +8,7 @@ const idsOf = (...words: string[]): readonly string[] => {
   return options === 'help' ? [] : options.rows.map(({ id }) => id);
 };
 
-it('plays what is short, or all, or what is named', () => {
+it('selects the short benchmarks by default, and long ones with --all or by name', () => {
   expect(idsOf()).toContain('put-64');
   expect(idsOf()).not.toContain('growth');
   expect(idsOf('--all')).toContain('growth');
@@ -25,15 +25,15 @@ it.each([
   [['--seconds', '0'], '--seconds 0: expected a number above 0'],
   [['--tolerance', 'ten'], '--tolerance ten: expected a number above 0'],
   [['-o', 'yaml'], '-o yaml: expected table or json'],
-])('%j is refused with a reason', (words, message) => {
+])('rejects the arguments %j with a clear error', (words, message) => {
   expect(() => readOptions(words)).toThrow(message);
 });
 
-it('says where to read on', () => {
+it('points to --help after a usage error', () => {
   expect(usageError(new Error('no'))).toBe('no\nSee npm run bench -- --help\n');
 });
 
-it('needs an etcd with the v2 API for no row of v3 but those that list by v2, too', () => {
+it('requires the v2 API only for the v3 benchmarks that also list through v2', () => {
   const needV2 = rows.filter(({ id, api }) => id.startsWith('v3-') && api !== 'v3');
 
   expect(needV2.map(({ id }) => id)).toEqual(['v3-large-lists', 'v3-larger-lists']);

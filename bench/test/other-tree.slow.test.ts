@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { buildCommit } from '../src/other-tree.js';
 
-it('a commit is built with a package that today is not installed any more', () => {
+it('builds a commit whose dependency has since been removed', () => {
   const folder = mkdtempSync(join(tmpdir(), 'corral-other-tree-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const [repository, tree] = [join(folder, 'repository'), join(folder, 'tree')];

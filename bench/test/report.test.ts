@@ -38,13 +38,13 @@ const results: readonly Result[] = [
   },
 ];
 
-it('the ratio is that of rounds, in which both sides had the same machine', () => {
+it('computes the ratio as the median of the per-round ratios', () => {
   const [requests] = results[0]!.figures;
 
   expect(ratioOf(requests!)).toBe(2.1);
 });
 
-it('a table tells medians, ratios, and whether goals are met', () => {
+it('renders medians, ratios and goal verdicts in the table', () => {
   const lines = renderTable(results, ['corral', 'etcd']).split('\n');
 
   expect(lines.map((line) => line.trim().replaceAll(/ {2,}/g, ' | '))).toEqual([
@@ -57,7 +57,7 @@ it('a table tells medians, ratios, and whether goals are met', () => {
   ]);
 });
 
-it('names the etcd on the other side, which is not the same for rows of each API', () => {
+it('shows the etcd version in the heading only if all results share it', () => {
   const [put, start] = results;
   const one = [{ ...put!, etcd: '3.5.30' }];
   const two = [...one, { ...start!, etcd: '3.6.14' }];
@@ -71,7 +71,7 @@ it('names the etcd on the other side, which is not the same for rows of each API
   expect(renderPicture(one, about.sides)).toContain('times better than etcd 3.5.30');
 });
 
-it('a figure without a goal is neither met nor missed', () => {
+it('reports no verdict for a metric without a goal', () => {
   expect(results[0]!.figures.map(isMet)).toEqual([true, false, undefined]);
 });
 
@@ -85,7 +85,7 @@ const about = {
   seconds: 1,
 };
 
-it('Markdown names the commit, the machine and how it was measured', () => {
+it('includes the commit, the host and the round counts in the Markdown', () => {
   const text = renderMarkdown(results, about, 'results.svg');
 
   expect(text).toContain('2026-01-02, commit abc1234. Node v20, 2 cores, load average 0.3');
@@ -93,7 +93,7 @@ it('Markdown names the commit, the machine and how it was measured', () => {
   expect(text).toContain('| PUT | requests | 20,000 /s | 10,000 | 2.10 | >= 2x | met |');
 });
 
-it('the picture shows how many times better each ratio with a goal is', () => {
+it('draws a bar for each ratio that has a goal', () => {
   const picture = renderPicture(results, ['corral', 'etcd']);
 
   expect(picture.match(/<rect x=/g)).toHaveLength(2);
@@ -101,7 +101,7 @@ it('the picture shows how many times better each ratio with a goal is', () => {
   expect(picture).toContain('>0.810x<');
 });
 
-it('numbers have three digits', () => {
+it('formats numbers with three significant digits', () => {
   expect([0.1234, 1.234, 12.34, 123.4, 12_345, 0].map(rounded)).toEqual([
     '0.123',
     '1.23',
@@ -112,11 +112,11 @@ it('numbers have three digits', () => {
   ]);
 });
 
-it('a quantile of few numbers is one of them', () => {
+it('picks an actual value as a quantile instead of interpolating', () => {
   expect([0.5, 0.99].map((share) => quantile([3, 1, 2], share))).toEqual([2, 3]);
 });
 
-it('what was written can be read again, and then tells which commit it is of', () => {
+it('reads saved results back with the commit that produced them', () => {
   const again = readResults(renderJson(results, about), about.sides);
 
   expect(again).toEqual(results.map((result) => ({ ...result, commit: 'abc1234' })));
@@ -126,6 +126,6 @@ it('what was written can be read again, and then tells which commit it is of', (
   expect(renderMarkdown(again, about, 'results.svg')).not.toContain('earlier run');
 });
 
-it('results beside another opponent are not mixed in', () => {
+it('ignores saved results that compared different sides', () => {
   expect(readResults(renderJson(results, about), ['corral', 'abc1234'])).toEqual([]);
 });

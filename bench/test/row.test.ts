@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { turns } from '../src/row.js';
 
-it('each side begins every other round, and keeps its own results', async () => {
+it("alternates which side goes first and keeps each side's results separate", async () => {
   const played: number[] = [];
 
   const results = await turns({ rounds: 3, say: () => undefined }, (side, round) => {

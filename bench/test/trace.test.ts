@@ -14,7 +14,7 @@ const save = [
 ];
 const send = [...turn, { name: 'Link.send', file: 'link.ts' }];
 
-it('has a line for each file of a chain, and repeats nothing that it has shown', () => {
+it('prints one line per file and omits repeated calls', () => {
   const text = drawTrace([
     { member: 'leader', steps: save },
     { member: 'leader', steps: send },

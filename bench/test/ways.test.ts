@@ -41,7 +41,7 @@ const other = marksOf(
 );
 const earlier = { sentAt: 1, doneAt: 2 };
 
-it('follows a request over the member whose write made the majority, and blames each moment once', () => {
+it('follows the member that completed the quorum and attributes each interval to one cause', () => {
   const ways = waysOf([asked, leader, other], [[earlier, { sentAt: 100, doneAt: 135 }]]);
 
   const told = ways.flatMap(({ steps }) =>
@@ -69,6 +69,6 @@ it('follows a request over the member whose write made the majority, and blames 
   ]);
 });
 
-it('leaves out a request whose times at the client do not fit those of the members', () => {
+it("omits a request whose client timing contradicts the members' marks", () => {
   expect(waysOf([asked, leader, other], [[earlier, earlier]])).toEqual([]);
 });

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { luaOf } from '../src/wrk.js';
 
-it('keys of a growing store are written once, whichever member is asked in whichever turn', () => {
+it('gives each workload and URL its own key prefix in a growing store', () => {
   const turn = (name: string, url: number): string | undefined =>
     /return put\("([^"]+)"/.exec(luaOf({ name, writes: 1, growing: true }, url))?.[1];
 

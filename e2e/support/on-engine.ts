@@ -39,7 +39,7 @@ export async function killKeeper(home: string): Promise<void> {
   };
   await poll(() => Promise.resolve(keeperOf(home) !== undefined || isOpen() ? undefined : true), {
     clock: systemClock,
-    what: 'the keeper to be gone',
+    what: 'the daemon to exit',
     timeoutMs: 10_000,
   });
 }

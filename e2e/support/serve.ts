@@ -22,7 +22,7 @@ export async function serve(program: string, words: readonly string[], url: stri
   });
   await poll(
     async () => {
-      if (server.exitCode !== null) throw new Error(`${program} ended: ${said}`);
+      if (server.exitCode !== null) throw new Error(`${program} exited: ${said}`);
       return (await fetch(url).catch(() => undefined))?.ok === true ? true : undefined;
     },
     { clock: systemClock, what: `${program} at ${url}`, timeoutMs: 60_000 },

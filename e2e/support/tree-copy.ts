@@ -27,7 +27,8 @@ export class TreeCopy {
   edit(path: string, before: string, after: string): void {
     const file = join(this.folder, path);
     const parts = readFileSync(file, 'utf8').split(before);
-    if (parts.length !== 2) throw new Error(`${path} has ${parts.length - 1} times ${before}`);
+    if (parts.length !== 2)
+      throw new Error(`${path} has ${parts.length - 1} occurrences of ${before}`);
     writeFileSync(file, parts.join(after));
   }
 

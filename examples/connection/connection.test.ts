@@ -5,18 +5,22 @@
 import { spawn } from 'node:child_process';
 import { expect, test } from 'corral/vitest';
 
-test('my program connects again', { timeout: 60_000 }, async ({ cluster, onTestFinished }) => {
-  const env = { ...process.env, ETCD_ENDPOINTS: (await cluster.endpoints()).join(',') };
-  const program = spawn('node', ['heartbeat.js'], { cwd: import.meta.dirname, env });
-  onTestFinished(() => void program.kill());
-  await using etcd = await cluster.etcd3(); // not affected by faults on `client`
-  const lastBeat = async () => Number((await etcd.get('heartbeat'))?.value ?? 0);
-  const beatsAgain = () => expect.poll(lastBeat, { timeout: 10_000 }).toBeGreaterThan(Date.now());
-  await beatsAgain();
+test(
+  'reconnects after a reset and a partition',
+  { timeout: 60_000 },
+  async ({ cluster, onTestFinished }) => {
+    const env = { ...process.env, ETCD_ENDPOINTS: (await cluster.endpoints()).join(',') };
+    const program = spawn('node', ['heartbeat.js'], { cwd: import.meta.dirname, env });
+    onTestFinished(() => void program.kill());
+    await using etcd = await cluster.etcd3(); // not affected by faults on `client`
+    const lastBeat = async () => Number((await etcd.get('heartbeat'))?.value ?? 0);
+    const beatsAgain = () => expect.poll(lastBeat, { timeout: 10_000 }).toBeGreaterThan(Date.now());
+    await beatsAgain();
 
-  await cluster.resetConnections('client', 'leader');
-  await beatsAgain();
+    await cluster.resetConnections('client', 'leader');
+    await beatsAgain();
 
-  await cluster.partition('client', ['n1', 'n2', 'n3'], { forMs: 3_000 });
-  await beatsAgain();
-});
+    await cluster.partition('client', ['n1', 'n2', 'n3'], { forMs: 3_000 });
+    await beatsAgain();
+  },
+);

@@ -5,7 +5,7 @@
 import { expect, test } from 'corral/vitest';
 
 test(
-  'no acknowledged write is lost when the leader dies behind a partition',
+  'loses no acknowledged write when two leaders fail in a row',
   { timeout: 120_000 },
   async ({ cluster, seed }) => {
     const load = cluster.workload({ clients: 4, keys: 6, rate: 400, seed });

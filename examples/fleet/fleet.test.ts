@@ -10,7 +10,7 @@ const text = readFileSync(join(import.meta.dirname, file), 'utf8');
 test.override('spec', { central: 3, cloudConfigs: { central: { file, text } } });
 
 test(
-  'web runs once, and moves when its node is killed',
+  'moves a unit to another node when its node is killed',
   { timeout: 120_000 },
   async ({ cluster }) => {
     const fleet = cluster.fleet();

@@ -7,7 +7,7 @@ import { expect, test } from 'corral/vitest';
 test.override('spec', { set: { 'quota-backend-bytes': 2_000_000 } });
 
 test(
-  'a full store takes writes again when its space was given back',
+  'accepts writes again after a full database is compacted and defragmented',
   { timeout: 60_000 },
   async ({ cluster }) => {
     await using etcd = await cluster.etcd3();
@@ -33,7 +33,7 @@ test(
 );
 
 test(
-  'a watch that was cut off ends when its changes are compacted',
+  'ends a disconnected watch whose revisions were compacted',
   { timeout: 60_000 },
   async ({ cluster }) => {
     await using etcd = await cluster.etcd3();

@@ -4,7 +4,7 @@
 //     npx vitest run examples/lock
 import { expect, test } from 'corral/vitest';
 
-test('one worker at a time holds the lock', { timeout: 120_000 }, async ({ cluster }) => {
+test('gives the lock to one worker at a time', { timeout: 120_000 }, async ({ cluster }) => {
   await using etcd = await cluster.etcd3();
   // The TTL must outlast an election on a busy host.
   const options = { ttlSeconds: 60 };

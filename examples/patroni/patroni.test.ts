@@ -34,7 +34,7 @@ beforeEach(({ skip }) => {
   skip(!isInstalled, 'Patroni: apt-get install patroni postgresql');
 });
 
-test('PostgreSQL survives', { timeout: 180_000 }, async ({ cluster }) => {
+test('survives the loss of both leaders', { timeout: 180_000 }, async ({ cluster }) => {
   const folder = await mkdtemp(join(tmpdir(), 'corral-patroni-'));
   if (identity.uid !== undefined) await chown(folder, identity.uid, identity.gid);
   const { nodes: stores } = await cluster.status();
@@ -102,7 +102,9 @@ async function leaderOf(nodes: readonly Node[]): Promise<Node> {
     async () => {
       const leader = await answers('/primary');
       const replica = nodes.length > 1 ? await answers('/synchronous') : leader;
-      return replica === undefined ? expect.fail('no leader yet') : (leader ?? expect.fail());
+      return replica === undefined
+        ? expect.fail('no synchronous replica or primary yet')
+        : (leader ?? expect.fail());
     },
     { timeout: 90_000, interval: 200 },
   );

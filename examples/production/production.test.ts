@@ -11,7 +11,7 @@ const textOf = (unit: string): string =>
   readFileSync(join(import.meta.dirname, `${unit}.service`), 'utf8');
 test.override('spec', { preset: 'production', central: 1, workers: 2 });
 
-test('the proxy finds a web service that moves', { timeout: 180_000 }, async ({ cluster }) => {
+test('routes to a web service that moves', { timeout: 180_000 }, async ({ cluster }) => {
   const fleet = cluster.fleet();
   await fleet.submit('web@', textOf('web@'));
   await fleet.submit('web-announce@', textOf('web-announce@'));

@@ -5,28 +5,32 @@
 import { spawn } from 'node:child_process';
 import { expect, test } from 'corral/vitest';
 
-test('my service keeps its word', { timeout: 60_000 }, async ({ cluster, onTestFinished }) => {
-  const env = { ...process.env, ETCD_ENDPOINTS: (await cluster.endpoints()).join(',') };
-  const service = spawn('node', ['notes.js'], { cwd: import.meta.dirname, env });
-  onTestFinished(() => void service.kill());
-  const saved: string[] = [];
-  const save = async (note: string) => {
-    const put = fetch(`http://127.0.0.1:8123/${note}`, { method: 'PUT' });
-    const isSaved = await put.then(({ ok }) => ok).catch(() => false);
-    if (isSaved) saved.push(`notes/${note}`);
-    return isSaved;
-  };
-  await expect.poll(() => save('first'), { timeout: 10_000 }).toBe(true);
+test(
+  'loses no saved note in a failover',
+  { timeout: 60_000 },
+  async ({ cluster, onTestFinished }) => {
+    const env = { ...process.env, ETCD_ENDPOINTS: (await cluster.endpoints()).join(',') };
+    const service = spawn('node', ['notes.js'], { cwd: import.meta.dirname, env });
+    onTestFinished(() => void service.kill());
+    const saved: string[] = [];
+    const save = async (note: string) => {
+      const put = fetch(`http://127.0.0.1:8123/${note}`, { method: 'PUT' });
+      const isSaved = await put.then(({ ok }) => ok).catch(() => false);
+      if (isSaved) saved.push(`notes/${note}`);
+      return isSaved;
+    };
+    await expect.poll(() => save('first'), { timeout: 10_000 }).toBe(true);
 
-  const asked: Promise<unknown>[] = [];
-  const steadily = setInterval(() => asked.push(save(`note-${asked.length}`)), 20);
-  await cluster.kill('leader');
-  await cluster.waitFor.leader();
-  clearInterval(steadily);
-  await Promise.all(asked); // a write that the killed leader lost fails after 7 s
-  await expect.poll(() => save('last'), { timeout: 10_000 }).toBe(true);
+    const asked: Promise<unknown>[] = [];
+    const steadily = setInterval(() => asked.push(save(`note-${asked.length}`)), 20);
+    await cluster.kill('leader');
+    await cluster.waitFor.leader();
+    clearInterval(steadily);
+    await Promise.all(asked); // a write that the killed leader lost fails after 7 s
+    await expect.poll(() => save('last'), { timeout: 10_000 }).toBe(true);
 
-  await using etcd = await cluster.etcd3();
-  const { kvs } = await etcd.list({ prefix: 'notes/' });
-  expect(kvs.map(({ key }) => key)).toEqual(expect.arrayContaining(saved));
-});
+    await using etcd = await cluster.etcd3();
+    const { kvs } = await etcd.list({ prefix: 'notes/' });
+    expect(kvs.map(({ key }) => key)).toEqual(expect.arrayContaining(saved));
+  },
+);

@@ -47,7 +47,7 @@ async function helpsOf(
   name: string,
   commands: readonly (readonly string[])[],
 ): Promise<string[]> {
-  const tool = join(import.meta.dirname, 'helps.js');
+  const tool = join(import.meta.dirname, 'print-help.js');
   const text = await output(process.execPath, [tool, root, name, JSON.stringify(commands)]);
   return JSON.parse(text) as string[];
 }

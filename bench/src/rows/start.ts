@@ -57,7 +57,7 @@ async function begin(
       const { status } = await exchange('GET', `${client}/v2/keys/`, undefined, { agent: false });
       return status === 200 ? true : undefined;
     };
-    await trio.whileAllRun((signal) => until('answer', startMs, answers, signal));
+    await trio.whileAllRun((signal) => until('a response', startMs, answers, signal));
   } else await trio.ready();
   return performance.now() - begun;
 }

@@ -12,9 +12,7 @@ import { World, centralNames, runtimes } from '../../support/world.js';
 const engine = process.env['CORRAL_TEST_ENGINE'];
 const canRestart = engine !== undefined && runtimes.includes('docker');
 if (engine === undefined && runtimes.includes('docker')) {
-  reportNotTested(
-    'the engine is not restarted here: CORRAL_TEST_ENGINE names no program that does',
-  );
+  reportNotTested('Docker daemon restarts are not tested here: CORRAL_TEST_ENGINE is not set');
 }
 
 function crash(): void {
@@ -25,9 +23,9 @@ function control(verb: 'start' | 'restart'): void {
   execFileSync(engine ?? '', [verb], { stdio: 'ignore' });
 }
 
-describe.runIf(canRestart)('an engine that goes away', () => {
+describe.runIf(canRestart)('a Docker cluster', () => {
   it.each(['restart', 'crash'] as const)(
-    'by a %s: nodes come back with addresses, ports, ids, data and cut links; what was off stays off',
+    'keeps its addresses, data, partitions and stopped nodes across a dockerd %s',
     async (how) => {
       await using world = await World.share({ runtime: 'docker', workers: 1 });
       const [leader = '', follower = '', other = ''] = centralNames(await world.cluster.status());

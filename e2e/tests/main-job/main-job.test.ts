@@ -38,8 +38,8 @@ type Status = {
 };
 
 // These tests spend most of their time waiting, so they run concurrently.
-describe.concurrent('a cluster', () => {
-  it('keeps what was written before and after the loss of its leader, on each member', async ({
+describe.concurrent('the default cluster', () => {
+  it('keeps writes from before and after a leader failure on every member', async ({
     onTestFinished,
   }) => {
     const home = newHome(onTestFinished);
@@ -103,7 +103,7 @@ describe.concurrent('corral try', () => {
     );
   }
 
-  it('finds the request whose lost answer loses a job', async ({ onTestFinished }) => {
+  it('finds the request that loses a job when its response is lost', async ({ onTestFinished }) => {
     const { code, stdout, stderr } = await tryService(newHome(onTestFinished), false);
 
     expect(code, stderr).toBe(9);
@@ -113,7 +113,7 @@ describe.concurrent('corral try', () => {
     ]);
   });
 
-  it('finds nothing in the mended service', async ({ onTestFinished }) => {
+  it('reports no findings for the fixed service', async ({ onTestFinished }) => {
     const { code, stdout, stderr } = await tryService(newHome(onTestFinished), true);
 
     expect(code, stderr).toBe(0);

@@ -16,13 +16,13 @@ const recordedVersion = '3.5.30';
 const [newest] = findRealEtcds(process.env['PATH'] ?? '');
 const real = newest !== undefined && isComparable(newest.version) ? newest : undefined;
 if (real === undefined) {
-  const found = newest === undefined ? 'there is none' : `there is ${newest.version}`;
-  reportNotTested(`answers beside a real etcd, which takes 3.5 or later: ${found}`);
+  const found = newest === undefined ? 'found none' : `there is ${newest.version}`;
+  reportNotTested(`the live comparison with etcd needs version 3.5 or later: ${found}`);
 }
 
 const folder = join(import.meta.dirname, '../../tools/answers');
 
-it(`Corral's etcd responds as etcd ${real?.version ?? recordedVersion}, but for known differences`, async () => {
+it(`a single member responds like etcd ${real?.version ?? recordedVersion}, except for known differences`, async () => {
   const played = await playAll(folder, {
     real: real && realEtcd(join(real.path.split(':')[0] ?? '', 'etcd')),
     ours: ourServers.etcd,
@@ -35,7 +35,7 @@ it(`Corral's etcd responds as etcd ${real?.version ?? recordedVersion}, but for 
 
 // Each request file gets a new cluster, because the responses contain revisions.
 it.for(readdirSync(join(folder, 'requests')))(
-  `the default cluster responds to %s as etcd ${recordedVersion} did, but for known differences`,
+  `the default cluster responds to %s like etcd ${recordedVersion}, except for known differences`,
   async (only) => {
     const options = { ours: ourServers.cluster, realVersion: recordedVersion, only };
 

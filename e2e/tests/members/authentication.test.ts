@@ -59,8 +59,8 @@ async function addAndRemove(credentials: string, urls: string): Promise<void> {
   });
 }
 
-describe("the sequence of etcd's authentication guide", () => {
-  it('works as printed, and says that v2 keys stay open to guests', async () => {
+describe("the steps of etcd's authentication guide", () => {
+  it('enables authentication and warns that guests can still access v2 keys', async () => {
     const steps = [
       ['role add root', 'Role root created\n'],
       ['role get root', 'Role: root\nKV Read:\n\t/*\nKV Write:\n\t/*\n'],
@@ -87,7 +87,7 @@ describe("the sequence of etcd's authentication guide", () => {
     expect(await etcdctl('--user=user0:123 get foo')).toEqual(printed('foo\nbar\n'));
   });
 
-  it('protects v3 keys at every address', async () => {
+  it('protects v3 keys on every endpoint', async () => {
     await expectRefused(
       'get foo',
       /^Error: {2}v3 API: etcdserver: user name is empty\nIn the v2 API: 100: Key not found .*\n$/,
@@ -98,7 +98,7 @@ describe("the sequence of etcd's authentication guide", () => {
     expect(await readV3()).toEqual([400]);
   });
 
-  it('protects v2 keys after the command that it suggested', async () => {
+  it("protects v2 keys after the guest role's access is revoked", async () => {
     expect(await etcdctl('set foo of-v2')).toEqual(printed('of-v2\n'));
 
     const ran = await etcdctl('-u root role revoke guest --path /* --readwrite', { input: 'pw\n' });
@@ -126,7 +126,7 @@ describe("the sequence of etcd's authentication guide", () => {
     expect(await etcdctl('--user root:pw snapshot save s.db')).toMatchObject({ code: 0 });
   });
 
-  it('is undone in both APIs by auth disable', async () => {
+  it('opens both APIs again after auth disable', async () => {
     expect(await etcdctl('--user root:pw auth disable')).toEqual(
       printed('Authentication Disabled\n'),
     );
@@ -136,8 +136,8 @@ describe("the sequence of etcd's authentication guide", () => {
   });
 });
 
-describe('authentication in v3 alone', () => {
-  it('says that v2 keys stay open', async () => {
+describe('authentication enabled for v3 only', () => {
+  it('warns that v2 keys remain unprotected', async () => {
     const { code, stdout, stderr } = await etcdctl('auth enable', onV3);
 
     expect([code, stdout]).toEqual([0, 'Authentication Enabled\n']);
@@ -145,13 +145,13 @@ describe('authentication in v3 alone', () => {
     expect(await anonymous('/v2/keys/foo')).toEqual([200]);
   });
 
-  it('changes no user of v2 without the password', async () => {
+  it('rejects adding a user without credentials and changes nothing', async () => {
     await expectRefused('user add eve:pw', /user name is empty\nNothing was changed/);
     expect(await etcdctl('--user root:pw user list')).toEqual(printed('root\nuser0\n'));
   });
 
   it.each(['--peer-urls=http://127.0.0.1:1', 'http://127.0.0.1:1'])(
-    'lets only root add a member with %s, and remove it',
+    'lets only root add and remove a member with %s',
     async (urls) => {
       await expectRefused(`member add n4 ${urls}`, /Insufficient credentials|user name is empty/);
       await addAndRemove('--user root:pw', urls);
@@ -159,8 +159,8 @@ describe('authentication in v3 alone', () => {
   );
 });
 
-describe('authentication in one API after the other', () => {
-  it('names the keys of guests, and what v3 leaves open', async () => {
+describe('authentication enabled for v2 and then for v3', () => {
+  it("warns about unprotected v3 keys and lists the guest role's v2 keys", async () => {
     await etcdctl('--user root:pw auth disable', onV3);
     await etcdctl('role grant guest --path /pub/* --read', onV2);
 
@@ -171,7 +171,7 @@ describe('authentication in one API after the other', () => {
     expect(stderr).toContain('remain accessible through the guest role: /pub/* (read).');
   });
 
-  it('still warns of guests when their role takes a password to read', async () => {
+  it('warns about the guest role even if reading the role requires a password', async () => {
     const { code, stderr } = await etcdctl('auth enable', onV3);
 
     expect(code).toBe(0);

@@ -38,7 +38,7 @@ await api.follow('/api/v1/pods', ({ type, object }) => {
 `;
 
 it.runIf(isHere)(
-  'pods run with --controllers, and each repeat begins as the first run',
+  'runs pods with --controllers and resets the cluster between repeats',
   async () => {
     const folder = newFolder();
     writeFileSync(join(folder, 'test.mjs'), script);
@@ -52,7 +52,7 @@ it.runIf(isHere)(
   },
 );
 
-it.runIf(isHere)('programs that envtest has left behind end with the run', async () => {
+it.runIf(isHere)('kills the processes that envtest leaves running', async () => {
   const folder = newFolder();
   const envtest = ['node', join(root, 'e2e/corpus/kubernetes/envtest.js'), 'leave'];
 
@@ -70,7 +70,7 @@ it.runIf(isHere)('programs that envtest has left behind end with the run', async
 });
 
 it.runIf(isHere)(
-  'a test that shares the client of its mended controller raises no false alarm',
+  'reports no findings when a test shares the client of a correct controller',
   async () => {
     const folder = newFolder();
     cpSync(join(root, 'examples/operator/node'), folder, { recursive: true });

@@ -13,8 +13,8 @@ const component = 'kv-raft';
 const repository = join(import.meta.dirname, '../../..');
 const stored = join(repository, 'e2e/corpus/released/697853d-etcd2.mjs.gz');
 
-describe('hacking', () => {
-  it('one node runs other code than its cluster, over a restart, until it is taken away', async () => {
+describe('Cluster.dev', () => {
+  it('keeps a modified build on one node across a restart, until it is reverted', async () => {
     await using world = await World.share({ workers: 1 });
     using tree = new TreeCopy();
     tree.edit('packages/kv-raft/src/config/version.ts', `'3.6.14'`, `'3.6.77'`);
@@ -35,7 +35,7 @@ describe('hacking', () => {
     expect(new Set(Object.values(await versions(world)))).toEqual(new Set(['3.6.14']));
   });
 
-  it('rolls from release 697853d to this version without a lost write', async () => {
+  it('upgrades from release 697853d to this version without losing a write', async () => {
     // Do not share a cluster, because the old release cannot read v3 data that other tests wrote.
     await using world = await World.boot({ workers: 1 });
     const { cluster } = world;

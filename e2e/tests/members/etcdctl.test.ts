@@ -6,7 +6,8 @@ import { DefaultCluster } from '../../support/default-cluster.js';
 import type { Ran, RunOptions } from '../../support/default-cluster.js';
 
 const realEtcdctl = '/usr/bin/etcdctl';
-if (!existsSync(realEtcdctl)) reportNotTested(`etcd's etcdctl under corral run: no ${realEtcdctl}`);
+if (!existsSync(realEtcdctl))
+  reportNotTested(`etcd's etcdctl is not tested with corral run: missing ${realEtcdctl}`);
 
 let cluster: DefaultCluster;
 beforeAll(async () => {
@@ -19,8 +20,8 @@ const etcdctl = (line: string, options?: RunOptions): Promise<Ran> =>
 const printed = (stdout: string): Ran => ({ code: 0, stdout, stderr: '' });
 const saved = expect.objectContaining({ code: 0, stdout: 'Snapshot saved at s.db\n' }) as Ran;
 
-describe('with all members up', () => {
-  it('runs a script written for v2', async () => {
+describe('corral etcdctl with all members running', () => {
+  it('supports the v2 commands set, get, ls and member list', async () => {
     expect(await etcdctl('set /app/color blue')).toEqual(printed('blue\n'));
     expect(await etcdctl('get /app/color')).toEqual(printed('blue\n'));
     expect(await etcdctl('ls /app')).toEqual(printed('/app/color\n'));
@@ -36,7 +37,7 @@ describe('with all members up', () => {
   it.each([
     ['corral etcdctl', ['corral', 'etcdctl']],
     ["a worker's proxy", ['corral', 'exec', 'w1', '--', 'etcdctl', '--no-sync']],
-  ])('watches both APIs through %s, and exits after a change in v2', async (_, command) => {
+  ])('watches both APIs through %s and exits on a v2 change', async (_, command) => {
     const watch = cluster.start([...command, 'watch', 'hello']);
     let ran: Ran | undefined;
     void watch.exited.then((result) => (ran = result));
@@ -54,7 +55,7 @@ describe('with all members up', () => {
     }
   });
 
-  it('saves a snapshot, unless the user names several endpoints', async () => {
+  it('saves a snapshot, but rejects several explicit endpoints', async () => {
     const two = cluster.urls.slice(1).join(',');
 
     expect(await etcdctl('snapshot save s.db')).toEqual(printed('Snapshot saved at s.db\n'));
@@ -69,7 +70,7 @@ describe('with all members up', () => {
     expect(ran).toEqual(printed(expect.stringMatching(/^[0-9a-f]+, \d+, \d+, /) as string));
   });
 
-  it('uses the endpoint of --peers in place of its own', async () => {
+  it('connects to the endpoint given with --peers', async () => {
     const [, url = ''] = cluster.urls;
 
     const { stderr } = await etcdctl(`--debug --no-sync --peers ${url} ls`);
@@ -90,7 +91,7 @@ describe('with all members up', () => {
   });
 });
 
-describe('with the first member down', () => {
+describe('corral etcdctl with the first member down', () => {
   /**
    * Runs `etcdctl` directly, with the variables that `corral env` sets. The killed member is the
    * first endpoint.
@@ -118,23 +119,26 @@ describe('with the first member down', () => {
     expect(await script(`move-leader ${next?.memberId ?? ''}`)).toMatchObject({ code: 0 });
   });
 
-  it.runIf(existsSync(realEtcdctl))("saves one with etcd's etcdctl under corral run", async () => {
-    const commands = '"$0" fault kill n1 && "$0" wait leader && etcdctl snapshot save r.db';
-    const corral = (await cluster.run(['sh', '-c', 'command -v corral'])).stdout.trim();
-    const variables = { PATH: `/usr/bin:${process.env['PATH'] ?? ''}` };
+  it.runIf(existsSync(realEtcdctl))(
+    "lets etcd's own etcdctl save a snapshot under corral run",
+    async () => {
+      const commands = '"$0" fault kill n1 && "$0" wait leader && etcdctl snapshot save r.db';
+      const corral = (await cluster.run(['sh', '-c', 'command -v corral'])).stdout.trim();
+      const variables = { PATH: `/usr/bin:${process.env['PATH'] ?? ''}` };
 
-    const ran = await cluster.run([corral, 'run', '--', 'sh', '-c', commands, corral], {
-      variables,
-    });
+      const ran = await cluster.run([corral, 'run', '--', 'sh', '-c', commands, corral], {
+        variables,
+      });
 
-    expect(ran.stdout, ran.stderr).toContain('Snapshot saved at r.db\n');
-  });
+      expect(ran.stdout, ran.stderr).toContain('Snapshot saved at r.db\n');
+    },
+  );
 });
 
-describe('without a quorum', () => {
+describe('corral etcdctl without a quorum', () => {
   beforeAll(() => cluster.corral('fault', 'kill', 'n2'));
 
-  it.concurrent('reports the real error for a v3 key', async () => {
+  it.concurrent('reports the loss of quorum for a v3 key, not a missing key', async () => {
     const { code, stderr } = await etcdctl('get only-in-v3');
 
     expect(code).toBe(4);
@@ -147,7 +151,7 @@ describe('without a quorum', () => {
     expect(await etcdctl('get /app/color')).toEqual(printed('blue\n'));
   });
 
-  it.concurrent('saves a snapshot of the last member, with a warning', async () => {
+  it.concurrent('saves a snapshot of the remaining member and warns that it may be stale', async () => {
     const ran = await etcdctl('snapshot save s.db');
 
     expect(ran).toEqual(saved);

@@ -28,7 +28,7 @@ const goSources = '/usr/share/gocode';
 
 /** Copies examples/jobs for one language into a new directory, and applies its fix if `isFixed` is set. */
 function copyOf(language: string, isMended: boolean): string {
-  const folder = join(scratch, `${language}${isMended ? '-mended' : ''}`);
+  const folder = join(scratch, `${language}${isMended ? '-fixed' : ''}`);
   cpSync(join(root, 'examples/jobs', language), folder, { recursive: true });
   if (isMended) execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: folder });
   return folder;
@@ -98,28 +98,28 @@ function testWith(name: string, isMended: boolean): Promise<{ code: unknown; out
   });
 }
 
-describe.each(Object.keys(languages))('a finding in a test in %s', (name) => {
+describe.each(Object.keys(languages))('a finding pasted into a %s test', (name) => {
   const { isHere, needs } = languages[name] as Language;
   if (!isHere) reportNotTested(`findings in ${name} are not tested here: apt-get install ${needs}`);
 
-  it.runIf(isHere)('fails while a lost answer loses a letter', async () => {
+  it.runIf(isHere)('fails with the buggy service, which loses a letter', async () => {
     const { code, output } = await testWith(name, false);
 
     expect(code).toBe(1);
     expect(output).toMatch(/\[["']to Bob["'],? ["']to Cid["']\]/);
   });
 
-  it.runIf(isHere)('passes with the mended service', async () => {
+  it.runIf(isHere)('passes with the fixed service', async () => {
     const { code, output } = await testWith(name, true);
 
     expect(code, output).toBe(0);
   });
 });
 
-describe('a finding in a test with the test library', () => {
+describe('a finding pasted into a test that uses the test library', () => {
   sharedTest.for([
-    ['fails while a lost answer loses a letter', false, ['to Bob', 'to Cid']],
-    ['passes with the mended service', true, ['to Ann', 'to Bob', 'to Cid']],
+    ['makes the buggy service lose a letter', false, ['to Bob', 'to Cid']],
+    ['does not make the fixed service lose a letter', true, ['to Ann', 'to Bob', 'to Cid']],
   ] as const)('%s', async ([, isMended, letters], { cluster }) => {
     const folder = copyOf('node', isMended);
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');

@@ -16,7 +16,7 @@ type Report = Record<'findings' | 'toReview', readonly Ranked[]> & {
 };
 
 it.runIf(ginkgo !== undefined)(
-  "finds the bug that no spec asserts, blames no short wait, and spares the test's requests",
+  "finds an unasserted bug, leaves short waits for review and skips the test's requests",
   async () => {
     const folder = newFolder();
     cpSync(join(root, 'e2e/corpus/kubernetes/ginkgo'), folder, { recursive: true });

@@ -65,14 +65,14 @@ describe.runIf(canRun)('the Go operator example', { timeout: slowMs }, () => {
     return corralIn(directory, ['try', '--kubernetes', '--only', fault, '--', './operator.test']);
   }
 
-  it('creates a second invoice when the response for the first is lost', async () => {
+  it('creates a duplicate invoice when the response to the first create is lost', async () => {
     const { code, stdout, stderr } = await tryBinary('original.test');
 
     expect(stdout, stderr).toContain('2 invoices');
     expect(code).toBe(9);
   });
 
-  it('survives that fault with mended.diff', async () => {
+  it('survives the lost response once the fix is applied', async () => {
     const { code, stdout, stderr } = await tryBinary('fixed.test');
 
     expect(code, stdout + stderr).toBe(0);

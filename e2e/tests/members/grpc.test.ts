@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { grantLease, holdsKey, inStream, openV3, renewLease } from '../../tools/outages/client.js';
 import { World } from '../../support/world.js';
 
-it('a program that knows a worker alone loses a watch with its member, and nothing else', async () => {
+it("a client of a worker's proxy loses only its watch when the watch's member dies", async () => {
   await using world = await World.share({ workers: 1 });
   const [url = ''] = (await world.cluster.resolve('w1')).clientUrls;
   const { signal } = new AbortController();
@@ -24,7 +24,7 @@ it('a program that knows a worker alone loses a watch with its member, and nothi
     world.until(
       ({ nodes }) =>
         nodes.find(({ memberId }) => BigInt(`0x${memberId ?? 0}`) === members[at])?.name,
-      'the member of the watch',
+      'the member that serves the watch',
     );
 
   const lost = watch();

@@ -23,7 +23,7 @@ let folder: string;
 let cluster: Cluster;
 let testbed: Testbed;
 
-describe.runIf(programs !== undefined)('in a search', () => {
+describe.runIf(programs !== undefined)('API servers during a search', () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
     const spec = {
@@ -55,7 +55,7 @@ describe.runIf(programs !== undefined)('in a search', () => {
     expect(left).toEqual([]);
   });
 
-  it('a server is reused, without anything of a run that was killed', async () => {
+  it('reuses a server without leftovers from a run that was killed', async () => {
     const service = named('web', {
       spec: { type: 'NodePort', clusterIP: '10.0.0.77', ports: [{ port: 80, nodePort: 30_077 }] },
     });
@@ -87,7 +87,7 @@ describe.runIf(programs !== undefined)('in a search', () => {
     expect(runs[1]?.told).toEqual([...runs[0]!.told!, ...runs[0]!.told!]);
   });
 
-  it('users, roles, tokens and webhooks are those of the run', async () => {
+  it('resets users, roles, tokens and webhooks between runs', async () => {
     const test = async (): Promise<void> => {
       // The environment is deliberately left running, as it would be after a Go panic.
       const one = await start();
@@ -119,7 +119,7 @@ describe.runIf(programs !== undefined)('in a search', () => {
     await run(test);
   });
 
-  it("envtest's CRDs stay for the same directory, and no others", async () => {
+  it("keeps envtest's CRDs between runs in the same directory, and removes other CRDs", async () => {
     const uids: string[] = [];
     const test = (cwd: string) => async (): Promise<void> => {
       await using one = await start({}, cwd);
@@ -151,7 +151,7 @@ describe.runIf(programs !== undefined)('in a search', () => {
     expect(runs.map(({ told }) => told)).toEqual(Array(3).fill(['created Cake a']));
   });
 
-  it('the conversion webhook of a CRD that stays is that of the run', async () => {
+  it("uses the current run's conversion webhook for a CRD that is kept", async () => {
     const test = (note: string) => async (): Promise<void> => {
       await using one = await start();
       await using webhook = await convertedCrd('Bun', note);
@@ -172,7 +172,7 @@ describe.runIf(programs !== undefined)('in a search', () => {
     await run(test('second'));
   });
 
-  it('two environments at once get two servers, and other flags another', async () => {
+  it('uses separate servers for concurrent environments and for different flags', async () => {
     const ids: string[] = [];
     const test = async (): Promise<void> => {
       await using one = await start();
@@ -195,7 +195,7 @@ describe.runIf(programs !== undefined)('in a search', () => {
     await expect.poll(serversRunning).toHaveLength(3);
   });
 
-  it('objects outlive a restart of the API server, and its etcd works', async () => {
+  it('keeps objects across an API server restart and provides a working etcd', async () => {
     await run(async () => {
       await using one = await start();
       await one.ask('POST', maps, named('a'));
@@ -210,7 +210,7 @@ describe.runIf(programs !== undefined)('in a search', () => {
   });
 
   it.each([false, true])(
-    'changes are recorded in order (a new server: %s)',
+    'records changes in order (needsNewServer: %s)',
     async (needsNewServer) => {
       const {
         changes = [],
@@ -237,7 +237,7 @@ describe.runIf(programs !== undefined)('in a search', () => {
     },
   );
 
-  it('changes are recorded on the server of KUBECONFIG, without its reset', async () => {
+  it('records changes on the KUBECONFIG server, excluding those made by a reset', async () => {
     const config = JSON.parse(readFileSync(testbed.variables['KUBECONFIG']!, 'utf8')) as Kubeconfig;
     const test = async (): Promise<void> => {
       const { server, 'certificate-authority-data': ca } = config.clusters[0].cluster;
@@ -260,7 +260,7 @@ describe.runIf(programs !== undefined)('in a search', () => {
     }
   });
 
-  it('a suite with its own media type gets a new server, whose changes are not known', async () => {
+  it('starts a new server and records no changes for a custom storage media type', async () => {
     const ran = await run(async () => {
       await using one = await start({
         'storage-media-type': 'application/vnd.kubernetes.protobuf',

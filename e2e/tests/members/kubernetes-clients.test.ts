@@ -41,7 +41,7 @@ function mavenCommand(): readonly string[] {
 }
 
 describe.runIf(isHere)('corral run --kubernetes', () => {
-  it('passes repeated headers on, and faults watches over WebSocket as the server would', async () => {
+  it('forwards repeated headers and ends WebSocket watches as the API server would', async () => {
     const folder = newFolder();
     cpSync(join(root, 'e2e/corpus/kubernetes/java'), folder, { recursive: true });
     const maven = mavenCommand();
@@ -67,7 +67,7 @@ describe.runIf(isHere)('corral run --kubernetes', () => {
     expect(masked(seen.expired)).toBe(masked(seen.reallyExpired));
   });
 
-  it('--fault fails for tests that pass without a request to its API server', async () => {
+  it('fails with --fault if the tests send no request to the API server', async () => {
     const words = [...run, '--fault', 'kill n1', '--', 'echo', 'passed'];
 
     const { code, stdout, stderr } = await corralIn(newFolder(), words);
@@ -77,7 +77,7 @@ describe.runIf(isHere)('corral run --kubernetes', () => {
     expect(stderr).toContain('DownloadBinaryAssets');
   });
 
-  it('--fault fails where only the first run sends requests', async () => {
+  it('fails with --fault if only the first run sends requests', async () => {
     const cached = `
       if (fs.existsSync('cached')) process.exit();
       fs.writeFileSync('cached', '');
@@ -94,7 +94,7 @@ describe.runIf(isHere)('corral run --kubernetes', () => {
     );
   });
 
-  it('says nothing of requests without --fault', async () => {
+  it('does not complain about missing requests without --fault', async () => {
     const { code, stderr } = await corralIn(newFolder(), [...run, '--', 'true']);
 
     expect(code, stderr).toBe(0);

@@ -5,11 +5,14 @@ import { runTrial } from '../../tools/kubernetes/trial.js';
 
 const programs = programsHere({ hasControllers: true });
 
-it.runIf(programs !== undefined)('Kubernetes outlives the leader of its store', async () => {
-  const outages = ['kill'] as const;
-  const say = (): void => undefined;
+it.runIf(programs !== undefined)(
+  'Kubernetes loses no data when the etcd leader is killed',
+  async () => {
+    const outages = ['kill'] as const;
+    const say = (): void => undefined;
 
-  // `runTrial` rejects if any data is lost, so no assertion is needed.
-  const { signal } = new AbortController();
-  await runTrial({ programs: programs!, store: 'corral', outages, objects: 200, say, signal });
-});
+    // `runTrial` rejects if any data is lost, so no assertion is needed.
+    const { signal } = new AbortController();
+    await runTrial({ programs: programs!, store: 'corral', outages, objects: 200, say, signal });
+  },
+);

@@ -12,7 +12,7 @@ const config = { file, text: readFileSync(file, 'utf8') };
 const threeSeats = { cloudConfigs: { central: config, worker: config } };
 
 describe('membership', () => {
-  it('discovery with size 3 and five machines: two become proxies', async () => {
+  it('turns two of five nodes into proxies when the discovery size is 3', async () => {
     await using world = await World.share(threeSeats);
     const load = await world.load(['w1', 'w2', 'n1']);
     await load.progress(60, 10_000);
@@ -31,7 +31,7 @@ describe('membership', () => {
     await world.expectNothingLost(load);
   });
 
-  it('all nodes killed and started keep every acknowledged write and their identities', async () => {
+  it('keeps acknowledged writes and member IDs when all nodes are killed and restarted', async () => {
     await using world = await World.share(threeSeats);
     const before = await world.cluster.status();
     const load = await world.load(['n1', 'n2', 'n3', 'w1']);
@@ -49,7 +49,7 @@ describe('membership', () => {
     await world.expectNothingLost(load);
   });
 
-  it('a stopped cluster starts again with its members, data and proxies', async () => {
+  it('keeps members and data when the cluster is stopped and started', async () => {
     await using world = await World.share(threeSeats);
     const load = await world.load(['n1', 'w1']);
     await load.progress(30, 10_000);
@@ -66,7 +66,7 @@ describe('membership', () => {
     await world.expectNothingLost(load);
   });
 
-  it('members grow from one to three, are replaced and shrink to one, and no request of a client that knows all endpoints fails', async () => {
+  it('grows, replaces members and shrinks without failing a client write', async () => {
     await using world = await World.boot({ central: 1, workers: 0 });
     // Use only writes, because a write waits for a leader. A read gives each endpoint only a share
     // of its timeout, including endpoints that were removed.
@@ -101,7 +101,7 @@ describe('membership', () => {
     expect(check.unknown + check.notTaken, load.failures.join('; ')).toBe(0);
   });
 
-  it('a follower that missed a snapshot catches up by it', async () => {
+  it('sends a snapshot to a follower that fell behind the compacted log', async () => {
     const central = {
       file: 'small-snapshots.yaml',
       text: `#cloud-config

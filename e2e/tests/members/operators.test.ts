@@ -9,8 +9,8 @@ import { programsHere } from '../../support/kubernetes/programs-here.js';
 const isHere = programsHere({ hasControllers: false }) !== undefined;
 const run = ['run', '--kubernetes', '--central', '1'];
 
-describe.runIf(isHere)('with an API server', () => {
-  it('envtest runs behind the witness, on the cluster, and its users stay who they are', async () => {
+describe.runIf(isHere)('corral with a Kubernetes API server', () => {
+  it('runs envtest on the cluster through the fault proxy and preserves user identities', async () => {
     const folder = newFolder();
     const envtest = join(root, 'e2e/corpus/kubernetes/envtest.js');
 
@@ -30,7 +30,7 @@ describe.runIf(isHere)('with an API server', () => {
     await expect.poll(() => processesIn(folder)).toEqual([]);
   });
 
-  it('corral try finds the old cache of the example', async () => {
+  it('finds the stale cache bug in the operator example', async () => {
     const folder = newFolder();
     cpSync(join(root, 'examples/operator/node'), folder, { recursive: true });
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
@@ -57,7 +57,7 @@ it.each([
   [['try', '--kubernetes', '--tls'], 'always uses TLS'],
   [['try', '--operator', 'shop'], 'requires --kubernetes'],
   [['try', '--kubernetes', '--only', 'a#1=no-leader'], 'stale-cache'],
-])('refuses %j before it boots anything', async (words, why) => {
+])('rejects the arguments %j as a usage error', async (words, why) => {
   const { code, stderr } = await corralIn(newFolder(), [...words, '--', 'true']);
 
   expect(stderr).toContain(why);

@@ -20,31 +20,39 @@ function broken(kind: string, ...alike: string[]): Trial {
 const survived = [fault('refused')];
 const program = { exposedBy: ['answer-lost'] };
 
-describe('a planted bug', () => {
+describe('the result for a planted bug', () => {
   it.each([
-    ['found', 'a finding of its kind', broken('answer-lost')],
-    ['found', 'its kind among the alike faults', broken('refused', 'answer-lost')],
-    ['missed', 'a finding of another kind', broken('late-start')],
-    ['missed', 'its kind only to review', played(6, { toReview: [fault('answer-lost')] })],
-  ])('is %s with %s', (result, _, buggy) => {
+    ['found', 'a finding of the expected fault kind', broken('answer-lost')],
+    [
+      'found',
+      'the expected kind among the similar faults of a finding',
+      broken('refused', 'answer-lost'),
+    ],
+    ['missed', 'a finding of another fault kind', broken('late-start')],
+    [
+      'missed',
+      'the expected kind listed only for review',
+      played(6, { toReview: [fault('answer-lost')] }),
+    ],
+  ])('is "%s" with %s', (result, _, buggy) => {
     expect(judge(program, buggy, played(0, { survived }))).toBe(result);
   });
 });
 
-describe('a fixed program', () => {
+describe('the result for a fixed program', () => {
   const passedUp = [fault('no-leader')];
 
   it.each([
     ['alarm', 'a finding', broken('refused')],
-    ['unproven', 'nothing tried', played(6, { verdict: 'untested' })],
-    ['unproven', 'too little tried', played(6, { verdict: 'untested', survived })],
+    ['unproven', 'no fault injected', played(6, { verdict: 'untested' })],
+    ['unproven', 'too few faults injected', played(6, { verdict: 'untested', survived })],
     ['unproven', 'every error propagated', played(0, { verdict: 'passed-up', passedUp })],
     ['found', 'some faults survived', played(0, { verdict: 'passed-up', passedUp, survived })],
-  ])('gives %s with %s', (result, _, fixed) => {
+  ])('is "%s" with %s', (result, _, fixed) => {
     expect(judge(program, broken('answer-lost'), fixed)).toBe(result);
   });
 
-  it('shows every rank in the table', () => {
+  it('lists the count of each outcome category in the summary', () => {
     const trial = played(6, { verdict: 'untested', survived, passedUp, toReview: passedUp });
     expect(textOf(trial)).toBe(
       '1 survived; 1 to review; 1 propagated; verdict untested, exit code 6',
@@ -60,6 +68,6 @@ it.each<[Result[], number, boolean]>([
   [['found', 'alarm'], 1, false],
   [['found', 'broke off'], 1, false],
   [['not tried'], 0, false],
-])('a series of %j with %i misses allowed succeeds: %s', (results, missedMax, expected) => {
+])('isSuccess(%j) with %i misses allowed is %s', (results, missedMax, expected) => {
   expect(isSuccess(results, missedMax)).toBe(expected);
 });

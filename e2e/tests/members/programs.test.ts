@@ -12,7 +12,7 @@ const scratch = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
 describe.each([['invoices', 'Txn: if invoices/1 does not exist: put invoices/1#1=answer-lost']])(
-  'corral try with the program %s',
+  'corral try on the program %s',
   (name, only) => {
     const folder = join(root, 'e2e/corpus/programs', name);
     const missing = missingFor(folder);
@@ -20,7 +20,7 @@ describe.each([['invoices', 'Txn: if invoices/1 does not exist: put invoices/1#1
       reportNotTested(`${name} is not tested here: apt-get install ${missing}`);
 
     it.runIf(missing === undefined)(
-      'finds its mistake, and nothing when it is mended',
+      'finds the bug, and reports nothing after the fix',
       async () => {
         const given = { root, scratch, flags: ['--only', only] };
         const wrong = await tryProgram(folder, { ...given, isMended: false });

@@ -8,6 +8,6 @@ it.each([
   [[], { found: [], survived: 13 }, []],
   [[], { found: ['a'], survived: 12 }, ['now a']],
   [[], { found: [], survived: 0 }, ['it survived nothing']],
-])('%j are known to break it, %j came: %j', (breaks, trial, surprises) => {
+])('compares the known faults %j with the trial %j and reports %j', (breaks, trial, surprises) => {
   expect(surprisesIn({ breaks }, trial)).toEqual(surprises);
 });

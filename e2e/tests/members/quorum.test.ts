@@ -10,7 +10,7 @@ function commitOf(status: ClusterStatus, name: string): number {
 }
 
 describe('quorum', () => {
-  it('a minority cut off and healed catches up', async () => {
+  it('lets a partitioned follower catch up after the partition heals', async () => {
     await using world = await World.share({ workers: 0 });
     const [leader = '', first = '', second = ''] = centralNames(await world.cluster.status());
     const load = await world.load([leader, first]);
@@ -29,7 +29,7 @@ describe('quorum', () => {
     await world.expectNothingLost(load);
   });
 
-  it('without a quorum writes are refused in time with a clear error, local reads go on', async () => {
+  it('rejects writes with a clear error but serves local reads without a quorum', async () => {
     await using world = await World.share({ workers: 0 });
     const [leader = '', first = '', second = ''] = centralNames(await world.cluster.status());
     const before = await world.client();
@@ -58,7 +58,7 @@ describe('quorum', () => {
     await world.expectNothingLost(load);
   });
 
-  it('no leader: all members run and no write succeeds until the fault is healed', async () => {
+  it('acknowledges no write during a no-leader fault, although all members run', async () => {
     await using world = await World.share({ workers: 0 });
     const { cluster } = world;
     const load = await world.load();
@@ -67,7 +67,7 @@ describe('quorum', () => {
     await cluster.loseLeader();
     const { nodes } = await world.until(
       (status) => (status.leader === null ? status : undefined),
-      'nobody to lead',
+      'the cluster to have no leader',
     );
     const before = load.counts.acknowledged;
     const client = await world.client(undefined, 1_000);
@@ -87,7 +87,7 @@ describe('quorum', () => {
     await world.expectNothingLost(load);
   });
 
-  it('a leader that is paused: writes go on, and no client of a follower hangs beyond its deadline', async () => {
+  it('keeps serving clients of the followers while the leader is paused', async () => {
     await using world = await World.share({ workers: 0 });
     const [leader = '', ...followers] = centralNames(await world.cluster.status());
     const load = await world.load(followers);
@@ -103,7 +103,7 @@ describe('quorum', () => {
     expect(check.unknown).toBe(0);
   });
 
-  it('five members lose two and go on', async () => {
+  it('keeps serving requests after two of five members are killed', async () => {
     await using world = await World.share({ central: 5, workers: 0 });
     const [leader = '', first = '', ...others] = centralNames(await world.cluster.status());
     const load = await world.load(others);

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { World } from '../../support/world.js';
 
 describe('replication', () => {
-  it('a watch through a worker hears every write through the members, once and in order', async () => {
+  it('delivers every write once and in order to a watch through a worker', async () => {
     await using world = await World.share({ workers: 1 });
     const reader = await world.client(['w1']);
     const events = reader.watch('/heard', { recursive: true, waitIndex: 1 });
@@ -23,7 +23,7 @@ describe('replication', () => {
     await world.expectNothingLost(load);
   });
 
-  it('a write through each node is read on every member and through every worker', async () => {
+  it('makes a write through any node readable on every member and worker', async () => {
     await using world = await World.share({ workers: 1 });
     const { nodes } = await world.cluster.status();
     const load = await world.load(nodes.map((node) => node.name));
@@ -48,7 +48,7 @@ describe('replication', () => {
     expect(check.unknown + check.notTaken, load.failures.join('; ')).toBe(0);
   });
 
-  it("a worker's proxy follows the membership", async () => {
+  it("keeps a worker's proxy working as members are added and removed", async () => {
     await using world = await World.share({ workers: 1 });
     const load = await world.load(['w1', 'w1']);
 

@@ -7,8 +7,8 @@ import { articleFile } from '../../support/article.js';
 import { World } from '../../support/world.js';
 
 // containers.test.ts covers the same config on the Docker runtime.
-describe("the article's core-01 on process nodes", () => {
-  it('core-01.yaml boots a node of that name; Docker alone is skipped, with the reason', async () => {
+describe("the article's core-01.yaml on the process runtime", () => {
+  it('boots a node named core-01 and skips only the Docker units', async () => {
     const cloudConfigs = { central: articleFile('core-01.yaml') };
 
     await using world = await World.boot({ central: 1, workers: 0, cloudConfigs });

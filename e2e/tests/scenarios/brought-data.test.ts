@@ -11,7 +11,7 @@ import { World, runtimes } from '../../support/world.js';
 
 const root = join(import.meta.dirname, '../../..');
 const hasEtcd = spawnSync('/usr/bin/etcd', ['--version']).status === 0;
-if (!hasEtcd) reportNotTested('no /usr/bin/etcd: only members of ours begin with data of others');
+if (!hasEtcd) reportNotTested("no /usr/bin/etcd: data import is tested only with Corral's members");
 const kinds = [
   ...runtimes.map((runtime) => [runtime, 'corral'] as const),
   ...(hasEtcd ? [['process', 'etcd'] as const] : []),
@@ -51,7 +51,7 @@ async function valueOn(url: string, key: string): Promise<string | undefined> {
 }
 
 it.each(kinds)(
-  '%s nodes with a store of %s begin with them, and after a reset have them again',
+  '%s nodes running %s start with imported data and restore it on reset',
   async (runtime, store) => {
     const from = layFolder();
     const sums = (): string =>

@@ -30,7 +30,7 @@ describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
     return output;
   }
 
-  it("holds Corral's dependencies on a minimal Debian, and nothing of a node or of the tests", async () => {
+  it("contains a minimal Debian and Corral's dependencies, without node or test software", async () => {
     const status = '/var/lib/dpkg/status';
     const files = await filesOf(engine!, image('cli'), (path) => path === status);
 
@@ -55,7 +55,7 @@ describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
   });
 
   it.runIf(engine?.address.startsWith('unix://'))(
-    'uses the engine whose socket it is given',
+    'uses the Docker socket that is mounted into the container',
     async () => {
       const Binds = [`${engine!.address.slice('unix://'.length)}:/var/run/docker.sock`];
 
@@ -66,7 +66,7 @@ describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
     },
   );
 
-  it('runs a cluster of processes from a shell script, without privileges or a network', async () => {
+  it('runs a cluster on the process runtime without privileges or a network', async () => {
     const script = `set -e
       corral up --quiet
       corral etcdctl put hello kept-$((6 * 7))

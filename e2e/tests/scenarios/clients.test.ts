@@ -59,8 +59,8 @@ async function clientsOf(runtime: (typeof runtimes)[number]): Promise<Clients> {
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 
-describe.each(runtimes)('clients of %s nodes', (runtime) => {
-  it('hang during a partition, also new ones, and go on after it as if nothing had been', async () => {
+describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime) => {
+  it('block during a partition and resume without errors once it heals', async () => {
     const { world, node, url, put, get } = await clientsOf(runtime);
 
     await world.cluster.partition('client', node);
@@ -81,7 +81,7 @@ describe.each(runtimes)('clients of %s nodes', (runtime) => {
     expect(await asked).toEqual(['ok', 'ok']);
   });
 
-  it('lose their connections by a reset, once, and open new ones', async () => {
+  it('lose open connections on a reset and can reconnect', async () => {
     const { world, node, url, put, get } = await clientsOf(runtime);
     const watch = openWatch(url);
     await watch.isOpen;
@@ -94,7 +94,7 @@ describe.each(runtimes)('clients of %s nodes', (runtime) => {
     await expect.poll(put, { timeout: 10_000 }).toBe('ok');
   });
 
-  it('are refused, and taken again', async () => {
+  it('get connection refused until the refuse fault is healed', async () => {
     const { world, node, get, put } = await clientsOf(runtime);
 
     await world.cluster.refuse('client', 'leader');
@@ -105,7 +105,7 @@ describe.each(runtimes)('clients of %s nodes', (runtime) => {
     expect(await get()).toBe('ok');
   });
 
-  it('wait for what is slow, each way by itself', async () => {
+  it('see the sum of the delays in both directions', async () => {
     const { world, get, put } = await clientsOf(runtime);
 
     await world.cluster.slow('client', 'leader', { delayMs: 300 });
@@ -119,25 +119,31 @@ describe.each(runtimes)('clients of %s nodes', (runtime) => {
     expect(await get()).toBe('ok');
   });
 
-  it.runIf(runtime === 'docker')('send packets again that were lost', async () => {
-    const { world, node, get } = await clientsOf(runtime);
+  it.runIf(runtime === 'docker')(
+    'complete a request by retransmission after packet loss is healed',
+    async () => {
+      const { world, node, get } = await clientsOf(runtime);
 
-    await world.cluster.drop('client', node, { lossRatio: 1 });
-    const asked = get();
-    const first = await Promise.race([asked, world.run(node, ['echo', 'silent'])]);
-    await world.cluster.heal();
+      await world.cluster.drop('client', node, { lossRatio: 1 });
+      const asked = get();
+      const first = await Promise.race([asked, world.run(node, ['echo', 'silent'])]);
+      await world.cluster.heal();
 
-    expect(first).toMatchObject({ stdout: 'silent\n' });
-    expect(await asked).toBe('ok');
-  });
+      expect(first).toMatchObject({ stdout: 'silent\n' });
+      expect(await asked).toBe('ok');
+    },
+  );
 
-  it.runIf(runtime === 'process')('are told the same addresses by the members', async () => {
-    const { world, url } = await clientsOf(runtime);
+  it.runIf(runtime === 'process')(
+    'get the same endpoints from /v2/machines as from Corral',
+    async () => {
+      const { world, url } = await clientsOf(runtime);
 
-    const text = await (await fetch(new URL('/v2/machines', url))).text();
+      const text = await (await fetch(new URL('/v2/machines', url))).text();
 
-    expect(text.split(', ').sort()).toEqual([...(await world.cluster.endpoints())].sort());
-  });
+      expect(text.split(', ').sort()).toEqual([...(await world.cluster.endpoints())].sort());
+    },
+  );
 });
 
 /**

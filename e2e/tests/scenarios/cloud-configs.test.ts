@@ -30,11 +30,11 @@ async function takesWrites(world: World): Promise<void> {
   await world.everywhere('/a', 'b');
 }
 
-describe('three nodes', () => {
+describe('a three-node cluster', () => {
   it.each([
     ['is commented out', '    #discovery: https://discovery.etcd.io/<token>'],
     ['was never filled in', '    discovery: https://discovery.etcd.io/<token>'],
-  ])('boot whose discovery %s', async (_, line) => {
+  ])('boots when the discovery URL %s', async (_, line) => {
     const central = saved('  etcd2:', line, ...urls);
 
     await using world = await World.boot({ workers: 0, cloudConfigs: { central } });
@@ -43,7 +43,7 @@ describe('three nodes', () => {
     expect(readFileSync(central.path ?? '', 'utf8')).toBe(central.text);
   });
 
-  it('without any URL, or without a section, have their store where they are', async () => {
+  it('boots when the cloud-config has no etcd2 section', async () => {
     const central = saved('  units:', '    - name: etcd2.service', '      command: start');
 
     await using world = await World.boot({ workers: 0, cloudConfigs: { central } });
@@ -52,8 +52,8 @@ describe('three nodes', () => {
   });
 });
 
-describe.each(runtimes)('on %s nodes', (runtime) => {
-  it('a file for etcd 0.4 boots, and units that need etcd.service; a worker whose file names the members of another cluster follows its own', async () => {
+describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
+  it("boots an etcd 0.4 config, and a worker config that lists another cluster's members", async () => {
     const central = saved(
       '  etcd:',
       '    discovery: https://discovery.etcd.io/0123456789abcdef0123456789abcdef',
@@ -95,7 +95,7 @@ describe.each(runtimes)('on %s nodes', (runtime) => {
     await world.everywhere('/through', 'w1');
   });
 
-  it('a changed file reaches a node at its next start, a broken one does not, and a stopped cluster takes the file that is asked for; data stay', async () => {
+  it('applies an edited config on restart, ignores an invalid one and keeps the data', async () => {
     const central = saved('  etcd2:', ...urls);
     const path = central.path ?? '';
     const wanted = { runtime, central: 1, workers: 0, cloudConfigs: { central } };

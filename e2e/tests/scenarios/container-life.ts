@@ -6,7 +6,7 @@ import { docker, killKeeper } from '../../support/on-engine.js';
 import { World, usual } from '../../support/world.js';
 
 export function containerLife(): void {
-  it('a reboot inside brings the node back with its data, its member id and its addresses', async () => {
+  it("keeps a node's data, member ID and addresses across a reboot", async () => {
     await using world = await World.share(usual('docker'));
     const before = await world.leader();
     const client = await world.client();
@@ -36,7 +36,7 @@ export function containerLife(): void {
     });
   });
 
-  it('a node whose container is gone is not made anew but as a new member; what else runs goes on', async () => {
+  it('refuses to restart a node whose container is gone, but lets it be replaced', async () => {
     await using world = await World.share(usual('docker'));
     const { nodes } = await world.cluster.status();
     const client = await world.client(['n1', 'n2']);

@@ -48,7 +48,7 @@ async function ask(world: World, from: string, to: string): Promise<number> {
 }
 
 export function containerLinks(): void {
-  it('loss loses packets of its link alone, a rate holds it back, and both end whole', async () => {
+  it('applies packet loss and a bandwidth limit to one link, and removes both on heal', async () => {
     await using world = await World.share(usual('docker'));
     const [leader = '', near = '', far = ''] = centralNames(await world.cluster.status());
     const client = await world.client([leader]);
@@ -90,7 +90,7 @@ export function containerLinks(): void {
     expect(left.stdout).not.toMatch(/htb|netem|-j /);
   });
 
-  it('a cut made while a node is paused holds when it goes on', async () => {
+  it('enforces a partition that was injected while the node was paused', async () => {
     await using world = await World.share(usual('docker'));
     const [leader = '', follower = '', other = ''] = centralNames(await world.cluster.status());
 
@@ -105,7 +105,7 @@ export function containerLinks(): void {
     expect(await ask(world, follower, leader)).toBe(0);
   });
 
-  it('what a killed keeper had broken is whole again under the next one', async () => {
+  it('clears the faults of a killed daemon when the next daemon starts', async () => {
     await using world = await World.share(usual('docker'));
     const [leader = '', follower = ''] = centralNames(await world.cluster.status());
     await world.cluster.partition([follower], [leader]);

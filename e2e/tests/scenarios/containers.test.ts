@@ -31,8 +31,8 @@ function ask(url: string): Promise<string> {
   });
 }
 
-describe.runIf(runtimes.includes('docker'))('nodes with systemd', () => {
-  it('core-01.yaml boots as printed, with an engine inside and what it cannot do reported', async () => {
+describe.runIf(runtimes.includes('docker'))('nodes on the Docker runtime', () => {
+  it("boots the article's core-01.yaml with Docker running inside the node", async () => {
     const cloudConfigs = { central: articleFile('core-01.yaml') };
     await using world = await World.boot({ runtime, central: 1, workers: 0, cloudConfigs });
     const sh = (script: string) => world.run('core-01', ['sh', '-c', script]);
@@ -68,7 +68,7 @@ describe.runIf(runtimes.includes('docker'))('nodes with systemd', () => {
     expect(units.get('fleet.service')?.state).toBe('active');
   });
 
-  it('runs timers, sockets and oneshots of a cloud-config as systemd does', async () => {
+  it("runs a cloud-config's timer, socket and oneshot units", async () => {
     const central = {
       file: 'units.yaml',
       // This custom etcd2.service uses Type=notify, as CoreOS's did. The oneshot also checks that
@@ -159,7 +159,7 @@ coreos:
     expect(ticked).toBe('ticked\n');
   });
 
-  it('two homes may each have a cluster of the same name; the end of one leaves the other', async () => {
+  it('keeps clusters with the same name separate in two CORRAL_HOME directories', async () => {
     await using one = await World.share({ runtime, central: 1, workers: 0 });
     const home = mkdtempSync(join(tmpdir(), 'corral-e2e-'));
     onTestFinished(() => rmSync(home, { recursive: true, force: true }));
@@ -178,7 +178,7 @@ coreos:
     await one.everywhere('/mine', 'alone');
   });
 
-  it('a port that was taken while the cluster was stopped is named, and nothing is lost', async () => {
+  it('reports a port that was taken while the cluster was stopped, and keeps the data', async () => {
     await using world = await World.share({ runtime, central: 1, workers: 0 });
     const client = await world.client();
     await client.keys.set('/kept', 'over a taken port');
@@ -199,7 +199,7 @@ coreos:
     await world.everywhere('/kept', 'over a taken port');
   });
 
-  it('down leaves nothing on the engine, and what lost its folder is found again', async () => {
+  it('recovers a cluster whose state directory was deleted, and removes it completely', async () => {
     await using world = await World.share({ runtime, central: 1, workers: 0 });
     const { address } = await world.leader();
     const client = await world.client();
@@ -228,7 +228,7 @@ coreos:
     expect(readFileSync('/proc/self/mounts', 'utf8')).not.toContain(mounted);
   });
 
-  it('what an up leaves that was killed with its keeper is found and removed by gc', async () => {
+  it('garbage-collects the resources of a corral up that was killed with its daemon', async () => {
     const home = mkdtempSync(join(tmpdir(), 'corral-e2e-'));
     onTestFinished(() => rmSync(home, { recursive: true, force: true }));
     const words = ['up', 'cut-short', '--runtime', 'docker', '--central', '1', '--workers', '0'];
@@ -237,11 +237,11 @@ coreos:
     const until = <T>(what: string, look: () => T | undefined): Promise<T> =>
       poll(() => Promise.resolve(look()), { clock: systemClock, what, timeoutMs: 30_000 });
 
-    await until('a keeper', () => keeperOf(home));
+    await until('the daemon to start', () => keeperOf(home));
     await until('a container', () => (onEngine(home).length > 1 ? true : undefined));
     up.kill('SIGKILL');
     await killKeeper(home);
-    await until('up to be gone', () => (up.signalCode === null ? undefined : true));
+    await until('corral up to exit', () => (up.signalCode === null ? undefined : true));
     const would = await collectGarbage(home, { dryRun: true, environment: process.env });
     const left = onEngine(home);
     const did = await collectGarbage(home, { dryRun: false, environment: process.env });

@@ -6,7 +6,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { World, runtimes } from '../../support/world.js';
 
-describe.skipIf(!hasBrowserFor('the dashboard on a whole cluster'))('the dashboard', () => {
+describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboard', () => {
   let browser: Browser;
   beforeAll(async () => {
     browser = await chromium.launch(browserOptions);
@@ -17,7 +17,7 @@ describe.skipIf(!hasBrowserFor('the dashboard on a whole cluster'))('the dashboa
   const told = (page: Page, text: string) => page.locator('.events').getByText(text);
 
   it.each(runtimes)(
-    'kills the leader of %s nodes at a click, and misses nothing over a reload',
+    'kills the leader of %s nodes on a click and keeps the events across a reload',
     async (runtime) => {
       await using world = await World.share({ runtime });
       const { cluster } = world;
@@ -49,7 +49,7 @@ describe.skipIf(!hasBrowserFor('the dashboard on a whole cluster'))('the dashboa
     },
   );
 
-  it('counts the writes that the members count', async () => {
+  it("reports a write rate that matches the members' own counters", async () => {
     await using world = await World.share();
     const { cluster } = world;
     const { nodes } = await cluster.status();

@@ -9,7 +9,7 @@ const cloudConfigs = { central: articleFile('central.yaml'), worker: articleFile
 
 describe("the article's cluster", () => {
   it.each(runtimes)(
-    'on %s nodes replicates writes, and loses none when its leader is killed',
+    'replicates writes on %s nodes and loses none when the leader is killed',
     async (runtime) => {
       await using world = await World.boot({ runtime, cloudConfigs, failover: 'etcd' });
       expect((await world.cluster.status()).state).toBe('healthy');

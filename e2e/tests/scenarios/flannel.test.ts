@@ -27,12 +27,12 @@ async function flanneld(world: World, node: string, want: RegExp): Promise<void>
   await poll(look, { clock: systemClock, what, timeoutMs: 30_000 });
 }
 
-describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
+describe.runIf(runtimes.includes('docker'))('containers on two nodes with flannel', () => {
   let world: World;
 
   async function sh(node: string, script: string): Promise<string> {
     const { code, stdout, stderr } = await world.run(node, ['sh', '-c', script]);
-    if (code !== 0) throw new Error(`${node}: ${script} ended with ${code}: ${stdout}${stderr}`);
+    if (code !== 0) throw new Error(`${node}: ${script} exited with ${code}: ${stdout}${stderr}`);
     return stdout.trim();
   }
 
@@ -50,7 +50,7 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
   const untilReached = (): Promise<true> =>
     poll(async () => ((await reaches()) ? true : undefined), {
       clock: systemClock,
-      what: 'w1 to be reached',
+      what: 'w1 to be reachable',
       timeoutMs: 30_000,
     });
 
@@ -69,7 +69,7 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
 
   afterAll(() => world.end());
 
-  it('see the address of each other, as on CoreOS', async () => {
+  it("see each other's container addresses, without NAT", async () => {
     await untilReached();
     const subnet = await sh('n1', '. /run/flannel/subnet.env; echo ${FLANNEL_SUBNET%.*}.');
 
@@ -81,7 +81,7 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
     expect(callers).toContain(`from AF=2 ${subnet}`);
   });
 
-  it('reach each other by routes, which a cut link cuts and a slow one slows', async () => {
+  it('are affected by a partition and a bandwidth limit between their nodes', async () => {
     await untilReached();
 
     await expectCut();
@@ -97,7 +97,7 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
     expect(Number(/Sent (\d+) bytes/.exec(slowed)?.[1])).toBeGreaterThan(100_000);
   });
 
-  it('have the same subnet after a reboot, whatever asks for the engine first', async () => {
+  it('keep their subnet after a reboot, even if Docker is started early', async () => {
     const before = await addressOn('w1');
     const boot = await sh('w1', 'cat /proc/sys/kernel/random/boot_id');
     // Once enabled, docker.service starts before the cloud-config is applied.
@@ -111,7 +111,7 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
         const now = await sh('w1', script).catch(() => boot);
         return now === boot ? undefined : true;
       },
-      { clock: systemClock, what: 'w1 to come back, with its engine', timeoutMs: 60_000 },
+      { clock: systemClock, what: 'w1 and its Docker daemon to come back', timeoutMs: 60_000 },
     );
 
     await untilReached();
@@ -119,7 +119,7 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
     expect(await sh('w1', 'journalctl -b -q -o cat -u docker.service')).not.toContain('Stopping');
   });
 
-  it('wait for no configuration, and follow it to another subnet and vxlan', async () => {
+  it('move to a new subnet and to vxlan when a missing network config appears', async () => {
     const client = await world.client(['n1']);
     const before = (await addressOn('w1')).split('.', 3).join('.');
     await client.keys.delete(config);
@@ -137,7 +137,7 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
     const script = `. /run/flannel/subnet.env; ip -4 -o address show dev docker0 | grep -F " $FLANNEL_SUBNET "`;
     await poll(() => sh('w1', script).catch(() => undefined), {
       clock: systemClock,
-      what: 'the engine to have the new subnet',
+      what: 'Docker to use the new subnet',
       timeoutMs: 60_000,
     });
     await sh('w1', 'docker start echo');
@@ -149,7 +149,7 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
     await expectCut();
   });
 
-  it('lose their connections by a reset of the link', async () => {
+  it('lose their connections when the link between their nodes is reset', async () => {
     const dial = `TCP:${await addressOn('w1')}:7`;
     // socat logs a reset as a warning, which `-d` enables.
     await sh('n1', `docker run -d --name held socat /usr/bin/socat -d ${dial} PIPE`);
@@ -166,7 +166,7 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
   });
 });
 
-it('a node that is plain processes has a subnet, and refuses to route on its machine', async () => {
+it("flanneld on a process node leases a subnet but refuses to change the host's routes", async () => {
   const central = { file, text: text.replace('host-gw', 'alloc') };
   const wanted = { runtime: 'process', central: 1, workers: 0 } as const;
   await using world = await World.boot({ ...wanted, cloudConfigs: { central } });

@@ -34,7 +34,7 @@ MachineMetadata=disk=ssd
 `;
 
 describe.each(runtimes)('fleet on %s nodes', (runtime) => {
-  it('runs a unit where its metadata is, and elsewhere when that node is killed', async () => {
+  it('schedules a unit by metadata and moves it when its node is killed', async () => {
     const cloudConfigs = {
       central: { file: 'central.yaml', text: cloudConfig('disk=hdd') },
       worker: { file: 'worker.yaml', text: worker },
@@ -57,7 +57,7 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
       });
     const addressOf = (name: string): string =>
       nodes.find((node) => node.name === name)?.address ?? '-';
-    await until('all machines of fleet', async () => {
+    await until('fleet to list all machines', async () => {
       return (await fleetctl('list-machines --no-legend')).split('\n').length === central + 3;
     });
 
@@ -79,7 +79,7 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
     if (central > 1) {
       await world.cluster.kill(leader ?? '');
       await world.leader({ not: leader ?? '' });
-      await until('an answer of fleet under the new leader', async () => {
+      await until('fleet to respond under the new leader', async () => {
         return (await fleetctl('status a')).includes('Active: active');
       });
       expect(pidIn(await fleetctl('status a'))).toBe(pidIn(status));

@@ -62,27 +62,30 @@ const contents = [
   },
 ] as const;
 
-describe.runIf(engine !== undefined)('the images of packages', () => {
+describe.runIf(engine !== undefined)('the component images', () => {
   const image = useImages(
     engine!,
     contents.map(({ target }) => target),
   );
 
-  it.each(contents)('$target starts its program and holds nothing else', async (wanted) => {
-    const { Config: config } = await engine!.docker.getImage(image(wanted.target)).inspect();
-    const files = await filesOf(engine!, image(wanted.target), (path) => /\.[cm]js$/.test(path));
+  it.each(contents)(
+    'the $target image contains only its own program and entry point',
+    async (wanted) => {
+      const { Config: config } = await engine!.docker.getImage(image(wanted.target)).inspect();
+      const files = await filesOf(engine!, image(wanted.target), (path) => /\.[cm]js$/.test(path));
 
-    const own = [...files.keys()].filter((path) => !ofAnyImage.some((usual) => usual.test(path)));
-    // The bundler writes each module's path in a comment above its code.
-    const modules = [...files.values()]
-      .join('\n')
-      .matchAll(/^\/\/ \S*packages\/([\w-]+)\/dist\//gm);
-    expect(config.Entrypoint).toEqual([wanted.entry]);
-    expect(own.sort()).toEqual([wanted.entry, ...wanted.files].sort());
-    expect(new Set([...modules].map(([, name]) => name))).toEqual(new Set(wanted.packages));
-  });
+      const own = [...files.keys()].filter((path) => !ofAnyImage.some((usual) => usual.test(path)));
+      // The bundler writes each module's path in a comment above its code.
+      const modules = [...files.values()]
+        .join('\n')
+        .matchAll(/^\/\/ \S*packages\/([\w-]+)\/dist\//gm);
+      expect(config.Entrypoint).toEqual([wanted.entry]);
+      expect(own.sort()).toEqual([wanted.entry, ...wanted.files].sort());
+      expect(new Set([...modules].map(([, name]) => name))).toEqual(new Set(wanted.packages));
+    },
+  );
 
-  it('cloudinit validates a cloud-config', async () => {
+  it('the cloudinit image rejects a file that is not a cloud-config', async () => {
     const container = await createContainer(engine!, {
       Image: image('cloudinit'),
       Cmd: ['-validate', '-from-file=/etc/passwd'],
@@ -96,7 +99,7 @@ describe.runIf(engine !== undefined)('the images of packages', () => {
     expect(String(await container.logs({ stdout: true, stderr: true }))).toContain('#cloud-config');
   });
 
-  it('form a cluster through discovery, which keeps a write when its leader is killed', async () => {
+  it('form a cluster through discovery that keeps a write when its leader is killed', async () => {
     const run = await onOwnNetwork();
     const discovery = await run('discovery', image('discovery-service'), 8087, {});
     await expect.poll(() => discovery.text('/health')).toContain('OK');

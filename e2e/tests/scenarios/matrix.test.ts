@@ -18,7 +18,7 @@ describe('the fault matrix', () => {
   for (const row of rows.filter(({ short }) => short === true)) {
     const missing = row.missing?.('process');
     if (missing !== undefined)
-      console.log(`${row.id}, ${row.fault}, is not tried here: ${missing}`);
+      console.log(`${row.id}, ${row.fault}, is not tested here: ${missing}`);
     it.runIf(missing === undefined)(`${row.id}: ${row.fault}: ${row.promise}`, async () => {
       const { verdict, reasons, injected } = await runRow(row, { runtime: 'process', seed });
 
@@ -28,7 +28,7 @@ describe('the fault matrix', () => {
     });
   }
 
-  it('finds a write that is lost, and a promise that is broken', async () => {
+  it('detects a lost write and a metric that exceeds its limit', async () => {
     const row: Row = {
       ...liar,
       run: async (stage) => {
@@ -44,11 +44,11 @@ describe('the fault matrix', () => {
     const { verdict, reasons } = await runRow(row, { runtime: 'process', seed });
 
     expect(verdict).toBe('broken');
-    expect(reasons).toContain('requests failed: 7, promised at most 5');
+    expect(reasons).toContain('requests failed: 7, expected at most 5');
     expect(reasons).toContainEqual(expect.stringContaining('not linearizable'));
   });
 
-  it('finds a lock that is taken from its holder, with the v3 API', async () => {
+  it('detects a v3 lock that is deleted while a client holds it', async () => {
     const subject = { api: 'v3', store: 'corral' } as const;
     const row: Row = {
       ...liar,
@@ -60,7 +60,11 @@ describe('the fault matrix', () => {
           const { deleted } = await client.delete({ prefix: `${locks?.directory ?? ''}/locks/` });
           return deleted > 0 || undefined;
         };
-        await poll(isTaken, { clock: systemClock, what: 'a holder', timeoutMs: 60_000 });
+        await poll(isTaken, {
+          clock: systemClock,
+          what: 'a client to hold a lock',
+          timeoutMs: 60_000,
+        });
       },
     };
 
@@ -71,8 +75,8 @@ describe('the fault matrix', () => {
   });
 });
 
-describe('what a row sees', () => {
-  it('is a gap that lasts, where no write comes any more', () => {
+describe('measurements and cleanup of a matrix scenario', () => {
+  it('counts a write gap that is still open at the end of the interval', () => {
     const now = systemClock.now();
     const history = { operations: [], marks: [] };
 
@@ -80,7 +84,7 @@ describe('what a row sees', () => {
     expect(longestGapMs(history, { from: now - 5_000, to: now - 4_000 })).toBe(1_000);
   });
 
-  it('may take longer where others slow the machine down; nothing else may grow', () => {
+  it('relaxes time limits on a busy host, but not count limits', () => {
     const time = { what: 'no write for', value: 5_000, unit: 'ms', most: 3_000 };
     const count = { what: 'requests failed', value: 2, unit: '', most: 1 };
 
@@ -91,7 +95,7 @@ describe('what a row sees', () => {
     expect(isWithin(onBusyMachine(count, 10))).toBe(false);
   });
 
-  it('is undone to the end, and what cannot be undone breaks the row', async () => {
+  it('runs every cleanup step and fails the scenario if one throws', async () => {
     const undone: string[] = [];
     const row: Row = {
       ...liar,
@@ -106,7 +110,7 @@ describe('what a row sees', () => {
     const { reasons } = await runRow(row, { runtime: 'process', seed });
 
     expect(undone).toEqual(['first']);
-    expect(reasons).toEqual(['not undone: the disk is busy']);
+    expect(reasons).toEqual(['cleanup failed: the disk is busy']);
   });
 });
 
@@ -117,10 +121,10 @@ const liar: Row = {
   run: () => Promise.resolve(),
 };
 
-describe('the table of the fault matrix', () => {
+describe('the fault matrix command', () => {
   const ids = (...words: string[]): string[] | undefined => chooseRows(words)?.map((row) => row.id);
 
-  it('names rows as people do; long ones only by their own name', () => {
+  it('selects scenarios by ID or range, and long ones only by exact ID', () => {
     expect(ids('E12')).toEqual(['E12', 'E12b']);
     expect(ids('12b', '7')).toEqual(['E7', 'E12b']);
     expect(ids('E29-E30')).toEqual(['E29']);
@@ -131,13 +135,13 @@ describe('the table of the fault matrix', () => {
 
   it.each([
     [['E31'], 'no such row: E31. There are: E1 '],
-    [['--runtime', 'vm'], '--runtime vm: it is process or docker'],
-    [['--api', 'v1'], '--api v1: it is v2 or v3'],
-    [['--store', 'redis'], '--store redis: it is corral or etcd'],
-    [['--store', 'etcd', '--api', 'v2'], '--store etcd has the v3 API alone'],
-    [['--repeat', '0'], '--repeat 0: it is a number above 0'],
-    [['-o', 'xml'], '-o xml: it is table or json'],
-  ])('refuses %j in clear words', (words, text) => {
+    [['--runtime', 'vm'], '--runtime vm: must be process or docker'],
+    [['--api', 'v1'], '--api v1: must be v2 or v3'],
+    [['--store', 'redis'], '--store redis: must be corral or etcd'],
+    [['--store', 'etcd', '--api', 'v2'], '--store etcd supports only the v3 API'],
+    [['--repeat', '0'], '--repeat 0: must be a number above 0'],
+    [['-o', 'xml'], '-o xml: must be table or json'],
+  ])('rejects the arguments %j with a clear error', (words, text) => {
     const refusal = (): string => {
       try {
         return JSON.stringify(readOptions(words, 1));
@@ -149,7 +153,7 @@ describe('the table of the fault matrix', () => {
     expect(refusal()).toContain(text);
   });
 
-  it('puts the runs of a row side by side, with the seeds of those that broke', () => {
+  it('merges the runs of a scenario into one table row and lists the failing seeds', () => {
     const run = (one: number, reasons: readonly string[]): RunResult => ({
       row: liar,
       runtime: 'process',

@@ -40,10 +40,13 @@ function isLacking({ code, stderr }: Ran): boolean {
   return code === lacking;
 }
 
-describe.runIf(runtimes.includes('docker'))('an engine', { timeout: 600_000 }, () => {
-  it('with cgroup v2 boots nodes, breaks them, and brings them back', async ({ skip }) => {
-    const image = await findNodeImage(await connectEngine(process.env));
-    const script = `set -e
+describe.runIf(runtimes.includes('docker'))(
+  'other Docker daemon setups',
+  { timeout: 600_000 },
+  () => {
+    it('boots, kills, heals and restarts a cluster with cgroup v2', async ({ skip }) => {
+      const image = await findNodeImage(await connectEngine(process.env));
+      const script = `set -e
       docker info --format 'cgroup v{{.CgroupVersion}}'
       corral up v2 --runtime docker --central 1 --workers 1 --quiet >&2
       corral etcdctl -n v2 set /kept yes >&2
@@ -55,27 +58,28 @@ describe.runIf(runtimes.includes('docker'))('an engine', { timeout: 600_000 }, (
       corral etcdctl -n v2 get /kept
       corral down v2 >&2`;
 
-    const ran = await beside('cgroup2', script, image);
-    if (isLacking(ran)) return skip();
+      const ran = await beside('cgroup2', script, image);
+      if (isLacking(ran)) return skip();
 
-    expect(ran.code, ran.stderr).toBe(0);
-    expect(ran.stdout.split('\n')).toEqual([
-      'cgroup v2',
-      '/system.slice/etcd2.service',
-      'stopped v2; to restart it: corral start v2',
-      'started v2',
-      'yes',
-      '',
-    ]);
-    expect(ran.stderr).not.toContain('killed before');
-  });
+      expect(ran.code, ran.stderr).toBe(0);
+      expect(ran.stdout.split('\n')).toEqual([
+        'cgroup v2',
+        '/system.slice/etcd2.service',
+        'stopped v2; to restart it: corral start v2',
+        'started v2',
+        'yes',
+        '',
+      ]);
+      expect(ran.stderr).not.toContain('killed before');
+    });
 
-  it('without root and control groups is refused before the boot', async ({ skip }) => {
-    const ran = await beside('rootless', 'corral up r --runtime docker --central 1 --workers 0');
-    if (isLacking(ran)) return skip();
+    it('rejects a rootless daemon without cgroups before booting', async ({ skip }) => {
+      const ran = await beside('rootless', 'corral up r --runtime docker --central 1 --workers 0');
+      if (isLacking(ran)) return skip();
 
-    expect(ran.code).toBe(5);
-    expect(ran.stderr).toContain('does not provide cgroups to containers (Cgroup Driver: none)');
-    expect(ran.stderr).toContain('corral up --runtime process');
-  });
-});
+      expect(ran.code).toBe(5);
+      expect(ran.stderr).toContain('does not provide cgroups to containers (Cgroup Driver: none)');
+      expect(ran.stderr).toContain('corral up --runtime process');
+    });
+  },
+);

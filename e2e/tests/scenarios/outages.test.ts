@@ -16,19 +16,29 @@ function sightings(...outcomes: readonly Outcome[]): Sightings {
 }
 
 it.each([
-  ['the same', [lost, ok], [lost, ok], true],
-  ['other shares of the same', [lost, lost, lost, ok], [lost, ok, ok, ok], true],
-  ['what only few saw', [ok, ok, ok, ok, ok, ok], [ok, ok, ok, ok, ok, lost], true],
-  ['no error where the other has one', [lost, lost], [ok, ok], false],
-  ['the same much sooner', [ok, ok], [{ ...ok, ms: 100 }], false],
-  ['the same a little sooner', [ok, ok], [{ ...ok, ms: 700 }], true],
+  ['matches identical outcomes', [lost, ok], [lost, ok], true],
+  [
+    'matches the same outcomes in different proportions',
+    [lost, lost, lost, ok],
+    [lost, ok, ok, ok],
+    true,
+  ],
+  [
+    'ignores an outcome that few clients observed',
+    [ok, ok, ok, ok, ok, ok],
+    [ok, ok, ok, ok, ok, lost],
+    true,
+  ],
+  ['does not match an error with a success', [lost, lost], [ok, ok], false],
+  ['does not match an outcome that arrives much sooner', [ok, ok], [{ ...ok, ms: 100 }], false],
+  ['matches an outcome that arrives slightly sooner', [ok, ok], [{ ...ok, ms: 700 }], true],
 ])('%s', (_what, one, other, isAlike) => {
   const [row] = compare(sightings(...one), sightings(...other));
 
   expect(row?.isAlike).toBe(isAlike);
 });
 
-it('a table says what most clients saw, and when', () => {
+it('formats a table with the common outcomes and their durations', () => {
   const rows = compare(sightings(lost, ok), sightings(ok));
 
   expect(tableOf(rows, ['etcd', 'corral'])).toBe(`| outage: client | etcd | corral | alike |
@@ -37,7 +47,7 @@ it('a table says what most clients saw, and when', () => {
 `);
 });
 
-it('the newest etcd on PATH is taken, and none of Corral', () => {
+it("picks the newest real etcd on PATH and skips Corral's own", () => {
   const root = mkdtempSync(join(tmpdir(), 'corral-newest-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const folderOf = (version: string, go: string): string => {

@@ -24,30 +24,33 @@ function otherImage(container: string): string {
   return image;
 }
 
-describe.runIf(runtimes.includes('docker'))('the production architecture in containers', () => {
-  it('has a web service for containers of other workers, also after an upgrade', async () => {
-    const worker = { file: 'worker.yaml', text: textOf('worker.yaml') };
-    // One central node is enough, because other tests cover the loss of one of three members.
-    const wanted = { runtime: 'docker', preset: 'production', central: 1 } as const;
-    await using world = await World.boot({ ...wanted, cloudConfigs: { worker } });
-    const fleet = world.cluster.fleet();
-    const answerTo = async (visitor: string): Promise<string | undefined> => {
-      const { stdout } = await world.run(visitor, ['docker', 'logs', '--tail', '1', 'visitor']);
-      return stdout.includes('says') ? stdout : undefined;
-    };
-    const answer = (when: string): Promise<string> =>
-      poll(async () => answerTo((await fleet.nodeOf('visitor')) ?? '').catch(() => undefined), {
-        clock: systemClock,
-        what: `an answer ${when} the upgrade`,
-        timeoutMs: 120_000,
-      });
-    const fromWorker = /^10\.1\.\d+\.\d+ says hello from w[12]\n$/;
+describe.runIf(runtimes.includes('docker'))(
+  'the production architecture on the Docker runtime',
+  () => {
+    it('serves containers on other workers before and after an upgrade', async () => {
+      const worker = { file: 'worker.yaml', text: textOf('worker.yaml') };
+      // One central node is enough, because other tests cover the loss of one of three members.
+      const wanted = { runtime: 'docker', preset: 'production', central: 1 } as const;
+      await using world = await World.boot({ ...wanted, cloudConfigs: { worker } });
+      const fleet = world.cluster.fleet();
+      const answerTo = async (visitor: string): Promise<string | undefined> => {
+        const { stdout } = await world.run(visitor, ['docker', 'logs', '--tail', '1', 'visitor']);
+        return stdout.includes('says') ? stdout : undefined;
+      };
+      const answer = (when: string): Promise<string> =>
+        poll(async () => answerTo((await fleet.nodeOf('visitor')) ?? '').catch(() => undefined), {
+          clock: systemClock,
+          what: `a greeting ${when} the upgrade`,
+          timeoutMs: 120_000,
+        });
+      const fromWorker = /^10\.1\.\d+\.\d+ says hello from w[12]\n$/;
 
-    for (const unit of ['hello', 'visitor']) await fleet.start(unit, textOf(`${unit}.service`));
-    expect(await answer('before')).toMatch(fromWorker);
-    const [node] = (await world.cluster.status()).nodes;
-    await world.cluster.upgrade({ to: otherImage(node?.container ?? '') });
+      for (const unit of ['hello', 'visitor']) await fleet.start(unit, textOf(`${unit}.service`));
+      expect(await answer('before')).toMatch(fromWorker);
+      const [node] = (await world.cluster.status()).nodes;
+      await world.cluster.upgrade({ to: otherImage(node?.container ?? '') });
 
-    expect(await answer('after')).toMatch(fromWorker);
-  }, 400_000);
-});
+      expect(await answer('after')).toMatch(fromWorker);
+    }, 400_000);
+  },
+);

@@ -47,8 +47,8 @@ async function textAt(url: string, user?: string): Promise<string> {
   return (await fetch(url, { headers })).text();
 }
 
-describe.each(releases)('data of %s', (release) => {
-  it('a member has its keys, their lives and its users', async () => {
+describe.each(releases)('data stored by release %s', (release) => {
+  it('starts a member with its keys, expiration times and users', async () => {
     const url = await member(stored(release, 'solo'));
 
     const keys = await textAt(`${url}/v2/keys/?recursive=true&sorted=true`);
@@ -65,14 +65,14 @@ describe.each(releases)('data of %s', (release) => {
     expect(await textAt(`${url}/v2/auth/users/ann`, 'root:wrong')).not.toContain('"user":"ann"');
   });
 
-  it('a backup begins a cluster of its own with the same keys', async () => {
+  it('starts a new cluster from a backup with the same keys', async () => {
     const url = await member(stored(release, 'backup'), '--force-new-cluster');
 
     const keys = await textAt(`${url}/v2/keys/?recursive=true&sorted=true`);
     expect(withoutTtl(keys)).toEqual(answered(release, 'keys'));
   });
 
-  it('a discovery service knows its token', async () => {
+  it('starts a discovery service that still knows its token', async () => {
     const [port] = await freePorts(1);
     const url = `http://127.0.0.1:${port}`;
     const words = ['--data-dir', stored(release, 'disc'), '--addr', `127.0.0.1:${port}`];
@@ -83,27 +83,30 @@ describe.each(releases)('data of %s', (release) => {
   });
 });
 
-describe.each(['697853d', '1d3751a6'] as const)('data of %s without the v3 API', (release) => {
-  it('a cluster that was stopped starts with its keys', async () => {
-    const home = stored(release, 'home');
-    const corral = await commandsFor(home, 'kept');
+describe.each(['697853d', '1d3751a6'] as const)(
+  'a v2-only cluster stored by release %s',
+  (release) => {
+    it('starts with its keys and without the v3 API', async () => {
+      const home = stored(release, 'home');
+      const corral = await commandsFor(home, 'kept');
 
-    await corral('start', 'kept');
+      await corral('start', 'kept');
 
-    const keys = ['k1', 'k2', 'k3'];
-    const values = keys.map((key) => corral('etcdctl', '-n', 'kept', 'get', `/kept/${key}`));
-    const status = JSON.parse(await corral('status', 'kept', '-o', 'json')) as object;
-    expect(status).toMatchObject({ state: 'healthy' });
-    expect(status, 'it never had the v3 API').not.toHaveProperty('v3');
-    expect(await Promise.all(values)).toEqual(['v1\n', 'v2\n', 'v3\n']);
-    // The members now advertise client proxy addresses, so faults also affect clients that get
-    // their endpoints from the member list.
-    const urls = async (): Promise<number> =>
-      (await corral('etcdctl', '-n', 'kept', 'member', 'list')).match(/127\.\d+\.250\.\d/g)
-        ?.length ?? 0;
-    await expect.poll(urls, { timeout: 10_000 }).toBe(3);
-  });
-});
+      const keys = ['k1', 'k2', 'k3'];
+      const values = keys.map((key) => corral('etcdctl', '-n', 'kept', 'get', `/kept/${key}`));
+      const status = JSON.parse(await corral('status', 'kept', '-o', 'json')) as object;
+      expect(status).toMatchObject({ state: 'healthy' });
+      expect(status, 'the v3 API must stay disabled').not.toHaveProperty('v3');
+      expect(await Promise.all(values)).toEqual(['v1\n', 'v2\n', 'v3\n']);
+      // The members now advertise client proxy addresses, so faults also affect clients that get
+      // their endpoints from the member list.
+      const urls = async (): Promise<number> =>
+        (await corral('etcdctl', '-n', 'kept', 'member', 'list')).match(/127\.\d+\.250\.\d/g)
+          ?.length ?? 0;
+      await expect.poll(urls, { timeout: 10_000 }).toBe(3);
+    });
+  },
+);
 
 const etcdctl = async (url: string, ...words: string[]): Promise<string> => {
   const bin = join(top, 'packages/etcd-client/bin/etcdctl.js');
@@ -116,12 +119,12 @@ describe.each([
   ['d0acffe8', '4a4d1f76f7cae856'],
   ['745b3ee7', '614e338d30af33ad'],
   ['f94488f1', '3a1fa5a19c41fe10'],
-] as const)('data of %s for the v3 API', (release, lease) => {
+] as const)('v3 data stored by release %s', (release, lease) => {
   const keysOf = (text: string): unknown => (JSON.parse(text) as { readonly kvs: unknown }).kvs;
   const told = (what: string): unknown =>
     keysOf(readFileSync(join(top, `e2e/corpus/released/${release}-${what}.json`), 'utf8'));
 
-  it('a member has its keys, their past, a lease and its users', async () => {
+  it('starts a member with its keys, their history, a lease and its users', async () => {
     const url = await member(stored(release, 'v3'), '--enable-v3');
 
     const asRoot = (...words: string[]): Promise<string> =>
@@ -140,15 +143,15 @@ describe.each([
   ['d0acffe8', /^201 .*\n201 .*\n201 .*$/],
   ['745b3ee7', /^201 .*\n201 .*\n201 .*$/],
   ['f94488f1', /^500 .*(not enough started members|unhealthy cluster)/m],
-] as const)('data of %s for both APIs', (release, memberAddResponses) => {
-  it('a member has the v2 keys beside those of v3', async () => {
+] as const)('v2 and v3 data stored by release %s', (release, memberAddResponses) => {
+  it('starts a member that still has its v2 keys', async () => {
     const url = await member(stored(release, 'v3'), '--enable-v3');
 
     const keys = await textAt(`${url}/v2/keys/?recursive=true&sorted=true`);
     expect(withoutTtl(keys)).toEqual(answered(release, 'v3-v2'));
   });
 
-  it('a cluster that was stopped starts with its keys and its settings', async () => {
+  it('starts a stopped cluster with its keys and settings', async () => {
     const corral = await commandsFor(stored(release, 'home'), 'kept');
 
     await corral('start', 'kept');
@@ -186,10 +189,10 @@ describe.each([
   });
 });
 
-describe('data of 1d3751a6 with fleet', () => {
+describe('a cluster with fleet stored by release 1d3751a6', () => {
   const release = '1d3751a6';
 
-  it('a cluster that was stopped starts with its keys and the units of fleet', async () => {
+  it('starts with its keys and runs its fleet units', async () => {
     const corral = await commandsFor(stored(release, 'home3'), 'kept3');
 
     await corral('start', 'kept3');
@@ -201,7 +204,7 @@ describe('data of 1d3751a6 with fleet', () => {
     const units = async (): Promise<true | undefined> =>
       /kept\.service.*running/.test(await corral('fleetctl', '-n', 'kept3', 'list-units')) ||
       undefined;
-    await poll(units, { clock: systemClock, what: 'the unit of fleet', timeoutMs: 60_000 });
+    await poll(units, { clock: systemClock, what: 'the fleet unit to run', timeoutMs: 60_000 });
   });
 });
 
@@ -209,8 +212,8 @@ describe.each([
   ['745b3ee7', []],
   // Version 2 of the file format accepts a fault for one specific test.
   ['f94488f1', ['--test', 'jobs.test.js > each letter is sent']],
-] as const)('corral-try.json of %s', (release, testFlags) => {
-  it('still accepts its finding', async () => {
+] as const)('corral-try.json written by release %s', (release, testFlags) => {
+  it('still marks its finding as accepted', async () => {
     const project = mkdtempSync(join(tmpdir(), 'corral-stored-'));
     onTestFinished(() => rmSync(project, { recursive: true, force: true }));
     cpSync(join(top, 'examples/jobs/node'), project, { recursive: true });
@@ -267,7 +270,7 @@ async function turnAtAddresses(cluster: number): Promise<void> {
         () => undefined,
       );
     },
-    { clock: systemClock, what: 'the addresses of the stored cluster', timeoutMs: 100_000 },
+    { clock: systemClock, what: "the released cluster's addresses to be free", timeoutMs: 100_000 },
   );
   onTestFinished(() => {
     turn.close();

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { World, centralNames, runtimes } from '../../support/world.js';
 
 describe.each(runtimes)('reset on %s nodes', (runtime) => {
-  it('a broken and used cluster is as it was after its boot, at the same addresses', async () => {
+  it('heals all faults, deletes all data and keeps the addresses', async () => {
     await using world = await World.boot({ runtime, workers: 1, enableV3: true });
     const { cluster } = world;
     const before = await cluster.status({ units: false });
@@ -32,7 +32,7 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
     expect(addresses(after)).toEqual(addresses(before));
   });
 
-  it('a full store takes writes again, also where it was compacted before', async () => {
+  it('clears the quota alarm of a full store, even if it was already compacted', async () => {
     const set = { 'quota-backend-bytes': 2_000_000 };
     await using world = await World.boot({ runtime, workers: 0, set });
     const { cluster } = world;
@@ -50,7 +50,7 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
     expect((await v3.call('alarm', {})).alarms).toEqual([]);
   });
 
-  it('a store that asks for a password is not called empty', async () => {
+  it('fails and reports the error if authentication is enabled', async () => {
     await using world = await World.boot({ runtime, workers: 0, central: 1 });
     const { cluster } = world;
     await using v3 = await cluster.etcd3();
@@ -64,7 +64,7 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
     expect((await cluster.contents()).refusal).toContain('user name is empty');
   });
 
-  it('a cluster that is stopped starts for it', async () => {
+  it('starts a cluster that is stopped', async () => {
     await using world = await World.boot({ runtime, workers: 0, central: 1 });
     await world.cluster.stop();
 

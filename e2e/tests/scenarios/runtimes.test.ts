@@ -13,11 +13,11 @@ import { World, centralNames, runtimes, usual } from '../../support/world.js';
 import { containerLife } from './container-life.js';
 import { containerLinks } from './container-links.js';
 
-describe.each(runtimes)('%s nodes', (runtime) => {
-  describe.runIf(runtime === 'docker')('links of containers', containerLinks);
-  describe.runIf(runtime === 'docker')('the life of a container', containerLife);
+describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
+  describe.runIf(runtime === 'docker')('link faults', containerLinks);
+  describe.runIf(runtime === 'docker')('container lifecycle', containerLife);
 
-  it('a leader killed with SIGKILL: followers go on, nothing acknowledged is lost, and it is the same member afterwards', async () => {
+  it('loses no write when the leader is killed, and keeps its member ID', async () => {
     await using world = await World.share(usual(runtime));
     const { memberId } = await world.leader();
     const [leader = '', ...followers] = centralNames(await world.cluster.status());
@@ -37,7 +37,7 @@ describe.each(runtimes)('%s nodes', (runtime) => {
     await world.expectNothingLost(load);
   });
 
-  it('kill -9 of the store of the leader alone: followers go on, and its unit is started again', async () => {
+  it("keeps serving and restarts etcd when the leader's etcd process is killed", async () => {
     await using world = await World.share(usual(runtime));
     const { name } = await world.leader();
     const [, ...followers] = centralNames(await world.cluster.status());
@@ -49,7 +49,7 @@ describe.each(runtimes)('%s nodes', (runtime) => {
     const next = await world.leader({ not: name });
     await world.until(
       (status) => status.nodes.find((node) => node.name === name && node.raft !== null),
-      'the store to be started again',
+      'etcd to restart',
       30_000,
     );
     await load.halt();
@@ -58,7 +58,7 @@ describe.each(runtimes)('%s nodes', (runtime) => {
     await world.expectNothingLost(load);
   });
 
-  it('an isolated leader: the majority goes on, it steps down and comes back as a follower', async () => {
+  it('keeps serving while an isolated leader steps down and rejects writes', async () => {
     await using world = await World.share(usual(runtime));
     const [leader = '', ...followers] = centralNames(await world.cluster.status());
     const load = await world.load(followers);
@@ -83,7 +83,7 @@ describe.each(runtimes)('%s nodes', (runtime) => {
     await world.expectNothingLost(load);
   });
 
-  it('the leader and a worker restart without the discovery service, and no request of a client that knows all endpoints fails', async () => {
+  it('restarts the leader and a worker without discovery and without failed requests', async () => {
     await using world = await World.share(usual(runtime));
     const { name: leader } = await world.leader();
     const load = await world.load();
@@ -106,7 +106,7 @@ describe.each(runtimes)('%s nodes', (runtime) => {
     expect(check.unknown + check.notTaken, load.failures.join('; ')).toBe(0);
   });
 
-  it('its data go to a folder while clients write, and a new cluster begins with them', async () => {
+  it('exports its data under load, and a new member can start from the export', async () => {
     await using world = await World.share(usual(runtime));
     const before = await world.client();
     await before.keys.set('/kept/_hidden', 'too', { ttl: 3_000 });
@@ -136,7 +136,7 @@ describe.each(runtimes)('%s nodes', (runtime) => {
     expect(readdirSync(world.home).filter((name) => name.includes('.part-'))).toEqual([]);
   });
 
-  it('workers are added and removed under load', async () => {
+  it('adds and removes a worker under load', async () => {
     await using world = await World.share(usual(runtime));
     const load = await world.load(['n1', 'w1']);
 
@@ -153,7 +153,7 @@ describe.each(runtimes)('%s nodes', (runtime) => {
 
   // packages/cluster/test/nodes/process/dev-code.slow.test.ts covers the process runtime.
   it.runIf(runtime === 'docker')(
-    'the discovery service, which is on no node, runs other code and goes back to its own',
+    'deploys a modified discovery service and reverts it',
     async () => {
       await using world = await World.share(usual(runtime));
       using tree = new TreeCopy();
@@ -175,7 +175,7 @@ describe.each(runtimes)('%s nodes', (runtime) => {
     },
   );
 
-  it('a change of the store goes through the cluster, and no client is refused a write', async () => {
+  it('rolls out a modified store without failing a client request', async () => {
     await using world = await World.share(usual(runtime));
     using tree = new TreeCopy();
     const before = await world.leader();

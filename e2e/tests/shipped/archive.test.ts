@@ -21,7 +21,7 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => folder[Symbol.asyncDispose]());
 
-it('is made in steps that are told, and is small', async ({ skip }) => {
+it('prints each build step and produces an archive below 45 MB', async ({ skip }) => {
   if (made === undefined) return skip();
 
   expect(made.said.split('\n')).toEqual([
@@ -34,7 +34,7 @@ it('is made in steps that are told, and is small', async ({ skip }) => {
   expect((await stat(made.archive)).size).toBeLessThan(45e6);
 });
 
-it('tests a program on a machine that has nothing but the archive', async ({ skip }) => {
+it('runs a cluster and corral try on a machine that has only the archive', async ({ skip }) => {
   const image = await bareDebian();
   if (image === undefined || made === undefined) return skip();
   const place = join(folder.path, 'unpacked');
@@ -92,6 +92,6 @@ async function bareDebian(): Promise<string | undefined> {
   const { stdout } = await run('docker', words).catch(() => ({ stdout: '' }));
   const [image = ''] = stdout.split('\n');
   if (image !== '') return image;
-  reportNotTested(`${untested}: no Docker engine has the Debian that nodes are made from`);
+  reportNotTested(`${untested}: Docker does not have the Debian base image for nodes`);
   return undefined;
 }

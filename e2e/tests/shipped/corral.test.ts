@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { allInstalled, allShipped, temporaryFolder } from './support/shipped.js';
 
 it.each(allShipped('coreos-cloudinit'))(
-  '%s: coreos-cloudinit applies a file',
+  '%s: coreos-cloudinit validates and applies a cloud-config',
   async (_name, shipped) => {
     await using folder = await temporaryFolder();
     const file = join(folder.path, 'cloud-config.yaml');
@@ -22,7 +22,7 @@ it.each(allShipped('coreos-cloudinit'))(
 );
 
 describe.each(allInstalled())('%s', { concurrent: true }, (_name, shipped) => {
-  it('corral boots a cluster, shows it and removes it', async () => {
+  it('corral boots a cluster, reports its status and removes it', async () => {
     await using folder = await temporaryFolder();
     const home = { CORRAL_HOME: folder.path };
     const run = (...words: string[]) => shipped.run('corral', words, home);

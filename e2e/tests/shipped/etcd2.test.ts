@@ -13,7 +13,7 @@ const serves = 'ready to serve client requests';
 const programs = allShipped('etcd2', 'etcdctl', 'discovery-service');
 describe.each(programs)('%s', { concurrent: true }, (_name, shipped) => {
   it.runIf(hasOpenssl)(
-    'find each other by https, serve those with certificates, and the third is a proxy',
+    'forms a TLS cluster through HTTPS discovery, where the extra node becomes a proxy',
     async () => {
       await using folder = await temporaryFolder();
       const ca = createTestAuthority(folder.path);
@@ -63,7 +63,7 @@ describe.each(programs)('%s', { concurrent: true }, (_name, shipped) => {
 
 // These tests use no Node features beyond those of the test above, so one distribution is enough.
 describe.each(programs.slice(-1))('%s', { concurrent: true }, (_name, shipped) => {
-  it('keeps users and data over a restart; a backup begins a new cluster, which grows', async () => {
+  it('keeps data and users across a restart, and grows a cluster restored from a backup', async () => {
     await using folder = await temporaryFolder();
     const [one, copy, joiner] = await planMembers(folder.path, ['one', 'copy', 'joiner']);
     const root = ['--username', 'root:secret'];
@@ -116,7 +116,7 @@ describe.each(programs.slice(-1))('%s', { concurrent: true }, (_name, shipped) =
     ).toBe('safe');
   });
 
-  it('is found by DNS; a proxy and a discovery service use it', async () => {
+  it('bootstraps from DNS SRV records and serves a proxy and a discovery service', async () => {
     await using folder = await temporaryFolder();
     const [one, proxy] = await planMembers(folder.path, ['one', 'proxy']);
     const here = { name: '127.0.0.1', port: Number(new URL(one!.peerUrl).port) };

@@ -13,7 +13,7 @@ const folder = join(import.meta.dirname, '../../../node_modules/.bin');
 it.each([
   ...['up --dry-run', 'status', 'down', '--help'].map((words) => `corral ${words}`),
   ...programNamesIn('everywhere', 'installation').map((name) => `${name} --version`),
-])('%s names the Node that it needs', async (line) => {
+])('%s reports the required Node version on an old Node', async (line) => {
   const [name = '', ...words] = line.split(' ');
 
   const all = await runOnOldNodes(join(folder, name), words);
@@ -27,7 +27,7 @@ it.each([
   }
 });
 
-it('corral says that a machine has no Node', async () => {
+it('corral reports that Node is not on PATH', async () => {
   await using empty = await temporaryFolder();
 
   const { status, stderr } = spawnSync('/bin/sh', [join(folder, 'corral'), 'status'], {

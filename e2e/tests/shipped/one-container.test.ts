@@ -70,7 +70,7 @@ const ports = [2379, 22379, 32379, 8080];
 /** Returns the reason why the container cannot run on this host, or undefined if it can. */
 async function obstacle(): Promise<string | undefined> {
   const engine = await run('docker', ['version']).catch(() => undefined);
-  if (engine === undefined) return 'no Docker engine answers';
+  if (engine === undefined) return 'no Docker daemon responds';
   for (const port of ports) {
     const server = createServer().listen(port, '127.0.0.1');
     const listening = await once(server, 'listening').catch(() => undefined);
@@ -85,60 +85,64 @@ const why = await obstacle();
 if (why !== undefined) reportNotTested(`a cluster in one container is not tested here: ${why}`);
 
 // These tests run sequentially, because they use the same ports.
-describe.runIf(why === undefined)('one container', { timeout: 300_000 }, () => {
-  beforeAll(async () => {
-    await buildImages(await connectEngine(process.env), { targets: ['cluster'], pull: false });
-  }, 300_000);
+describe.runIf(why === undefined)(
+  'the single-container cluster image',
+  { timeout: 300_000 },
+  () => {
+    beforeAll(async () => {
+      await buildImages(await connectEngine(process.env), { targets: ['cluster'], pull: false });
+    }, 300_000);
 
-  it.each(Object.keys(languages))('serves the example in %s', async (language) => {
-    const { command, needs, environment, prepare } = languages[language]!;
-    if (!existsSync(needs.path)) {
-      reportNotTested(`the cluster in one container is not tested with ${language}: ${needs.by}`);
-      return;
-    }
-    await using folder = await temporaryFolder();
-    cpSync(join(examples, language), folder.path, { recursive: true });
-    prepare?.(folder.path);
-    const env = { ...process.env, ...environment };
-    const [program, ...words] = command;
+    it.each(Object.keys(languages))('passes the %s failover example', async (language) => {
+      const { command, needs, environment, prepare } = languages[language]!;
+      if (!existsSync(needs.path)) {
+        reportNotTested(`the cluster in one container is not tested with ${language}: ${needs.by}`);
+        return;
+      }
+      await using folder = await temporaryFolder();
+      cpSync(join(examples, language), folder.path, { recursive: true });
+      prepare?.(folder.path);
+      const env = { ...process.env, ...environment };
+      const [program, ...words] = command;
 
-    await run(program, words, { cwd: folder.path, env });
-  });
+      await run(program, words, { cwd: folder.path, env });
+    });
 
-  it('tells clients addresses that lead there from outside, and ends when it is told to', async () => {
-    const docker = async (...words: string[]): Promise<string> =>
-      (await run('docker', words)).stdout.trim();
-    const published = ports.map((port) => `-p=127.0.0.1:${port}:${port}`);
-    const words = ['--detach', '--env=CORRAL_TOKEN=a', ...published];
-    const id = await docker('run', ...words, 'corral/cluster');
-    try {
-      const health = ['inspect', '--format={{.State.Health.Status}}', id];
-      await poll(async () => (await docker(...health)) === 'healthy' || undefined, {
-        clock: systemClock,
-        what: 'the container to be healthy',
-        timeoutMs: 240_000,
-        intervalMs: 200,
-      });
-      const members = await fetch('http://localhost:22379/v3/cluster/member/list', {
-        method: 'POST',
-        body: '{}',
-      });
-      const told = (await members.json()) as {
-        readonly members: readonly { readonly clientURLs: readonly string[] }[];
-      };
-      const stranger = await fetch('http://localhost:8080/b/api/v1/status');
-      await docker('stop', id);
+    it('advertises client URLs that work from the host, and exits cleanly on docker stop', async () => {
+      const docker = async (...words: string[]): Promise<string> =>
+        (await run('docker', words)).stdout.trim();
+      const published = ports.map((port) => `-p=127.0.0.1:${port}:${port}`);
+      const words = ['--detach', '--env=CORRAL_TOKEN=a', ...published];
+      const id = await docker('run', ...words, 'corral/cluster');
+      try {
+        const health = ['inspect', '--format={{.State.Health.Status}}', id];
+        await poll(async () => (await docker(...health)) === 'healthy' || undefined, {
+          clock: systemClock,
+          what: 'the container to be healthy',
+          timeoutMs: 240_000,
+          intervalMs: 200,
+        });
+        const members = await fetch('http://localhost:22379/v3/cluster/member/list', {
+          method: 'POST',
+          body: '{}',
+        });
+        const told = (await members.json()) as {
+          readonly members: readonly { readonly clientURLs: readonly string[] }[];
+        };
+        const stranger = await fetch('http://localhost:8080/b/api/v1/status');
+        await docker('stop', id);
 
-      expect(told.members.flatMap(({ clientURLs }) => clientURLs).sort()).toEqual([
-        'http://localhost:22379',
-        'http://localhost:2379',
-        'http://localhost:32379',
-      ]);
-      expect(stranger.status).toBe(404);
-      // The exit code would be 137 if Docker had to kill the container.
-      expect(await docker('inspect', '--format={{.State.ExitCode}}', id)).toBe('0');
-    } finally {
-      await docker('rm', '--force', id);
-    }
-  });
-});
+        expect(told.members.flatMap(({ clientURLs }) => clientURLs).sort()).toEqual([
+          'http://localhost:22379',
+          'http://localhost:2379',
+          'http://localhost:32379',
+        ]);
+        expect(stranger.status).toBe(404);
+        // The exit code would be 137 if Docker had to kill the container.
+        expect(await docker('inspect', '--format={{.State.ExitCode}}', id)).toBe('0');
+      } finally {
+        await docker('rm', '--force', id);
+      }
+    });
+  },
+);

@@ -16,7 +16,7 @@ const run = promisify(execFile);
 const { runtime, why } = await chooseRuntime(process.env);
 if (runtime !== 'docker') reportNotTested(`containers of the package are not tested here: ${why}`);
 
-it('is installed whole, and serves a test, a strict compiler and its own commands', async () => {
+it('the installed package supports vitest tests, strict type checking and its commands', async () => {
   await using folder = await temporaryFolder();
   const { npm, project } = await installInto(folder.path);
   const inProject = {
@@ -82,7 +82,7 @@ it('is installed whole, and serves a test, a strict compiler and its own command
   }
   const tested = verdicts((await tests).stdout);
 
-  expect(npm.stderr, 'what npm warns of').toBe('');
+  expect(npm.stderr, 'npm warnings').toBe('');
   expect(checked).toMatchObject({ stdout: '' });
   expect(missing).toMatchObject({
     stderr: expect.stringContaining(`fix     cp -r ${shipped}/examples .\n`) as string,

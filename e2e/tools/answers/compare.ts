@@ -101,7 +101,7 @@ export function faultsOf(played: readonly Played[]): readonly string[] {
   );
   return [
     ...differing.filter(({ known }) => known === undefined).map(describe),
-    ...[...stale].map(({ pattern }) => `known.txt: ${pattern}\n  is answered alike by now`),
+    ...[...stale].map(({ pattern }) => `known.txt: ${pattern}\n  no longer differs`),
   ];
 }
 
@@ -127,7 +127,10 @@ function recordedAnswers(folder: string, file: string, lines: readonly Line[]): 
   const answers = readFileSync(recordOf(folder, file), 'utf8').split(/^> /m).slice(1);
   return lines.map(({ place, text }, index) => {
     const [request, ...answer] = (answers[index] ?? '').trimEnd().split('\n');
-    if (request !== text) throw new Error(`${place} is not what was recorded: record it anew`);
+    if (request !== text)
+      throw new Error(
+        `${place} differs from the recorded request: run npm run answers -- --record`,
+      );
     return answer.join('\n');
   });
 }

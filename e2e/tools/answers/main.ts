@@ -41,7 +41,7 @@ async function main(): Promise<number> {
   const names = values.server === undefined ? both : [oneOf('--server', values.server, both)];
   const { version, path } = findNewestEtcd(process.env['PATH']);
   if (!isComparable(version)) {
-    const remedy = 'tools/newer-etcd.sh DIRECTORY unpacks a newer one below FOLDER/usr/bin';
+    const remedy = 'tools/newer-etcd.sh DIRECTORY unpacks a newer one below DIRECTORY/usr/bin';
     throw new Error(`etcd ${version} is too old to compare with: ${remedy}`);
   }
   const folder = resolve('e2e/tools/answers');

@@ -97,7 +97,7 @@ async function startMember(file: string): Promise<Running> {
 }
 
 async function isReady(url: string, child: ChildProcess): Promise<true | undefined> {
-  if (child.exitCode !== null) throw new Error(`the member ended with ${child.exitCode}`);
+  if (child.exitCode !== null) throw new Error(`the member exited with ${child.exitCode}`);
   try {
     const { status } = await sendRawRequest(url, { method: 'GET', path: '/health' });
     // etcd reports healthy before it has decided the cluster version. Until then, it rejects a

@@ -49,7 +49,7 @@ async function main(): Promise<void> {
   }).then(
     () => false,
     (error: unknown) => {
-      process.stderr.write(`the trial has failed: ${errorMessage(error)}\n`);
+      process.stderr.write(`the trial failed: ${errorMessage(error)}\n`);
       return true;
     },
   );

@@ -146,7 +146,7 @@ async function untilRunning(api: KubernetesApi, replicas: number): Promise<void>
       const web = await api.ask('GET', `${deployments}/web`).catch(() => undefined);
       return web?.status?.['readyReplicas'] === replicas ? true : undefined;
     },
-    { clock: systemClock, what: `${replicas} pods that run`, timeoutMs: patienceMs },
+    { clock: systemClock, what: `${replicas} ready pods`, timeoutMs: patienceMs },
   );
 }
 
@@ -164,16 +164,20 @@ async function checkStored(cluster: Cluster, names: readonly string[]): Promise<
     const answer = await fetch(`${clientUrls[0]}/v3/kv/range`, { method: 'POST', body });
     const { kvs = [] } = (await answer.json()) as { kvs?: readonly { readonly key: string }[] };
     const found = kvs.map(({ key }) => Buffer.from(key, 'base64').toString().slice(prefix.length));
-    assert.deepEqual(found.sort(), names, `${member} has other objects`);
+    assert.deepEqual(found.sort(), names, `${member} does not store the expected objects`);
   }
 }
 
 async function checkWatched(watched: readonly string[], names: readonly string[]): Promise<void> {
   const sawAll = (): true | undefined => (watched.length >= names.length ? true : undefined);
-  const wait = { clock: systemClock, what: 'a watch that saw each object', timeoutMs: patienceMs };
+  const wait = {
+    clock: systemClock,
+    what: 'the watch to report every object',
+    timeoutMs: patienceMs,
+  };
   await poll(sawAll, wait);
   const expected = names.map((name) => `ADDED ${name}`);
-  assert.deepEqual(watched.toSorted(), expected, 'the watch saw something else');
+  assert.deepEqual(watched.toSorted(), expected, 'the watch reported unexpected events');
 }
 
 /**
@@ -212,7 +216,7 @@ function describe(sighting: Sighting): string {
     refusedYetWritten,
   } = sighting;
   const seen = `${length} objects in ${seconds(ms)}, the slowest in ${seconds(longestMs)}`;
-  return `leader ${words[kind]}: ${seen}; refused: ${refused}, of these written all the same: ${refusedYetWritten}`;
+  return `leader ${words[kind]}: ${seen}; failed requests: ${refused}, of which applied anyway: ${refusedYetWritten}`;
 }
 
 const words = { kill: 'killed', pause: 'paused', cut: 'cut off' } as const;

@@ -50,7 +50,7 @@ async function main(options: MatrixOptions): Promise<number> {
     // The handler runs only once, so a second signal of the same kind kills the process without
     // cleanup.
     process.once(signal, () => {
-      stderr.write('interrupted; what was broken is being undone\n');
+      stderr.write('interrupted; cleaning up\n');
       interrupted.abort(new Error('interrupted'));
     });
   }

@@ -81,7 +81,7 @@ export function readOptions(words: readonly string[], seed: number): MatrixOptio
 function readSubject(storeName: string, asked: string | undefined): Subject {
   const store = oneOf('--store', storeName, ['corral', 'etcd']);
   const api = oneOf('--api', asked ?? (store === 'etcd' ? 'v3' : 'v2'), apiNames);
-  if (store === 'etcd' && api === 'v2') throw new Error('--store etcd has the v3 API alone');
+  if (store === 'etcd' && api === 'v2') throw new Error('--store etcd supports only the v3 API');
   return { api, store };
 }
 

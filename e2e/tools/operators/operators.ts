@@ -6,27 +6,27 @@ import type { Program } from '../programs/programs.js';
 export const operators: readonly Program[] = [
   {
     name: 'runners',
-    mistake: 'creates a second pod when it does not know of the first',
+    mistake: 'creates a second pod when it is unaware of the first',
     exposedBy: ['answer-lost', 'refused', 'restarted'],
   },
   {
     name: 'reloader',
-    mistake: 'writes what it has read before, without its resourceVersion',
+    mistake: 'writes back a stale object without its resourceVersion',
     exposedBy: ['overtaken', 'throttled'],
   },
   {
     name: 'ports',
-    mistake: 'asks its cache which ports it has given away',
+    mistake: 'allocates ports based on its cache',
     exposedBy: ['stale-cache', 'watch-ended', 'watch-expired', 'throttled', 'restarted'],
   },
   {
     name: 'databases',
-    mistake: 'keeps its finalizer when what it wants to delete is gone',
+    mistake: 'keeps its finalizer when the object to delete is already gone',
     exposedBy: ['answer-lost', 'refused', 'conflict', 'restarted'],
   },
   {
     name: 'websites',
-    mistake: 'leaves a conflict of the status to an event that it filters out',
+    mistake: 'relies on an event that it filters out to retry a status conflict',
     exposedBy: ['conflict'],
   },
   {
@@ -37,12 +37,12 @@ export const operators: readonly Program[] = [
   },
   {
     name: 'addresses',
-    mistake: 'overlooks a deletion that only a new list shows',
+    mistake: 'misses a deletion that only a relist reveals',
     exposedBy: ['watch-expired'],
   },
   {
     name: 'copies',
-    mistake: 'watches again after an error, but not after a clean end',
+    mistake: 'restarts its watch after an error, but not after a clean close',
     exposedBy: ['watch-ended', 'watch-expired'],
   },
 ];

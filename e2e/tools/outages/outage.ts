@@ -166,7 +166,7 @@ async function untilGone(url: string, key: string): Promise<Answer> {
   const from = systemClock.now();
   const gone = poll(async () => ((await holdsKey(url, key)) ? undefined : true), {
     clock: systemClock,
-    what: 'the end of the lease',
+    what: 'the lease to expire',
     timeoutMs: outageMs,
   });
   const what = await gone.then(

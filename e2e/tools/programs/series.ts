@@ -69,7 +69,7 @@ async function playAll(series: Series, names: readonly string[]): Promise<number
   const scratch = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
   const results: Result[] = [];
   try {
-    process.stdout.write('| program | mistake | failures that show it | time |\n');
+    process.stdout.write('| program | bug | faults that expose it | time |\n');
     process.stdout.write('| --- | --- | --- | --- |\n');
     for (const program of chosen) results.push(await play(program, series, scratch));
   } finally {
@@ -78,7 +78,7 @@ async function playAll(series: Series, names: readonly string[]): Promise<number
   const count = (wanted: Result): number => results.filter((one) => one === wanted).length;
   const tried = results.length - count('not tried');
   process.stdout.write(
-    `\n${count('found')} of ${tried} mistakes found, ${count('alarm')} false alarms, ` +
+    `\n${count('found')} of ${tried} bugs found, ${count('alarm')} false alarms, ` +
       `${count('unproven')} fixed programs not shown to survive\n`,
   );
   const missedMax = isAll ? series.missedMax.ofAll : series.missedMax.ofNamed;

@@ -102,7 +102,7 @@ export async function tryProgram(
 ): Promise<Trial> {
   const { isMended, root, scratch, kill, flags = [] } = options;
   const { language, test } = languageOf(folder);
-  const own = join(scratch, `${basename(folder)}${isMended ? '-mended' : ''}`);
+  const own = join(scratch, `${basename(folder)}${isMended ? '-fixed' : ''}`);
   cpSync(folder, own, { recursive: true });
   if (isMended) execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: own });
   writeFileSync(join(own, 'package.json'), '{ "type": "module" }');

@@ -83,7 +83,7 @@ async function main({ programs, flags }: Choice): Promise<number> {
   const scratch = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
   const results: boolean[] = [];
   try {
-    say('program', 'version', 'failures that break it', 'survived', 'time');
+    say('program', 'version', 'faults that break it', 'survived', 'time');
     say('---', '---', '---', '---', '---');
     for (const program of programs) results.push(await play(program, flags, scratch));
   } finally {

@@ -23,7 +23,7 @@ export class Steps {
     signal.throwIfAborted();
     if (code === 0) return output;
     this.exitCode = code;
-    throw new Error(`ended with ${code}: ${line}`);
+    throw new Error(`exited with ${code}: ${line}`);
   }
 
   /** Runs a command even after a failure or an interruption. */
@@ -34,7 +34,7 @@ export class Steps {
 
   interrupt(): void {
     this.exitCode = 130;
-    this.#interrupted.abort(new Error('interrupted; all is being removed'));
+    this.#interrupted.abort(new Error('interrupted; cleaning up'));
     if (this.#group !== undefined) process.kill(-this.#group, 'SIGINT');
   }
 

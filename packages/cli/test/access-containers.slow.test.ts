@@ -52,8 +52,8 @@ afterAll(async () => {
   if (isHere) await corral('down', name);
 });
 
-describe.runIf(isHere)('a node that is a container', () => {
-  it('runs what it is told, and its store is at hand', async () => {
+describe.runIf(isHere)('access to a container node', () => {
+  it('runs commands with exec and passes their exit codes through', async () => {
     const health = await corral('exec', 'leader', '-n', name, '--', 'etcdctl', 'cluster-health');
     const failed = await corral('exec', 'n1', '--', 'sh', '-c', 'echo no >&2; exit 7');
     const missing = await corral('exec', 'n1', '--', 'no-such-program');
@@ -66,14 +66,14 @@ describe.runIf(isHere)('a node that is a container', () => {
     );
   });
 
-  it('has a shell, which reads from stdin where there is no terminal', async () => {
+  it('reads shell commands from stdin without a terminal', async () => {
     const stdin = Buffer.from('echo $CORRAL_NODE_NAME in $PWD; exit 5\n');
     const ran = await inProcess(['shell', 'n1', '-n', name], { home, stdin });
 
     expect([ran.code, ran.stdout]).toEqual([5, 'n1 in /root\n']);
   });
 
-  it('is logged in to by ssh as core, again and again, without a question', async () => {
+  it('logs in over ssh as core repeatedly, without prompting', async () => {
     const first = await corral('ssh', 'n1', '-n', name, '--', 'id', '-un;', 'exit 9');
     const second = await corral('ssh', 'leader', 'sudo -n id -un');
     const known = readFileSync(join(home, 'clusters', name, 'ssh', 'known_hosts'), 'utf8');
@@ -84,7 +84,7 @@ describe.runIf(isHere)('a node that is a container', () => {
     expect(known).toMatch(new RegExp(`^${name}\\.n1\\.[0-9a-f]{12} ssh-ed25519 `));
   });
 
-  it('gives ssh its own options: a port of this machine leads to one of the node', async () => {
+  it('passes a port forwarding option through to ssh', async () => {
     const port = await freePort();
     const forward = ['-o', 'ExitOnForwardFailure=yes', '-L', `127.0.0.1:${port}:127.0.0.1:2379`];
     let answer: Promise<string> | undefined;
@@ -103,7 +103,7 @@ describe.runIf(isHere)('a node that is a container', () => {
     expect(await answer).toContain('etcdserver');
   });
 
-  it('without an ssh here says so', async () => {
+  it('exits with 127 if ssh is not installed on the host', async () => {
     const environment = { PATH: '/nowhere' };
     const ran = await inProcess(['ssh', 'n1', '-n', name], { home, environment });
 
@@ -113,7 +113,7 @@ describe.runIf(isHere)('a node that is a container', () => {
     );
   });
 
-  it('gives the address of its engine', async () => {
+  it("exports the node's Docker address as DOCKER_HOST", async () => {
     const { stdout } = await corral('env', 'n1', '-n', name);
 
     expect(stdout).toMatch(/^export ETCDCTL_ENDPOINTS=http:\/\/127\.\d+\.251\.\d+:2379\n/);
@@ -122,7 +122,7 @@ describe.runIf(isHere)('a node that is a container', () => {
     );
   });
 
-  it('gives its own address where nobody can reach an engine on it, and DOCKER_HOST back', async () => {
+  it('unsets DOCKER_HOST for a node without a reachable Docker daemon', async () => {
     const inside = 'tcp://127.0.0.1:23308';
     const environment = { DOCKER_HOST: inside, CORRAL_NODE_ENGINE: inside };
     const ran = await inProcess(['env', 'w1', '-n', name], { home, environment });
@@ -135,7 +135,7 @@ describe.runIf(isHere)('a node that is a container', () => {
     expect(ran.stderr).toBe('');
   });
 
-  it('takes files, also into memory, and gives them back', async () => {
+  it('copies a file to a tmpfs and back, preserving its mode', async () => {
     writeFileSync(join(home, 'tool'), '#!/bin/sh\n', { mode: 0o751 });
 
     const there = await corral('cp', '-n', name, join(home, 'tool'), 'n1:/run/tool');
@@ -145,7 +145,7 @@ describe.runIf(isHere)('a node that is a container', () => {
     expect(statSync(join(home, 'back')).mode & 0o777).toBe(0o751);
   });
 
-  it('has its log in its journal, of every unit', async () => {
+  it('reads the log of any unit from the journal', async () => {
     const store = await corral('logs', '-n', name, '--grep', '^\\{');
     const boot = await corral('logs', '-n', name, 'n1', '--unit', 'corral-node');
     const none = await corral('logs', '-n', name, 'n1', '--unit', 'nothing');
@@ -158,7 +158,7 @@ describe.runIf(isHere)('a node that is a container', () => {
     ]);
   });
 
-  it('follows it until Ctrl-C', async () => {
+  it('follows the log until Ctrl-C', async () => {
     const ran = await asProcess(['logs', '-f', '-n', name, 'n1'], {
       home,
       onOutput: (text, kill) => {

@@ -38,27 +38,27 @@ afterAll(async () => {
 });
 
 describe('exec', () => {
-  it('finds the node by its role, and takes its own options before --', async () => {
+  it("finds a node by role and accepts Corral's options before --", async () => {
     const ran = await corral('exec', 'leader', '-n', 'acc', '--', 'sh', '-c', 'pwd; exit 7');
 
     expect([ran.code, ran.stdout, ran.stderr]).toEqual([7, `${root}\n`, '']);
   });
 
-  it('of a program that is not there ends with 127 and says so', async () => {
+  it('exits with 127 if the program does not exist', async () => {
     const { code, stderr } = await corral('exec', 'n1', 'no-such-program');
 
     expect(code).toBe(127);
     expect(stderr).toMatch(/^E_PROGRAM_MISSING \(127\) {2}command no-such-program not found on n1/);
   });
 
-  it('of a file that is no program ends with 126', async () => {
+  it('exits with 126 if the file is not executable', async () => {
     const { code, stderr } = await corral('exec', 'n1', '--', './etc/hostname');
 
     expect(code).toBe(126);
     expect(stderr).toContain('E_PROGRAM_UNFIT (126)  ./etc/hostname on n1 cannot be run: EACCES');
   });
 
-  it('hands a signal on to the program, and ends when that does', async () => {
+  it('forwards a signal to the program and returns its exit code', async () => {
     const script = 'trap "echo stopped; exit 9" TERM; echo ready; while :; do sleep 0.05; done';
     const ran = await asProcess(['exec', 'n1', '--', 'sh', '-c', script], {
       home,
@@ -71,7 +71,7 @@ describe('exec', () => {
   });
 });
 
-it('a signal that comes before the program runs keeps it from running', async () => {
+it('does not start the program if a signal arrives first', async () => {
   const signal = AbortSignal.abort(new Error('interrupted'));
   const lines = [
     ['exec', 'n1', '--', 'echo', 'ran'],
@@ -85,7 +85,7 @@ it('a signal that comes before the program runs keeps it from running', async ()
 });
 
 describe('shell', () => {
-  it('reads its commands from stdin where there is no terminal', async () => {
+  it('reads commands from stdin without a terminal', async () => {
     const stdin = Buffer.from('echo $CORRAL_NODE_NAME; exit 5\n');
     const ran = await inProcess(['shell', 'n1', '-n', 'acc'], { home, environment, stdin });
 
@@ -94,7 +94,7 @@ describe('shell', () => {
 });
 
 describe('ssh', () => {
-  it('says that plain processes have no sshd, and what to use', async () => {
+  it('suggests corral shell, because process nodes have no sshd', async () => {
     const { code, stderr } = await corral('ssh', 'n1', '-n', 'acc', '--', 'uptime', '-p');
 
     expect(code).toBe(5);
@@ -105,7 +105,7 @@ describe('ssh', () => {
 });
 
 describe('env', () => {
-  it('of a node begins with the address of its own store or proxy', async () => {
+  it("lists the named node's address first", async () => {
     const url = async (node: string): Promise<string> => {
       const { nodes } = JSON.parse((await corral('status', '-o', 'json')).stdout) as ClusterStatus;
       return nodes.filter(({ name }) => name === node).flatMap(urlsForClients)[0] ?? '';
@@ -131,7 +131,7 @@ describe('env', () => {
     );
   });
 
-  it('leaves the line that up suggests above it as good as it was', () => {
+  it('keeps the etcdctl command that up suggests working', () => {
     const [, write = ''] = /^ {2}next {3}corral (etcdctl .*?) {2}/m.exec(booted) ?? [];
     const [, variables = ''] = /^ {2}env {4}(eval .*?) {2}/m.exec(booted) ?? [];
     const script = `corral() { '${launcher}' "$@"; }; ${variables} && corral ${write}`;
@@ -142,7 +142,7 @@ describe('env', () => {
     expect(ran).toMatchObject({ status: 0, stdout: 'OK\n' });
   });
 
-  it('leads clients past a proxy of the company, which up says, and a program on a node, too', async () => {
+  it('adds the nodes to no_proxy if an HTTP proxy is set', async () => {
     const proxied = {
       ...environment,
       http_proxy: 'http://127.0.0.1:1',
@@ -168,7 +168,7 @@ describe('env', () => {
     expect(onNode.stdout).toMatch(/^localhost,127\.0\.0\.1,127\.\d+\.0\.\d+,/);
   });
 
-  it('takes away what it gave, and gives DOCKER_HOST back as it was', async () => {
+  it('unsets its variables and restores DOCKER_HOST with --unset', async () => {
     const names =
       'ETCDCTL_ENDPOINTS ETCDCTL_API CORRAL_NAME CORRAL_URL ETCD_ENDPOINTS ' +
       'CORRAL_DIRECT_ENDPOINTS CORRAL_ETCDCTL_ENDPOINTS';
@@ -193,7 +193,7 @@ describe('etcdctl', () => {
   const onV3 = (...words: readonly string[]): Promise<Ran> =>
     inProcess(words, { home, environment: { ...environment, ETCDCTL_API: '3' } });
 
-  it('knows by the command which API is meant, whatever a variable says', async () => {
+  it('infers the API from the command, even if ETCDCTL_API is set', async () => {
     const lines = ['set /both/a 1', 'put both/b 2', 'ls /both', 'get both/b', 'get --prefix both/'];
     const ran: (readonly [number | null, string])[] = [];
     for (const run of [corral, onV3]) {
@@ -207,7 +207,7 @@ describe('etcdctl', () => {
     expect(ran).toEqual([...answers, ...answers].map((answer) => [0, answer]));
   });
 
-  it('names the command that lists keys of v3 behind the error of v2', async () => {
+  it('suggests the v3 command when a v2 listing finds nothing', async () => {
     await corral('etcdctl', 'put', 'colours/sky', 'blue');
 
     const { code, stdout, stderr } = await corral('etcdctl', 'ls', 'colours');
@@ -222,7 +222,7 @@ describe('etcdctl', () => {
     expect((await onV3('etcdctl', ...inV3.split(' '))).stdout).toMatch(/^colours\/sky\n/);
   });
 
-  it('finds the key of v3 that has no slash', async () => {
+  it('suggests the v3 key without its leading slash', async () => {
     await corral('etcdctl', 'put', 'plain', 'here');
 
     const { stderr } = await corral('etcdctl', 'get', '/plain');
@@ -230,7 +230,7 @@ describe('etcdctl', () => {
     expect(stderr).toContain('ETCDCTL_API=3 corral etcdctl -n acc get plain\n');
   });
 
-  it('names the key of v2 behind an empty answer of v3, to a person', async () => {
+  it('suggests the v2 command after an empty v3 result on a terminal', async () => {
     await corral('etcdctl', 'set', '/old/key', 'here');
     const ask = (live: boolean, ...words: readonly string[]): Promise<Ran> => {
       const given = { home, environment: { ...environment, ETCDCTL_API: '3' }, terminal: { live } };
@@ -252,13 +252,13 @@ describe('etcdctl', () => {
     expect(shown.stdout).toBe('here\n');
   });
 
-  it('a key that neither has is an error of etcdctl alone', async () => {
+  it('adds no hint if the key exists in neither API', async () => {
     const { code, stderr } = await corral('etcdctl', 'get', 'colours');
 
     expect([code, stderr]).toEqual([4, expect.stringMatching(/^Error: .*\n$/)]);
   });
 
-  it('is named for words that lack it', async () => {
+  it('is suggested for an etcdctl command typed without it', async () => {
     const { stderr } = await corral('put', 'a', 'b');
 
     expect(stderr).toContain('Did you mean: corral etcdctl put a b\n');
@@ -266,7 +266,7 @@ describe('etcdctl', () => {
 });
 
 describe('cp', () => {
-  it('copies there and back; relative paths begin where the user is', async () => {
+  it('copies to a node and back, resolving paths against the working directory', async () => {
     writeFileSync(join(home, 'tool'), '#!/bin/sh\n', { mode: 0o751 });
     mkdirSync(join(home, 'back'));
 
@@ -281,7 +281,7 @@ describe('cp', () => {
     expect(back.stderr).toBe('');
   });
 
-  it('- is an archive on stdout, and one on stdin', async () => {
+  it('treats - as a tar archive on stdout or stdin', async () => {
     mkdirSync(join(root, 'from'), { recursive: true });
     mkdirSync(join(root, 'to'), { recursive: true });
     writeFileSync(join(root, 'from', 'a'), 'a\n');
@@ -302,7 +302,7 @@ describe('cp', () => {
     [['cp', 'n1:', 'b'], 2, 'n1:: expected a path after the colon'],
     [['cp', 'n9:/a', 'b'], 3, 'E_UNKNOWN_NODE (3)'],
     [['cp', 'n1:/none', 'b'], 1, 'no such file or directory: n1:/none'],
-  ])('%j is refused', async (words, code, message) => {
+  ])('rejects %j', async (words, code, message) => {
     const ran = await corral(...words);
 
     expect(ran.code).toBe(code);
@@ -316,12 +316,12 @@ describe('cp', () => {
     ['/a:b', { node: undefined, path: '/a:b' }],
     ['a/b:c', { node: undefined, path: 'a/b:c' }],
     ['plain', { node: undefined, path: 'plain' }],
-  ])('%s is read as %j', (text, place) => {
+  ])('parses %s as %j', (text, place) => {
     expect(readPlace(text)).toEqual(place);
   });
 });
 
-it('nothing runs on a node that is down; its files and its log can be had', async () => {
+it('rejects exec on a killed node, but still allows cp and logs', async () => {
   await corral('fault', 'kill', 'n1');
 
   const ran = await corral('exec', 'n1', '-n', 'acc', '--', 'true');
@@ -336,7 +336,7 @@ it('nothing runs on a node that is down; its files and its log can be had', asyn
   expect(logged.stdout).toContain('starting member');
 });
 
-it('its own cluster can be stopped from a node, and is removed from outside only', async () => {
+it('lets a node stop its own cluster, but not remove it', async () => {
   const inside = (word: string): Promise<Ran> =>
     asProcess(['exec', 'w1', '--', launcher, word], { home });
 

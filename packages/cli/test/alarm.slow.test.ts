@@ -6,7 +6,7 @@ import type { ClusterStatus } from '@corral/cluster';
 import { expect, it, onTestFinished } from 'vitest';
 import { environmentOf, inProcess, launcher, newHome } from './run.js';
 
-it('status and wait name the alarm of a full store, and the commands of status clear it', async () => {
+it('reports the NOSPACE alarm and prints commands that clear it', async () => {
   const home = newHome(onTestFinished);
   const name = `full-${process.pid}`;
   const corral = (line: string) =>

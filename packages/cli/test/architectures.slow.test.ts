@@ -38,7 +38,7 @@ it.each([
   ['dev', 'machine.yaml', 'machine.yaml'],
   ['easy', 'central.yaml', 'worker.yaml'],
 ])(
-  '%s boots on process nodes: a worker passes writes on, and has fleet',
+  'boots %s on process nodes, with a worker that proxies writes and has fleet',
   async (name, ...files) => {
     const [central, worker] = files.map((file) => join(name, file));
 
@@ -58,7 +58,7 @@ it.each([
   },
 );
 
-it('laptop boots on a process node, without its Docker engine', async () => {
+it('boots laptop on a process node and skips its Docker daemon', async () => {
   const { state, nodes } = await boot({ central: 'laptop/machine.yaml' });
 
   const docker = nodes[0]?.units.find((unit) => unit.name === 'docker-tcp.socket');
@@ -69,12 +69,15 @@ it('laptop boots on a process node, without its Docker engine', async () => {
   ]);
 });
 
-it.runIf(hasContainers)('laptop gives its Docker engine to this machine', async () => {
-  await boot({ central: 'laptop/machine.yaml' }, '--runtime', 'docker');
+it.runIf(hasContainers)(
+  'exposes the Docker daemon of the laptop architecture to the host',
+  async () => {
+    await boot({ central: 'laptop/machine.yaml' }, '--runtime', 'docker');
 
-  const { stdout } = await corral('env');
+    const { stdout } = await corral('env');
 
-  const [, address] = /^export DOCKER_HOST=tcp:\/\/(127\.0\.0\.1:\d+)$/m.exec(stdout) ?? [];
-  const info = await fetch(`http://${address}/info`);
-  expect(await info.json()).toMatchObject({ Name: 'n1', Containers: 0 });
-});
+    const [, address] = /^export DOCKER_HOST=tcp:\/\/(127\.0\.0\.1:\d+)$/m.exec(stdout) ?? [];
+    const info = await fetch(`http://${address}/info`);
+    expect(await info.json()).toMatchObject({ Name: 'n1', Containers: 0 });
+  },
+);

@@ -16,7 +16,7 @@ afterAll(async () => {
 it.each([
   ['etcdctl', 'put'],
   ['exec n1 --', 'etcdctl put'],
-])('corral %s keeps the bytes of a value', async (corral, put) => {
+])('preserves the raw bytes of a value through corral %s', async (corral, put) => {
   const byte = '$(printf "\\377")';
   const script = `'${launcher}' ${corral} ${put} k "${byte}ü" && '${launcher}' etcdctl get k -w json`;
   const environment = { ETCDCTL_API: '3', ETCDCTL_COMMAND_TIMEOUT: '60s' };

@@ -20,9 +20,9 @@ afterAll(async () => {
   await corral('down', '--all');
 });
 
-describe('a check where no cluster is', () => {
+describe('check without an existing cluster', () => {
   // The v3 API also enables the watch and lock workloads.
-  it('boots one, breaks it, passes, leaves the proof and nothing else', async () => {
+  it('boots a cluster, injects faults, passes and leaves only the results', async () => {
     const words = ['--api', 'v3', '--faults', 'kill', '--time', '1s'];
     const { code, stdout, stderr } = await check(...words);
 
@@ -50,7 +50,7 @@ describe('a check where no cluster is', () => {
     expect(readFileSync(join(home, 'corral-check-5/timeline.html'), 'utf8')).toMatch(/>kill n\d</);
   });
 
-  it('makes none that could lose nobody', async () => {
+  it('refuses to boot a cluster that cannot tolerate losing a node', async () => {
     const { code, stderr } = await check('--fresh', '--central', '1');
 
     expect(code).toBe(7);
@@ -61,7 +61,7 @@ describe('a check where no cluster is', () => {
     expect(stderr).not.toContain('a fresh cluster');
   });
 
-  it('report says the same again', async () => {
+  it('reaches the same verdict from the saved history', async () => {
     const named = await corral('check', 'report', 'corral-check-5/history.ndjson');
     expect(named.stdout).toContain(' corral-check-5/timeline.html\n');
 
@@ -81,7 +81,7 @@ describe('a check where no cluster is', () => {
     });
   });
 
-  it('has not passed when the cluster did not recover, whatever the answers were', async () => {
+  it('fails if the cluster did not recover, even with a linearizable history', async () => {
     const file = join(home, 'corral-check-5/history.ndjson');
     const text = readFileSync(file, 'utf8').replace(/"equalAfterMs":\d+/, trouble);
     writeFileSync(file, text);
@@ -94,13 +94,13 @@ describe('a check where no cluster is', () => {
   });
 });
 
-describe('a check of a cluster that is there', () => {
+describe('check of an existing cluster', () => {
   beforeAll(async () => {
     const { code, stderr } = await corral('up', 'one', '--central', '1', '--workers', '0');
     expect(code, stderr).toBe(0);
   });
 
-  it('fails when somebody takes away what was acknowledged, and says which key', async () => {
+  it('fails and names the key if an acknowledged write is lost', async () => {
     const client = await Cluster.attach(home, 'one').client();
     const out = join(home, 'lossy');
     const running = check('--workload', 'set', '--faults', 'none', '--time', '2s', '--out', out);
@@ -126,7 +126,7 @@ describe('a check of a cluster that is there', () => {
     expect(readFileSync(join(out, 'logs/n1.log'), 'utf8')).toContain('leader');
   });
 
-  it('takes work from a queue, each piece once', async () => {
+  it('passes the queue workload', async () => {
     const { code, stdout, stderr } = await check(
       '--workload',
       'queue',
@@ -144,7 +144,7 @@ describe('a check of a cluster that is there', () => {
     expect(existsSync(join(home, 'corral-check-5-2'))).toBe(true);
   });
 
-  it('by its endpoints alone is a guest: it leaves no key, and repeats by the line that it prints', async () => {
+  it('leaves no keys with --endpoints, and prints a working reproduce command', async () => {
     const { nodes } = await Cluster.attach(home, 'one').status();
     const url = nodes[0]?.clientUrls[0] ?? '';
     const client = await Cluster.attach(home, 'one').client();
@@ -172,14 +172,14 @@ describe('a check of a cluster that is there', () => {
     [['--endpoints', 'a:1', '--faults', 'kill'], 'cannot inject faults into an external cluster'],
     [['--endpoints', 'a:1', '-n', 'one'], 'this option selects a Corral cluster'],
     [['--nemesis', './break.sh'], 'add --endpoints URL,URL'],
-  ])('refuses %j, which make no sense together', async (words, message) => {
+  ])('rejects the conflicting options %j', async (words, message) => {
     const { code, stderr } = await check(...words);
 
     expect(stderr).toContain(message);
     expect(code).toBe(2);
   });
 
-  it('ends early by Ctrl-C, and judges what was seen until then', async () => {
+  it('stops at Ctrl-C and checks the history recorded so far', async () => {
     const interrupt = new AbortController();
     const line = 'check run --faults none --rate 50 --time 5m -n one --out short';
     const running = inProcess(line.split(' '), { home, signal: interrupt.signal });
@@ -210,7 +210,7 @@ describe('a check of a cluster that is there', () => {
     [['--faults', 'slow'], 8, '"one" has 1 central node, but slow needs at least two'],
     [['--faults', 'drop'], 5, 'fault drop is not available here'],
     [['--out', 'clusters'], 8, 'results need a directory of their own'],
-  ])('refuses %j before anything is broken', async (words, exitCode, message) => {
+  ])('rejects %j before injecting any fault', async (words, exitCode, message) => {
     const { code, stderr } = await check('-n', 'one', ...words);
 
     expect(stderr).toContain(message);

@@ -26,7 +26,7 @@ async function serve(
   return ran;
 }
 
-it('serves the page, which a browser is told, until Ctrl-C', async () => {
+it('opens the page in a browser and serves it until Ctrl-C', async () => {
   const folder = newHome(onTestFinished);
   const told = join(folder, 'told');
   const opener = `#!/bin/sh\necho "$1" >'${told}.new' && /bin/mv '${told}.new' '${told}'\n`;
@@ -37,7 +37,11 @@ it('serves the page, which a browser is told, until Ctrl-C', async () => {
     PATH: folder,
     meanwhile: async () => {
       const read = () => (existsSync(told) ? readFileSync(told, 'utf8').trim() : undefined);
-      url = await poll(read, { clock: systemClock, what: 'the browser', timeoutMs: 30_000 });
+      url = await poll(read, {
+        clock: systemClock,
+        what: 'the browser to be opened',
+        timeoutMs: 30_000,
+      });
       page = await (await fetch(url)).text();
     },
   });
@@ -48,7 +52,7 @@ it('serves the page, which a browser is told, until Ctrl-C', async () => {
   await expect(fetch(url)).rejects.toThrow();
 });
 
-it('says that there is no browser, and who else can use the page', async () => {
+it('warns about a missing browser and a non-loopback address', async () => {
   const { stderr, stdout } = await serve(['--open', '--host', '0.0.0.0', '-o', 'json']);
 
   const { url } = JSON.parse(stdout) as { readonly url: string };
@@ -56,7 +60,7 @@ it('says that there is no browser, and who else can use the page', async () => {
   expect(stderr).toContain('warning: anyone who can reach this address can use the validator');
 });
 
-it('refuses what is no port', async () => {
+it('rejects an invalid port', async () => {
   const { code, stderr } = await serve(['--port', '80a']);
 
   expect(code).toBe(2);

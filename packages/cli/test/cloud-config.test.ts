@@ -36,7 +36,7 @@ function world(files: Readonly<Record<string, string>>) {
 describe('check', () => {
   const warned = '#cloud-config\ncoreos: {units: [{name: web, command: start}]}\n';
 
-  it('shows each finding in its line, and ends with the verdict', async () => {
+  it('shows each finding with its source line, followed by a summary', async () => {
     const { run } = world({
       'a.yaml': '#cloud-config\nhostname: n1\n',
       'b.yaml': '#cloud-config\nhostnam: n1\n',
@@ -56,7 +56,7 @@ describe('check', () => {
     expect(stdout).toMatch(/\n1 of 3 files is not valid: b\.yaml \(1 error, 1 warning\)\n$/);
   });
 
-  it('counts equal mistakes, and reports each of them to programs', async () => {
+  it('groups identical findings in text, but lists each one in JSON', async () => {
     const { run } = world({ 'a.yaml': `#cloud-config\n${'hostnam: a\n'.repeat(30)}` });
     const { stdout } = await run('check', 'a.yaml');
     const json = await run('check', 'a.yaml', '-o', 'json');
@@ -67,7 +67,7 @@ describe('check', () => {
     expect(json.stdout.match(/unrecognized key/g)).toHaveLength(30);
   });
 
-  it('takes warnings for errors where it is strict', async () => {
+  it('treats warnings as errors with --strict', async () => {
     const { run } = world({ 'c.yaml': warned });
 
     expect((await run('check', 'c.yaml')).code).toBe(0);
@@ -77,7 +77,7 @@ describe('check', () => {
     });
   });
 
-  it('checks by the rules of another release, and tells how a file was saved', async () => {
+  it('warns about a byte order mark, and applies the release given by --rules', async () => {
     const old = '\ufeff#cloud-config\ncoreos: {update: {reboot-strategy: best-effort}}\n';
     const { run } = world({ 'a.yaml': old });
     const usual = await run('check', 'a.yaml');
@@ -89,7 +89,7 @@ describe('check', () => {
     );
   });
 
-  it('reports to programs', async () => {
+  it('prints JSON and SARIF', async () => {
     const { run } = world({ 'b.yaml': '#cloud-config\nhostnam: n1\n' });
     const json = await run('check', 'b.yaml', '-o', 'json');
     const sarif = await run('check', 'b.yaml', '-o', 'sarif');
@@ -106,7 +106,7 @@ describe('check', () => {
     );
   });
 
-  it('goes on with the others where a file is not there', async () => {
+  it('continues with the other files if one is missing', async () => {
     const { run } = world({
       'a.yaml': '#cloud-config\nhostname: a\n',
       'c.yaml': '#cloud-config\nhostnam: c\n',
@@ -123,7 +123,7 @@ describe('check', () => {
     ]);
   });
 
-  it('takes stdin, names bytes that are no text, and refuses folders', async () => {
+  it('reports invalid UTF-8 on stdin, a directory and a missing file', async () => {
     const { home, run } = world({});
     mkdirSync(join(home, 'files'));
     const stdin = Buffer.from('#cloud-config\nhostname: \u00e9\n', 'latin1');
@@ -146,7 +146,7 @@ describe('check', () => {
 });
 
 describe('plan', () => {
-  it('says what a node does, and what a node of processes leaves out', async () => {
+  it("lists a node's steps and what a process node skips", async () => {
     const { run } = world({ 'a.yaml': good });
     const { code, stdout, stderr } = await run('plan', 'a.yaml');
 
@@ -162,7 +162,7 @@ describe('plan', () => {
     expect(stdout).not.toContain('hello');
   });
 
-  it('differs by runtime, role and address', async () => {
+  it('depends on the runtime, role and address', async () => {
     const { run } = world({ 'a.yaml': good });
     const container = await run('plan', 'a.yaml', '--runtime', 'docker', '--address', '10.0.0.1');
     const central = await run('plan', 'a.yaml', '--role', 'central');
@@ -188,13 +188,13 @@ describe('plan', () => {
     [['--role', 'leader'], '--role leader: must be central or worker'],
     [['--runtime', 'vm'], '--runtime vm: must be process or docker'],
     [['--address', '10.0.0'], '--address 10.0.0: must be an IPv4 address'],
-  ])('refuses %j', async (words, message) => {
+  ])('rejects %j', async (words, message) => {
     const { code, stderr } = await world({ 'a.yaml': good }).run('plan', 'a.yaml', ...words);
 
     expect([code, stderr]).toEqual([2, expect.stringContaining(message)]);
   });
 
-  it('tells the errors of a file beside, and ends where there is nothing to plan', async () => {
+  it("prints a file's errors, and fails only if it cannot be parsed", async () => {
     const { run } = world({
       'b.yaml': '#cloud-config\nhostnam: n1\n',
       'c.yaml': '#cloud-config\n- a: b: c\n',
@@ -206,7 +206,7 @@ describe('plan', () => {
     expect([none.code, none.stderr]).toEqual([8, expect.stringContaining('c.yaml:2:')]);
   });
 
-  it('no control character of a file reaches the terminal', async () => {
+  it('escapes all control characters that come from a file', async () => {
     const evil =
       '#cloud-config\nhostname: "\\e]0;x\\a"\nwrite_files: [{path: /a, content: "\\e[2J\\r\\x9b"}]\n';
     const { run } = world({ 'e.yaml': evil, 'a.yaml': good });
@@ -222,7 +222,7 @@ describe('plan', () => {
 });
 
 describe('render', () => {
-  it('fills in addresses, or writes what the file makes below a folder', async () => {
+  it('fills in addresses, or writes the files under a directory', async () => {
     const { home, run } = world({ 'a.yaml': good });
     const text = await run('render', 'a.yaml');
     const files = await run('render', 'a.yaml', '--to', 'root', '--address', '10.0.0.1', '-q');
@@ -239,7 +239,7 @@ describe('render', () => {
 });
 
 describe('diff', () => {
-  it('compares what nodes become, and ends as diff(1) does', async () => {
+  it('compares the resulting nodes and exits like diff(1)', async () => {
     const other = good
       .replace('content: hello', 'content: goodbye')
       .replace('hostname: n1', 'hostname: n2');
@@ -266,10 +266,10 @@ describe('diff', () => {
   });
 });
 
-describe('a cloud-config above 1 MiB', () => {
+describe('a cloud-config larger than 1 MiB', () => {
   const large = '#cloud-config\n#'.padEnd(1024 * 1024 + 1, 'x');
 
-  it('is a finding of check, in a file and on stdin', async () => {
+  it('is reported as a finding by check, from a file or stdin', async () => {
     const { home } = world({ 'a.yaml': large });
 
     const { code, stdout } = await inProcess(
@@ -285,7 +285,7 @@ describe('a cloud-config above 1 MiB', () => {
     expect(code).toBe(8);
   });
 
-  it.each(['plan', 'render'])('is refused by %s', async (command) => {
+  it.each(['plan', 'render'])('is rejected by %s', async (command) => {
     const { code, stderr } = await world({ 'a.yaml': large }).run(command, 'a.yaml');
 
     expect(stderr).toContain('cannot read a.yaml: larger than the limit of 1 MiB');

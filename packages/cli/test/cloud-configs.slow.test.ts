@@ -22,7 +22,7 @@ afterAll(async () => {
   await corral('down', '--all');
 });
 
-it('names units that were skipped, and offers the way when the file has changed', async () => {
+it('lists skipped units, and suggests a restart when the file has changed', async () => {
   const words = ['up', 'c', '--central', '1', '--workers', '0', '--cloud-config'];
   const up = (): Promise<Ran> => corral(...words, `central=${file}`);
   // Use a byte order mark and CRLF, as some editors do.
@@ -72,7 +72,7 @@ it('names units that were skipped, and offers the way when the file has changed'
   }
 });
 
-it('a changed file with a mistake is to be corrected first, and the cluster runs on', async () => {
+it('keeps the cluster running and asks for a fix if the changed file is invalid', async () => {
   writeFileSync(file, text.replace('listen-client-urls', 'listen-client-url'));
   const named = await corral('up', 'c', '--cloud-config', `central=${file}`);
   const plain = await corral('up', 'c');

@@ -43,7 +43,7 @@ afterAll(async () => {
 });
 
 describe('up', () => {
-  it('tells each step on stderr, one line each without a terminal, and the result on stdout', () => {
+  it('prints one line per step on stderr and the result on stdout', () => {
     expect(up.code, up.stderr).toBe(0);
     const line = /^\d{4}-\d\d-\d\dT[\d:.]+Z (ok \w+(?: \w+)?) {2,}\S.* {2}\d+\.\d s$/;
     // Ignore the heartbeat lines that slow steps print on a busy machine.
@@ -62,7 +62,7 @@ describe('up', () => {
     expect(up.stdout).toContain('corral etcdctl put hello world');
   });
 
-  it('a second time changes nothing', async () => {
+  it('changes nothing when it is run again', async () => {
     const before = await json('status');
     const again = await corral('up');
     const same = await corral('up', '--central', '3', '--workers', '1');
@@ -75,7 +75,7 @@ describe('up', () => {
     expect((await json('status')).leader).toBe(before.leader);
   });
 
-  it('a second time with something else refuses: what differs, and what can be done', async () => {
+  it('rejects different options, and shows the difference and a remedy', async () => {
     const { code, stderr } = await corral('up', '--central', '5');
 
     expect(code).toBe(4);
@@ -88,7 +88,7 @@ describe('up', () => {
     );
   });
 
-  it('with more or fewer nodes it names the commands that keep the data', async () => {
+  it('suggests node add or node rm for a different number of workers', async () => {
     const more = await corral('up', '--workers', '3');
     const fewer = await corral('up', '--workers', '0');
 
@@ -101,7 +101,7 @@ describe('up', () => {
 });
 
 describe('status and ls', () => {
-  it('status is a table with the verdict first, and the contract as JSON', async () => {
+  it('prints the status as a table or as JSON', async () => {
     const text = (await corral('status')).stdout;
     const status = await json('status');
 
@@ -116,7 +116,7 @@ describe('status and ls', () => {
     expect(status.nodes.filter((node) => node.memberId !== null).length).toBe(3);
   });
 
-  it('ls has a row for each cluster', async () => {
+  it('lists one row per cluster', async () => {
     const { stdout } = await corral('ls');
 
     expect(stdout).toMatch(
@@ -125,8 +125,8 @@ describe('status and ls', () => {
   });
 });
 
-describe('working with it', () => {
-  it('etcdctl reaches the cluster and keeps its exit codes', async () => {
+describe('commands on a running cluster', () => {
+  it('runs etcdctl against the cluster and passes its exit code through', async () => {
     expect(await program('etcdctl', 'set', '/hello', 'world')).toMatchObject({
       code: 0,
       stdout: 'world\n',
@@ -136,7 +136,7 @@ describe('working with it', () => {
     expect(missing.stderr).toMatch(/^Error: +100: Key not found/);
   });
 
-  it('exec runs on a node: its own store, its own root', async () => {
+  it("runs exec with the node's own store and root directory", async () => {
     const through = await corral('exec', 'w1', '--', 'etcdctl', 'get', '/hello');
     const folder = await corral('exec', 'n1', '--', 'pwd');
     const failed = await corral('exec', 'n1', '--', 'sh', '-c', 'exit 7');
@@ -146,7 +146,7 @@ describe('working with it', () => {
     expect(failed.code).toBe(7);
   });
 
-  it('what exec runs on a node reaches the other nodes through its links', async () => {
+  it('applies link faults to a program that exec runs on a node', async () => {
     const { nodes } = await json('status');
     const [url = ''] = nodes.find((node) => node.name === 'n2')?.clientUrls ?? [];
     const get = [
@@ -173,14 +173,14 @@ describe('working with it', () => {
     expect(fromOutside.stdout).toBe('world\n');
   });
 
-  it('exec of a program that is not there says so', async () => {
+  it('reports a missing program in exec', async () => {
     const { code, stderr } = await corral('exec', 'n1', '--', 'no-such-program');
 
     expect(code).toBe(127);
     expect(stderr).toMatch(/E_PROGRAM_MISSING \(127\) {2}command no-such-program not found on n1/);
   });
 
-  it('env gives what an etcd client needs, and takes it away', async () => {
+  it('prints and unsets the variables for etcd clients', async () => {
     const { stdout } = await corral('env');
     const unset = await corral('env', '--unset');
     const urlOf = (text: string): string | undefined => /CORRAL_URL=(.*)/.exec(text)?.[1];
@@ -198,7 +198,7 @@ describe('working with it', () => {
     expect(urlOf(during.stdout), 'n1 is cut off').not.toBe(urlOf(stdout));
   });
 
-  it('logs of one node, of all, filtered', async () => {
+  it('prints the logs of one node or all nodes, with a filter', async () => {
     const one = await corral('logs', 'n1');
     const all = await corral('logs', '--grep', 'ready to serve');
     const none = await corral('logs', 'n1', '--unit', 'nothing');
@@ -213,14 +213,14 @@ describe('working with it', () => {
     ]);
   });
 
-  it('logs with a bad expression', async () => {
+  it('rejects an invalid regular expression in logs --grep', async () => {
     const { code, stderr } = await corral('logs', '--grep', '(');
 
     expect(code).toBe(2);
     expect(stderr).toContain('--grep (: Invalid regular expression');
   });
 
-  it('wait for states and keys; what does not come is a time-out', async () => {
+  it('waits for states and keys, and times out on a missing key', async () => {
     expect((await corral('wait', '--for', 'ready')).code).toBe(0);
     expect((await corral('wait', 'converged')).code).toBe(0);
     expect((await corral('wait', '--for', 'key/hello')).code).toBe(0);
@@ -237,7 +237,7 @@ describe('working with it', () => {
     );
   });
 
-  it('version names what it claims to be', async () => {
+  it('prints the versions of Corral, etcd and Node', async () => {
     const { stdout } = await corral('version');
 
     expect((await corral('--version')).stdout).toBe(stdout);
@@ -245,8 +245,8 @@ describe('working with it', () => {
   });
 });
 
-describe('breaking and mending', () => {
-  it('kills the leader by its role, and says who follows', async () => {
+describe('injecting and healing faults', () => {
+  it('kills the leader by role and names the new leader', async () => {
     const before = await json('status');
     const killed = await corral('fault', 'kill', 'leader');
     const during = await json('status');
@@ -270,7 +270,7 @@ describe('breaking and mending', () => {
     );
   });
 
-  it('without a quorum membership cannot change, and healing brings it back', async () => {
+  it('rejects membership changes without a quorum, and recovers after healing', async () => {
     // The previous test may already have killed a node.
     const { leader, nodes } = await json('status');
     const others = nodes.filter((node) => node.role === 'central' && node.name !== leader);
@@ -314,19 +314,19 @@ describe('breaking and mending', () => {
     expect((await corral('wait', '--timeout', '20s')).code).toBe(0);
   });
 
-  it('partitions one way, for a while', async () => {
+  it('cuts a link in one direction for a limited time', async () => {
     const words = ['fault', 'cut', 'n1:w1', '--for', '10m'];
     const cut = await inProcess(words, { home, environment, terminal: { live: true } });
     const listed = await corral('fault', 'ls');
     await corral('fault', 'heal', '--all');
 
     expect(cut.stdout).toMatch(/^ n1 -> w1 cut\n/);
-    expect(cut.stderr, 'something moves while it waits').toContain(' settling ');
+    expect(cut.stderr, 'a spinner is shown while the cluster settles').toContain(' settling ');
     expect(cut.stdout).toContain('cut:n1>w1');
     expect(listed.stdout).toMatch(/\n\d+ +cut +n1:w1 +\d+ s +in \d+ s\n$/);
   });
 
-  it('breaks what programs of this machine dial, by the addresses that it gives them', async () => {
+  it('injects client faults at the addresses that corral env prints', async () => {
     const { stdout } = await corral('env', 'n1');
     const url = /CORRAL_URL=(.*)/.exec(stdout)?.[1] ?? '';
     const ask = (): Promise<string> =>
@@ -358,21 +358,21 @@ describe('breaking and mending', () => {
       'means the applications on this machine, and is only valid in link faults',
     ],
     [['refuse', 'client:n9'], 'No node "n9" in "default".'],
-  ])('refuses a fault that cannot be meant: %j', async (words, message) => {
+  ])('rejects the invalid fault %j', async (words, message) => {
     const { code, stderr } = await corral('fault', ...words);
 
     expect(code).toBeGreaterThan(0);
     expect(stderr).toContain(message);
   });
 
-  it('proves a fault that is shorter than its proof, and says that it healed by itself', async () => {
+  it('reports that a very short fault has already healed', async () => {
     const cut = await corral('fault', 'partition', 'n1', '/', 'w1', '--one-way', '--for', '1ms');
 
     expect(cut.stdout).toMatch(/^ n1 -x> w1 · already healed automatically \(--for 1ms\)\n/);
     expect((await corral('fault', 'ls')).stdout).toBe('none\n');
   });
 
-  it('leaves the cluster without a leader until a central node is healed', async () => {
+  it('keeps the cluster leaderless until a central node is healed', async () => {
     const broken = await corral('fault', 'no-leader', '--for', '10m');
     const listed = await corral('fault', 'ls');
     const healed = await corral('fault', 'heal', 'n2');
@@ -384,7 +384,7 @@ describe('breaking and mending', () => {
     expect(healed.stdout).toMatch(/^ healed n2\nHEALTHY /);
   });
 
-  it('stops the discovery service and brings it back', async () => {
+  it('stops and restores the discovery service', async () => {
     const stopped = await corral('fault', 'stop', 'discovery');
     expect(stopped.stdout).toContain('the discovery service is stopped');
     expect((await corral('fault', 'ls')).stdout).toMatch(/\n\d+ +discovery +discovery /);
@@ -392,7 +392,7 @@ describe('breaking and mending', () => {
     expect((await corral('fault', 'ls')).stdout).toBe('none\n');
   });
 
-  it('slows, throttles, resets and refuses a link; one fault is healed by its number', async () => {
+  it('slows, resets and refuses links, and heals one fault by ID', async () => {
     const slowed = await corral('fault', 'slow', 'n1:n3', '--delay', '20ms', '--rate', '1mbit');
     const refused = await corral('fault', 'refuse', 'w1:n1', '-o', 'json');
     const reset = await corral('fault', 'reset', 'n1:n2');
@@ -423,7 +423,7 @@ describe('breaking and mending', () => {
     ['drop', 'n1:n2', /fault drop is not available here: .* TCP hides packet loss/],
     ['clock', 'n1', /fault clock is not available here: process nodes share the clock/],
     ['disk', 'n1', /fault disk is not available here: process nodes share the disk/],
-  ])('what processes cannot imitate is said: %s', async (kind, target, message) => {
+  ])('explains why process nodes do not support the %s fault', async (kind, target, message) => {
     const { code, stderr } = await corral('fault', kind, target);
 
     expect(code).toBe(5);
@@ -431,14 +431,14 @@ describe('breaking and mending', () => {
     expect(stderr).toMatch(message);
   });
 
-  it('help names only what some runtime can imitate', async () => {
+  it('omits faults that no runtime supports from the help', async () => {
     const { stdout } = await corral('fault', '--help');
 
     expect(stdout).toContain('\n  drop ');
     expect(stdout).not.toMatch(/clock|disk/);
   });
 
-  it('unknown nodes, links and durations are refused with what would do', async () => {
+  it('rejects invalid nodes, links and durations with a hint', async () => {
     const node = await corral('fault', 'kill', 'node2');
     const near = await corral('fault', 'kill', 'n02');
     const link = await corral('fault', 'slow', 'n1:', '--delay', '10ms');
@@ -491,8 +491,8 @@ describe('breaking and mending', () => {
   });
 });
 
-describe('the end', () => {
-  it('down leaves nothing', async () => {
+describe('cleanup', () => {
+  it('leaves nothing behind after down', async () => {
     const down = await corral('down');
 
     expect(down.stdout).toMatch(
@@ -503,7 +503,7 @@ describe('the end', () => {
   });
 
   // The cases in remedies/ cover `--keep-on-failure`.
-  it('a boot that cannot end says why and undoes itself', async () => {
+  it('explains a failed boot and removes the cluster', async () => {
     const file = join(home, 'broken.yaml');
     writeFileSync(
       file,

@@ -59,7 +59,7 @@ beforeAll(async () => {
 afterAll(() => corral(`down ${name}`));
 
 describe('the default cluster', () => {
-  it('adds and removes a central node right after its boot', async () => {
+  it('adds and removes a central node right after booting', async () => {
     await succeed('node add --role central');
     await succeed('node rm n4');
 
@@ -67,7 +67,7 @@ describe('the default cluster', () => {
     expect(await succeed(`up ${name}`)).toContain('Healthy');
   });
 
-  it('reports 3.6, serves v2, and sends no CORS headers', async () => {
+  it('reports version 3.6, serves v2 and sends no CORS headers', async () => {
     for (const url of [...urls, worker]) {
       const headers = { Origin: 'http://page.example' };
       const version = await fetch(`${url}/version`, { headers });
@@ -86,7 +86,7 @@ describe('the default cluster', () => {
   });
 
   it.each([v2, v3])(
-    'lists, adds and removes members with ETCDCTL_API=$ETCDCTL_API, but adds no third that has not started',
+    'adds two unstarted members, but not a third, with ETCDCTL_API=$ETCDCTL_API',
     async (api) => {
       const add = (n: number) =>
         corral(
@@ -111,7 +111,7 @@ describe('the default cluster', () => {
     },
   );
 
-  it('refuses a membership change that would cost its quorum', async () => {
+  it('rejects a membership change that would lose the quorum', async () => {
     const { first, second, url } = await followers();
     const id = second.memberId!;
     await succeed(`node kill ${first.name}`);
@@ -139,7 +139,7 @@ describe('the default cluster', () => {
     await succeed('wait ready');
   });
 
-  it('serves no client after a restart until it has had a quorum, and status says so', async () => {
+  it('holds client requests after a restart until the member has a quorum', async () => {
     await succeed('etcdctl put kept yes');
     const [url = ''] = (await status()).nodes[0]!.doorUrls!;
     for (const node of ['n1', 'n2', 'n3']) await succeed(`node kill ${node}`);
@@ -170,7 +170,7 @@ describe('the default cluster', () => {
     await succeed('wait ready');
   });
 
-  it('sends no request of a worker to a restarted member that is cut off', async () => {
+  it("does not route a worker's requests to a restarted, partitioned member", async () => {
     const write = async (): Promise<readonly string[]> => [
       await send(`${worker}/v2/keys/cut?value=off`, 'PUT'),
       await send(`${worker}/v3/kv/put`, 'POST', { key: btoa('cut') }),
@@ -188,7 +188,7 @@ describe('the default cluster', () => {
     await succeed('wait ready');
   });
 
-  it('wants root for membership changes by the v2 API, too, while v3 authentication is on', async () => {
+  it('requires root for v2 membership changes while v3 authentication is enabled', async () => {
     const { first, url } = await followers();
     for (const line of [
       'user add root:pw',
@@ -238,7 +238,7 @@ describe('the default cluster', () => {
     await succeed('etcdctl --user root:pw auth disable', v3);
   });
 
-  it('wants root for a reset while authentication is on, and turns it off', async () => {
+  it('requires root for a reset while authentication is enabled, and then disables it', async () => {
     await send(`${worker}/v2/auth/users/root`, 'DELETE');
     await succeed('reset');
     for (const line of ['put left over', 'user add root:pw', 'auth enable']) {

@@ -75,7 +75,7 @@ afterAll(async () => {
 });
 
 describe('corral dev', () => {
-  it('puts code into all nodes that run it, tells each step, and leaves alone what has it', async () => {
+  it('deploys to all nodes that run the component, and skips up-to-date nodes', async () => {
     setVersion('kv-raft', '3.5.50');
 
     const { code, stdout, stderr } = await corral('dev', 'kv-raft', '--from', tree);
@@ -87,12 +87,12 @@ describe('corral dev', () => {
     expect(stderr).toMatch(/ ok w1 +installed code → [0-9a-f]{12} · serving/);
     expect(stderr).toMatch(/ ok n1 +installed code → [0-9a-f]{12} · leader, term \d+, applied \d+/);
     expect(stderr).toContain('only 1 central node: writes block while it restarts');
-    expect(stderr, 'nobody asked for a look at the types').not.toContain('types');
+    expect(stderr, 'no type check was requested').not.toContain('types');
     expect(await versionOf('n1')).toBe('3.5.50');
     expect(again.stdout).toMatch(/^no change: kv-raft [0-9a-f]{12} is already on n1\n$/);
   });
 
-  it('-o json is one object: code, nodes and times', async () => {
+  it('prints the code hash, nodes and timings with -o json', async () => {
     setVersion('etcdctl', '2.3.52');
 
     const { code, stdout, stderr } = await corral(
@@ -120,7 +120,7 @@ describe('corral dev', () => {
     expect((await corral('status', '-o', 'wide')).stdout).toContain(`etcdctl ${report.code} `);
   });
 
-  it('--check tells the errors of types, which stop nothing', async () => {
+  it('reports type errors with --check, but still deploys', async () => {
     setVersion('etcdctl', '2.3.53', `export const wrong: number = 'text';\n`);
 
     const { code, stdout, stderr } = await corral(
@@ -146,7 +146,7 @@ describe('corral dev', () => {
     );
   });
 
-  it('--check can be interrupted: the code is there, and the look at its types did not fail', async () => {
+  it('keeps the deployed code if the type check is interrupted', async () => {
     setVersion('etcdctl', '2.3.54');
     const interrupt = new AbortController();
 
@@ -165,7 +165,7 @@ describe('corral dev', () => {
     expect(stderr).toMatch(/ interrupted types +\d+\.\d s\n/);
   });
 
-  it('what does not build touches no node, and is told with file, line and column', async () => {
+  it('reports a build error with its location and changes no node', async () => {
     const codes = async (): Promise<unknown> =>
       (await corral('status', '-o', 'json')).stdout.match(/"dev":\{.*?\}/g);
     const before = await codes();
@@ -183,7 +183,7 @@ describe('corral dev', () => {
     expect(await codes()).toEqual(before);
   });
 
-  it('code that ends at once is taken back, with the end of its log; exit code 1', async () => {
+  it('rolls back code that exits immediately, and reports the exit status', async () => {
     const before = await versionOf('n1');
     setVersion('kv-raft', '3.5.56', `process.exit(7);\n`);
 
@@ -197,7 +197,7 @@ describe('corral dev', () => {
     expect(await versionOf('n1')).toBe(before);
   });
 
-  it('--timeout ends the roll with the node under way, and says which was slow; exit code 6', async () => {
+  it('stops the rollout after the current node when --timeout expires', async () => {
     const before = await versionOf('n1');
     // Delays the start without using the CPU.
     const slow = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2500);\n';
@@ -220,7 +220,7 @@ describe('corral dev', () => {
     expect(await versionOf('n1')).toBe(before);
   });
 
-  it('--reset takes it away, on one node or on all, and starts the store of each once', async () => {
+  it('resets one node or all nodes, restarting each store only once', async () => {
     setVersion('kv-raft', '3.5.50');
     await corral('dev', 'kv-raft', '--from', tree);
     const put = await corral('dev', 'cloudinit', 'n1', '--from', tree);
@@ -253,7 +253,7 @@ describe('corral dev', () => {
     expect(await versionOf('n1')).toBe('3.6.14');
   });
 
-  it('of the client restarts nothing, and is what exec finds on the node', async () => {
+  it('installs etcdctl for exec without restarting anything', async () => {
     const before = (await corral('status', '-o', 'json')).stdout;
     const which = (): Promise<Ran> => corral('exec', 'n1', '--', 'which', 'etcdctl');
     setVersion('etcdctl', '2.3.58');
@@ -294,7 +294,7 @@ describe('corral dev', () => {
       /discovery-service does not run on a node; omit the node names/,
     ],
     [['dev', '--reset', '--watch'], 2, /--reset and --watch cannot be used together/],
-  ] as const)('corral %j is refused', async (words, exitCode, message) => {
+  ] as const)('rejects %j', async (words, exitCode, message) => {
     const { code, stdout, stderr } = await corral(...words);
 
     expect([code, stdout]).toEqual([exitCode, '']);
@@ -303,7 +303,7 @@ describe('corral dev', () => {
 });
 
 describe('corral dev --watch', () => {
-  it('rolls at each change, keeps the code when a build fails, and ends with Ctrl-C', async () => {
+  it('redeploys on each change, survives a build error and exits on Ctrl-C', async () => {
     // A type check takes longer than this whole test, so a change must not wait for the previous
     // one's check.
     const words = ['dev', 'etcdctl', 'n1', '--watch', '--from', tree];
@@ -335,7 +335,7 @@ describe('corral dev --watch', () => {
 });
 
 describe('corral upgrade', () => {
-  it('tells what will happen, gives every node all programs of a tree, and the installed ones again', async () => {
+  it('shows the plan, upgrades all nodes from a tree, and restores the installed programs', async () => {
     setVersion('kv-raft', '3.5.61');
     const words = ['upgrade', '--from', tree, '-o', 'json'];
 
@@ -370,7 +370,7 @@ describe('corral upgrade', () => {
     expect(back.stdout).toMatch(/^the installed system runs on w1 n1 · [\d.]+ s\n$/);
   });
 
-  it('refuses an image for nodes that are processes', async () => {
+  it('rejects an image for process nodes', async () => {
     const { code, stderr } = await corral('upgrade', '--to', 'corral/node');
 
     expect(code).toBe(2);

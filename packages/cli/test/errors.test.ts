@@ -10,7 +10,7 @@ import { inProcess, newHome } from './run.js';
 const run = (...words: readonly string[]): ReturnType<typeof inProcess> =>
   inProcess(words, { home: newHome(onTestFinished) });
 
-describe('a command line that cannot be', () => {
+describe('an invalid command line', () => {
   it.each([
     [['upp'], /unknown command 'upp'\. Did you mean up\?\n/],
     [['stat'], /unknown command 'stat'\. Did you mean status\?\n/],
@@ -28,7 +28,7 @@ describe('a command line that cannot be', () => {
       /--cloud-config x.yaml: expected central=FILE or worker=FILE/,
     ],
     [['ls', '-o', 'xml'], /-o xml: expected one of: table, wide, name, json, yaml\n/],
-  ])('%j', async (words, message) => {
+  ])('rejects %j with exit code 2', async (words, message) => {
     const { code, stderr, stdout } = await run(...words);
 
     expect(stderr).toMatch(message);
@@ -53,7 +53,7 @@ describe('a command line that cannot be', () => {
     ['exec -it n1 sh', 'corral exec n1 -- sh'],
     ['exec -i -t n1 docker run -t a', 'corral exec n1 -- docker run -t a'],
     ['up -d', 'corral up'],
-  ])('%s, as other programs have it, is %s', async (line, here) => {
+  ])('translates "%s" from another tool to "%s"', async (line, here) => {
     const { code, stderr } = await run(...line.split(' '));
 
     expect(stderr).toContain(`. Did you mean: ${here}\n`);
@@ -69,18 +69,18 @@ describe('a command line that cannot be', () => {
     ['dashboard', 'open'],
     ['up --nodes 3', '--central or --workers'],
     ['up --nodes=3', '--central or --workers'],
-  ])('%s is known here as %s', async (line, here) => {
+  ])('responds to "%s" by suggesting "%s"', async (line, here) => {
     expect((await run(...line.split(' '))).stderr).toContain(`. Did you mean ${here}?\n`);
   });
 
-  it('is answered where no cluster can be looked for', async () => {
+  it('gets a suggestion even if the clusters cannot be listed', async () => {
     const home = newHome(onTestFinished);
     writeFileSync(join(home, 'clusters'), '');
 
     expect((await inProcess(['rm', 'n1'], { home })).stderr).toContain('corral node rm n1\n');
   });
 
-  it('help goes to stdout and is no failure', async () => {
+  it('prints --help to stdout and exits with 0', async () => {
     const { code, stdout } = await run('--help');
 
     expect(code).toBe(0);
@@ -91,18 +91,21 @@ describe('a command line that cannot be', () => {
   });
 });
 
-describe('what is not there', () => {
-  it.each(['status', 'stop', 'start', 'env', 'wait'])('%s of no cluster', async (verb) => {
-    const { code, stderr } = await run(verb);
+describe('a missing resource', () => {
+  it.each(['status', 'stop', 'start', 'env', 'wait'])(
+    'fails %s if there is no cluster',
+    async (verb) => {
+      const { code, stderr } = await run(verb);
 
-    expect(code).toBe(3);
-    expect(stderr).toMatch(
-      /E_UNKNOWN_CLUSTER \(3\) {2}no cluster "default"; there are no clusters/,
-    );
-    expect(stderr).toMatch(/fix +corral up default/);
-  });
+      expect(code).toBe(3);
+      expect(stderr).toMatch(
+        /E_UNKNOWN_CLUSTER \(3\) {2}no cluster "default"; there are no clusters/,
+      );
+      expect(stderr).toMatch(/fix +corral up default/);
+    },
+  );
 
-  it('makes a shell that evaluates env fail, too', () => {
+  it('makes a shell that evaluates corral env fail too', () => {
     const script = 'set -e; eval "$("$0" "$1" env -n nowhere)"; echo went on';
     const corral = join(import.meta.dirname, '../bin/corral.js');
     const words = ['-c', script, process.execPath, corral];
@@ -113,7 +116,7 @@ describe('what is not there', () => {
     expect(ran.stderr).toContain('E_UNKNOWN_CLUSTER (3)');
   });
 
-  it('containers', async () => {
+  it('reports an unreachable Docker daemon', async () => {
     const environment = { DOCKER_HOST: 'unix:///nowhere/docker.sock' };
     const words = ['up', '--runtime', 'docker'];
     const { code, stderr } = await inProcess(words, { home: newHome(onTestFinished), environment });
@@ -124,7 +127,7 @@ describe('what is not there', () => {
     expect(stderr).toContain('corral up --runtime process');
   });
 
-  it('a folder for clusters, whatever the command', async () => {
+  it('reports an unusable state directory in up and run', async () => {
     const file = join(newHome(onTestFinished), 'file');
     writeFileSync(file, '');
     const home = join(file, 'home');
@@ -145,7 +148,7 @@ describe('what is not there', () => {
     }
   });
 
-  it('a cloud-config file', async () => {
+  it('reports a missing cloud-config file', async () => {
     const { code, stderr } = await run('up', '--cloud-config', 'central=/no/such/file.yaml');
 
     expect(code).toBe(8);
@@ -153,8 +156,8 @@ describe('what is not there', () => {
   });
 });
 
-describe('a cluster whose plan is damaged', () => {
-  it('is named by ls beside the others, and removed by down', async () => {
+describe('a cluster with a corrupt plan', () => {
+  it('is reported by ls and can be removed by down', async () => {
     const home = newHome(onTestFinished);
     const folder = join(home, 'clusters', 'torn');
     mkdirSync(folder, { recursive: true });
@@ -170,7 +173,7 @@ describe('a cluster whose plan is damaged', () => {
     expect(existsSync(folder)).toBe(false);
   });
 
-  it('of several, down wants to know which', async () => {
+  it('must be named in down if there are several clusters', async () => {
     const home = newHome(onTestFinished);
     for (const name of ['a', 'b']) {
       mkdirSync(join(home, 'clusters', name), { recursive: true });
@@ -185,8 +188,8 @@ describe('a cluster whose plan is damaged', () => {
   });
 });
 
-describe('up with something wrong makes nothing', () => {
-  it('a bad name or number', async () => {
+describe('up with invalid input', () => {
+  it('rejects an invalid name or node count, and creates nothing', async () => {
     const home = newHome(onTestFinished);
     const named = await inProcess(['up', 'My Cluster'], { home });
     const counted = await inProcess(['up', '--central', '0'], { home });
@@ -197,7 +200,7 @@ describe('up with something wrong makes nothing', () => {
     expect(existsSync(join(home, 'clusters'))).toBe(false);
   });
 
-  it('a cloud-config with an unknown key: line, column, picture, what was meant', async () => {
+  it('shows an unknown cloud-config key with its location and a suggestion', async () => {
     const home = newHome(onTestFinished);
     const file = join(home, 'central.yaml');
     writeFileSync(
@@ -215,7 +218,7 @@ describe('up with something wrong makes nothing', () => {
     expect(existsSync(join(home, 'clusters'))).toBe(false);
   });
 
-  it('several mistakes of a cloud-config: each with its words', async () => {
+  it('shows a message for each error in a cloud-config', async () => {
     const home = newHome(onTestFinished);
     const file = join(home, 'central.yaml');
     writeFileSync(file, '#cloud-config\nhostnam: a\ncoreos:\n  unit: []\n');
@@ -226,7 +229,7 @@ describe('up with something wrong makes nothing', () => {
     expect(stderr).toContain('  |   ^ unrecognized key "unit"; did you mean units?\n');
   });
 
-  it('a cloud-config with many mistakes: shows the first 20, and counts the others', async () => {
+  it('shows the first 20 errors of a cloud-config and counts the rest', async () => {
     const home = newHome(onTestFinished);
     const file = join(home, 'central.yaml');
     const keys = Array.from({ length: 200 }, (_, i) => `key${i}: 1`);
@@ -241,7 +244,7 @@ describe('up with something wrong makes nothing', () => {
     expect(code).toBe(8);
   });
 
-  it('a central cloud-config without a store', async () => {
+  it('rejects a central cloud-config without etcd settings', async () => {
     const home = newHome(onTestFinished);
     const file = join(home, 'central.yaml');
     writeFileSync(file, '#cloud-config\nhostname: alone\n');
@@ -256,7 +259,7 @@ describe('up with something wrong makes nothing', () => {
     expect(existsSync(join(home, 'clusters'))).toBe(false);
   });
 
-  it('a cloud-config that is no YAML', async () => {
+  it('rejects a cloud-config that is not valid YAML', async () => {
     const home = newHome(onTestFinished);
     const file = join(home, 'central.yaml');
     writeFileSync(file, '#cloud-config\ncoreos:\n  etcd2: [1, 2\n');
@@ -267,7 +270,7 @@ describe('up with something wrong makes nothing', () => {
     expect(stderr).toMatch(new RegExp(`${file}:\\d+:\\d+ `));
   });
 
-  it('as JSON for programs: one object with id, message, remedies, details, exit code', async () => {
+  it('prints the error as one object with -o json', async () => {
     const { code, stdout, stderr } = await run('up', '--central', '0', '-o', 'json');
 
     const error = JSON.parse(stdout) as Record<string, unknown>;
@@ -284,7 +287,7 @@ describe('up with something wrong makes nothing', () => {
     expect(stderr).not.toContain('E_CONFIG');
   });
 
-  it('a port that another program holds on all addresses', async () => {
+  it('reports a port that another program holds on all addresses', async () => {
     const home = newHome(onTestFinished);
     const file = join(home, 'central.yaml');
     const server = createServer();

@@ -54,7 +54,7 @@ afterAll(async () => {
 });
 
 describe('fleetctl against the cluster', () => {
-  it('starts a unit of this folder, and tells of it what its machine knows', async () => {
+  it('starts a unit from a local file, and shows its status and journal', async () => {
     const started = await fleetctl('start ./web@1');
     const status = await fleetctl('status web@1');
     const journal = await fleetctl('journal web@1');
@@ -65,7 +65,7 @@ describe('fleetctl against the cluster', () => {
     expect(journal.stdout).toContain('this is 1');
   });
 
-  it('keeps the exit codes of fleetctl, and leads nowhere else', async () => {
+  it("passes fleetctl's exit code through and rejects --endpoint", async () => {
     expect(await fleetctl('cat none')).toMatchObject({
       code: 1,
       stderr: 'Unit none.service not found\n',
@@ -75,7 +75,7 @@ describe('fleetctl against the cluster', () => {
     );
   });
 
-  it('gives the words behind ssh to the program there', async () => {
+  it('passes the arguments after ssh to the remote program', async () => {
     expect(await fleetctl('ssh web@1 echo --endpoint there')).toMatchObject({
       code: 0,
       stdout: '--endpoint there\n',
@@ -83,8 +83,8 @@ describe('fleetctl against the cluster', () => {
   });
 });
 
-describe('units of fleet', () => {
-  it('are part of the status, also as data', async () => {
+describe('fleet units', () => {
+  it('appear in the status, as text and as JSON', async () => {
     const status = JSON.parse((await corral('status', '-o', 'json')).stdout) as { fleet: unknown };
 
     expect((await corral('status')).stdout).toContain('fleet\n  web@1.service  running on n1\n');
@@ -100,7 +100,7 @@ describe('units of fleet', () => {
     });
   });
 
-  it('are waited for, and a time-out says why one is nowhere', async () => {
+  it('can be waited for, and a timeout explains why one is unscheduled', async () => {
     await fleetctl('start --no-block ./web@2');
 
     const there = await corral('wait', '--for', 'unit/web@1=running');
@@ -115,7 +115,7 @@ describe('units of fleet', () => {
     expect(typo.code).toBe(2);
   });
 
-  it('go on while fleetd gets other code, and while it gets its own back', async () => {
+  it('keep running while fleetd is redeployed and reset', async () => {
     const starts = async (): Promise<number> => {
       const seen = await corral('wait', '--for', 'unit/web@1=running');
       expect(seen.code, seen.stderr).toBe(0);
@@ -134,7 +134,7 @@ describe('units of fleet', () => {
     expect(await starts()).toBe(1);
   });
 
-  it('have logs, wherever they ran', async () => {
+  it('have logs that can be read without naming a node', async () => {
     expect((await corral('logs', '--unit', 'web@1')).stdout).toContain('this is 1');
   });
 });

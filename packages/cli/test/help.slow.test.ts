@@ -9,9 +9,9 @@ import { inProcess, newHome } from './run.js';
 const run = (...words: readonly string[]): ReturnType<typeof inProcess> =>
   inProcess(words, { home: newHome(onTestFinished) });
 
-describe('help on errors', () => {
+describe('corral help', () => {
   it.each([...Object.entries(exitCodes), ['E_BUG', 10] as const])(
-    '%s: exit code, what it means, when it comes, what to do',
+    'explains the exit code, meaning, causes and remedies of %s',
     async (id, exitCode) => {
       const { code, stdout, stderr } = await run('help', id);
 
@@ -27,19 +27,19 @@ describe('help on errors', () => {
     },
   );
 
-  it('E_FAILED tells what to do when corral try saw no request', async () => {
+  it('says under E_FAILED what to do if corral try saw no request', async () => {
     const { stdout } = await run('help', 'E_FAILED');
 
     expect(stdout).toMatch(/corral try[^]+\nWhat to do\n[^]+ETCD_ENDPOINTS/);
   });
 
-  it('E_PORT_TAKEN covers --port of up, run and try', async () => {
+  it('mentions the --port option of up, run and try under E_PORT_TAKEN', async () => {
     const { stdout } = await run('help', 'E_PORT_TAKEN');
 
     expect(stdout.replace(/\s+/g, ' ')).toContain('--port to corral up, corral run or corral try');
   });
 
-  it('takes small letters, and lists all ids', async () => {
+  it('accepts lowercase error IDs and lists all of them', async () => {
     const small = await run('help', 'e_port_taken');
     const all = await run('help', 'errors');
 
@@ -54,21 +54,21 @@ describe('help on errors', () => {
     [['help', 'E_ZZZZZZZZ'], 'To list all error IDs: corral help errors'],
     [['help', 'stat'], "unknown help topic 'stat'. Did you mean status?"],
     [['help', 'qqqqqq'], 'To list all commands: corral help'],
-  ])('%j names what is near', async (words, message) => {
+  ])('prints a hint for the unknown topic in %j', async (words, message) => {
     const { code, stderr } = await run(...words);
 
     expect(code).toBe(2);
     expect(stderr).toContain(message);
   });
 
-  it('help of a command is that of --help', async () => {
+  it('prints the same text for a command as --help', async () => {
     expect((await run('help', 'node', 'rm')).stdout).toBe(
       (await run('node', 'rm', '--help')).stdout,
     );
     expect((await run('help')).stdout).toBe((await run('--help')).stdout);
   });
 
-  it('help of dev names the parts that run in a component', async () => {
+  it('lists the parts of each component in the help for dev', async () => {
     const { stdout } = await run('help', 'dev');
 
     expect(stdout.replace(/\s+/g, ' ')).toContain(
@@ -76,7 +76,7 @@ describe('help on errors', () => {
     );
   });
 
-  it('every error points to it, and mistakes are objects for programs, too', async () => {
+  it('is suggested by text errors, but not by JSON or YAML errors', async () => {
     const text = await run('status');
     const json = await run('up', '--centrl', '3', '-o', 'json');
     const yaml = await run('status', '-o', 'yaml');
@@ -94,7 +94,7 @@ describe('help on errors', () => {
   });
 });
 
-it('--help names what Corral is for, and a command for each of its uses', async () => {
+it("describes Corral's purpose in --help, with a command for each use", async () => {
   const text = (await run('--help')).stdout.replace(/\s+/g, ' ');
 
   expect(text).toMatch(/fault injection .*etcd application or Kubernetes operator/);
@@ -103,7 +103,7 @@ it('--help names what Corral is for, and a command for each of its uses', async 
   );
 });
 
-describe('help of the clients', () => {
+describe('help of etcdctl and fleetctl', () => {
   it.each([
     ['etcdctl --help', /^NAME:\n\s+etcdctl/],
     ['etcdctl --version', /^etcdctl version 2/],
@@ -114,7 +114,7 @@ describe('help of the clients', () => {
     ['etcdctl version', /^etcdctl version: 3/],
     ['fleetctl --help', /^NAME:\n\s+fleetctl/],
     ['fleetctl --version', /^fleetctl version/],
-  ])('%s needs no cluster', async (line, answer) => {
+  ])('runs %s without a cluster', async (line, answer) => {
     const { code, stdout, stderr } = await run(...line.split(' '));
 
     expect(stderr).toBe('');
@@ -122,7 +122,7 @@ describe('help of the clients', () => {
     expect(code).toBe(0);
   });
 
-  it('a word of a program that a client starts asks for none', async () => {
+  it('does not treat --help after -- as a request for help', async () => {
     const { stderr } = await run('etcdctl', 'exec-watch', '/a', '--', 'echo', '--help');
 
     expect(stderr).toContain('E_UNKNOWN_CLUSTER');
@@ -141,11 +141,11 @@ it.each([
   ['port', []],
   ['xy', []],
   ['wholly-other', []],
-])('%s is near to %j: what it begins, else what few typing mistakes lead to', (word, found) => {
+])('matches %s to %j by prefix or by edit distance', (word, found) => {
   expect(near(word, commands)).toEqual(found);
 });
 
-it('at most three are near, and dashes do not count', () => {
+it('returns at most three suggestions and ignores leading dashes', () => {
   expect(near('a', ['ab', 'ac', 'ad', 'ae'])).toEqual(['ab', 'ac', 'ad']);
   expect(near('--cnetral', ['--central', '--workers', '--help'])).toEqual(['--central']);
 });

@@ -60,14 +60,14 @@ const images = [
   },
 ];
 
-it('image build --help lists all targets', async () => {
+it('lists all targets in image build --help', async () => {
   const { stdout } = await run(['image', 'build', '--help']);
   const [, listed = ''] = /^ +targets +([^;]+);/m.exec(stdout) ?? [];
 
   expect(listed.split(/,\s+/)).toEqual(imageTargets);
 });
 
-describe('what is refused', () => {
+describe('image command errors', () => {
   it.each([
     [
       ['image', 'build', 'nodes'],
@@ -77,7 +77,7 @@ describe('what is refused', () => {
     [['image', 'rm'], /specify either image names \(see corral image ls\) or --all/],
     [['image', 'rm', 'node', '--all'], /specify either image names/],
     [['image', 'bild'], /unknown command 'bild'[^]*Did you mean build\?/],
-  ])('%j', async (words, message) => {
+  ])('rejects %j', async (words, message) => {
     const { code, stderr, stdout } = await run(words);
 
     expect(stderr).toMatch(message);
@@ -85,7 +85,7 @@ describe('what is refused', () => {
     expect(stdout).toBe('');
   });
 
-  it('a file that is not there, before the engine is asked', async () => {
+  it('rejects a missing archive before contacting Docker', async () => {
     const { code, stderr } = await run(['image', 'load', '/no/such.tar']);
 
     expect(code).toBe(1);
@@ -93,7 +93,7 @@ describe('what is refused', () => {
     expect(stderr).toContain('docker save');
   });
 
-  it('a directory, before Docker is contacted', async () => {
+  it('rejects a directory before contacting Docker', async () => {
     const directory = newHome(onTestFinished);
 
     const { code, stderr } = await run(['image', 'load', directory]);
@@ -102,14 +102,17 @@ describe('what is refused', () => {
     expect(code).toBe(1);
   });
 
-  it.each([['build'], ['ls'], ['rm', '--all']])('image %s without an engine', async (...words) => {
-    const { code, stderr } = await run(['image', ...words]);
+  it.each([['build'], ['ls'], ['rm', '--all']])(
+    'fails image %s without a Docker daemon',
+    async (...words) => {
+      const { code, stderr } = await run(['image', ...words]);
 
-    expect(code).toBe(5);
-    expect(stderr).toMatch(/E_NO_DOCKER \(5\) {2}cannot connect to a Docker daemon/);
-  });
+      expect(code).toBe(5);
+      expect(stderr).toMatch(/E_NO_DOCKER \(5\) {2}cannot connect to a Docker daemon/);
+    },
+  );
 
-  it('a base image that is not there; nothing is pulled', async () => {
+  it('reports a missing base image without pulling it', async () => {
     const { environment, asked } = await engineWith({});
 
     const { code, stderr } = await run(['image', 'build', '--base', 'mine:1'], environment);
@@ -120,7 +123,7 @@ describe('what is refused', () => {
     expect(asked.filter((one) => one.startsWith('POST'))).toEqual([]);
   });
 
-  it('an engine that is too old', async () => {
+  it('rejects a Docker daemon that is too old', async () => {
     const { environment } = await engineWith({
       '/version': { Version: '19.03.1', ApiVersion: '1.40' },
     });
@@ -132,7 +135,7 @@ describe('what is refused', () => {
   });
 });
 
-it('up makes a missing node image, if there is room for it and the cloud-configs can be used', async () => {
+it('checks the cloud-configs and the disk space before up builds the node image', async () => {
   const { environment, asked } = await engineWith({
     '/info': { CgroupVersion: '1', DockerRootDir: '/proc' },
     '/networks': [],
@@ -160,7 +163,7 @@ it('up makes a missing node image, if there is room for it and the cloud-configs
 });
 
 describe('image ls', () => {
-  it('is a table, with the id when it is wide', async () => {
+  it('prints a table, which includes the ID with -o wide', async () => {
     const { environment } = await engineWith({ '/images/json': images });
 
     const plain = await run(['image', 'ls'], environment);
@@ -171,7 +174,7 @@ describe('image ls', () => {
     expect(wide.stdout).toContain('0123456789ab');
   });
 
-  it('as data has what programs need', async () => {
+  it('prints all fields with -o json and the reference with -o name', async () => {
     const { environment } = await engineWith({ '/images/json': images });
 
     const json = await run(['image', 'ls', '-o', 'json'], environment);
@@ -191,7 +194,7 @@ describe('image ls', () => {
     expect(name.stdout).toBe('corral/etcd2:aaa\n');
   });
 
-  it('of none says how to get one', async () => {
+  it('suggests image build if there are no images', async () => {
     const { environment } = await engineWith({ '/images/json': [] });
 
     const { code, stderr } = await run(['image', 'ls'], environment);
@@ -202,7 +205,7 @@ describe('image ls', () => {
 });
 
 describe('image rm and image load', () => {
-  it('say what they removed', async () => {
+  it('prints the removed references', async () => {
     const { environment, asked } = await engineWith({
       '/images/json': images,
       '/images/corral/etcd2:aaa': [],
@@ -216,7 +219,7 @@ describe('image rm and image load', () => {
     expect(asked).toContain('DELETE /images/corral/etcd2:latest');
   });
 
-  it('say what they loaded, and that it belongs to another Corral', async () => {
+  it('warns if the loaded image belongs to another version of Corral', async () => {
     const { environment } = await engineWith({
       '/images/load': { stream: 'Loaded image: corral/node:old\n' },
     });

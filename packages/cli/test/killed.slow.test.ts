@@ -45,7 +45,7 @@ function processesOf(home: string): number[] {
 const nothingRuns = (home: string): Promise<true> =>
   poll(() => Promise.resolve(processesOf(home).length === 0 ? true : undefined), {
     clock: systemClock,
-    what: `the processes below ${home} to end`,
+    what: `the processes of ${home} to exit`,
     timeoutMs: 10_000,
   });
 
@@ -53,7 +53,7 @@ function keeperPid(home: string): number {
   for (const pid of processesOf(home)) {
     if (readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes('keeper-main')) return pid;
   }
-  throw new Error('there is no keeper');
+  throw new Error('no daemon is running');
 }
 
 /**
@@ -90,7 +90,7 @@ function countSleepers(): number {
 const sleepersAre = (count: number): Promise<true> =>
   poll(() => (countSleepers() === count ? true : undefined), {
     clock: systemClock,
-    what: `${count} programs of units`,
+    what: `${count} unit processes`,
     timeoutMs: 20_000,
   });
 
@@ -120,9 +120,9 @@ function homeWithEnd(): string {
   return home;
 }
 
-describe('killed in the middle', () => {
+describe('killing up midway', () => {
   it.each(['preflight', 'discovery', 'central nodes'])(
-    'SIGKILL of up after the step "%s" leaves nothing',
+    'leaves no partial cluster after SIGKILL following the step "%s"',
     async (step) => {
       const home = homeWithEnd();
       let killed = false;
@@ -139,12 +139,12 @@ describe('killed in the middle', () => {
       const folder = join(home, 'clusters', 'default');
       const end = await poll(
         () => {
-          if (existsSync(join(folder, 'proven'))) return Promise.resolve('whole');
+          if (existsSync(join(folder, 'proven'))) return Promise.resolve('booted');
           return Promise.resolve(processesOf(home).length === 0 ? 'nothing' : undefined);
         },
-        { clock: systemClock, what: 'an end of either kind', timeoutMs: 20_000 },
+        { clock: systemClock, what: 'the boot to finish or be undone', timeoutMs: 20_000 },
       );
-      if (end === 'whole') {
+      if (end === 'booted') {
         // The signal arrived after the daemon had verified the cluster, so the cluster stays up.
         const { code } = await corralIn(home)('wait', 'ready');
         expect(code).toBe(0);
@@ -155,7 +155,7 @@ describe('killed in the middle', () => {
     },
   );
 
-  it('SIGTERM during up undoes what was made, and says so', async () => {
+  it('undoes the boot on SIGTERM and reports that', async () => {
     const home = homeWithEnd();
     let asked = false;
     const { code, stderr } = await asProcess(['up', ...small], {
@@ -168,13 +168,13 @@ describe('killed in the middle', () => {
     });
 
     await nothingRuns(home);
-    expect(code, 'it ends by the signal').toBe(null);
+    expect(code, 'the process is terminated by the signal').toBe(null);
     expect(stderr).toContain('interrupted. "default" is removed, with its ');
     expect(existsSync(join(home, 'clusters', 'default'))).toBe(false);
   });
 });
 
-describe('one cluster', () => {
+describe('a running cluster', () => {
   const undo: (() => void)[] = [];
   const home = newHome((one) => undo.push(one));
   const corral = corralIn(home);
@@ -193,7 +193,7 @@ describe('one cluster', () => {
     for (const one of undo) one();
   });
 
-  it('is made by two ups at once, and both succeed', async () => {
+  it('is created by two concurrent up commands, which both succeed', async () => {
     const ups = await Promise.all([asProcess(up, { home }), asProcess(up, { home })]);
 
     for (const { code, stderr } of ups) expect(code, stderr).toBe(0);
@@ -204,7 +204,7 @@ describe('one cluster', () => {
     ['SIGINT', 130],
     ['SIGTERM', null],
     ['SIGHUP', null],
-  ] as const)('is watched until %s, by which the command ends', async (signal, ended) => {
+  ] as const)('can be watched with status -w until %s', async (signal, ended) => {
     await isUp();
 
     const { code } = await asProcess(['status', '-w'], {
@@ -218,9 +218,9 @@ describe('one cluster', () => {
   });
 
   it.each([
-    ['that it ignores', ['sh', '-c', 'trap "" HUP; exec "$0" "$@"', launcher], {}],
-    ['under nohup, which npx has made it forget', [launcher], { _: '/usr/bin/nohup' }],
-  ])('a hang-up %s leaves a command alone', async (_how, by, environment) => {
+    ['if the parent shell ignores it', ['sh', '-c', 'trap "" HUP; exec "$0" "$@"', launcher], {}],
+    ['under nohup, even if npx reset the signal', [launcher], { _: '/usr/bin/nohup' }],
+  ])('keeps status -w running on SIGHUP %s', async (_how, by, environment) => {
     await isUp();
 
     const { code, stderr } = await asProcess(['status', '-w'], {
@@ -235,10 +235,12 @@ describe('one cluster', () => {
     });
 
     expect(code, stderr).toBe(130);
-    expect(stderr, 'Ctrl-C was the first that counted').not.toContain('exited without waiting');
+    expect(stderr, 'SIGINT counts as the first interruption').not.toContain(
+      'exited without waiting',
+    );
   });
 
-  it('is left alone by gc, which ends what a keeper of a vanished folder left', async () => {
+  it('survives gc, which kills only the processes of a deleted cluster', async () => {
     await isUp();
     const orphan = spawn('/bin/sh', ['-c', 'exec sleep 600'], {
       env: { CORRAL_NODE: `${home}/clusters/vanished#n1` },
@@ -256,7 +258,7 @@ describe('one cluster', () => {
     expect((await corral('status')).stdout).toMatch(/^HEALTHY/);
   });
 
-  it('ends with its keeper by SIGKILL, also what left the session of its unit; two starts at once bring it back with its data', async () => {
+  it('stops all its processes when the daemon is killed, and restarts with its data', async () => {
     await isUp();
     await corral('etcdctl', 'set', '/kept', 'yes');
     await sleepersAre(2);
@@ -273,7 +275,7 @@ describe('one cluster', () => {
     expect(kept.stdout).toBe('yes\n');
   });
 
-  it('ends by itself when its folder is removed, and its name is free', async () => {
+  it('shuts down when its directory is removed, which frees its name', async () => {
     await isUp();
 
     // Use an atomic rename, because running processes could create new files during a recursive delete.
@@ -285,7 +287,7 @@ describe('one cluster', () => {
     expect(again.stdout).toMatch(/^Ready/);
   });
 
-  it('leaves no process, port or folder after SIGKILL of its keeper and down', async () => {
+  it('leaves no process, port or directory after a killed daemon and down', async () => {
     await isUp();
     const urls = await urlsOf(home);
 
@@ -299,7 +301,7 @@ describe('one cluster', () => {
   });
 });
 
-it('gc names what keepers that lost their command undo by themselves', () => {
+it('lists the clusters that gc skips because they are already shutting down', () => {
   const found = {
     processes: 0,
     onEngine: 2,

@@ -10,7 +10,7 @@ it.each([
   [4, '6789', true],
   [9, '123456789', false],
   [Infinity, '123456789', false],
-])('%d are shown as they are in the log', async (tail, expected, isCut) => {
+])('prints the last %d lines in log order', async (tail, expected, isCut) => {
   const pieces = [[1, 2], [3, 4, 5, 6], [7], [8]].map((times) => times.map(line));
   const logs = { next: () => Promise.resolve(pieces.shift() ?? []), remainder: () => [line(9)] };
   const shown: string[] = [];

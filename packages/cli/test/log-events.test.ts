@@ -3,7 +3,7 @@ import type { Cluster, ClusterEvent } from '@corral/cluster';
 import { expect, it } from 'vitest';
 import { LogEvents } from '../src/commands/logs/log-events.js';
 
-it('an event that began before one with a lower number is told once', async () => {
+it('returns each event once, even if IDs and times are in different orders', async () => {
   const inOrderOfTime: readonly ClusterEvent[] = [
     { id: 2, at: 1_000, kind: 'fault', fault: 1, spec: { kind: 'stop', node: 'n1' } },
     { id: 1, at: 1_200, kind: 'order', node: 'n2', action: 'restart' },

@@ -24,7 +24,7 @@ coreos:
         OnCalendar=every day
 `;
 
-it('the verdict of up counts what failed', async () => {
+it('counts failed cloud-config parts in the headline, and fails with --strict', async () => {
   const home = newHome(onTestFinished);
   const file = join(home, 'central.yaml');
   writeFileSync(file, config);

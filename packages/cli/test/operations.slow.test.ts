@@ -33,8 +33,8 @@ afterAll(async () => {
   await corral('down', '--all');
 });
 
-describe('forms of output', () => {
-  it('-o name is a line each, -o yaml reads back, -o wide tells more', async () => {
+describe('output formats', () => {
+  it('supports -o name, -o yaml and -o wide in list commands', async () => {
     expect((await corral('ls', '-o', 'name')).stdout).toBe('ops\n');
     expect((await corral('node', 'ls', '-o', 'name')).stdout).toBe('n1\nw1\n');
     expect((await corral('status', '-o', 'name')).stdout).toBe('n1\nw1\n');
@@ -44,7 +44,7 @@ describe('forms of output', () => {
     expect((await corral('ls', '-o', 'wide')).stdout).toContain(join(home, 'clusters', 'ops'));
   });
 
-  it('what does something knows fewer forms, and names them', async () => {
+  it('rejects -o wide for an action and lists the supported formats', async () => {
     const { code, stderr } = await corral('stop', '-o', 'wide');
 
     expect(code).toBe(2);
@@ -52,7 +52,7 @@ describe('forms of output', () => {
     expect((await corral('status', '-o', 'json')).stdout).toContain('"state":"healthy"');
   });
 
-  it('node inspect tells all of a node, as lines and as an object', async () => {
+  it("prints a node's details as text or JSON with node inspect", async () => {
     const { stdout } = await corral('node', 'inspect', 'n1');
     const json = JSON.parse((await corral('node', 'inspect', 'n1', '-o', 'json')).stdout) as object;
 
@@ -62,7 +62,7 @@ describe('forms of output', () => {
     expect((await corral('node', 'inspect', 'n9')).stderr).toContain('E_UNKNOWN_NODE (3)');
   });
 
-  it('a screen cuts long lines and has symbols of its locale; JSON is never cut', async () => {
+  it('truncates table rows on a narrow ASCII terminal, but not JSON', async () => {
     const terminal = { screen: true, width: 20, unicode: false };
     const { stdout } = await inProcess(['status'], { home, terminal });
     const json = await inProcess(['status', '-o', 'json'], { home, terminal });
@@ -74,7 +74,7 @@ describe('forms of output', () => {
   });
 });
 
-it('an export that is refused leaves no data behind', async () => {
+it('leaves no data behind after a rejected export', async () => {
   const [data, out] = [join(home, 'data'), join(home, 'out')];
   mkdirSync(out);
   writeFileSync(join(out, 'compose.yaml'), 'mine');
@@ -87,7 +87,7 @@ it('an export that is refused leaves no data behind', async () => {
   expect(existsSync(data)).toBe(false);
 });
 
-it('a file on stdout names its data by their absolute path, one in a folder by the way there', async () => {
+it('exports an absolute data path on stdout, and a relative one with --out', async () => {
   const [data, out] = [join(home, 'my data'), join(home, 'machines')];
   const onStdout = await corral('export', 'compose', 'ops', '--data', data);
   rmSync(data, { recursive: true });
@@ -97,7 +97,7 @@ it('a file on stdout names its data by their absolute path, one in a folder by t
   expect(readFileSync(join(out, 'compose.yaml'), 'utf8')).toContain('source: "../my data", ');
 });
 
-it('a cluster keeps its volumes in all exports, but for those with data of their own', async () => {
+it('keeps volume names stable across exports, unless they include data', async () => {
   const volumesOf = async (...words: readonly string[]): Promise<string> => {
     const { stdout } = await corral('export', 'compose', 'ops', ...words);
     return stdout.slice(stdout.indexOf('\nvolumes:\n'));
@@ -109,7 +109,7 @@ it('a cluster keeps its volumes in all exports, but for those with data of their
   expect(await volumesOf('--data', join(home, 'newer'))).not.toBe(kept);
 });
 
-it('an export names the command that makes its image', async () => {
+it("prints the command that builds an export's image", async () => {
   const { stdout, stderr } = await corral('export', 'compose', 'ops');
 
   const [, image] = /^ {2}image: (\S+)$/m.exec(stdout)!;
@@ -119,7 +119,7 @@ it('an export names the command that makes its image', async () => {
 });
 
 it.each(['corral', 'etcd'])(
-  'without a target, an export writes the data alone, here for a store of %s; a cluster begins with them',
+  'exports only the data for a %s store, and boots a cluster from it',
   async (store) => {
     const data = join(home, `alone-${store}`);
     await corral('etcdctl', '-n', 'ops', 'put', 'kept', 'here');
@@ -145,7 +145,7 @@ it.each(['corral', 'etcd'])(
   },
 );
 
-it('Ctrl-C ends an export, which leaves no data behind', async () => {
+it('leaves no data behind when an export is interrupted', async () => {
   const words = ['export', 'compose', 'ops', '--data', join(home, 'cut')];
   const { code, stdout } = await inProcess(words, { home, signal: AbortSignal.abort() });
 
@@ -153,8 +153,8 @@ it('Ctrl-C ends an export, which leaves no data behind', async () => {
   expect(readdirSync(home).filter((name) => name.startsWith('cut'))).toEqual([]);
 });
 
-describe('which cluster', () => {
-  it('is told on stderr when it was not named, and why it', async () => {
+describe('cluster selection', () => {
+  it('announces an implicitly selected cluster and the reason on stderr', async () => {
     const alone = await corral('status');
     const named = await corral('status', '-n', 'ops');
     const quiet = await corral('status', '-q');
@@ -166,7 +166,7 @@ describe('which cluster', () => {
     expect([named.stderr, quiet.stderr]).toEqual(['', '']);
   });
 
-  it('of several it is the only one that runs, else "default"', async () => {
+  it('selects the only running cluster among several', async () => {
     const other = join(home, 'clusters', 'default');
     const plan = readFileSync(planFile, 'utf8').replaceAll('"ops"', '"default"');
     mkdirSync(other);
@@ -178,7 +178,7 @@ describe('which cluster', () => {
     expect(stderr).toBe('cluster "ops" (the only one running)\n');
   });
 
-  it('two different names are refused', async () => {
+  it('rejects two different cluster names', async () => {
     const { code, stderr } = await corral('status', 'ops', '-n', 'other');
     const all = await corral('down', 'ops', '--all');
 
@@ -190,8 +190,8 @@ describe('which cluster', () => {
   });
 });
 
-describe('what destroys', () => {
-  it('--dry-run says what would go, and nothing goes', async () => {
+describe('destructive commands', () => {
+  it('describe their effect with --dry-run and change nothing', async () => {
     const down = await corral('down', 'ops', '--dry-run');
     const rm = await corral('node', 'rm', 'w1', '--dry-run', '-n', 'ops');
     const recreate = await corral('up', 'ops', '--recreate', '--dry-run');
@@ -208,7 +208,7 @@ describe('what destroys', () => {
     expect((await corral('status', '-o', 'json')).stdout).toContain('"state":"healthy"');
   });
 
-  it('up --dry-run refuses what up refuses, and prints one object with -o json', async () => {
+  it('validate up --dry-run like a real up, and support -o json', async () => {
     const name = await corral('up', 'BAD NAME', '--dry-run');
     const many = await corral('up', 'new', '--central', '500', '--dry-run');
     const other = await corral('up', 'ops', '--central', '3', '--dry-run');
@@ -225,7 +225,7 @@ describe('what destroys', () => {
     expect(JSON.parse(fresh.stdout)).toMatchObject({ name: 'new', would: 'boot', central: 3 });
   });
 
-  it('up --recreate asks where there is somebody; no answer keeps the cluster', async () => {
+  it('prompt before up --recreate, and keep the cluster on an empty reply', async () => {
     const questions: string[] = [];
     const ask = (question: string): Promise<string> => {
       questions.push(question);
@@ -242,7 +242,7 @@ describe('what destroys', () => {
     expect((await corral('status', '-o', 'json')).stdout).toContain('"state":"healthy"');
   });
 
-  it('up --recreate with a bad cloud-config removes nothing', async () => {
+  it('remove nothing if up --recreate gets an invalid cloud-config', async () => {
     const file = join(home, 'bad.yaml');
     writeFileSync(file, '#cloud-config\ncoreos:\n  etcd2: [1, 2\n');
 
@@ -254,8 +254,8 @@ describe('what destroys', () => {
   });
 });
 
-describe('time and interruption', () => {
-  it('node add that takes too long is taken back, and says what it waited for', async () => {
+describe('timeouts and long-running commands', () => {
+  it('removes the new node when node add times out', async () => {
     const { code, stderr } = await corral('node', 'add', '-n', 'ops', '--timeout', '1ms');
 
     expect(code).toBe(6);
@@ -264,7 +264,7 @@ describe('time and interruption', () => {
     expect((await corral('node', 'ls', '-o', 'name')).stdout).toBe('n1\nw1\n');
   });
 
-  it('up that takes too long is undone before the command ends', async () => {
+  it('removes the cluster before a timed-out up exits', async () => {
     const { code, stderr } = await corral('up', 'late', ...small, '--timeout', '150ms');
 
     expect(code).toBe(6);
@@ -273,7 +273,7 @@ describe('time and interruption', () => {
     expect(existsSync(join(home, 'clusters', 'late'))).toBe(false);
   });
 
-  it('status -w and logs -f end with 130 at Ctrl-C', async () => {
+  it('exits status -w and logs -f with 130 on Ctrl-C', async () => {
     const untilItSays = (words: readonly string[], what: string): Promise<Ran> => {
       const interrupt = new AbortController();
       const onStdout = (text: string): void => {
@@ -289,7 +289,7 @@ describe('time and interruption', () => {
     expect(followed.stdout).toMatch(/^n1 {2}\{"time"/m);
   });
 
-  it('logs -f prints what comes, also of a unit whose log appears later', async () => {
+  it('follows the log of a unit that does not exist yet', async () => {
     const late = join(dirname(logFile), 'late.service.log');
     let shown = '';
     const ran = await asProcess(['logs', '-f', 'n1', '--unit', 'late', '-n', 'ops'], {
@@ -306,7 +306,7 @@ describe('time and interruption', () => {
     expect(ran.code).toBe(130);
   });
 
-  it('logs -f has what happens to the cluster between the lines, for scripts on demand', async () => {
+  it('shows events in logs -f on a terminal or with --events', async () => {
     const ends = new AbortController();
     const shown = { screen: '', pipe: '', asked: '' };
     const follow = (where: keyof typeof shown, screen: boolean, ...more: string[]): Promise<Ran> =>
@@ -319,7 +319,7 @@ describe('time and interruption', () => {
     const following = [
       follow('screen', true),
       follow('pipe', false),
-      follow('asked', false, '--events', '--grep', 'no line'),
+      follow('withEvents', false, '--events', '--grep', 'no line'),
     ];
     // Wait until the commands have started following.
     await vi.waitFor(() => {
@@ -354,7 +354,7 @@ describe('time and interruption', () => {
     expect(shown.pipe).not.toMatch(/^--/m);
   });
 
-  it('open gives the browser a file of its user alone, and no word with the token', async () => {
+  it('passes the browser a private file instead of a URL with the token', async () => {
     const [browser, words] = [join(home, 'browser'), join(home, 'words')];
     writeFileSync(browser, `#!/bin/sh\necho "$@" >'${words}'\n`, { mode: 0o700 });
     const environment = { BROWSER: browser };
@@ -375,7 +375,7 @@ describe('time and interruption', () => {
     expect(leadsTo.map(([, url]) => `${url}\n`)).toEqual([stdout, stdout]);
   });
 
-  it('logs knows etcd, etcd2 and etcd2.service as one unit', async () => {
+  it('treats etcd, etcd2 and etcd2.service as the same unit in logs', async () => {
     const forms = ['etcd', 'etcd2', 'etcd2.service'].map((unit) =>
       corral('logs', 'n1', '-n', 'ops', '--unit', unit, '--grep', 'starting member'),
     );
@@ -386,7 +386,7 @@ describe('time and interruption', () => {
   });
 });
 
-it('stop keeps the data, and start brings the same cluster back', async () => {
+it('keeps the data and member IDs across stop and start', async () => {
   const members = async (): Promise<readonly unknown[]> => {
     const { nodes } = JSON.parse((await corral('status', 'ops', '-o', 'json')).stdout) as {
       readonly nodes: readonly { readonly memberId: string | null }[];
@@ -414,7 +414,7 @@ it('stop keeps the data, and start brings the same cluster back', async () => {
   expect(kept.stdout).toBe('world\n');
 });
 
-it('start also brings back nodes that were turned off from inside', async () => {
+it('starts nodes that were shut down with poweroff', async () => {
   for (const node of ['n1', 'w1']) await corral('exec', node, '-n', 'ops', '--', 'poweroff');
   await poll(
     async () => (/^STOPPED/.test((await corral('status', 'ops')).stdout) ? true : undefined),

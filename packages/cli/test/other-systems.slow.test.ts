@@ -8,7 +8,7 @@ import type { Ran } from './run.js';
 
 const { runtime, why } = await chooseRuntime(process.env);
 const reason = runtime === 'docker' ? (process.getuid?.() === 0 ? '' : 'this needs root') : why;
-if (reason !== '') reportNotTested(`a machine without /proc is not imitated here: ${reason}`);
+if (reason !== '') reportNotTested(`cannot simulate a host without /proc: ${reason}`);
 
 /** Hides /proc and ldd in a private mount namespace, which all child processes inherit, including the daemon. */
 const bare = [
@@ -18,7 +18,7 @@ const bare = [
 ].join(' && ');
 
 it.runIf(reason === '')(
-  'boot, are broken, mended and removed',
+  'boots, breaks, heals and removes a container cluster without /proc',
   async () => {
     const home = newHome(onTestFinished);
     const name = `bare-${process.pid}`;

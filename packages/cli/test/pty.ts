@@ -42,7 +42,7 @@ export function inTerminal(
       until(`${String(pattern)} on the terminal`, () => (pattern.test(shown) ? shown : undefined)),
     close: () => void child.kill('SIGKILL'),
     ended: () =>
-      until('the program to end', () =>
+      until('the program to exit', () =>
         existsSync(code) ? Number(readFileSync(code, 'utf8')) : undefined,
       ),
   };

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { notReady } from '../src/options/bounded.js';
 
-it('names what the store waits for, else how the node is', () => {
+it("reports what the store is waiting for, or else the node's state", () => {
   const name = 'etcd2.service';
   const unit = { name, state: 'skipped' as const, reason: 'waits for slow.service' };
 

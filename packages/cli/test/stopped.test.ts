@@ -53,7 +53,7 @@ it.each([
   ['-f', true, 20, `earlier lines omitted; use --tail all to show them\n${waits}`],
   ['-f --tail all', true, 30, waits],
   ['-f --since 5m', true, 30, waits],
-])('logs %s, on a terminal: %s, shows the last %i lines', async (words, screen, count, said) => {
+])('logs %s (terminal: %s) shows the last %i lines', async (words, screen, count, said) => {
   const { code, shown, stderr } = await logs(words, screen);
 
   expect(stderr).toBe(said);
@@ -62,7 +62,7 @@ it.each([
   expect(code).toBe(words.includes('-f') ? 130 : 0);
 });
 
-it('refuses a --tail that is no number', async () => {
+it('rejects a non-numeric --tail', async () => {
   const { code, stderr } = await logs('--tail few');
 
   expect(stderr).toContain('--tail few: expected a whole number');
@@ -74,7 +74,7 @@ it.each([
   ['fault kill leader', 'corral fault kill -n one leader'],
   ['etcdctl ls /', 'corral etcdctl -n one ls /'],
   ['down', undefined],
-])('%s without a name, where there are several clusters, recommends %s', async (words, remedy) => {
+])('with several clusters and no name, "%s" suggests %s', async (words, remedy) => {
   const several = newHome(onTestFinished);
   for (const name of ['one', 'two']) writeStopped(several, name);
 

@@ -22,7 +22,7 @@ function corral(...words: readonly string[]): Promise<Ran> {
 }
 
 describe('corral run', () => {
-  it('gives the command a cluster, its output and exit code to the caller, and leaves nothing', async () => {
+  it("passes the command's output and exit code through, and removes the cluster", async () => {
     const script = 'echo to out; echo to err >&2; curl -s "$CORRAL_URL/version"; exit 7';
     const { code, stdout, stderr } = await corral(...small, '--', 'sh', '-c', script);
 
@@ -47,20 +47,20 @@ describe('corral run', () => {
 
     it('returns its exit code', () => expect(ran.code).toBe(3));
 
-    it('tells its last lines between the events of the cluster', () => {
+    it("prints the command's last lines interleaved with the cluster's events", () => {
       expect(ran.stderr).toMatch(
         /command exited with 3 .*\n +…\n(?: +\d+\.\d\d s {2}\| has it\n)+ +\d+\.\d\d s {2}n1 was killed\n(?:.*(?:has it|…)\n)* +\d+\.\d\d s {2}\| lost it\n/,
       );
     });
 
-    it('gives the command that repeats it', () => {
+    it('prints a command that reproduces the failure', () => {
       expect(ran.stderr).toMatch(
         /Reproduce: corral run --central 1 --fault 'kill n1 @900ms' -- sh -c '/,
       );
     });
   });
 
-  it('repeats with an empty store, each time with a fault at another time', async () => {
+  it('starts each repetition with an empty store and a random fault time', async () => {
     const script =
       'curl -sf "$CORRAL_URL/v2/keys/left" && exit 1; curl -s -XPUT "$CORRAL_URL/v2/keys/left" -dvalue=1; sleep 1';
     const options = ['--repeat', '3', '--seed', '5', '--fault', 'pause n1 --for 100ms'];
@@ -71,7 +71,7 @@ describe('corral run', () => {
     expect(code).toBe(0);
   });
 
-  it('has not passed where the command ended before any fault came', async () => {
+  it('fails with E_FAULT_LATE if the command exits before any fault', async () => {
     const { code, stderr } = await corral(...small, '--fault', 'kill n1 @1h', '--', 'true');
 
     expect(stderr).toMatch(
@@ -81,7 +81,7 @@ describe('corral run', () => {
     expect(code).toBe(11);
   });
 
-  it('does not wait for what the command leaves behind', async () => {
+  it("does not wait for the command's background processes", async () => {
     const script = 'setsid sleep 300 & echo $!; seq 30000';
     const { code, stdout } = await corral(...small, '--', 'sh', '-c', script);
 
@@ -90,7 +90,7 @@ describe('corral run', () => {
     expect([code, lines.at(-1)]).toEqual([0, '30000']);
   });
 
-  it('says that one of its faults came too late', async () => {
+  it('warns if only one of the faults came too late', async () => {
     const faults = ['--fault', 'pause n1 --for 10ms @0s', '--fault', 'kill n1 @1h'];
     const { code, stderr } = await corral(...small, ...faults, '--', 'sleep', '1');
 
@@ -106,14 +106,14 @@ describe('corral run', () => {
     ['slow client:n1', 2],
     ['pause n1 --for soon', 2],
     ['drop client:n1', 5],
-  ])('does not run the command for the fault %s, which cannot be', async (fault, code) => {
+  ])('does not run the command if the fault "%s" is invalid', async (fault, code) => {
     const ran = await corral(...small, '--fault', `${fault} @1s`, '--', 'echo', 'ran');
 
     expect(ran.stderr).toContain(`corral: cannot inject the fault "${fault}"`);
     expect([ran.code, ran.stdout]).toEqual([code, '']);
   });
 
-  it('counts no fault that the command itself causes', async () => {
+  it('does not count a fault that the command injects itself', async () => {
     const script = `${bin} fault pause n1 --for 10ms`;
 
     expect((await corral(...small, '--fault', 'kill n1 @1h', '--', 'sh', '-c', script)).code).toBe(
@@ -121,7 +121,7 @@ describe('corral run', () => {
     );
   });
 
-  it('counts no run that ended before its fault', async () => {
+  it('does not count runs that finish before their fault', async () => {
     // The first two runs exit immediately. Later runs wait until the cluster reports a fault.
     const script =
       'echo >>runs; [ "$(wc -l <runs)" -lt 3 ] || until curl -s "$CORRAL_API_URL/status" | grep -q since; do :; done';
@@ -135,7 +135,7 @@ describe('corral run', () => {
     expect(code).toBe(0);
   });
 
-  it('breaks all links of the client at once, and returns from a fault at once where that is asked for', async () => {
+  it('lets the command slow all client links and inject a fault with --no-wait', async () => {
     const script = `${bin} fault slow client --delay 1ms; ${bin} fault kill leader --no-wait -o json`;
     const { code, stdout } = await corral(
       'run',
@@ -152,7 +152,7 @@ describe('corral run', () => {
     expect(code).toBe(0);
   });
 
-  it("lets the machine's etcdctl take the addresses by a flag, and without one", async () => {
+  it("lets the host's etcdctl work with or without --endpoints", async () => {
     // Like etcdctl 3.6, this fake rejects a flag whose variable is also set, and warns about
     // `ETCDCTL_API`.
     const real =
@@ -181,7 +181,7 @@ describe('corral run', () => {
       "--fault 'kil leader': unknown fault. Use one of kill, pause",
     ],
     [['--fault', 'kill leader @soon', '--', 'true'], 2, '@soon is not a valid time'],
-  ])('refuses %j before it boots anything', async (words, code, message) => {
+  ])('rejects %j before booting a cluster', async (words, code, message) => {
     const ran = await corral('run', ...words);
 
     expect(ran.stderr).toContain(message);
@@ -189,7 +189,7 @@ describe('corral run', () => {
   });
 });
 
-describe('the story of a failure', () => {
+describe('the timeline of a failed run', () => {
   const said = ['a', 'b', 'c', 'd', 'e', 'f'].map((text, i) => ({ at: i * 500, text }));
   const killed: ClusterEvent = {
     id: 1,
@@ -199,7 +199,7 @@ describe('the story of a failure', () => {
     spec: { kind: 'kill', node: 'n1' },
   };
 
-  it('has the lines next to an event', () => {
+  it('includes the output lines around an event', () => {
     const atTheEnd = { at: 9_000, text: 'Traceback' };
 
     expect(storyOf({ from: 0, events: [killed], output: [...said, atTheEnd] })).toBe(
@@ -207,7 +207,7 @@ describe('the story of a failure', () => {
     );
   });
 
-  it('has the lines at both ends of a fault that takes its time', () => {
+  it('includes the output at both the start and the end of a slow fault', () => {
     const output = 'abcdefghi'.split('').map((text, i) => ({ at: i * 100, text }));
     const story = storyOf({ from: 0, events: [{ ...killed, at: 50, tookMs: 700 }], output });
 
@@ -216,7 +216,7 @@ describe('the story of a failure', () => {
     );
   });
 
-  it('is none where nothing has happened to the cluster', () => {
+  it('is empty if the cluster had no events', () => {
     expect(storyOf({ from: 0, events: [], output: said })).toBe('');
   });
 });
@@ -224,7 +224,7 @@ describe('the story of a failure', () => {
 it.each([
   [999, false],
   [1_000, true],
-])('a command of %i ms has met a fault that was in force after 1 s: %s', (lengthMs, isMet) => {
+])('counts a fault that is active after 1 s in a run of %i ms: %s', (lengthMs, isMet) => {
   const spec = { kind: 'stop', node: 'n1' } as const;
   const events = [{ id: 1, at: 200, tookMs: 800, kind: 'fault', fault: 1, spec } as const];
   const faults = [readPlannedFault('stop n1 @200ms')];
@@ -233,7 +233,7 @@ it.each([
   expect(wasMet({ ...ended, lengthMs })).toBe(isMet);
 });
 
-it('output is kept as it is on the screen in the end', () => {
+it('records output as it would finally appear on a screen', () => {
   const recorded = new RecordedOutput();
   recorded.ends.stdout.write('\u001b[31mred\u001b[0m\r\n  10 %\r  99 %\r\n\r\nlast');
   recorded.finish();
@@ -241,10 +241,10 @@ it('output is kept as it is on the screen in the end', () => {
   expect(recorded.lines.map(({ text }) => text)).toEqual(['red', '  99 %', 'last']);
 });
 
-describe('the words of a planned fault', () => {
+describe('readPlannedFault', () => {
   it.each([
     ['kill leader @2s', ['kill', 'leader'], 2_000],
     ['pause leader --for 5s', ['pause', 'leader', '--for', '5s'], undefined],
     ['partition n1 / n2,n3 @ 250ms', ['partition', 'n1', '/', 'n2,n3'], 250],
-  ])('%s', (text, words, atMs) => expect(readPlannedFault(text)).toEqual({ words, atMs }));
+  ])('parses "%s"', (text, words, atMs) => expect(readPlannedFault(text)).toEqual({ words, atMs }));
 });

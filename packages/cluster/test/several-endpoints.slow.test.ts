@@ -33,15 +33,15 @@ async function writeAndRead(etcd: Etcd3): Promise<void> {
 }
 
 const programs: Readonly<Record<string, Program>> = {
-  'knows all members': (urls) => withEtcd3({ hosts: [...urls] }, writeAndRead),
-  'asks one member for the others': async ([first = '']) => {
+  'is configured with all members': (urls) => withEtcd3({ hosts: [...urls] }, writeAndRead),
+  'discovers the other members through one': async ([first = '']) => {
     const answer = await patiently(() =>
       fetch(`${first}/v3/cluster/member/list`, { method: 'POST', body: '{}' }),
     );
     const { members } = (await answer.json()) as { members: { clientURLs: string[] }[] };
     await withEtcd3({ hosts: members.flatMap(({ clientURLs }) => clientURLs) }, writeAndRead);
   },
-  'asks the next member after a failure': async (urls) => {
+  'fails over to the next member': async (urls) => {
     let failed = 0;
     const post = (path: string, body: object) => async (): Promise<void> => {
       const url = urls[failed % urls.length] ?? '';
@@ -63,9 +63,9 @@ async function witnessOf(cluster: Cluster): Promise<Witness> {
 const requestsOf = (seen: readonly Seen[]): readonly string[] =>
   seen.filter(({ sort }) => sort !== 'watch').map(({ name, count }) => `${name}#${count}`);
 
-describe('a program that', () => {
+describe('fault injection with several endpoints', () => {
   for (const [what, program] of Object.entries(programs)) {
-    sharedTest(`${what} is hit where it is to be`, async ({ cluster }) => {
+    sharedTest(`hits the intended request of an application that ${what}`, async ({ cluster }) => {
       await using witness = await witnessOf(cluster);
       const plain: (readonly Seen[])[] = [];
       for (let run = 0; run < 3; run += 1) {

@@ -8,14 +8,14 @@ import { planOf } from './support/plan.js';
 
 sharedTest.override('spec', { central: 1 });
 
-describe('the fixture', () => {
+describe('the per-test cluster fixture', () => {
   test.override('spec', { central: 1 });
   beforeAll(() => {
     const { pid } = spawnSync('true');
     new ClusterState(testHome, 'left').createPlan(planOf({ name: 'left' }), pid);
   });
 
-  test('boots what spec says, removes what a killed run has left, and ends its clients', async ({
+  test('boots the spec, removes stale clusters and stops workloads on down', async ({
     cluster,
   }) => {
     const load = cluster.workload();
@@ -30,25 +30,28 @@ describe('the fixture', () => {
   });
 });
 
-describe('the shared fixture', () => {
+describe('the shared cluster fixture', () => {
   const seen: string[] = [];
 
-  sharedTest('a test breaks and fills the cluster', async ({ cluster }) => {
+  sharedTest('lets a test write keys and pause a node', async ({ cluster }) => {
     seen.push(cluster.name);
     await (await cluster.client()).keys.set('/left', 'behind');
     await cluster.pause('n1');
   });
 
-  sharedTest('the next one has the same, as it was after its boot', async ({ cluster }) => {
-    seen.push(cluster.name);
+  sharedTest(
+    'gives the next test the same cluster, reset to its initial state',
+    async ({ cluster }) => {
+      seen.push(cluster.name);
 
-    expect(new Set(seen).size).toBe(1);
-    expect(seen).toHaveLength(2);
-    expect(await cluster.contents()).toEqual({ v3Keys: 0, v2Keys: [] });
-    expect((await cluster.status()).state).toBe('healthy');
-  });
+      expect(new Set(seen).size).toBe(1);
+      expect(seen).toHaveLength(2);
+      expect(await cluster.contents()).toEqual({ v3Keys: 0, v2Keys: [] });
+      expect((await cluster.status()).state).toBe('healthy');
+    },
+  );
 
-  sharedTest('a finding of corral try becomes a test', async ({ cluster }) => {
+  sharedTest('reproduces a finding of corral try with failNext', async ({ cluster }) => {
     const [url = ''] = await cluster.witnessed();
     const put = (key: string): Promise<Response> =>
       fetch(`${url}/v3/kv/put`, { method: 'POST', body: JSON.stringify({ key: btoa(key) }) });

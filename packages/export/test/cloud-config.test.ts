@@ -42,7 +42,7 @@ const demo = cluster({
   ],
 });
 
-test('nodes with the same cloud-config share a file, which keeps what its user wrote', () => {
+test('writes one file per shared cloud-config and preserves its content', () => {
   expect(cloudConfig(demo).files.map(({ name }) => name)).toEqual(['central.yaml', 'worker.yaml']);
   const text = fileOf(demo);
   expect(text).toContain('COREOS_PRIVATE_IPV4=ADDRESS');
@@ -59,7 +59,7 @@ test('nodes with the same cloud-config share a file, which keeps what its user w
   expect(fileOf(demo, 'worker.yaml')).not.toContain('COREOS_');
 });
 
-test('coreos-cloudinit takes the files, with a store that the machine lacks', () => {
+test('writes valid cloud-configs with a unit that runs the store in Docker', () => {
   for (const { text } of cloudConfig(demo).files) {
     const errors = allFindings(parseUserData(text)).filter(({ severity }) => severity === 'error');
     expect(errors).toEqual([]);
@@ -76,7 +76,7 @@ test('coreos-cloudinit takes the files, with a store that the machine lacks', ()
   }
 });
 
-test('the container sees the certificates that the file names', () => {
+test('mounts the certificate directory into the container', () => {
   const nodes = withTls.nodes.map((one) => ({ ...one, cloudConfig: central }));
   const text = fileOf({ ...withTls, nodes });
   expect(text).toContain('--volume /etc/ssl/etcd:/etc/ssl/etcd:ro');
@@ -84,7 +84,7 @@ test('the container sees the certificates that the file names', () => {
   expect(text).not.toContain('--pull');
 });
 
-test('the container keeps its data on the machine, wherever the file puts them', () => {
+test('mounts the configured data directories from the machine', () => {
   const own = node('n1', { cloudConfig: central, dataFolders: ['/media/ssd/etcd', '/media/log'] });
   const text = fileOf(cluster({ nodes: [own] }));
   expect(text).toContain(
@@ -93,12 +93,12 @@ test('the container keeps its data on the machine, wherever the file puts them',
   expect(fileOf(demo)).toContain('--volume /var/lib/etcd2/try-1:/var/lib/etcd2 ');
 });
 
-test('the first document of a file counts, as for coreos-cloudinit', () => {
+test('uses only the first YAML document, as coreos-cloudinit does', () => {
   const nodes = [node('n1', { cloudConfig: `${central}---\nother: file\n` })];
   expect(fileOf(cluster({ nodes }))).toContain('ExecStart=/usr/bin/docker run');
 });
 
-test('etcd 3.6 has no proxy for a worker', () => {
+test('reports that etcd 3.6 cannot run a worker as a proxy', () => {
   const newer = { ...etcd, servesV2: false };
   const what = 'the proxy in worker.yaml';
   expect(cloudConfig({ ...demo, store: newer }).omissions).toContainEqual(
@@ -107,7 +107,7 @@ test('etcd 3.6 has no proxy for a worker', () => {
   expect(JSON.stringify(cloudConfig({ ...demo, store: etcd }).omissions)).not.toContain(what);
 });
 
-test('a list of members, a unit of the user and what the machine must have are told', () => {
+test('marks initial-cluster for editing and reports units that it cannot provide', () => {
   const own = central
     .replace(/discovery: .*/, 'initial-cluster: n1=http://10.0.0.1:2380')
     .replace(
@@ -123,7 +123,7 @@ test('a list of members, a unit of the user and what the machine must have are t
 });
 
 test.each(['#!/bin/sh\necho\n', '#cloud-config\nhostname: a\n'])(
-  'a file without a section for the store stays as it is: %j',
+  'leaves the file %j unchanged because it has no etcd2 section',
   (text) => {
     const exported = cluster({ nodes: [node('n1', { cloudConfig: text })] });
     const [{ text: written }] = cloudConfig(exported).files;
@@ -133,7 +133,7 @@ test.each(['#!/bin/sh\necho\n', '#cloud-config\nhostname: a\n'])(
   },
 );
 
-test('members begin with the data that were copied to their machines, and proxies have none', () => {
+test('provides the initial data to members but not to proxies', () => {
   const data = { folder: './data' };
 
   const text = fileOf({ ...demo, data });
@@ -156,9 +156,9 @@ const asked = { ETCD_FAILOVER: 'quick', ETCD_AUTH_TOKEN: 'a "b" 5%' };
 
 test.each([
   ['without the unit', central],
-  ['with drop-ins', ofUnit('drop-ins: [{name: 10.conf, content: "[Service]"}]')],
-  ['with a unit of its own', ofUnit('content: "[Service]"')],
-])('settings that are in no file of the user go along, and win: a file %s', (_, cloudConfig) => {
+  ['with other drop-ins', ofUnit('drop-ins: [{name: 10.conf, content: "[Service]"}]')],
+  ['with custom unit content', ofUnit('content: "[Service]"')],
+])('adds requested settings as the last drop-in of a file %s', (_, cloudConfig) => {
   const text = fileOf(cluster({ nodes: [node('n1', { cloudConfig, asked })] }));
   const data = parseUserData(text);
   if (data.kind !== 'cloud-config') throw new Error(data.kind);
@@ -178,7 +178,7 @@ function ofUnit(more: string): string {
   return central.replace('units:\n', `units:\n    - name: etcd2.service\n      ${more}\n`);
 }
 
-test('settings for a file that has no place for them are told', () => {
+test('reports requested settings that cannot be added to a script', () => {
   const exported = cluster({ nodes: [node('n1', { cloudConfig: '#!/bin/sh\n', asked })] });
 
   expect(cloudConfig(exported).omissions).toContainEqual(
@@ -205,7 +205,7 @@ function settingsIn(text: string): Readonly<Record<string, string>> {
   return Object.fromEntries(data.config.etcd2.map(({ variable, value }) => [variable, value]));
 }
 
-test("tokens come from a discovery service of one's own, never from the public one", () => {
+test('replaces the public discovery service with a self-hosted one', () => {
   const text = fileOf(threeWith(ofArticle));
 
   expect(text).toMatch(
@@ -216,13 +216,13 @@ test("tokens come from a discovery service of one's own, never from the public o
   expect(text).not.toContain('discovery.etcd.io');
 });
 
-test('a file that lists its members asks for no token', () => {
+test('gives no discovery instructions for a static member list', () => {
   const listing = central.replace(/discovery: .*/, 'initial-cluster: n1=http://10.0.0.1:2380');
 
   expect(fileOf(threeWith(listing))).not.toMatch(/discovery|token/i);
 });
 
-test('a part of a file that still leads to the public service is told', () => {
+test('reports a unit that still uses the public discovery service', () => {
   const own = ofUnit('content: "Environment=ETCD_DISCOVERY=https://discovery.etcd.io/abc"');
 
   expect(cloudConfig(threeWith(own)).omissions).toContainEqual(
@@ -235,7 +235,7 @@ const newest = { ...etcd, servesV2: false, lacksDiscovery: true };
 test.each([
   ['private', ''],
   ['public', 'initial_advertise_peer_urls: http://$public_ipv4:2380,http://$public_ipv4:7001'],
-])('an etcd without discovery gets a list of members, named by %s addresses', (side, line) => {
+])('lists members by %s address for an etcd without discovery', (side, line) => {
   const own = ofArticle.replace('etcd2:\n', `etcd2:\n    name: same\n    ${line}\n`);
 
   const text = fileOf(threeWith(own, { store: newest }));

@@ -39,7 +39,7 @@ function expectInOrder(text: string, pieces: readonly string[]): void {
   expect(places).toEqual(places.toSorted((a, b) => a - b));
 }
 
-it('each member has its name, its volume and a port of the machine', () => {
+it('gives each member a name, a volume and a host port', () => {
   const { services, volumes } = written(cluster()).file;
 
   expect(services['n2']?.environment).toMatchObject({
@@ -59,7 +59,7 @@ it('each member has its name, its volume and a port of the machine', () => {
   expect(Object.values(volumes)).toEqual(names.map((name) => ({ name })));
 });
 
-it('a proxy of a real etcd passes connections on', () => {
+it('runs the proxy of a real etcd as a gateway', () => {
   const { services } = written(cluster({ store: etcd })).file;
 
   expect(services['w1']?.entrypoint?.slice(1)).toEqual([
@@ -71,7 +71,7 @@ it('a proxy of a real etcd passes connections on', () => {
   expect(services['n1']?.environment).toMatchObject({ ETCD_ENABLE_V2: 'true' });
 });
 
-it('members begin with data: ours by themselves, a real etcd by commands', () => {
+it('mounts initial data for Corral and lists restore commands for a real etcd', () => {
   const ours = written(cluster({ data: { folder: './try: data' } })).file.services;
   const data = { folder: './d', hasSnapshot: true, v2Keys: { hidden: ['/_a b'] } };
   const { text, file } = written(cluster({ store: etcd, data }));
@@ -97,7 +97,7 @@ it('members begin with data: ours by themselves, a real etcd by commands', () =>
   expect(written(cluster({ store: newer, data })).text).toContain('n2 etcdutl snapshot restore');
 });
 
-it('members of a stack begin with the data that were copied to their machines', () => {
+it('starts Swarm members with the data copied to their machines', () => {
   const { text, file } = written(cluster({ data: { folder: './data' } }), 'swarm');
   const source = '/var/lib/try-1-initial-data';
 
@@ -116,7 +116,7 @@ it('members of a stack begin with the data that were copied to their machines', 
   expectInOrder(ofEtcd, ['scp -r ./d ', restore, 'stack deploy', 'import --snap ./d/v2-keys.json']);
 });
 
-it('text of the user stays text', () => {
+it('escapes user text that looks like YAML or variables', () => {
   const hostile = 'a: $HOME ${X} # "b"\n  - c';
   const { text, file } = written(
     cluster({
@@ -132,7 +132,7 @@ it('text of the user stays text', () => {
   expect(text).toContain('# - x\n# services: {}: y\n');
 });
 
-it('Swarm keeps each member on the machine with its label, and asks none for a quorum', () => {
+it('pins Swarm members by label and uses a health check without quorum', () => {
   const { text, file } = written(cluster(), 'swarm');
   const { services, volumes, networks } = file;
 
@@ -160,7 +160,7 @@ it('Swarm keeps each member on the machine with its label, and asks none for a q
   expect(ofEtcd?.healthcheck).toEqual({ disable: true });
 });
 
-it('certificates of other folders lie in one, each with a name of its own', () => {
+it('puts certificates from different directories into one, with unique names', () => {
   const tls = (side: string): TlsFiles => ({
     certificate: `/etc/${side}/cert.pem`,
     key: `/etc/${side}/key.pem`,
@@ -191,7 +191,7 @@ it('certificates of other folders lie in one, each with a name of its own', () =
   });
 });
 
-it('Swarm keeps proxies apart by one label, of which a machine has one value', () => {
+it('separates Swarm proxies with different values of one label', () => {
   const nodes = ['n1', 'w1', 'w2'].map((name) => node(name));
 
   const { text, file } = written(cluster({ nodes }), 'swarm');

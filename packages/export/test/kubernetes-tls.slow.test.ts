@@ -48,17 +48,20 @@ function environmentOf(text: string): Readonly<Record<string, string>> {
 
 const hosts = ['try-0', 'try-1', 'try-2'].map((pod) => `${pod}.try-peers`);
 
-it.runIf(hasOpenssl)('Node takes the certificate for each member and for the service', () => {
-  const { text, pair } = certified();
-  const certificate = new X509Certificate(readFileSync(pair.cert)).toLegacyObject();
+it.runIf(hasOpenssl)(
+  'lists names that pass the Node host name check for all members and the service',
+  () => {
+    const { text, pair } = certified();
+    const certificate = new X509Certificate(readFileSync(pair.cert)).toLegacyObject();
 
-  expect(environmentOf(text)['ETCD_INITIAL_CLUSTER']).toBe(
-    hosts.map((host) => `${host.split('.')[0] ?? ''}=https://${host}:2380`).join(','),
-  );
-  for (const host of [...hosts, 'try', 'localhost']) {
-    expect(checkServerIdentity(host, certificate), host).toBeUndefined();
-  }
-});
+    expect(environmentOf(text)['ETCD_INITIAL_CLUSTER']).toBe(
+      hosts.map((host) => `${host.split('.')[0] ?? ''}=https://${host}:2380`).join(','),
+    );
+    for (const host of [...hosts, 'try', 'localhost']) {
+      expect(checkServerIdentity(host, certificate), host).toBeUndefined();
+    }
+  },
+);
 
 /**
  * A script that runs three etcd members and a client in a separate network namespace, with a DNS
@@ -84,44 +87,50 @@ const missing = tools.filter((name) => findTool(name, environment) === undefined
 const isReady = missing.length === 0 && mayUnshare && hasOpenssl;
 if (!isReady) {
   reportNotTested(
-    'certificates for Kubernetes are not tried with a real etcd: it or name spaces lack',
+    'Kubernetes certificates are not tested with a real etcd: etcd, another tool or namespaces are unavailable',
   );
 }
 
-it.runIf(isReady)('real etcds with it find each other', { timeout: 90_000 }, () => {
-  const { folder, text } = certified();
-  const told = environmentOf(text);
-  for (const [i] of hosts.entries()) {
-    const lines = Object.entries(told).map(([name, value]) => {
-      const here = value
-        .replaceAll('$(POD_NAME)', `try-${i}`)
-        .replaceAll('0.0.0.0', `10.9.0.${i}`)
-        .replace('/etc/etcd/tls', folder)
-        .replace('/var/lib/etcd/data', join(folder, `data-${i}`));
-      return `export ${name}='${here}'\n`;
+it.runIf(isReady)(
+  'lists names with which real etcd members form a cluster',
+  { timeout: 90_000 },
+  () => {
+    const { folder, text } = certified();
+    const told = environmentOf(text);
+    for (const [i] of hosts.entries()) {
+      const lines = Object.entries(told).map(([name, value]) => {
+        const here = value
+          .replaceAll('$(POD_NAME)', `try-${i}`)
+          .replaceAll('0.0.0.0', `10.9.0.${i}`)
+          .replace('/etc/etcd/tls', folder)
+          .replace('/var/lib/etcd/data', join(folder, `data-${i}`));
+        return `export ${name}='${here}'\n`;
+      });
+      writeFileSync(join(folder, `pod-${i}.env`), lines.join(''));
+    }
+    writeFileSync(
+      join(folder, 'resolv.conf'),
+      'nameserver 127.0.0.1\nsearch default.svc.cluster.local\n',
+    );
+    const full = hosts.map((host) => `${host}.default.svc.cluster.local`);
+    const records = {
+      a: Object.fromEntries(full.map((host, i) => [host, `10.9.0.${i}`])),
+      ptr: Object.fromEntries(full.map((host, i) => [`10.9.0.${i}`, host])),
+    };
+    const server = new URL('../../kit/dist/testing/dns-server.js', import.meta.url).href;
+    const dns = `import { startDns } from '${server}'; await startDns(${JSON.stringify(records)}, 53);`;
+    const words = ['-Urmn', '--pid', '--fork', '--kill-child', 'sh', '-c', pods, 'sh', folder, dns];
+
+    const ran = spawnSync('unshare', words, {
+      encoding: 'utf8',
+      timeout: 60_000,
+      killSignal: 'SIGKILL',
+      env: environment,
     });
-    writeFileSync(join(folder, `pod-${i}.env`), lines.join(''));
-  }
-  writeFileSync(
-    join(folder, 'resolv.conf'),
-    'nameserver 127.0.0.1\nsearch default.svc.cluster.local\n',
-  );
-  const full = hosts.map((host) => `${host}.default.svc.cluster.local`);
-  const records = {
-    a: Object.fromEntries(full.map((host, i) => [host, `10.9.0.${i}`])),
-    ptr: Object.fromEntries(full.map((host, i) => [`10.9.0.${i}`, host])),
-  };
-  const server = new URL('../../kit/dist/testing/dns-server.js', import.meta.url).href;
-  const dns = `import { startDns } from '${server}'; await startDns(${JSON.stringify(records)}, 53);`;
-  const words = ['-Urmn', '--pid', '--fork', '--kill-child', 'sh', '-c', pods, 'sh', folder, dns];
 
-  const ran = spawnSync('unshare', words, {
-    encoding: 'utf8',
-    timeout: 60_000,
-    killSignal: 'SIGKILL',
-    env: environment,
-  });
-
-  const logs = ['pod-0.log', 'client.log'].map((name) => readFileSync(join(folder, name), 'utf8'));
-  expect(ran.stdout, `${ran.stderr}${logs.join('').slice(-3_000)}`).toBe('OK\n');
-});
+    const logs = ['pod-0.log', 'client.log'].map((name) =>
+      readFileSync(join(folder, name), 'utf8'),
+    );
+    expect(ran.stdout, `${ran.stderr}${logs.join('').slice(-3_000)}`).toBe('OK\n');
+  },
+);

@@ -43,7 +43,7 @@ const odd = cluster({
   omissions: [{ what: 'a\nkind: Secret', why: 'it\u2028breaks', instead: 'nothing' }],
 });
 
-test('members know each other by the names that their pods keep', () => {
+test('addresses members by their stable pod names', () => {
   expect(at(setOf(cluster()), 'spec/replicas')).toBe(3);
   const names = objectsOf(cluster())
     .filter(({ spec }) => at(spec, 'clusterIP') === 'None')
@@ -57,7 +57,7 @@ test('members know each other by the names that their pods keep', () => {
   });
 });
 
-test('every selector finds the members, and the budget lets one of them go', () => {
+test('selects the member pods everywhere and allows one to be unavailable', () => {
   const labels = at(setOf(cluster()), 'spec/template/metadata/labels');
   const selectors = objectsOf(cluster()).map(
     ({ spec }) => at(spec, 'selector/matchLabels') ?? at(spec, 'selector'),
@@ -67,7 +67,7 @@ test('every selector finds the members, and the budget lets one of them go', () 
   expect(at(budget, 'spec/maxUnavailable')).toBe(1);
 });
 
-test('a cluster gets no volumes that one of the same name has left', () => {
+test('names the volume claim after the token to avoid reusing old volumes', () => {
   const claimOf = (exported: ExportedCluster): unknown => {
     const claim = at(setOf(exported), 'spec/volumeClaimTemplates/0/metadata/name');
     expect(at(containerOf(exported), 'volumeMounts/0/name')).toBe(claim);
@@ -77,12 +77,12 @@ test('a cluster gets no volumes that one of the same name has left', () => {
   expect(claimOf(odd)).toBe('etcd-3-of-them--1');
 });
 
-test('a cluster that can lose nobody has no budget', () => {
+test('omits the disruption budget when no member can be lost', () => {
   const kinds = objectsOf(odd).map(({ kind }) => kind);
   expect(kinds).toEqual(['Service', 'Service', 'StatefulSet']);
 });
 
-test('text of people stays text', () => {
+test('sanitizes object names and escapes user text', () => {
   expect(objectsOf(odd).map((object) => at(object, 'metadata/name'))).toEqual([
     'etcd-3-of-them',
     'etcd-3-of-them-peers',
@@ -98,7 +98,7 @@ test('text of people stays text', () => {
   });
 });
 
-test('certificates come from a secret, and no probe has to show one', () => {
+test('mounts certificates from a Secret and uses no HTTP probe with client auth', () => {
   const told = environmentOf(withTls);
   expect(told).toMatchObject({
     ETCD_ENABLE_V2: 'true',
@@ -117,7 +117,7 @@ test('certificates come from a secret, and no probe has to show one', () => {
   );
 });
 
-test('names what the pods do not have', () => {
+test('reports member names, proxies and per-member settings as omissions', () => {
   const slow = node('n2', { settings: { ETCD_HEARTBEAT_INTERVAL: '200' } });
   const { files, omissions } = kubernetes(cluster({ nodes: [node('n1'), slow, node('w1')] }));
   expect(omissions.map(({ what }) => what)).toEqual([
@@ -135,11 +135,11 @@ test('names what the pods do not have', () => {
 const schemas = process.env['CORRAL_TEST_KUBERNETES'] ?? '';
 if (schemas === '') {
   console.log(
-    'files for Kubernetes are not compared with its schema: CORRAL_TEST_KUBERNETES is not set',
+    'Kubernetes files are not validated against the schema: CORRAL_TEST_KUBERNETES is not set',
   );
 }
 
-describe.skipIf(schemas === '')('the schema of Kubernetes', () => {
+describe.skipIf(schemas === '')('validation against the Kubernetes schema', () => {
   const files: Fields = {
     Service: 'IoK8sApiCoreV1Service',
     StatefulSet: 'IoK8sApiAppsV1StatefulSet',
@@ -174,19 +174,19 @@ describe.skipIf(schemas === '')('the schema of Kubernetes', () => {
   }
 
   test.each([
-    ['a cluster of one', odd],
-    ['a usual one', cluster()],
-    ['one with certificates', withTls],
-  ])('takes %s', async (_, exported) => {
+    ['a single-member cluster', odd],
+    ['the default cluster', cluster()],
+    ['a cluster with TLS', withTls],
+  ])('accepts %s', async (_, exported) => {
     for (const object of objectsOf(exported)) expect(await problemsOf(object)).toEqual([]);
   });
 
-  test('does not take a field that there is not', async () => {
+  test('detects an unknown field', async () => {
     expect(await problemsOf({ ...setOf(odd), specs: 1 })).toEqual(['/specs']);
   });
 });
 
-test('members wait until their data are in their volumes', () => {
+test('makes members wait for the initial data in an init container', () => {
   const data = { folder: './old data' };
   const spec = at(setOf(cluster({ data })), 'spec/template/spec');
   const mounts = at(spec, 'containers/0/volumeMounts') as readonly Fields[];
@@ -203,7 +203,7 @@ test('members wait until their data are in their volumes', () => {
   expect(at(setOf(cluster()), 'spec/template/spec/initContainers')).toBeUndefined();
 });
 
-test('members of a real etcd begin empty, and get the keys when they run', () => {
+test('starts a real etcd empty and lists commands to copy the keys', () => {
   const data = { folder: './old data', hasSnapshot: true, v2Keys: { hidden: ['/_a'] } };
   const { omissions, files } = kubernetes(cluster({ store: etcd, data }));
 

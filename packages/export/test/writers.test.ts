@@ -6,7 +6,7 @@ import { cluster, etcd } from './clusters.js';
 const data = { folder: './data', hasSnapshot: true, v2Keys: { hidden: [] } };
 
 it.each(Object.entries(writers))(
-  "%s names no command by npx, which would fetch another project's package",
+  'never suggests npx for %s, which would fetch an unrelated package',
   (_, write) => {
     const clusters = [cluster({ data }), cluster({ data, store: etcd })];
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { comment, scalar } from '../src/yaml-text.js';
 
 test.each(['corral/etcd2:0.2.0', 'n1', '/var/lib/etcd', 'http://n1:2379'])(
-  '%s stands as it is',
+  'leaves %s unquoted',
   (text) => {
     expect(scalar(text)).toBe(text);
   },
@@ -27,17 +27,17 @@ test.each([
   'a\u001b[31mb',
   'a\u202eb',
   '~',
-])('a text that YAML would read as something else is quoted: %j', (text) => {
+])('quotes %j, which YAML would otherwise misread', (text) => {
   expect(scalar(text)).toMatch(/^"[ -~]*"$/);
   expect(JSON.parse(scalar(text))).toBe(text);
 });
 
-test('no line of a comment leaves it', () => {
+test('comments out every line, whatever the line break', () => {
   expect(comment('one\ntwo\r\nthree\u2028four', '  ')).toBe(
     '  # one\n  # two\n  # three\n  # four',
   );
 });
 
-test('a comment has no codes for a terminal', () => {
+test('escapes terminal control characters in a comment', () => {
   expect(comment('nl\u001b[31m.service\u202e')).toBe('# nl\\u001b[31m.service\\u202e');
 });

@@ -21,8 +21,8 @@ function busyConnections({ engine }: FakeEngine): number {
   return hosts.flatMap(([, sockets = []]) => sockets).length;
 }
 
-describe('a base image', () => {
-  it('that is not there is not fetched without being asked for', async () => {
+describe('inspecting a base image', () => {
+  it('reports a missing image without pulling it', async () => {
     await using fake = await FakeEngine.start({});
 
     const error = await clusterErrorOf(() => readBase(fake.engine, 'mine:1'));
@@ -33,7 +33,7 @@ describe('a base image', () => {
     expect(fake.words).toEqual(['GET /images/mine:1/json']);
   });
 
-  it('without Node is refused, and the container that was looked into is removed', async () => {
+  it('rejects an image without Node and removes the probe container', async () => {
     await using fake = await FakeEngine.start(container);
 
     const error = await clusterErrorOf(() => readBase(fake.engine, 'mine:1'));
@@ -43,7 +43,7 @@ describe('a base image', () => {
     expect(fake.words.at(-1)).toBe('DELETE /containers/c1');
   });
 
-  it('has its Node where the official images have it', async () => {
+  it('finds Node at the path used by the official images', async () => {
     await using fake = await FakeEngine.start({
       ...container,
       'HEAD /containers/c1/archive?path=/usr/local/bin/node': { json: undefined },
@@ -56,14 +56,14 @@ describe('a base image', () => {
     // An unread response would keep its connection open, and with it the process.
     await poll(() => (busyConnections(fake) === 0 ? true : undefined), {
       clock: systemClock,
-      what: 'all answers to be read',
+      what: 'all responses to be read',
       timeoutMs: 10_000,
     });
   });
 });
 
-describe('--pull', () => {
-  it('asks for one tag, never for all', async () => {
+describe('pulling a base image', () => {
+  it('requests the latest tag instead of all tags when none is given', async () => {
     await using fake = await FakeEngine.start({
       'POST /images/create': { lines: [{ status: 'Pulling' }] },
     });
@@ -81,7 +81,7 @@ describe('--pull', () => {
   it.each([
     [{ status: 500, json: { message: 'dial tcp: no such host' } }],
     [{ lines: [{ status: 'Pulling' }, { error: 'dial tcp: no such host' }] }],
-  ])('that fails says why, and what needs no registry: %j', async (answer) => {
+  ])('reports the cause and a remedy without a registry for %j', async (answer) => {
     await using fake = await FakeEngine.start({ 'POST /images/create': answer });
 
     const error = await clusterErrorOf(() => pullBase(fake.engine, 'node:20', {}));

@@ -8,7 +8,7 @@ import { smallInstallation } from './installation.js';
 
 const root = join(import.meta.dirname, '../../..');
 
-it('has the entry of each library that it takes along', () => {
+it('includes the main file of every included library', () => {
   const { files } = cliTree(root);
   const held = new Set(files.map(({ path }) => path));
   const libraries = [...held].filter((path) =>
@@ -27,7 +27,7 @@ it('has the entry of each library that it takes along', () => {
   expect(missing).toEqual([]);
 });
 
-it("leads the commands of a release archive, which run the archive's Node, to the image's", () => {
+it('links the bundled Node of a release archive to that of the image', () => {
   using archive = smallInstallation();
   rmSync(join(archive.folder, 'tools'), { recursive: true });
   archive.put('dist/bin/corral', '#!/bin/sh\n');

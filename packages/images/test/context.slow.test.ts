@@ -47,7 +47,7 @@ async function contextOf(options: {
 }
 
 describe('the build context', () => {
-  it('of a node has its files, its units, its programs and the Node of this machine', async () => {
+  it('has the files, units, programs and host Node binary for the node image', async () => {
     using installation = smallInstallation();
 
     const entries = await contextOf({ target: 'node', folder: installation.folder });
@@ -64,7 +64,7 @@ describe('the build context', () => {
     expect([...entries.keys()].some((name) => name.startsWith('libs/lib'))).toBe(false);
   });
 
-  it('of a component has the libraries of Node and the files of any system', async () => {
+  it('has the Node libraries and minimal system files for a component', async () => {
     using installation = smallInstallation();
 
     const entries = await contextOf({ target: 'etcd2', folder: installation.folder });
@@ -74,7 +74,7 @@ describe('the build context', () => {
     expect(entries.get('libs/etc/nsswitch.conf')?.text).toBe('hosts: files dns\n');
   });
 
-  it('on a base image leaves Node and its libraries to that image', async () => {
+  it('links to the Node of a base image and omits its libraries', async () => {
     using installation = smallInstallation();
     const base = { name: 'node:20', id: 'sha256:b', node: '/usr/local/bin/node' };
 
@@ -84,7 +84,7 @@ describe('the build context', () => {
     expect([...entries.keys()].filter((name) => name.startsWith('libs/'))).toEqual([]);
   });
 
-  it('of the cli has the installation as it runs, without what only its authors need', async () => {
+  it('has the installation without development files for the cli image', async () => {
     using installation = smallInstallation();
 
     const entries = await contextOf({ target: 'cli', folder: installation.folder });
@@ -102,8 +102,8 @@ describe('the build context', () => {
   });
 });
 
-describe('bundles of our programs', () => {
-  it('that fail say what the bundler said', async () => {
+describe('bundling programs', () => {
+  it('includes the output of the bundler in the error', async () => {
     using installation = smallInstallation();
     installation.put('tools/bundle.js', "console.error('no such module'); process.exitCode = 1;\n");
 

@@ -30,8 +30,8 @@ async function namesIn(tar: Buffer): Promise<readonly string[]> {
   return names;
 }
 
-describe('a build', () => {
-  it('sends the context with its target, labels and arguments, and gives all tags', async () => {
+describe('building an image', () => {
+  it('sends the context, target, labels and arguments, and applies all tags', async () => {
     await using fake = await FakeEngine.start({
       'POST /build': { lines: [{ stream: 'Step 1/1 : FROM scratch\n' }, { aux: { ID: 'x' } }] },
       'POST /images/corral/node:abc/tag': tagged,
@@ -55,7 +55,7 @@ describe('a build', () => {
     expect(lines).toEqual(['Step 1/1 : FROM scratch']);
   });
 
-  it("that fails says so with the step's last words, and leaves no layers behind", async () => {
+  it('reports the output of a failed step and removes the partial image', async () => {
     await using fake = await FakeEngine.start({
       'POST /build': {
         lines: [
@@ -83,7 +83,7 @@ describe('a build', () => {
     expect(fake.words).toContain('DELETE /images/0123456789ab');
   });
 
-  it('that fails on a newer engine, which has the reason in errorDetail alone, says it, too', async () => {
+  it('reports an error that is only in errorDetail', async () => {
     await using fake = await FakeEngine.start({
       'POST /build': { lines: [{ errorDetail: { message: 'no such stage' } }] },
     });
@@ -93,7 +93,7 @@ describe('a build', () => {
     expect(error.message).toBe('building the node image failed: no such stage');
   });
 
-  it('that fails on a layer of a named image leaves that image alone', async () => {
+  it('keeps a tagged image that is the last layer of a failed build', async () => {
     await using fake = await FakeEngine.start({
       'POST /build': { lines: [{ stream: ' ---> 0123456789ab\n' }, { error: 'no' }] },
       'GET /images/0123456789ab/json': { json: { RepoTags: ['corral/root:r'] } },
@@ -104,7 +104,7 @@ describe('a build', () => {
     expect(fake.words).not.toContain('DELETE /images/0123456789ab');
   });
 
-  it('without room says what to free', async () => {
+  it('suggests how to free space when the disk is full', async () => {
     await using fake = await FakeEngine.start({
       'POST /build': { lines: [{ error: 'write /x: no space left on device' }] },
     });
@@ -116,7 +116,7 @@ describe('a build', () => {
     expect(error.remedies).toEqual(['corral image rm --all', 'corral gc', 'df -h']);
   });
 
-  it('whose context cannot be written fails with that, not with what the engine makes of it', async () => {
+  it('throws the original error when the context cannot be written', async () => {
     await using fake = await FakeEngine.start({ 'POST /build': { lines: [] } });
     const cause = new ClusterError('E_IMAGE_BUILD', 'no such program');
 
@@ -127,8 +127,8 @@ describe('a build', () => {
     expect(error).toBe(cause);
   });
 
-  it('that is given up ends with the reason', async () => {
-    await using fake = await FakeEngine.start({ 'POST /build': 'silence' });
+  it('rejects with the abort reason when aborted', async () => {
+    await using fake = await FakeEngine.start({ 'POST /build': 'no-response' });
     const giving = new AbortController();
     const built = buildOnEngine(fake.engine, { ...build, signal: giving.signal });
 

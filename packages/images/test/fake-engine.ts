@@ -21,9 +21,9 @@ export type Answer =
   /** A stream of JSON lines, as sent during a build. */
   | { readonly lines: readonly unknown[] }
   /** Never responds. */
-  | 'silence'
+  | 'no-response'
   /** Closes the connection before the request body has been read. */
-  | 'hangs up';
+  | 'disconnect';
 
 export class FakeEngine implements AsyncDisposable {
   readonly asked: Asked[] = [];
@@ -80,7 +80,7 @@ export class FakeEngine implements AsyncDisposable {
   ): Promise<void> {
     const url = new URL(request.url ?? '/', 'http://engine');
     const what = `${request.method ?? ''} ${decodeURIComponent(url.pathname)}`;
-    if (answers[what] === 'hangs up') {
+    if (answers[what] === 'disconnect') {
       request.socket.destroy();
       return;
     }
@@ -94,8 +94,8 @@ export class FakeEngine implements AsyncDisposable {
     const query = Object.fromEntries(url.searchParams);
     this.asked.push({ what, query, body: Buffer.concat(chunks), complete });
     const answer = answers[`${what}?path=${query['path'] ?? ''}`] ??
-      answers[what] ?? { status: 404, json: { message: `no answer to ${what}` } };
-    if (answer === 'silence' || answer === 'hangs up') return;
+      answers[what] ?? { status: 404, json: { message: `no response for ${what}` } };
+    if (answer === 'no-response' || answer === 'disconnect') return;
     if ('lines' in answer) {
       response.writeHead(200, { 'content-type': 'application/json' });
       response.end(answer.lines.map((line) => `${JSON.stringify(line)}\r\n`).join(''));

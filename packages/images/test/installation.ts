@@ -33,7 +33,7 @@ export function smallInstallation(): {
   put('package-lock.json', JSON.stringify(lock));
   put('node_modules/yaml/index.js', 'yaml');
   put('node_modules/yaml/index.d.ts', 'types');
-  put('node_modules/yaml/README.md', 'paper');
+  put('node_modules/yaml/README.md', 'docs');
   put('node_modules/vitest/index.js', 'vitest');
   put('packages/cli/node_modules/yaml/index.js', 'another yaml');
   put('packages/cli/bin/corral.js', '#!/usr/bin/env node\n');

@@ -19,7 +19,7 @@ function emptyFolder(): string {
   return path;
 }
 
-it('a node image needs one where no tool makes a Debian', async () => {
+it('needs a registry for the node image only without a bootstrap tool or mirror', async () => {
   await using fake = await FakeEngine.start({});
   const PATH = emptyFolder();
   const how = { environment: { PATH }, systemFolders: [] };
@@ -38,7 +38,7 @@ it('a node image needs one where no tool makes a Debian', async () => {
   expect(await lacksMaker(fake.engine, ['node'], folder, how)).toBe(false);
 });
 
-it('images that stand on nothing need none, and neither does one whose Debian is there', async () => {
+it('needs no registry for scratch images or when the root image exists', async () => {
   const json = { Id: 'sha256:a', Size: 1, Config: { Labels: {} } };
   await using fake = await FakeEngine.start({ [`GET /images/${system}/json`]: { json } });
   const how = { environment: { PATH: emptyFolder() }, systemFolders: [] };
@@ -49,7 +49,7 @@ it('images that stand on nothing need none, and neither does one whose Debian is
   expect(await lacksMaker(fake.engine, ['node', 'cli'], folder, how)).toBe(true);
 });
 
-it('without a tool a build asks a registry for its base, unless that is forbidden', async () => {
+it('pulls the default base image without a bootstrap tool, unless pull is false', async () => {
   const unreachable = 'Get "https://registry-1.docker.io/v2/": no such host';
   await using fake = await FakeEngine.start({
     'POST /images/create': { lines: [{ error: unreachable }] },

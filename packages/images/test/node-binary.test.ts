@@ -12,8 +12,8 @@ const official = `	linux-vdso.so.1 (0x00007fc6ca304000)
 	/lib64/ld-linux-x86-64.so.2 (0x00007fc6ca306000)
 `;
 
-describe('what the Node binary is linked with', () => {
-  it('is the loader and six libraries for a Node of nodejs.org', () => {
+describe('parsing the ldd output of the Node binary', () => {
+  it('returns the loader and six libraries for a build from nodejs.org', () => {
     const paths = librariesOf(official, '/usr/bin/node');
 
     expect(paths).toEqual([
@@ -27,7 +27,7 @@ describe('what the Node binary is linked with', () => {
     ]);
   });
 
-  it('is refused, by name, when a bare Debian lacks it', async () => {
+  it('rejects and names libraries that a minimal Debian lacks', async () => {
     const debian = `${official}	libuv.so.1 => /lib/x86_64-linux-gnu/libuv.so.1 (0x00007f)
 	libicui18n.so.72 => not found
 `;
@@ -41,7 +41,7 @@ describe('what the Node binary is linked with', () => {
     expect(error.remedies.join('\n')).toContain('corral image build --pull');
   });
 
-  it('is refused when one of the usual libraries cannot be found', async () => {
+  it('rejects a standard library that is not found', async () => {
     const broken = official.replace(/libm\.so\.6 => \S+/, 'libm.so.6 => not found');
 
     const error = await clusterErrorOf(() => librariesOf(broken, '/n'));

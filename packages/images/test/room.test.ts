@@ -4,8 +4,8 @@ import { clusterErrorOf } from './errors.js';
 
 const mebibyte = 1_048_576;
 
-describe('room for an image', () => {
-  it('that is too little is an error with both figures and the place', async () => {
+describe('the disk space check', () => {
+  it('reports the directory and the free and required space', async () => {
     const error = await clusterErrorOf(() =>
       requireRoom('/var/lib/docker', 411.4 * mebibyte, 1100 * mebibyte),
     );
@@ -20,7 +20,7 @@ describe('room for an image', () => {
   it.each([
     ['just enough', 10],
     ['unknown', undefined],
-  ])('that is %s is no error', (_what, free) => {
+  ])('passes when the free space is %s', (_what, free) => {
     expect(() => requireRoom('/x', free, 10)).not.toThrow();
   });
 });

@@ -37,8 +37,8 @@ function fakeTool(
   };
 }
 
-describe('which tool makes a Debian', () => {
-  it('is mmdebstrap, for anyone, where both are there', () => {
+describe('choosing the bootstrap tool', () => {
+  it('prefers mmdebstrap, which works without root', () => {
     using both = fakeTool('mmdebstrap', '');
     writeFileSync(join(both.folder, 'debootstrap'), '', { mode: 0o755 });
 
@@ -47,7 +47,7 @@ describe('which tool makes a Debian', () => {
     expect(maker).toEqual({ name: 'mmdebstrap', path: join(both.folder, 'mmdebstrap') });
   });
 
-  it('is debootstrap for root where there is nothing else', async () => {
+  it('falls back to debootstrap only for root', async () => {
     using only = fakeTool('debootstrap', '');
     const path = { PATH: only.folder };
 
@@ -60,7 +60,7 @@ describe('which tool makes a Debian', () => {
     expect(error.remedies).toContain('sudo corral image build');
   });
 
-  it('is none: the error names what to install, and the ways without it', async () => {
+  it('suggests what to install, and alternatives, when neither exists', async () => {
     using nothing = fakeTool('debootstrap', '');
     rmSync(join(nothing.folder, 'debootstrap'));
 
@@ -77,8 +77,8 @@ describe('which tool makes a Debian', () => {
   });
 });
 
-describe('the tag of a system', () => {
-  it('is another for other packages, another mirror or another base', () => {
+describe('the root image reference', () => {
+  it('depends on the packages, the mirror and the base image', () => {
     const base = { name: 'node:20', id: 'sha256:a', node: '/usr/local/bin/node' };
 
     const tags = [
@@ -95,12 +95,12 @@ describe('the tag of a system', () => {
   });
 });
 
-describe('making a system', () => {
+describe('building a root image', () => {
   const accepts = { 'POST /images/create': { lines: [{ status: 'sha256:1' }] } };
   const failureOf = (fake: FakeEngine, tool: { readonly maker: Maker }): Promise<ClusterError> =>
     clusterErrorOf(() => makeRootImage(fake.engine, system, tool.maker, { environment }));
 
-  it('gives the engine what the tool writes, under its tag and label', async () => {
+  it('imports the output of the tool with the tag and label', async () => {
     using tool = fakeTool('mmdebstrap', 'echo "$*" >&2; printf system');
     await using fake = await FakeEngine.start(accepts);
     const lines: string[] = [];
@@ -119,7 +119,7 @@ describe('making a system', () => {
     expect(lines[0]).toMatch(/--include=systemd,curl .*bookworm - http:\/\/m\/debian$/);
   });
 
-  it('asks the engine when there is something to take over, and not before', async () => {
+  it('does not connect to Docker until the tool produces output', async () => {
     using tool = fakeTool(
       'mmdebstrap',
       'echo making >&2; until [ -e "${0%/*}/made" ]; do sleep 0.01; done; printf system',
@@ -140,16 +140,16 @@ describe('making a system', () => {
     expect(fake.asked.at(-1)?.body.toString()).toBe('system');
   });
 
-  it('ends with the reason where the engine hangs up while the tool still writes', async () => {
+  it('fails when Docker disconnects while the tool is still writing', async () => {
     using tool = fakeTool('mmdebstrap', 'head -c 8000000 /dev/zero');
-    await using fake = await FakeEngine.start({ 'POST /images/create': 'hangs up' });
+    await using fake = await FakeEngine.start({ 'POST /images/create': 'disconnect' });
 
     const error = await failureOf(fake, tool);
 
     expect(error.message).toContain('Docker failed to import the Debian system');
   });
 
-  it('runs programs with the PATH of a system, whatever the user has in front', async () => {
+  it('runs the tool with the system PATH instead of that of the user', async () => {
     using tool = fakeTool('mmdebstrap', 'echo "$PATH" >&2; printf system');
     await using fake = await FakeEngine.start(accepts);
     const lines: string[] = [];
@@ -162,7 +162,7 @@ describe('making a system', () => {
     expect(lines).toEqual(['/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin']);
   });
 
-  it('with debootstrap packs what it left in its folder', async () => {
+  it('archives the directory that debootstrap creates', async () => {
     using tool = fakeTool('debootstrap', 'mkdir -p "$4/etc"; echo bookworm >"$4/etc/name"');
     await using fake = await FakeEngine.start(accepts);
 
@@ -171,7 +171,7 @@ describe('making a system', () => {
     expect(fake.asked[0]!.body.toString('latin1')).toContain('./etc/name');
   });
 
-  it('that fails gives the engine no image of it, and says what the tool said', async () => {
+  it('reports the output of a failed tool and aborts the import', async () => {
     using tool = fakeTool(
       'mmdebstrap',
       'printf half; echo "E: no such package: curl" >&2; exit 25',
@@ -192,7 +192,7 @@ describe('making a system', () => {
     'E: Failed to fetch http://deb.debian.org/x',
     "W: Temporary failure resolving 'deb.debian.org'",
     'E: Failed getting release file http://deb.debian.org/debian/dists/bookworm/Release',
-  ])('without a network says which mirror, and how to name another: %s', async (line) => {
+  ])('reports an unreachable mirror and suggests --mirror for "%s"', async (line) => {
     using tool = fakeTool('mmdebstrap', `echo "${line}" >&2; exit 25`);
     await using fake = await FakeEngine.start(accepts);
 
@@ -202,7 +202,7 @@ describe('making a system', () => {
     expect(error.remedies[0]).toContain('--mirror URL');
   });
 
-  it('that is given up ends the tool, and leaves nothing of it', async () => {
+  it('kills the tool and removes its temporary directory when aborted', async () => {
     using tool = fakeTool('mmdebstrap', 'echo "$TMPDIR" >"${0%/*}/where"; exec sleep 600');
     await using fake = await FakeEngine.start(accepts);
     const giving = new AbortController();
@@ -221,7 +221,7 @@ describe('making a system', () => {
     expect(existsSync(temporary)).toBe(false);
   });
 
-  it('that the engine does not take says what the engine said', async () => {
+  it('reports the message from Docker when the import fails', async () => {
     using tool = fakeTool('mmdebstrap', 'printf system');
     await using fake = await FakeEngine.start({
       'POST /images/create': { lines: [{ error: 'no space left on device' }] },
@@ -233,7 +233,7 @@ describe('making a system', () => {
     expect(error.message).toContain('failed to import the Debian system: no space left');
   });
 
-  it('on a full disk is E_DISK_LOW, with what to remove', async () => {
+  it('reports E_DISK_LOW with cleanup remedies when the disk is full', async () => {
     using tool = fakeTool('mmdebstrap', 'echo "tar: x: No space left on device" >&2; exit 25');
     await using fake = await FakeEngine.start(accepts);
 
@@ -244,8 +244,8 @@ describe('making a system', () => {
   });
 });
 
-describe('packages on a base image', () => {
-  it('are installed by a build that has the base as its start', async () => {
+describe('installing packages on a base image', () => {
+  it('runs apt-get in a build that starts from the base image', async () => {
     const base = { name: 'node:20', id: 'sha256:b', node: '/usr/local/bin/node' };
     await using fake = await FakeEngine.start({ 'POST /build': { lines: [] } });
 

@@ -35,8 +35,8 @@ function packagesOf(name: string, found = new Set<string>()): ReadonlySet<string
   return found;
 }
 
-describe('the content that names an image', () => {
-  it('is twelve hex digits, the same for the same files in another folder at another time', () => {
+describe('the content hash of an image', () => {
+  it('is twelve hex digits, independent of file location and modification time', () => {
     using one = smallInstallation();
     using other = smallInstallation();
     utimesSync(join(other.folder, 'docker/setup-node'), 1, 1);
@@ -49,8 +49,8 @@ describe('the content that names an image', () => {
   });
 
   it.each<[string, string, readonly ImageTarget[]]>([
-    ['a program of the store', 'packages/raft/dist/index.js', withStore],
-    ['a file below a package', 'packages/kv-raft/dist/disk/wal.js', withStore],
+    ['the code of the store', 'packages/raft/dist/index.js', withStore],
+    ['a nested file of a package', 'packages/kv-raft/dist/disk/wal.js', withStore],
     [
       'the proxy',
       'packages/proxy/dist/index.js',
@@ -58,42 +58,45 @@ describe('the content that names an image', () => {
     ],
     ['fleet', 'packages/fleet/dist/index.js', ['node', 'cli', 'cluster']],
     [
-      'a component of its own',
+      'cloudinit',
       'packages/cloudinit/dist/index.js',
       ['node', 'coreos-cloudinit', 'cloudinit', 'cli', 'cluster'],
     ],
     ['the harness', 'packages/cluster/dist/index.js', ['cli', 'cluster']],
-    ['a file of the node', 'docker/node/etc/motd', ['node']],
-    ['the packages of the system', 'docker/packages.txt', ['node', 'cli']],
-    ['versions of libraries', 'package-lock.json', imageTargets],
+    ['a node image file', 'docker/node/etc/motd', ['node']],
+    ['the Debian package list', 'docker/packages.txt', ['node', 'cli']],
+    ['the lockfile', 'package-lock.json', imageTargets],
     [
       'the health check',
       'docker/component/usr/lib/corral/health.mjs',
       ['etcd2', 'discovery-service', 'coreos-cloudinit', 'proxy', 'kv-raft'],
     ],
-  ])('changes with %s, where that is in the image', (_what, path, targets) => {
+  ])('changes for exactly the images that contain %s', (_what, path, targets) => {
     const changed = changedBy((put) => put(path, '{"packages":{}}\n'));
 
     expect(changed.targets).toEqual(targets);
   });
 
-  it.each([...packagesOf('cli')])('changes with the package %s, which corral needs', (name) => {
-    const changed = changedBy((put) => put(`packages/${name}/dist/index.js`, 'other\n'));
+  it.each([...packagesOf('cli')])(
+    'changes for the cli image when its dependency %s changes',
+    (name) => {
+      const changed = changedBy((put) => put(`packages/${name}/dist/index.js`, 'other\n'));
 
-    expect(changed.targets).toContain('cli');
-  });
+      expect(changed.targets).toContain('cli');
+    },
+  );
 
   it.each([
-    ['types', 'packages/raft/dist/index.d.ts'],
-    ["the store's own bundle", 'packages/kv-raft/dist/bundle/main.js'],
-    ['papers', 'docker/README.md'],
+    ['type declarations', 'packages/raft/dist/index.d.ts'],
+    ['the bundle of the store', 'packages/kv-raft/dist/bundle/main.js'],
+    ['documentation', 'docker/README.md'],
   ])('does not change with %s', (_what, path) => {
     const changed = changedBy((put) => put(path, 'other\n'));
 
     expect(changed.targets).toEqual([]);
   });
 
-  it('changes when a file becomes executable, and with no other bit of its mode', () => {
+  it('depends on the executable bit but on no other mode bit', () => {
     const path = 'docker/node/usr/lib/systemd/system/sshd.socket';
     const group = changedBy((_put, folder) => chmodSync(join(folder, path), 0o664));
     const executable = changedBy((_put, folder) => chmodSync(join(folder, path), 0o755));
@@ -101,7 +104,7 @@ describe('the content that names an image', () => {
     expect([group.targets, executable.targets]).toEqual([[], ['node']]);
   });
 
-  it('cannot be told where nothing is compiled', async () => {
+  it('throws when a package is not compiled', async () => {
     using installation = smallInstallation();
     rmSync(join(installation.folder, 'packages/store/dist'), { recursive: true });
 
@@ -113,8 +116,8 @@ describe('the content that names an image', () => {
   });
 });
 
-describe('what images are made of', () => {
-  it('is looked for upwards; without a clone there is none', async () => {
+describe('the inputs of an image', () => {
+  it('finds the installation in a parent directory, or throws', async () => {
     using installation = smallInstallation();
 
     const found = installationFolder(join(installation.folder, 'packages/cluster/dist'));
@@ -125,7 +128,7 @@ describe('what images are made of', () => {
     expect(error.remedies).toContain('corral image load FILE.tar');
   });
 
-  it("holds the units of the stack as files of the node's own root, under its own name", () => {
+  it('includes the unit files and os-release in the node image', () => {
     const files = contextFiles('node', installationFolder());
 
     const text = (path: string): string =>
@@ -146,7 +149,7 @@ describe('what images are made of', () => {
     expect(entry.mode).toBe(0o755);
   });
 
-  it('names packages, one a line', () => {
+  it('reads the Debian package list with one name per line', () => {
     const packages = debianPackages('node', installationFolder());
 
     expect(packages).toContain('systemd-sysv');

@@ -17,8 +17,8 @@ FROM common AS second
 COPY --from=tools /x /x
 `;
 
-describe('a Dockerfile cut down to a target', () => {
-  it('keeps what stands before the first stage, and the stages it is made from', () => {
+describe('pruning a Dockerfile to a target', () => {
+  it('keeps the preamble and the stages that the target is based on', () => {
     const text = stagesFor(dockerfile, 'first');
 
     expect(text).toBe(
@@ -26,7 +26,7 @@ describe('a Dockerfile cut down to a target', () => {
     );
   });
 
-  it('keeps what files are copied from', () => {
+  it('keeps stages referenced by COPY --from', () => {
     const text = stagesFor(dockerfile, 'second');
 
     expect(text).toContain('FROM debian AS tools');

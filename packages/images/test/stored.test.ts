@@ -36,8 +36,8 @@ const listed = {
 };
 const removed = { status: 200, json: [] };
 
-describe('the images on an engine', () => {
-  it('are those of ours by name, the newest first; the one of this tree is marked', async () => {
+describe('listing images', () => {
+  it('sorts Corral images by name and age, and marks the current one', async () => {
     await using fake = await FakeEngine.start(listed);
 
     const images = await listImages(fake.engine);
@@ -59,7 +59,7 @@ describe('removing images', () => {
     ['a tag', 'old', ['corral/node:old']],
     ['a reference', 'corral/node:old', ['corral/node:old']],
     ['one of two tags', current, [`corral/node:${current}`, 'corral/node:latest']],
-  ])('by %s', async (_what, name, references) => {
+  ])('removes an image by %s', async (_what, name, references) => {
     const answers = references.map((one) => [`DELETE /images/${one}`, removed] as const);
     await using fake = await FakeEngine.start({ ...listed, ...Object.fromEntries(answers) });
 
@@ -69,7 +69,7 @@ describe('removing images', () => {
     expect(fake.words.slice(1)).toEqual(references.map((one) => `DELETE /images/${one}`));
   });
 
-  it('all: what the others are made on goes last, and what is gone already is no trouble', async () => {
+  it('removes root images last and ignores images that are already gone', async () => {
     await using fake = await FakeEngine.start(listed);
 
     await removeImages(fake.engine, { all: true });
@@ -83,7 +83,7 @@ describe('removing images', () => {
     ]);
   });
 
-  it('a name that fits none is an error before anything is removed', async () => {
+  it('rejects an unknown name before removing anything', async () => {
     await using fake = await FakeEngine.start(listed);
 
     const error = await clusterErrorOf(() => removeImages(fake.engine, { names: ['old', 'mine'] }));
@@ -94,7 +94,7 @@ describe('removing images', () => {
     expect(fake.words).toEqual(['GET /images/json']);
   });
 
-  it('one that a container uses stays, and the engine says why', async () => {
+  it('reports the message from Docker when a container uses the image', async () => {
     const message = 'conflict: image is being used by running container abc';
     await using fake = await FakeEngine.start({
       ...listed,
@@ -121,7 +121,7 @@ describe('loading an archive', () => {
     };
   };
 
-  it('gives the names in it, and whether one belongs to this tree', async () => {
+  it('returns the loaded references and whether each is current', async () => {
     await using fake = await FakeEngine.start({
       'POST /images/load': {
         lines: [
@@ -141,7 +141,7 @@ describe('loading an archive', () => {
     expect(fake.asked[0]!.body.toString()).toBe('tar');
   });
 
-  it('of corral/node:latest gives the image of this tree its name back', async () => {
+  it('restores the content hash tag of a current image saved as latest', async () => {
     await using fake = await FakeEngine.start({
       ...loads(current),
       'POST /images/i1/tag': { status: 201, json: undefined },
@@ -156,7 +156,7 @@ describe('loading an archive', () => {
     });
   });
 
-  it('of the image of another tree leaves it as it is', async () => {
+  it('does not retag an image from another source tree', async () => {
     await using fake = await FakeEngine.start(loads('other'));
 
     const loaded = await loadImage(fake.engine, Readable.from([Buffer.from('tar')]));
@@ -166,13 +166,13 @@ describe('loading an archive', () => {
   });
 
   it.each([
-    ['is no archive', [{ error: 'unexpected EOF' }], 'unexpected EOF'],
+    ['is not an archive', [{ error: 'unexpected EOF' }], 'unexpected EOF'],
     [
-      'has no image with a name',
+      'has no tagged image',
       [{ stream: 'Loaded image ID: sha256:1\n' }],
       'contains no tagged image',
     ],
-  ])('that %s is an error with the way to make one', async (_what, lines, why) => {
+  ])('suggests docker save for input that %s', async (_what, lines, why) => {
     await using fake = await FakeEngine.start({ 'POST /images/load': { lines } });
 
     const error = await clusterErrorOf(() => loadImage(fake.engine, Readable.from(['x'])));

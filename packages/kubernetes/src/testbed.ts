@@ -110,7 +110,7 @@ export class Testbed implements AsyncDisposable {
     });
     // Tests that define a kind again wait for it to appear in discovery, so the old definition must
     // be gone from there.
-    await this.#plane.until('an API server without the kinds of the last run', async () =>
+    await this.#plane.until("the API server to drop the previous run's kinds", async () =>
       (await this.#groupsNow()).every((name) => this.#groups.includes(name)),
     );
   }

@@ -19,7 +19,7 @@ async function withReturningPod(times: number): Promise<[Baseline, deleted: Oper
 
 const noPause = (): Promise<void> => Promise.resolve();
 
-it('deletes an object as often as it comes back', async () => {
+it('deletes an object each time it is recreated', async () => {
   const [baseline, deleted] = await withReturningPod(7);
 
   await baseline.settle(noPause);
@@ -27,13 +27,13 @@ it('deletes an object as often as it comes back', async () => {
   expect(deleted).toHaveLength(7);
 });
 
-it('names the objects that keep coming back', async () => {
+it('names the objects that keep being recreated in its error', async () => {
   const [baseline] = await withReturningPod(Infinity);
 
   await expect(baseline.settle(noPause)).rejects.toThrow(/still changing.*pods\/default\/web/);
 });
 
-it('includes an object that a controller writes just after the start', async () => {
+it('includes objects that a controller writes just after startup', async () => {
   const kvs: { key: string; valueBytes: Buffer }[] = [];
   const store = { list: () => Promise.resolve({ kvs }), txn: () => Promise.resolve({}) };
   const late = ['a', 'b'].map((name) => ({

@@ -4,22 +4,22 @@ import { installedBy } from '../src/kept/installed-crds.js';
 
 it.each([
   [
-    'those that envtest creates or updates',
+    'the CRDs that envtest creates or updates',
     'get, get namespaces, get crd a, create crd, get crd b, update crd b, poll',
     ['a', 'b'],
   ],
-  ['none that a test creates first thing', 'get namespaces, create crd', []],
+  ['no CRD that a test creates as its first step', 'get namespaces, create crd', []],
   [
-    'none that a test installs after the start',
+    'no CRD that a test installs after startup',
     'get crd a, create crd, poll, get crd b, create crd, poll',
     ['a'],
   ],
-  ['none that a test installs after other work', 'create pods, get crd a, create crd, poll', []],
-  ['none that a test has changed', 'get crd a, create crd, poll, patch crd a', []],
-  ['none without a request after it', 'get crd a, create crd', []],
-  ['none that other work follows', 'get crd a, create crd, list pods, poll', []],
-  ['none that other discovery follows', 'get crd a, create crd, get, poll', []],
-  ['none whose status is polled', 'get crd a, create crd, get crd a, poll', []],
+  ['no CRD that a test installs after other work', 'create pods, get crd a, create crd, poll', []],
+  ['no CRD that a test has changed', 'get crd a, create crd, poll, patch crd a', []],
+  ['no CRD whose write is the last request', 'get crd a, create crd', []],
+  ['no CRD whose write is followed by other work', 'get crd a, create crd, list pods, poll', []],
+  ['no CRD whose write is followed by unrelated discovery', 'get crd a, create crd, get, poll', []],
+  ['no CRD whose status is polled', 'get crd a, create crd, get crd a, poll', []],
 ])('keeps %s', (_, said, names) => {
   const requests = said.split(', ').map((request) => {
     const [verb = '', resource, name] = request

@@ -28,11 +28,11 @@ it.each([
   [{ TEST_ASSET_KUBE_APISERVER: named, KUBEBUILDER_ASSETS, PATH }, named],
   [{ KUBEBUILDER_ASSETS, PATH }, asset],
   [{ KUBEBUILDER_ASSETS: top, PATH }, onPath],
-])('looks where envtest does, then on PATH', (environment, found) => {
+])("searches envtest's locations first, then PATH", (environment, found) => {
   expect(findPrograms(environment, alone).apiServer).toBe(found);
 });
 
-it('says which program is missing, and how to get it', () => {
+it('reports which binary is missing, and how to install it', () => {
   expect(() => findPrograms({ PATH }, { hasControllers: true })).toThrow(
     expect.objectContaining({
       code: 'E_PROGRAM_MISSING',
@@ -45,7 +45,7 @@ it('says which program is missing, and how to get it', () => {
   );
 });
 
-it('reads and removes flags in both forms', () => {
+it('reads and removes flags written with and without an equals sign', () => {
   const words = ['--port=1', '--dir', '/a=b', '--port', '2', '--ports=3', '--quiet'];
 
   expect(['port', 'dir', 'none'].map((name) => valueOf(words, name))).toEqual([

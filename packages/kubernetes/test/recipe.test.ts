@@ -26,14 +26,14 @@ function keyOf(more: readonly string[], { tokens = '', variables = {} } = {}): s
   return recipeOf({ secret: '', program: 'kube-apiserver', words, cwd, variables })?.key;
 }
 
-it('ignores ports, directories, keys, and the order and form of flags', () => {
+it('ignores ports, directories, key files, and the order and syntax of flags', () => {
   const key = keyOf(['--v=2', '--allow-privileged', '--insecure-port=0']);
 
   expect(key).toBeDefined();
   expect(keyOf(['--insecure-port', '0', '--allow-privileged', '-v', '2'])).toBe(key);
 });
 
-it("tells apart other flags, issuers and Kubernetes' variables", () => {
+it('distinguishes other flags, issuers and Kubernetes environment variables', () => {
   const keys = [
     keyOf([]),
     keyOf(['--feature-gates=A=true']),
@@ -67,11 +67,11 @@ it.each([
   '--insecure-port=8080',
   '--token-auth-file=missing',
   'stray',
-])('asks for a new server with %s', (word) => {
+])('requires a new server for %s', (word) => {
   expect(keyOf([word])).toBeUndefined();
 });
 
-it('asks for a new server instead of comparing a file above 16 MiB', () => {
+it('requires a new server instead of comparing a file above 16 MiB', () => {
   const tokens = 'a'.repeat(16 * 2 ** 20 + 1);
 
   expect(keyOf(['--token-auth-file=tokens'], { tokens })?.length).toBeUndefined();

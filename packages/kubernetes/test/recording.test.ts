@@ -14,7 +14,7 @@ function recorded(key: string, object: object, times = 1): Recording['changes'] 
   return recording.changes;
 }
 
-it('keeps no body of a CRD', () => {
+it('omits the body of a CRD', () => {
   const crd = { ...map, kind: 'CustomResourceDefinition' };
 
   expect(recorded(`${crdKeys}a`, { ...crd, spec: {} })).toEqual([
@@ -22,11 +22,11 @@ it('keeps no body of a CRD', () => {
   ]);
 });
 
-it('skips values that are no objects', () => {
+it('skips values that are not API objects', () => {
   expect(recorded('other', { a: 1 })).toEqual([]);
 });
 
-it('gives up on too many changes, and on too many bytes', () => {
+it('discards the recording above the limit on changes or bytes', () => {
   expect(recorded('configmaps/a', map, 20_000)).toHaveLength(20_000);
   expect(recorded('configmaps/a', map, 20_001)).toBeUndefined();
   expect(recorded('configmaps/a', { ...map, data: 'x'.repeat(2 ** 20) }, 64)).toBeUndefined();

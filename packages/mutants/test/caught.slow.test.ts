@@ -7,15 +7,15 @@ import { tryMutant } from '../src/trial/trial.js';
 const options = { budgetS: 60, signal: new AbortController().signal };
 
 // Each test needs a few seconds of CPU time, and the host may be busy.
-describe('caught is', { timeout: 300_000 }, () => {
+describe('runMutant', { timeout: 300_000 }, () => {
   // One mutant for each kind of checker.
-  it.each(['vote-before-save', 'lost-probe', 'no-lease'])('%s', async (name) => {
+  it.each(['vote-before-save', 'lost-probe', 'no-lease'])('catches the mutant %s', async (name) => {
     const mutant = mutants.find((one) => one.name === name) as Mutant;
 
     expect(await tryMutant(mutant, options)).toMatchObject({ outcome: 'caught' });
   });
 
-  it('no server as it is', async () => {
+  it('reports a mutant that changes nothing as survived', async () => {
     const text = 'return Math.floor(size / 2) + 1;';
     const file = 'raft/src/quorum.ts';
     const nothing = {

@@ -8,33 +8,33 @@ import { mutants } from '../src/index.js';
 import type { Mutant } from '../src/index.js';
 import { checkPlanted } from '../src/trial/plant.js';
 
-describe('the planted bugs', () => {
-  it('can all be planted, each under a name of its own', () => {
+describe('mutant catalog', () => {
+  it('contains only mutants that match the sources and have unique names', () => {
     for (const mutant of mutants) checkPlanted(mutant);
 
     expect(new Set(mutants.map(({ name }) => name)).size).toBe(mutants.length);
   });
 
-  it('break every rule', () => {
+  it('has a mutant for every rule', () => {
     const rules = new Set(mutants.map(({ rule }) => rule));
     const wanted = [...numbered('R', 31), ...numbered('S', 17), ...numbered('V', 5)];
 
     expect(wanted.filter((rule) => !rules.has(rule))).toEqual([]);
   });
 
-  it('have been caught: each has a row in the README', () => {
+  it("has a row in the README's results table for every mutant", () => {
     const readme = readFileSync(join(import.meta.dirname, '../README.md'), 'utf8');
 
     expect([...rowsOf(readme).keys()]).toEqual(mutants.map(({ name }) => name));
   });
 
-  it('leave the README unchanged when --update has no new results', async () => {
+  it('leaves the README unchanged when --update has no new results', async () => {
     const readme = readFileSync(join(import.meta.dirname, '../README.md'), 'utf8');
 
     expect(await withTable(readme, [], mutants)).toBe(readme);
   });
 
-  it('can be listed, all or those of a rule', () => {
+  it('lists all mutants, or those of one rule, with --list', () => {
     const listed = parseCommand(['--list', 'S9'], mutants) as {
       readonly chosen: readonly Mutant[];
     };
@@ -44,7 +44,7 @@ describe('the planted bugs', () => {
     expect(parseCommand(['--list'], mutants)).toMatchObject({ kind: 'list', chosen: mutants });
   });
 
-  it('are errors once their text is gone', () => {
+  it('rejects a mutant whose text is no longer in the source', () => {
     const [first] = mutants;
 
     expect(() => checkPlanted({ ...(first as Mutant), from: 'no such text' })).toThrow(

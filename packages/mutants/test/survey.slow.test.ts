@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 it.each(['--killed', '--noticed'])(
-  '%s counts a mutant that crashes the process as killed',
+  'lists a mutant that crashes the process as killed with %s',
   (flag) => {
     const folder = 'packages/mutants/test/surveyed';
     const command = join(import.meta.dirname, '../dist/survivors/main.js');
@@ -14,8 +14,10 @@ it.each(['--killed', '--noticed'])(
       encoding: 'utf8',
     });
 
-    expect(stdout).toMatch(/count === 2 -> true\n.*takes one: the test process exited\n/);
-    expect(stdout).toMatch(/count \+ 1 -> count - 1\n.*takes one: expected/);
+    expect(stdout).toMatch(
+      /count === 2 -> true\n.*increments a small count: the test process exited\n/,
+    );
+    expect(stdout).toMatch(/count \+ 1 -> count - 1\n.*increments a small count: expected/);
     expect(stdout).toMatch(/cautious\.ts:4\n.*\n {4}count > 3 -> count >= 3\n/);
     expect(status).toBe(1);
   },

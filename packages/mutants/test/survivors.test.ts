@@ -32,8 +32,8 @@ function resultsOf(source: string, ...words: readonly unknown[]): Record<string,
   return { unchanged, ...(Object.fromEntries(results) as Record<string, unknown>) };
 }
 
-describe('the changes of a source', () => {
-  it('cover conditions, boundaries, numbers, other numbers of the same object, and whole statements', () => {
+describe('instrument', () => {
+  it('mutates conditions, boundaries, numbers and statements', () => {
     const source = `(log) => {
       if (log.commit < 5) log.commit += 1;
       return log.commit;
@@ -50,7 +50,7 @@ describe('the changes of a source', () => {
     });
   });
 
-  it('put one number of an object in the place of another', () => {
+  it('replaces a number with another property of the same object', () => {
     const source = '({ log, last }) => { const all = log.last; return { index: log.commit }; }';
 
     expect(resultsOf(source, { log: { commit: 4, last: 9 } })).toMatchObject({
@@ -59,7 +59,7 @@ describe('the changes of a source', () => {
     });
   });
 
-  it('read other numbers only where they are awake: getters have changes of their own', () => {
+  it('reads sibling getters without triggering their own mutations', () => {
     const source = `(given) => {
       const log = { commit: given, get last() { return log.commit + 5; } };
       const [a, b, c] = [Number(log.commit), Number(log.last), Number(log.commit)];
@@ -72,7 +72,7 @@ describe('the changes of a source', () => {
     expect(Object.values(results)).not.toContain('endless');
   });
 
-  it('end when they make a loop endless', () => {
+  it('stops a loop that a mutation has made infinite', () => {
     const source = '(n) => { let i = 0; while (i < n) { i += 1; } return i; }';
 
     expect(resultsOf(source, 3)).toMatchObject({
@@ -81,7 +81,7 @@ describe('the changes of a source', () => {
     });
   });
 
-  it('leave out messages, and what runs once while a module is loaded', () => {
+  it('skips log calls, thrown errors and module-level code', () => {
     const source = `const size = 1 + 1;
       function f(log) { log.warn(size + 1); throw new Error(String(size + 1)); }`;
 
@@ -89,7 +89,7 @@ describe('the changes of a source', () => {
   });
 });
 
-it('accepted changes are known by the text of their line', () => {
+it('identifies an accepted survivor by the text of its source line', () => {
   const folder = mkdtempSync(join(tmpdir(), 'corral-accepted-'));
   try {
     const file = join(folder, 'accepted.txt');
@@ -107,7 +107,7 @@ it('accepted changes are known by the text of their line', () => {
   }
 });
 
-it('every accepted survivor quotes a line that its source file still has', () => {
+it('finds the quoted line of every accepted survivor in its source file', () => {
   const accepted = readAccepted(join(repository, 'packages/mutants/accepted-survivors.txt'));
 
   const outdated = accepted.filter(({ file, key }) => {

@@ -3,7 +3,7 @@ import { readFault } from '../src/read-fault.js';
 
 const links = [{ from: 'n1', to: 'n2' }];
 
-describe('a fault that comes as JSON', () => {
+describe('parseFault', () => {
   it.each([
     { kind: 'kill', node: 'n1' },
     { kind: 'discovery' },
@@ -13,11 +13,11 @@ describe('a fault that comes as JSON', () => {
     { kind: 'slow', links, delayMs: 0, jitterMs: 0, bytesPerSecond: 1000 },
     { kind: 'drop', links, lossRatio: 0.3 },
     { kind: 'clock', on: 'n1' },
-  ])('is taken as it is: %j', (fault) => {
+  ])('accepts %j unchanged', (fault) => {
     expect(readFault(JSON.parse(JSON.stringify(fault)))).toEqual(fault);
   });
 
-  it('loses what does not belong to it', () => {
+  it("drops fields that do not belong to the fault's kind", () => {
     expect(readFault({ kind: 'kill', node: 'n1', links })).toEqual({ kind: 'kill', node: 'n1' });
   });
 
@@ -37,7 +37,7 @@ describe('a fault that comes as JSON', () => {
       { kind: 'drop', links, lossRatio: 30 },
       '"lossRatio" must be a number from 0 to 1, but got 30',
     ],
-  ])('is refused with what is wrong: %j', (fault, message) => {
+  ])('rejects %j and names the invalid field', (fault, message) => {
     expect(() => readFault(fault)).toThrow(message);
   });
 });

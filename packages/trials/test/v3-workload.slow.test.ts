@@ -41,15 +41,15 @@ async function violationOfLocks(load: Workload): Promise<void> {
   await poll(isWrong, { clock: systemClock, what: 'a violation', timeoutMs: 30_000 });
 }
 
-describe('clients of the v3 API', () => {
-  it.each(workloadNames)('find a store true that is true: %s', async (name) => {
+describe('v3 workloads', () => {
+  it.each(workloadNames)('passes the %s workload on a correct store', async (name) => {
     const { load } = await begin(name);
     await load.progress(name === 'lock' ? 20 : 100, patienceMs);
 
     expect(judge(await load.stop())).toMatchObject({ verdict: 'passed', notTaken: 0, unknown: 0 });
   });
 
-  it('find a write that was acknowledged and forgotten', async () => {
+  it('detects an acknowledged write that was lost', async () => {
     const { store, load } = await begin('set');
     store.mood = 'forgetful';
     await load.progress(3, patienceMs);
@@ -62,7 +62,7 @@ describe('clients of the v3 API', () => {
     expect(lost.length).toBeGreaterThan(0);
   });
 
-  it('find a write that a lock did not guard', async () => {
+  it('detects a write that the lock failed to guard', async () => {
     const { store, load } = await begin('lock');
     store.isUnfenced = true;
     await violationOfLocks(load);
@@ -72,14 +72,14 @@ describe('clients of the v3 API', () => {
     );
   });
 
-  it('find a lease that ended early', async () => {
+  it('detects a lease that expired early', async () => {
     const { load } = await begin('lock', { isHasty: true });
     await violationOfLocks(load);
 
     expect(reasonOf(judge(await load.stop()))).toMatch(/lost its lease \d+ ms after a renewal/);
   });
 
-  it('find a change that watchers were not told of', async () => {
+  it('detects a change that a watcher missed', async () => {
     const { store, load } = await begin('watch', { isDeaf: true });
     await load.progress(20, patienceMs);
     store.isDeaf = false;
@@ -87,20 +87,20 @@ describe('clients of the v3 API', () => {
     expect(reasonOf(judge(await load.stop()))).toMatch(/^watcher 1 missed .* \(index \d+\)$/);
   });
 
-  it.each(['lock', 'watch'] as const)('refuse the v2 API: %s', (name) => {
+  it.each(['lock', 'watch'] as const)('rejects the %s workload with the v2 API', (name) => {
     const world = { stores: () => Promise.resolve([]) };
 
     expect(() => new Workload({ ...workloads[name], api: 'v2' }, world)).toThrow(/need the v3 API/);
   });
 
   it.each(['mute-before', 'mute-after', 'leaderless'] as const)(
-    'call a write unknown that may have happened: %s',
+    'records a write that may have been applied as unknown (%s)',
     async (mood) => {
       const { store, load } = await begin('register');
       store.mood = mood;
       await poll(() => Promise.resolve(load.counts.unknown > 2 || undefined), {
         clock: systemClock,
-        what: 'writes without an answer',
+        what: 'writes without a response',
         timeoutMs: 10_000,
       });
       store.mood = 'well';
@@ -111,7 +111,7 @@ describe('clients of the v3 API', () => {
   );
 });
 
-it('the stand-in, like etcd, takes no key for a lease that has ended, and gives no number twice', async () => {
+it('the fake store rejects a revoked lease and never reuses a lease ID', async () => {
   const store = await FakeGateway.start();
   const { etcd3 } = storeApis.v3.connect({ endpoints: [store.url] });
   const { id } = await etcd3.call('leaseGrant', { ttl: 60 });
@@ -127,7 +127,7 @@ it.each([
   [408, 'unknown'],
   [499, 'unknown'],
   [503, 'unknown'],
-])('a write that is answered with %i is %s', async (status, kind) => {
+])('records a write that gets status %i as %s', async (status, kind) => {
   const server = createServer((_request, response) => void response.writeHead(status).end('{}'));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
@@ -142,7 +142,7 @@ it.each([
 
 const program = '/usr/bin/etcd';
 if (!existsSync(program))
-  reportNotTested(`no ${program} here: the v3 API is asked of a stand-in alone`);
+  reportNotTested(`no ${program} installed: v3 workloads are tested only against a fake store`);
 
 /** Starts a single member that is stopped when the test finishes. */
 async function startEtcd(): Promise<string> {
@@ -164,12 +164,12 @@ async function startEtcd(): Promise<string> {
   const url = client ?? '';
   const serves = async (): Promise<true | undefined> =>
     (await storeApis.v3.content(url)) === undefined ? undefined : true;
-  await poll(serves, { clock: systemClock, what: 'an etcd', timeoutMs: 30_000 });
+  await poll(serves, { clock: systemClock, what: 'etcd to start', timeoutMs: 30_000 });
   return url;
 }
 
-describe.skipIf(!existsSync(program))('a real etcd', () => {
-  it('answers each action as the history has it', async () => {
+describe.skipIf(!existsSync(program))('with a real etcd', () => {
+  it('maps the response to each action to the right history outcome', async () => {
     const client = storeApis.v3.connect({ endpoints: [await startEtcd()] });
     const told: string[] = [];
     const act = async (action: Action): Promise<number> => {
@@ -214,7 +214,7 @@ describe.skipIf(!existsSync(program))('a real etcd', () => {
     ]);
   });
 
-  it('tells watchers of a compaction, behind which they go on', async () => {
+  it('resumes a watcher after a compaction', async () => {
     const url = await startEtcd();
     const client = new Etcd3Client({ endpoints: [url] });
     onTestFinished(() => client.close());
@@ -240,7 +240,7 @@ describe.skipIf(!existsSync(program))('a real etcd', () => {
     expect(checkWatch(watchers.records)).toMatchObject({ kind: 'complete', changes: 1 });
   });
 
-  it.each(workloadNames)('passes: %s', async (name) => {
+  it.each(workloadNames)('passes the %s workload', async (name) => {
     const load = workOn(await startEtcd(), name);
     await load.start();
     await load.progress(50, patienceMs);

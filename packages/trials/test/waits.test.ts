@@ -30,7 +30,7 @@ async function members(
 }
 
 describe('waitFor', () => {
-  it('leader: somebody else than the one that was', async () => {
+  it('leader() waits for a leader other than the excluded node', async () => {
     const seen = ['n1', null, 'n2'].map((leader) => status(leader, [node('n1'), node('n2')]));
     const waits = new Waits(() => Promise.resolve(seen.shift() ?? status('n2', [])));
 
@@ -38,10 +38,10 @@ describe('waitFor', () => {
   });
 
   it.each<[string, Partial<NodeView>]>([
-    ['keeps all members apart', { faults: ['no-leader'] }],
+    ['isolates all members', { faults: ['no-leader'] }],
     ['cuts it off from a majority', { faults: ['cut:n1>n2', 'cut:n1>n3'] }],
-    ['has let others go on to a later term', { raft: { role: 'leader', term: 2, applied: 1 } }],
-  ])('leader: never one that leads in its own eyes alone, since a fault %s', async (_, given) => {
+    ['has moved the others to a later term', { raft: { role: 'leader', term: 2, applied: 1 } }],
+  ])('leader() ignores a stale leader when a fault %s', async (_, given) => {
     const leads = { role: 'leader', term: 3, applied: 1 };
     const others = [node('n2'), node('n3')];
     const seen = [
@@ -53,7 +53,7 @@ describe('waitFor', () => {
     expect((await waits.leader()).name).toBe('n2');
   });
 
-  it('leader: one that a fault keeps from a minority leads on', async () => {
+  it('leader() accepts a leader that is cut off from only a minority', async () => {
     const raft = { role: 'leader', term: 3, applied: 1 };
     const nodes = [node('n1', { raft, faults: ['cut:n1>n2'] }), node('n2'), node('n3')];
     const waits = new Waits(() => Promise.resolve(status('n1', nodes)));
@@ -61,7 +61,7 @@ describe('waitFor', () => {
     expect((await waits.leader()).name).toBe('n1');
   });
 
-  it('names the quick failover where a limit is shorter than an election of etcd', async () => {
+  it('suggests quick failover if the timeout is shorter than an etcd election', async () => {
     const look = (): Promise<ClusterView> => Promise.resolve(status(null, [node('n1')]));
     const advice =
       /current state: no-quorum, .* takes up to 2 s, .* failover: 'quick' in the cluster spec/;
@@ -71,7 +71,7 @@ describe('waitFor', () => {
     await expect(new Waits(look).leader({ within: '10ms' })).rejects.not.toThrow(advice);
   });
 
-  it('many at a time share one look, which began after each of them asked', async () => {
+  it('shares one fresh status fetch among concurrent waits', async () => {
     let looks = 0;
     const waits = new Waits(() => {
       looks += 1;
@@ -86,7 +86,7 @@ describe('waitFor', () => {
     expect((await Promise.all(others)).map(({ name }) => name)).toEqual(Array(10).fill('n2'));
   });
 
-  it('tells the state of each node when the time is over', async () => {
+  it('reports the state of each node on a timeout', async () => {
     const killed = node('n2', { state: 'killed', raft: null, faults: ['kill'] });
     const waits = new Waits(() => Promise.resolve(status(null, [node('n1'), killed])));
 
@@ -98,7 +98,7 @@ describe('waitFor', () => {
     });
   });
 
-  it('converged: all hold the same, though one of them came late', async () => {
+  it('converged() waits for a lagging member to catch up', async () => {
     const { stores, waits } = await members({ '/a': '1' }, { '/a': '1' }, {});
     const late = waits.converged({ within: '5s' });
     stores[2]?.keys.set('/a', { value: '1', modifiedIndex: 4, createdIndex: 4 });
@@ -106,7 +106,7 @@ describe('waitFor', () => {
     expect((await late).leader).toBe('n1');
   });
 
-  it('converged: names members that hold different things at the same index', async () => {
+  it('converged() names the members whose data differs at the same index', async () => {
     const { waits } = await members({ '/a': '1' }, { '/a': '2' });
 
     await expect(waits.converged({ within: '1s' })).rejects.toMatchObject({

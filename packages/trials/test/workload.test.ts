@@ -28,8 +28,8 @@ function outcomes(operations: readonly Operation[]): ReadonlySet<string> {
   );
 }
 
-describe('a workload', () => {
-  it('does all that was asked for, one request of a client at a time, and is linearizable', async () => {
+describe('Workload', () => {
+  it('runs every operation in the mix, and records a linearizable history', async () => {
     const { store, load } = await begin({ clients: 5, mix: everything });
 
     await load.progress(400, patienceMs);
@@ -53,7 +53,7 @@ describe('a workload', () => {
     expect(checkHistory(history)).toMatchObject({ kind: 'linearizable', open: 0 });
   });
 
-  it('has more clients than Node takes for a leak, and no warning', async () => {
+  it('runs twelve clients without a listener leak warning', async () => {
     const warnings: string[] = [];
     const note = ({ message }: Error): number => warnings.push(message);
     process.on('warning', note);
@@ -66,7 +66,7 @@ describe('a workload', () => {
     expect(warnings).toEqual([]);
   });
 
-  it('asks the same again with the same seed', async () => {
+  it('sends the same requests for the same seed', async () => {
     const asked = async (seed: number): Promise<readonly string[]> => {
       const { load } = await begin({ clients: 1, mix: { set: 1, create: 1, get: 1 }, seed });
       await load.progress(20, patienceMs);
@@ -82,7 +82,7 @@ describe('a workload', () => {
     expect(await asked(4)).not.toEqual(first);
   });
 
-  it('writes each fresh key once, over more than one folder, and reads all of them at the end', async () => {
+  it('writes each fresh key once, and reads all of them back across directories', async () => {
     const { store, load } = await begin({ clients: 8, keys: 'fresh' });
 
     await load.progress(1_100, patienceMs);
@@ -95,7 +95,7 @@ describe('a workload', () => {
   });
 
   it.each(['mute-before', 'mute-after'] as const)(
-    'calls a write without an answer unknown, and goes on as a new client: %s',
+    'records a write without a response as unknown, and switches clients (%s)',
     async (mood) => {
       const { store, load } = await begin({ clients: 2, mix: { set: 1 } });
 
@@ -115,7 +115,7 @@ describe('a workload', () => {
     },
   );
 
-  it('calls a write that the store did not take not taken', async () => {
+  it('records a write that the store rejected as not-taken', async () => {
     const { store, load } = await begin({ mix: { set: 1 } });
 
     store.mood = 'leaderless';
@@ -129,7 +129,7 @@ describe('a workload', () => {
     expect(load.failures.at(-1)).toMatch(/no leader/);
   });
 
-  it('keeps to its rate', async () => {
+  it('does not exceed its request rate', async () => {
     const begunAt = systemClock.now();
     const { load } = await begin({ clients: 4, rate: 200, mix: { set: 1 } });
 
@@ -143,7 +143,7 @@ describe('a workload', () => {
   });
 });
 
-describe('what a workload refuses', () => {
+describe('Workload errors', () => {
   it.each<readonly [WorkloadOptions, RegExp]>([
     [
       { mix: { put: 1 } as object },
@@ -152,11 +152,11 @@ describe('what a workload refuses', () => {
     [{ mix: { set: 0 } }, /at least one weight above 0, and no negative weights/],
     [{ mix: { set: 2, get: -1 } }, /at least one weight above 0, and no negative weights/],
     [{ keys: 'fresh', mix: { cas: 1 } }, /written only once, so the mix cannot contain "cas"/],
-  ])('%j', (options, message) => {
+  ])('rejects the options %j', (options, message) => {
     expect(() => new Workload(options, { stores: () => Promise.resolve([]) })).toThrow(message);
   });
 
-  it('says how far it came when there is no progress', async () => {
+  it('reports how many writes were acknowledged when progress() times out', async () => {
     const { store, load } = await begin({ mix: { set: 1 } });
     store.mood = 'leaderless';
     await expect.poll(() => load.counts.notTaken).toBeGreaterThan(3);
@@ -166,7 +166,7 @@ describe('what a workload refuses', () => {
     );
   });
 
-  it('says that a last look needs a cluster that answers, and keeps the record', async () => {
+  it('fails stop() if the store is down, but keeps the history', async () => {
     const { store, load } = await begin({ mix: { set: 1 } });
     store.close();
 
@@ -179,7 +179,7 @@ describe('what a workload refuses', () => {
     expect(load.history.operations.length).toBeGreaterThan(0);
   });
 
-  it('begins once', async () => {
+  it('rejects a second start()', async () => {
     const { load } = await begin();
 
     await expect(load.start()).rejects.toThrow(/has already been started/);

@@ -29,7 +29,7 @@ const witness = await Witness.open({ members: [store.clientUrl], clock: systemCl
 witness.begin({ clients: {} });
 const ways = [
   { name: 'without', put: putTo(store.clientUrl), micros: [] },
-  { name: 'with the witness', put: putTo(witness.urls[0]), micros: [] },
+  { name: 'with the proxy', put: putTo(witness.urls[0]), micros: [] },
 ];
 try {
   for (let done = 0; done < untimed + puts; done += 1) {

@@ -5,13 +5,16 @@ import type { Clients, Connection } from '../src/run/clients.js';
 import { Deaths } from '../src/run/deaths.js';
 import { Entry } from '../src/run/entry.js';
 
-it.each(['killed-before', 'killed-after'] as const)('%s misses a process that is gone', (kind) => {
-  const { pid } = spawnSync('true');
-  const deaths = new Deaths({ of: () => ({ victims: [pid] }) } as unknown as Clients);
-  const entry = new Entry({ at: 0, text: '', name: '', count: 1, sort: 'write', parts: [] });
+it.each(['killed-before', 'killed-after'] as const)(
+  'does not inject %s if the process has already exited',
+  (kind) => {
+    const { pid } = spawnSync('true');
+    const deaths = new Deaths({ of: () => ({ victims: [pid] }) } as unknown as Clients);
+    const entry = new Entry({ at: 0, text: '', name: '', count: 1, sort: 'write', parts: [] });
 
-  const isDead = deaths.doom(kind, entry, {} as Connection) || deaths.taken(entry);
+    const isDead = deaths.doom(kind, entry, {} as Connection) || deaths.taken(entry);
 
-  expect([isDead, entry.failure]).toEqual([false, undefined]);
-  expect(entry.problem).toBe('the process that sent the request had already exited');
-});
+    expect([isDead, entry.failure]).toEqual([false, undefined]);
+    expect(entry.problem).toBe('the process that sent the request had already exited');
+  },
+);

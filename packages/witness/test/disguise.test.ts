@@ -5,7 +5,7 @@ import { Disguise } from '../src/etcd/calls/disguise.js';
 const members = ['http://127.0.0.1:2379', 'http://10.0.0.2:2379', 'http://10.0.0.3:2379'];
 const urls = ['http://127.0.0.1:1', 'http://127.0.0.1:2', 'http://127.0.0.1:3'];
 
-it('each member has the address of the witness before it, in whatever order they come', () => {
+it('maps each member to its proxy URL, regardless of order', () => {
   const disguise = new Disguise(members, urls);
 
   const addresses = disguise.addresses([
@@ -17,7 +17,7 @@ it('each member has the address of the witness before it, in whatever order they
   expect(addresses).toEqual([[urls[2]], [urls[0]], [urls[1]]]);
 });
 
-it('a member that tells another address than the one known gets one that is left', () => {
+it('assigns an unused proxy URL to a member with an unknown address', () => {
   const disguise = new Disguise(members, urls);
 
   const addresses = disguise.addresses([['http://n2:2379'], ['http://127.0.0.1:2379'], []]);

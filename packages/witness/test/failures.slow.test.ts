@@ -17,7 +17,7 @@ import type { TestStore } from './support/store.js';
 
 const stopped = 'etcdserver: server stopped';
 
-describe.each(stores)('before %s', (_, start) => {
+describe.each(stores)('faults in front of %s', (_, start) => {
   let store: TestStore;
   let witness: Witness;
   let url: string;
@@ -42,7 +42,7 @@ describe.each(stores)('before %s', (_, start) => {
   const valueOf = async (key: string): Promise<string | undefined> =>
     (await direct.call('range', { key })).kvs[0]?.value;
 
-  it('the answer is lost of a request that the store took', async () => {
+  it('answer-lost applies the request but fails the call', async () => {
     using client = begin('answer-lost', 'Put a', 2);
 
     await client.call('put', { key: 'a', value: '1' });
@@ -60,7 +60,7 @@ describe.each(stores)('before %s', (_, start) => {
     ]);
   });
 
-  it('the answers are lost of a request and of its next attempt', async () => {
+  it('answer-lost with times: 2 also fails the retry', async () => {
     witness.begin({ failure: { name: 'Put a', count: 1, kind: 'answer-lost', times: 2 } });
     using client = new GrpcClient(url);
 
@@ -72,7 +72,7 @@ describe.each(stores)('before %s', (_, start) => {
   });
 
   it.each(['answer-lost', 'refused'] as const)(
-    '%s reaches a client that has lowered its header table',
+    '%s reaches a client that has shrunk its HPACK table',
     async (kind) => {
       witness.begin({ failure: { name: 'Put a', count: 1, kind } });
       const session = connect(url, { settings: { headerTableSize: 0 } });
@@ -102,7 +102,7 @@ describe.each(stores)('before %s', (_, start) => {
     },
   );
 
-  it('a request is refused that the store did not take', async () => {
+  it('refused fails the call without applying the request', async () => {
     using client = begin('refused', 'Put a');
 
     const refused = client.call('put', { key: 'a', value: '1' });
@@ -113,7 +113,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(witness.seen.map(({ answer }) => answer)).toEqual([undefined, 'taken']);
   });
 
-  it('a write waits until somebody else has written the same key', async () => {
+  it('overtaken delays a write until another client writes the same key', async () => {
     using client = begin('overtaken', 'Put a');
     using other = new GrpcClient(url);
 
@@ -131,7 +131,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(witness.seen[0]).toMatchObject({ answer: 'taken', failure: 'overtaken' });
   });
 
-  it('a write waits until another client has read its key', async () => {
+  it('overtaken can delay a write until another client reads its key', async () => {
     const failure = { name: 'Put a', count: 1, kind: 'overtaken', withinMs: 60_000 } as const;
     witness.begin({ failure: { ...failure, until: 'read' } });
     using client = new GrpcClient(url);
@@ -149,7 +149,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(witness.seen.map(({ connection }: EtcdSeen) => connection)).toEqual([1, 1, 2, 2]);
   });
 
-  it('a v2 write waits until another client has found its key missing', async () => {
+  it('overtaken releases a v2 write after a read of its missing key', async () => {
     const failure = {
       name: 'PUT /v2/keys/r',
       count: 1,
@@ -166,7 +166,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(witness.seen[0]?.failure).toBe('overtaken');
   });
 
-  it('nobody is overtaken by the next attempt of a program that has given up', async () => {
+  it('overtaken does not count the retry of an abandoned request', async () => {
     witness.begin({ failure: { name: 'Put a', count: 1, kind: 'overtaken' } });
     const body = JSON.stringify({ key: 'YQ==', value: 'MQ==' });
     const patience = new AbortController();
@@ -180,7 +180,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(witness.seen.map(({ failure }) => failure)).toEqual([undefined, undefined]);
   });
 
-  it('the next requests of a name fail in a run that nobody notes', async () => {
+  it('failNext injects faults in a run that is not recorded', async () => {
     witness.begin({ isNoted: false });
     using client = new GrpcClient(url);
     const [first, second] = [
@@ -200,7 +200,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(witness.seen).toEqual([]);
   });
 
-  it('nobody is overtaken where nobody comes', async () => {
+  it('overtaken reports a problem if no competing request arrives', async () => {
     const failure = { name: 'Put a', count: 1, kind: 'overtaken', withinMs: 20 } as const;
     witness.begin({ failure });
     using client = new GrpcClient(url);
@@ -215,7 +215,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(seen?.failure).toBeUndefined();
   });
 
-  it('leases end just before a request is taken', async () => {
+  it('lease-expired revokes leases just before the request is applied', async () => {
     using client = begin('lease-expired', 'Get lock');
     const { id } = await client.call('leaseGrant', { ttl: 60 });
     await client.call('put', { key: 'lock', lease: id });
@@ -226,7 +226,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(witness.seen.at(-1)).toMatchObject({ answer: 'no such key', failure: 'lease-expired' });
   });
 
-  it('lease-expired misses where the leases have ended by themselves', async () => {
+  it('lease-expired is not injected if the leases have already expired', async () => {
     using client = begin('lease-expired', 'Get lock');
     const { id } = await client.call('leaseGrant', { ttl: 60 });
     await direct.call('leaseRevoke', { id });
@@ -240,7 +240,7 @@ describe.each(stores)('before %s', (_, start) => {
   const afterLoss = (): readonly string[] =>
     witness.seen.flatMap((one: EtcdSeen) => (one.isAfterLeaseLoss === true ? one.text : []));
 
-  it('marks the puts of a client that lost a key with its lease, until it has a new one', async () => {
+  it('flags puts by a client that lost its lock, until it reacquires one', async () => {
     using holder = begin('lease-expired', 'Put held');
     using bystander = new GrpcClient(url);
     const acquire = async (client: GrpcClient, key: string): Promise<unknown> => {
@@ -269,7 +269,7 @@ describe.each(stores)('before %s', (_, start) => {
   it.each([
     ['lock', ['Put a']],
     ['unlock', []],
-  ])('marks a put after the Lock service was last asked to %s: %j', async (last, marks) => {
+  ])('after a %s call to the Lock service, flags these puts: %j', async (last, marks) => {
     using client = begin('lease-expired', 'Put a');
     const { id: lease } = await client.call('leaseGrant', { ttl: 60 });
     const { key } = await client.call('lock', { name: 'lock', lease });
@@ -280,7 +280,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(afterLoss()).toEqual(marks);
   });
 
-  it('marks a put over another HTTP/1.1 connection of the process that lost its lease', async () => {
+  it('flags a put over another HTTP/1.1 connection of the process that lost its lease', async () => {
     begin('lease-expired', 'Put b').close();
     const post = (path: string, body: string): Promise<unknown> =>
       rawFetch(`${url}/v3/${path}`, { method: 'POST', body });
@@ -295,7 +295,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(afterLoss()).toEqual(['Put b']);
   });
 
-  it('a watch ends in place of an event, and calls beside it go on', async () => {
+  it('watch-ended closes the watch instead of an event, and spares other calls', async () => {
     using client = begin('watch-ended', 'Watch all below w/: put w/a', 2);
     const watch = client.open('watch');
     watch.send({ createRequest: { key: 'w/', rangeEnd: 'w0' } });
@@ -310,7 +310,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect((await client.call('range', { key: 'w/a' })).kvs[0]?.value).toBe('2');
   });
 
-  it('a watch ends whose next event is compacted', async () => {
+  it('watch-compacted closes the watch and compacts its next event', async () => {
     using client = begin('watch-compacted', 'Watch c: put c');
     const watch = client.open('watch');
     watch.send({ createRequest: { key: 'c' } });
@@ -328,7 +328,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(witness.seen.every(({ problem }) => problem === undefined)).toBe(true);
   });
 
-  it('the stream of renewals ends', async () => {
+  it('renewal-lost closes the keep-alive stream', async () => {
     using client = begin('renewal-lost', 'LeaseKeepAlive {lease}', 2);
     const { id } = await client.call('leaseGrant', { ttl: 60 });
     const renewals = client.open('leaseKeepAlive');
@@ -341,7 +341,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(renewals.got.length).toBe(1);
   });
 
-  it('the store comes up late, counted from the first attempt to connect', async () => {
+  it('late-start refuses connections for two seconds from the first attempt', async () => {
     witness.begin({ failure: { name: '', count: 1, kind: 'late-start' } });
     await direct.call('put', { key: 'elsewhere' });
     expect(witness.outage).toBeUndefined();
@@ -361,7 +361,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(systemClock.now() - begun).toBeGreaterThan(1_990);
   });
 
-  it('what goes no further leaves room for what follows', async () => {
+  it('restores the flow-control window after dropping large messages', async () => {
     const value = 'x'.repeat(100_000);
     const keys = Array.from({ length: 20 }, (_, index) => `large/${index}`);
     const all = { key: 'large/', rangeEnd: 'large0' };
@@ -380,7 +380,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(kvs.length).toBe(20);
   });
 
-  it('over HTTP/1.1 the connection ends', async () => {
+  it('answer-lost and refused close an HTTP/1.1 connection', async () => {
     const put = (value: string): Promise<unknown> => {
       const body = JSON.stringify({ key: 'YQ==', value });
       return rawFetch(`${url}/v3/kv/put`, { method: 'POST', body }).catch(
@@ -396,7 +396,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(await valueOf('a')).toBe('1');
   });
 
-  it('over HTTP/1.1 the connection ends in place of an event', async () => {
+  it('watch-ended closes an HTTP/1.1 connection instead of delivering the event', async () => {
     begin('watch-ended', 'Watch a: put a').close();
     const create = JSON.stringify({ create_request: { key: 'YQ==' } });
     const gateway = watchOver(`${url}/v3/watch`, 'POST', create);

@@ -5,7 +5,7 @@ import { FaithfulProxy } from '../src/index.js';
 import { GrpcClient } from './support/client.js';
 import { startOurs } from './support/store.js';
 
-it('requests wait while it is held', async () => {
+it('holds requests until release() is called', async () => {
   const store = await startOurs();
   onTestFinished(() => store.stop());
   const side = await FaithfulProxy.open({ member: store.url, clock: systemClock });

@@ -13,7 +13,7 @@ async function listenAt(port: number): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-it('are those that it has named, and not those that the system has chosen', async ({ skip }) => {
+it("finds a process's fixed listening ports, but not its ephemeral ones", async ({ skip }) => {
   skip(process.platform !== 'linux', 'only Linux has /proc');
   const [named, chosen] = [await listenAt(await freePort()), await listenAt(0)];
 

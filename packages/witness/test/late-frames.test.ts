@@ -61,19 +61,22 @@ it.each([
   ['refused', frameType.headers],
   ['no-leader', frameType.headers],
   ['unavailable', 'end'],
-] as const)("%s at the first request comes after the member's SETTINGS", (kind, last) => {
-  const { member, toClient } = askedAtOnce(kind, [['hasleader', 'true']]);
-  const early = [...toClient];
+] as const)(
+  "delays the %s error for a first request until after the member's SETTINGS",
+  (kind, last) => {
+    const { member, toClient } = askedAtOnce(kind, [['hasleader', 'true']]);
+    const early = [...toClient];
 
-  member.emit('data', settings);
+    member.emit('data', settings);
 
-  expect(early).toEqual([]);
-  expect(toClient[0]).toBe(frameType.settings);
-  expect(toClient).toContain(frameType.headers);
-  expect(toClient.at(-1)).toBe(last);
-});
+    expect(early).toEqual([]);
+    expect(toClient[0]).toBe(frameType.settings);
+    expect(toClient).toContain(frameType.headers);
+    expect(toClient.at(-1)).toBe(last);
+  },
+);
 
-it('what a member sends of a call that was failed never reaches the client', () => {
+it("drops the member's frames for a call that a fault has failed", () => {
   const { client, member, toClient } = askedAtOnce('refused');
   member.emit('data', settings);
   const atFirst = toClient.splice(0);
@@ -85,7 +88,7 @@ it('what a member sends of a call that was failed never reaches the client', () 
   expect(toClient).toEqual([]);
 });
 
-it('a held call that the member has ended at its deadline gets no second end', async () => {
+it('does not end a held call again after the member has reset it', async () => {
   const { member, toClient, clock } = askedAtOnce('no-leader');
 
   member.emit('data', Buffer.concat([settings, uint32Frame(frameType.reset, 1, 8)]));

@@ -7,7 +7,7 @@ import { Witness } from '../src/index.js';
 import { GrpcClient, until } from './support/client.js';
 import { stores } from './support/store.js';
 
-it.each(stores)('before %s, the connection ends, and the port is closed', async (_, start) => {
+it.each(stores)('fails the request and closes the port when %s is killed', async (_, start) => {
   const [store, other] = [await start(), await start()];
   onTestFinished(() => other.stop());
   const killed: string[] = [];
@@ -40,7 +40,7 @@ it.each(stores)('before %s, the connection ends, and the port is closed', async 
   ]);
 });
 
-it.each(stores)('before %s, an event does not come, and its watch ends', async (_, start) => {
+it.each(stores)('ends a watch without delivering its event when %s is killed', async (_, start) => {
   const store = await start();
   const killLeader = (): Promise<void> => store.stop();
   await using witness = await Witness.open({
@@ -64,7 +64,7 @@ it.each(stores)('before %s, an event does not come, and its watch ends', async (
   });
 });
 
-it('a request passes, and says why, where nobody could be killed', async () => {
+it('forwards the request and reports a problem if killLeader is missing', async () => {
   const [[, start]] = stores as [(typeof stores)[number]];
   const store = await start();
   onTestFinished(() => store.stop());

@@ -13,18 +13,21 @@ it.each([
   ['after', 1n, true],
   ['during', 2n, undefined],
   ['after', 2n, undefined],
-])('a put acknowledged %s the expiry of lease 1, with lease %s: %s', async (when, lease, mark) => {
-  const losses = new LeaseLosses();
-  const [lock, write] = [entry(), entry()];
-  const acknowledge = (): void => losses.applied(lock, [{ keys: oneKey('lock'), lease }]);
-  losses.sent(lock, 'A');
+])(
+  'after a put acknowledged %s the expiry of lease 1, with lease %s, flags the next write: %s',
+  async (when, lease, mark) => {
+    const losses = new LeaseLosses();
+    const [lock, write] = [entry(), entry()];
+    const acknowledge = (): void => losses.applied(lock, [{ keys: oneKey('lock'), lease }]);
+    losses.sent(lock, 'A');
 
-  const expiry = losses.follow(() => Promise.resolve(new Set([1n])), entry());
-  if (when === 'during') acknowledge();
-  await expiry;
-  if (when === 'after') acknowledge();
-  losses.sent(write, 'A');
-  losses.applied(write, [{ keys: oneKey('seat'), lease: 0n }]);
+    const expiry = losses.follow(() => Promise.resolve(new Set([1n])), entry());
+    if (when === 'during') acknowledge();
+    await expiry;
+    if (when === 'after') acknowledge();
+    losses.sent(write, 'A');
+    losses.applied(write, [{ keys: oneKey('seat'), lease: 0n }]);
 
-  expect((write as EtcdSeen).isAfterLeaseLoss).toBe(mark);
-});
+    expect((write as EtcdSeen).isAfterLeaseLoss).toBe(mark);
+  },
+);

@@ -38,7 +38,7 @@ function repeat(count: number, send: (piece: Buffer) => unknown): void {
   for (let i = 0; i < count; i += 1) send(mebibyte);
 }
 
-it.each(sizes)('a gRPC request of %i MiB', (size, inspected) => {
+it.each(sizes)('inspects a gRPC request only up to the limit (%i MiB)', (size, inspected) => {
   const { run, line } = start('/');
   const stream = new GrpcStream(1, 'put', callOf('put', run, line), 'application/grpc');
   const bytes = frameMessage(
@@ -50,13 +50,13 @@ it.each(sizes)('a gRPC request of %i MiB', (size, inspected) => {
   expect(run.seen).toHaveLength(inspected);
 });
 
-it.each(sizes)('a compressed message of %i MiB', (size, inspected) => {
+it.each(sizes)('decompresses a message only up to the limit (%i MiB)', (size, inspected) => {
   const message = gzipSync(Buffer.alloc(size * 2 ** 20), { level: 1 });
 
   expect(unpacked(message)?.length ?? 0).toBe(inspected * size * 2 ** 20);
 });
 
-it.each(sizes)('a v2 request of %i MiB', (size, inspected) => {
+it.each(sizes)('inspects a v2 request only up to the limit (%i MiB)', (size, inspected) => {
   const { run, line } = start('/v2/keys/a');
   const exchange = new V2Exchange(line, run);
 
@@ -66,7 +66,7 @@ it.each(sizes)('a v2 request of %i MiB', (size, inspected) => {
   expect(run.seen).toHaveLength(inspected);
 });
 
-it.each(sizes)('a gateway request of %i MiB', (size, inspected) => {
+it.each(sizes)('inspects a gateway request only up to the limit (%i MiB)', (size, inspected) => {
   const { run, line } = start('/v3/kv/put');
   const exchange = new GatewayExchange('put', line, run, new Disguise());
 
@@ -77,7 +77,7 @@ it.each(sizes)('a gateway request of %i MiB', (size, inspected) => {
   expect(run.seen).toHaveLength(inspected);
 });
 
-it.each(sizes)('a response line of %i MiB, which does not hide the next one', (size, inspected) => {
+it.each(sizes)('still reads the line after a response line of %i MiB', (size, inspected) => {
   const lines = new Lines();
 
   repeat(size, (piece) => lines.read(piece, false));

@@ -18,7 +18,7 @@ afterAll(() => store.stop());
 
 /** Starts a proxy that can neither reach the members itself nor kill the leader, and a client for it. */
 async function powerless(): Promise<[LinkWitness, GrpcClient]> {
-  const killLeader = (): Promise<void> => Promise.reject(new Error('nobody leads'));
+  const killLeader = (): Promise<void> => Promise.reject(new Error('there is no leader'));
   const witness = new LinkWitness({ clock: systemClock, members: () => [], killLeader });
   const server = createServer((socket) => {
     const end = witness.before(connect(Number(new URL(store.url).port), '127.0.0.1'), store.url);
@@ -37,21 +37,24 @@ async function powerless(): Promise<[LinkWitness, GrpcClient]> {
 
 it.each([
   ['lease-expired', 'lease-expired needs a lease that the application holds'],
-  ['leader-killed', 'nobody leads'],
+  ['leader-killed', 'there is no leader'],
   ['renewal-lost', 'renewal-lost needs a lease renewal'],
   ['watch-ended', 'watch-ended needs a watch or a watch event'],
   ['watch-compacted', 'watch-compacted needs a v3 watch event'],
-] as const)('%s misses a put, which passes', async (kind, problem) => {
-  const [witness, client] = await powerless();
-  const { came } = witness.failNext('Put a', kind, 1);
+] as const)(
+  'forwards a put and reports a problem if %s cannot be injected',
+  async (kind, problem) => {
+    const [witness, client] = await powerless();
+    const { came } = witness.failNext('Put a', kind, 1);
 
-  await client.call('put', { key: 'a' });
+    await client.call('put', { key: 'a' });
 
-  expect(await came).toMatchObject({ problem });
-  expect(await came).not.toHaveProperty('failure');
-});
+    expect(await came).toMatchObject({ problem });
+    expect(await came).not.toHaveProperty('failure');
+  },
+);
 
-it('lease-expired misses while the lease cannot be revoked', async () => {
+it('does not inject lease-expired if the lease cannot be revoked', async () => {
   const [witness, client] = await powerless();
   await client.call('leaseGrant', { ttl: 60 });
 
@@ -66,8 +69,8 @@ it('lease-expired misses while the lease cannot be revoked', async () => {
 
 it.each([
   ['watch-compacted', 'no member responded'],
-  ['leader-killed', 'nobody leads'],
-] as const)('%s that misses at an event has only ended its watch', async (kind, problem) => {
+  ['leader-killed', 'there is no leader'],
+] as const)('only ends the watch if %s cannot be injected at an event', async (kind, problem) => {
   const [witness, client] = await powerless();
   const { came } = witness.failNext('Watch a: put a', kind, 1);
   const watch = client.open('watch');
@@ -81,7 +84,7 @@ it.each([
   expect((await came).problem).toContain(problem);
 });
 
-it('unavailable needs no power over the store', async () => {
+it('injects unavailable without access to the store', async () => {
   const [witness, client] = await powerless();
   const { came } = witness.failNext('Put a', 'unavailable', 1);
 

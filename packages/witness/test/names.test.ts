@@ -20,14 +20,14 @@ const namesOf = (seen: readonly Seen[], runs: readonly (readonly Seen[])[]): rea
   return cases.filter(({ kind }) => kind === 'answer-lost').map(({ name }) => name);
 };
 
-it('keeps parts of keys that came in each run', () => {
+it('keeps the key segments that occur in every run', () => {
   const runs = ['f3a9', '77', 'b2'].map((random) => run(`Put \`hosts/${random}/state\``));
 
   expect(learn(runs)).toEqual({ paths: ['hosts', 'hosts/*/state'], words: ['hosts', 'state'] });
   expect(namesOf(runs[1]!, runs)).toEqual(['Put hosts/*/state']);
 });
 
-it('keeps numbers where all runs have the same ones, and not those that meet by chance', () => {
+it('keeps numbers only if all runs have exactly the same ones', () => {
   const counted = [run('Put `job/1`', 'Put `job/2`'), run('Put `job/2`', 'Put `job/1`')];
   const random = [run('Put `job/1`', 'Put `job/2`'), run('Put `job/2`', 'Put `job/7`')];
 
@@ -35,14 +35,14 @@ it('keeps numbers where all runs have the same ones, and not those that meet by 
   expect(learn(random).paths).toEqual(['job']);
 });
 
-it('knows the words within a part that changes', () => {
+it('keeps the stable words in a key segment that varies', () => {
   const times = ['2026-12-21T10:05:03.123Z', '2026-12-21T10:05:04.001Z'];
   const runs = times.map((time, index) => run(`Put \`log/${time}\``, `Put \`web-${index}x/up\``));
 
   expect(namesOf(runs[0]!, runs)).toEqual(['Put log/*', 'Put web-*/up']);
 });
 
-it('has one case for each kind of failure and class of requests, the best first', () => {
+it('selects one fault per kind and request class, most promising first', () => {
   const seen = run(
     ['read', 'Get `config/a`'],
     'Put `jobs/1`',
@@ -85,7 +85,7 @@ it('has one case for each kind of failure and class of requests, the best first'
   ]);
 });
 
-it('kills at the first request of a name that a mortal program sends, not at that of the test before it', () => {
+it('targets the first killable request, skipping an earlier one from the test', () => {
   const [ofTest, ofWorker] = run('Put `stock`', 'Put `stock`') as [Seen, Seen];
   const seen = [ofTest, { ...ofWorker, isKillable: true }];
 
@@ -95,7 +95,7 @@ it('kills at the first request of a name that a mortal program sends, not at tha
   ]);
 });
 
-it('lets the second renewal fail where there is one: with the first, no key may hang on the lease yet', () => {
+it('targets the second lease renewal if there is one', () => {
   const renewal = ['renewal', 'LeaseKeepAlive `{lease}`', 1] as const;
   const countsOf = (seen: readonly Seen[]): readonly number[] =>
     casesOf(seen, learn([seen])).flatMap(({ name, count }) => (name === '' ? [] : count));
@@ -104,7 +104,7 @@ it('lets the second renewal fail where there is one: with the first, no key may 
   expect(countsOf(run(renewal, renewal, renewal))).toEqual([2, 2]);
 });
 
-it('tells requests apart below a folder that holds all keys and more folders', () => {
+it('classifies requests by the key segment below their common root directory', () => {
   const seen = run(
     'Put `/shop/db/leader`',
     'Put `/shop/db/members/ann`',
@@ -124,7 +124,7 @@ it('tells requests apart below a folder that holds all keys and more folders', (
   expect(namesOf(apart, [apart])).toEqual(['Put /hosts/ann', 'Put hosts/bob/up']);
 });
 
-it('has the other requests of a class for time that is left, the smallest classes first', () => {
+it('lists the remaining requests of each class, smallest classes first', () => {
   const seen = run(
     'Put `jobs/1`',
     'Put `jobs/2`',
@@ -145,7 +145,7 @@ it('has the other requests of a class for time that is left, the smallest classe
   ]);
 });
 
-it('has a case for each write, and each watch, that another one could have overtaken', () => {
+it('selects a race for each write or watch that another write could overtake', () => {
   const jobs = { from: 'jobs/', to: 'jobs0' };
   const rows = [
     { text: 'Get `count`', sort: 'read', keys: [oneKey('count')] },
@@ -169,7 +169,7 @@ it('has a case for each write, and each watch, that another one could have overt
   ]);
 });
 
-it('has a case, too, for a rival who found the key, and one whose write has no answer', () => {
+it('finds races with a client that wrote elsewhere, and with an unacknowledged write', () => {
   const [ten, eleven] = [[oneKey('rooms/10')], [oneKey('rooms/11')]];
   const booking = (client: string, sort: Sort, keys: typeof ten, answer = 'taken'): Seen => {
     const key = keys[0]!.from;
@@ -187,7 +187,7 @@ it('has a case, too, for a rival who found the key, and one whose write has no a
   expect(namesIn(...ann, booking('B', 'write', ten, ''))).toEqual(['Put rooms/10']);
 });
 
-it('holds a write until another client has read its key, where that one then did nothing', () => {
+it("selects a race with another client's later read of the written key", () => {
   const keys = [oneKey('owner')];
   const request = (text: string, client: string, connection: number, at = 0): Seen => {
     const sort = text.startsWith('Get') ? 'read' : 'write';

@@ -57,7 +57,7 @@ const post = (path: string, body: string, headers = {}): ReturnType<typeof rawFe
   rawFetch(`${url}/v3/${path}`, { method: 'POST', body, headers });
 
 describe('no-leader', () => {
-  it('has not hit a search whose request is served without a leader', async () => {
+  it('does not count as injected if the request needs no leader', async () => {
     using client = begin('no-leader', 'Get a');
 
     await client.call('range', { key: 'a', serializable: true });
@@ -65,7 +65,7 @@ describe('no-leader', () => {
     expect(witness.seen[0]).not.toHaveProperty('failure');
   });
 
-  it('delays a put, and serves what a member knows by itself', async () => {
+  it('delays a put, but serves requests that need no leader', async () => {
     using client = begin('no-leader', 'Put a');
 
     const put = client.call('put', { key: 'a' });
@@ -86,7 +86,7 @@ describe('no-leader', () => {
     expect(witness.seen[0]).toMatchObject({ failure: 'no-leader', answer: 'taken' });
   });
 
-  it('ends the first linearizable read with "leader changed", and delays the next', async () => {
+  it('fails the first linearizable read with "leader changed", and delays the next', async () => {
     using client = begin('no-leader', 'Get a');
 
     const first = errorOf(client.call('range', { key: 'a' }));
@@ -100,7 +100,7 @@ describe('no-leader', () => {
     expect(hit()).toEqual(['Get a', 'Get b']);
   });
 
-  it('refuses new calls with hasleader at once, and leaves open streams', async () => {
+  it('rejects new hasleader calls immediately, but keeps open streams', async () => {
     using client = begin('no-leader', 'Put a');
     const [old, fresh] = [client.open('watch', hasLeader), client.open('watch', hasLeader)];
     old.send({ createRequest: { key: 'b' } });
@@ -119,7 +119,7 @@ describe('no-leader', () => {
     expect([put, get, ended]).toMatchObject([noLeader, noLeader, noLeader]);
   });
 
-  it('delays the renewals on an open stream, and notes each', async () => {
+  it('delays and records each renewal on an open stream', async () => {
     using client = begin('no-leader', 'LeaseKeepAlive {lease}', 2);
     const { id } = await client.call('leaseGrant', { ttl: 60 });
     const renewals = client.open('leaseKeepAlive', hasLeader);
@@ -138,7 +138,7 @@ describe('no-leader', () => {
     expect(witness.seen.filter(({ answer }) => answer === 'renewed').length).toBe(3);
   });
 
-  it('does the same over the JSON gateway', async () => {
+  it('delays and rejects requests through the JSON gateway too', async () => {
     begin('no-leader', 'Get a').close();
     const headers = { 'Grpc-Metadata-Hasleader': 'true' };
 
@@ -176,7 +176,7 @@ describe('no-leader', () => {
     expect(hit()).toEqual(['PUT /v2/keys/a', 'GET /v2/keys/']);
   });
 
-  it('tells fail-next of a read that ends with "leader changed"', async () => {
+  it('reports a read that fails with "leader changed" to failNext', async () => {
     witness.begin({ isNoted: false });
     using client = new GrpcClient(url);
     const { came } = witness.failNext('Get a', 'no-leader');
@@ -191,7 +191,7 @@ describe('no-leader', () => {
 });
 
 describe('unavailable', () => {
-  it('ends the streams and connections of all members, and none serves for two seconds', async () => {
+  it('closes all connections to all members, and refuses new ones for two seconds', async () => {
     using client = begin('unavailable', 'Put a');
     using other = new GrpcClient(witness.urls[1]!);
     const idle = connect(Number(new URL(url).port), '127.0.0.1').on('error', () => undefined);
@@ -217,7 +217,7 @@ describe('unavailable', () => {
     expect(hit()).toEqual(['Put a']);
   });
 
-  it('ends an HTTP/1.1 connection without a response', async () => {
+  it('closes an HTTP/1.1 connection without a response', async () => {
     witness.begin({ isNoted: false });
     const { came } = witness.failNext('Put a', 'unavailable');
 

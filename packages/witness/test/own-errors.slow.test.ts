@@ -44,7 +44,7 @@ const overHttp1 = (): Promise<unknown> => rawFetch(`${url}/v2/keys/a`);
 it.each([
   ['gRPC', overGrpc],
   ['HTTP/1.1', overHttp1],
-])('over %s it is thrown in place of what was seen, until the next run', async (_, send) => {
+])('rethrows an internal error over %s from `seen` until the next run', async (_, send) => {
   witness.begin();
   plantBug();
 
@@ -56,7 +56,7 @@ it.each([
   expect(witness.seen).toEqual([]);
 });
 
-it('is a warning where nobody reads what was seen', async () => {
+it('emits an internal error as a warning if the run is not recorded', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
   witness.begin({ isNoted: false });
   witness.failNext('*', 'refused');
@@ -70,14 +70,14 @@ it('is a warning where nobody reads what was seen', async () => {
 const http2 = (frame: Buffer): Buffer => Buffer.concat([clientPreface, frame]);
 
 it.each([
-  ['a wrong preface', Buffer.from('PRI and then no HTTP/2 at all')],
-  ['a wrong header block', http2(buildFrame(frameType.headers, 4, 1, Buffer.from([255])))],
+  ['an invalid preface', Buffer.from('PRI and then no HTTP/2 at all')],
+  ['an invalid header block', http2(buildFrame(frameType.headers, 4, 1, Buffer.from([255])))],
   ['a short WINDOW_UPDATE', http2(buildFrame(frameType.windowUpdate, 0, 0, Buffer.alloc(1)))],
   [
     'a chunk without a size',
     Buffer.from('PUT / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nx\r\n'),
   ],
-])('%s is the error of its client', async (_, bytes) => {
+])('does not treat %s as an internal error', async (_, bytes) => {
   witness.begin();
   const socket = connect(Number(new URL(url).port), '127.0.0.1');
 

@@ -10,7 +10,7 @@ import { GrpcClient, until } from './support/client.js';
 import { startOurs, stores } from './support/store.js';
 import type { TestStore } from './support/store.js';
 
-describe.each(stores)('before %s', (_, start) => {
+describe.each(stores)('forwarding to %s', (_, start) => {
   let store: TestStore;
   let witness: Witness;
   let url: string;
@@ -27,7 +27,7 @@ describe.each(stores)('before %s', (_, start) => {
     await store.stop();
   });
 
-  it('large messages pass in both directions, beside small ones', async () => {
+  it('forwards large messages in both directions alongside small ones', async () => {
     const value = 'x'.repeat(1_000_000);
     const keys = ['large/1', 'large/2', 'large/3'];
     await Promise.all(keys.map((key) => client.call('put', { key, value })));
@@ -41,7 +41,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(small.count).toBe(1);
   });
 
-  it('a call that the client gives up ends at the member, too', async () => {
+  it("propagates a client's cancellation to the member", async () => {
     const { key } = await client.call('lock', { name: 'job' });
     const waiting = client.open('lock');
     waiting.send({ name: 'job' });
@@ -57,7 +57,7 @@ describe.each(stores)('before %s', (_, start) => {
     await client.call('unlock', { key });
   });
 
-  it('users and their tokens pass, also for what the witness does in their name', async () => {
+  it('forwards auth tokens, and uses them when it injects faults', async () => {
     await client.call('userAdd', { name: 'root', password: 'secret' });
     await client.call('roleAdd', { name: 'root' });
     await client.call('userGrantRole', { user: 'root', role: 'root' });
@@ -100,7 +100,7 @@ describe.each(stores)('before %s', (_, start) => {
     }
   });
 
-  it('what cannot be read is refused by the member', async () => {
+  it('lets the member reject a malformed request', async () => {
     const read = async (base: string): Promise<unknown> => {
       const { status, body } = await rawFetch(`${base}/v3/kv/put`, {
         method: 'POST',
@@ -113,7 +113,7 @@ describe.each(stores)('before %s', (_, start) => {
     expect(await read(url)).toEqual([400, expect.any(String)]);
   });
 
-  it('a client that knows the JSON gateway works, and watches there', async () => {
+  it('forwards puts and watches of a JSON gateway client', async () => {
     witness.begin();
     await using etcd = new Etcd3Client({ endpoints: [url] });
     const { revision } = await etcd.put('web/a', '1');
@@ -129,7 +129,7 @@ describe.each(stores)('before %s', (_, start) => {
   });
 });
 
-it('refuses connections as long as the member does', async () => {
+it('refuses connections for as long as the member does', async () => {
   const store = await startOurs();
   await using witness = await Witness.open({ members: [store.url], clock: systemClock });
   const url = witness.urls[0]!;

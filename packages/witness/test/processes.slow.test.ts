@@ -51,7 +51,7 @@ it.each([
   ['killed-before', 'Put a', []],
   ['killed-after', 'Put a', ['a']],
   ['killed-before', 'Put b', ['a']],
-] as const)('dies by %s at %s, with the shell that sends it', async (kind, name, there) => {
+] as const)('%s at %s kills the shell script that sent the request', async (kind, name, there) => {
   witness.begin({ failure: { name, count: 1, kind }, clients: { kill: 'program.sh' } });
 
   const said = await run('sh', '-c', 'sh program.sh; echo "ended with $?"');
@@ -64,8 +64,12 @@ it.each([
 it.each([
   ['the command', ['sh', 'program.sh'], 'program.sh'],
   ['a test runner', ['sh', '-c', 'python3 test_program.py; true'], 'test_program'],
-  ['a test runner below the program', ['sh', '-c', 'sh check-worker.sh; true'], 'worker'],
-  ['another program', ['sh', '-c', 'sh program.sh; true'], 'worker'],
+  [
+    'a test runner that the application started',
+    ['sh', '-c', 'sh check-worker.sh; true'],
+    'worker',
+  ],
+  ['a process that does not match', ['sh', '-c', 'sh program.sh; true'], 'worker'],
 ] as const)('never kills %s', async (_, [file, ...words], kill) => {
   witness.begin({ failure: { name: 'Put a', count: 1, kind: 'killed-before' }, clients: { kill } });
 
@@ -78,7 +82,7 @@ it.each([
   expect(witness.seen[0]).not.toHaveProperty('failure');
 });
 
-it('kills a program that has the folder of a test runner among its words', async () => {
+it("kills an application whose arguments contain a test runner's directory", async () => {
   const failure = { name: 'Put a', count: 1, kind: 'killed-before' } as const;
   witness.begin({ failure, clients: { kill: 'program.sh' } });
 
@@ -92,8 +96,8 @@ it('kills a program that has the folder of a test runner among its words', async
 });
 
 it.each([
-  ['kills a program that the command has put into the background', 'sh', 'killed-before'],
-  ['never kills a program of another session', 'setsid sh', undefined],
+  ['kills an application that the command started in the background', 'sh', 'killed-before'],
+  ['never kills a process in another session', 'setsid sh', undefined],
 ])('%s', async (_, shell, hit) => {
   const failure = { name: 'Put a', count: 1, kind: 'killed-before' } as const;
   witness.begin({ failure, clients: { kill: 'program.sh' } });
@@ -118,17 +122,21 @@ it.each([
 
 it.for([
   ['never kills the command', ['sh', 'program.sh'], null],
-  ['kills what the command has started', ['sh', '-c', 'sh program.sh; true'], 'killed-before'],
   [
-    'kills a program that the command has put into the background',
+    'kills a process that the command started',
+    ['sh', '-c', 'sh program.sh; true'],
+    'killed-before',
+  ],
+  [
+    'kills an application that the command started in the background',
     ['sh', '-c', `mkfifo go; { (sh -c 'read go <go; exec sh program.sh' &); echo >go; } | cat`],
     'killed-before',
   ],
-] as const)('as process 1 of a container it %s', async ([, command, failure], { skip }) => {
+] as const)('%s when running as PID 1 in a container', async ([, command, failure], { skip }) => {
   const apart = ['--map-root-user', '--pid', '--fork', '--mount-proc'];
   if (spawnSync('unshare', [...apart, 'true']).status !== 0) {
     reportNotTested(
-      'not tested: --kill as process 1, since unshare cannot make a PID namespace here',
+      'not tested: --kill as PID 1, because unshare cannot create a PID namespace here',
     );
     skip();
   }
@@ -148,7 +156,7 @@ it.for([
   expect(JSON.parse(said)).toEqual({ pid: 1, code: 0, failure });
 });
 
-it('looks for no process where none is to be killed: that takes milliseconds for each connection', async () => {
+it('skips the slow process lookup if nothing is to be killed', async () => {
   witness.begin({ clients: {} });
 
   await run('sh', 'program.sh');
@@ -156,7 +164,7 @@ it('looks for no process where none is to be killed: that takes milliseconds for
   expect(witness.seen.map(({ process }) => process)).toEqual([undefined, undefined]);
 });
 
-it('tells clients apart: by their process, and by their connections to the same member', async () => {
+it('distinguishes clients by process and by connection to the same member', async () => {
   witness.begin({ clients: { kill: 'worker' } });
   using first = new GrpcClient(witness.urls[0]!);
   using second = new GrpcClient(witness.urls[0]!);

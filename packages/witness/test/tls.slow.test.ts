@@ -19,7 +19,7 @@ const { authority, server, issueClient } = issueCertificates({
 const own = { ca: authority, ...issueClient('client') };
 const tls = { ...server, ca: authority };
 
-describe.each(stores)('before %s', (name, start) => {
+describe.each(stores)('TLS in front of %s', (name, start) => {
   let store: TestStore;
   let witness: Witness;
   let url: string;
@@ -38,7 +38,7 @@ describe.each(stores)('before %s', (name, start) => {
   const put = (options: RequestOptions = own): Promise<string> =>
     post(`${url}/v3/kv/put`, '{"key":"YQ=="}', options);
 
-  it('gRPC and HTTP/1.1 pass, with and without a certificate of the client', async () => {
+  it('forwards gRPC and HTTP/1.1 with and without a client certificate', async () => {
     witness.begin();
     using certified = new GrpcClient(url, own);
     using plain = new GrpcClient(url, { ca: authority });
@@ -60,7 +60,7 @@ describe.each(stores)('before %s', (name, start) => {
     [['h2'], 'h2'],
     [['h2', 'http/1.1'], 'http/1.1'],
     [[], false],
-  ])('a client that offers %j speaks %s', async (ALPNProtocols, expected) => {
+  ])('for a client that offers %j, negotiates %s', async (ALPNProtocols, expected) => {
     const { hostname: host, port } = new URL(url);
     const socket = connect({ host, port: Number(port), ca: authority, ALPNProtocols });
     await once(socket, 'secureConnect');
@@ -69,14 +69,14 @@ describe.each(stores)('before %s', (name, start) => {
     expect(socket.alpnProtocol).toBe(expected);
   });
 
-  it('a client that does not trust its CA, or speaks no TLS, harms nobody', async () => {
+  it('keeps serving after a failed handshake or a plaintext request', async () => {
     await expect(put({})).rejects.toMatchObject({ code: 'SELF_SIGNED_CERT_IN_CHAIN' });
     await expect(fetch(url.replace('https', 'http'))).rejects.toThrow('fetch failed');
 
     expect(await put()).toContain('revision');
   });
 
-  it('one call fails alone, or the connection ends', async () => {
+  it('answer-lost fails only the gRPC call, but closes an HTTP/1.1 connection', async () => {
     witness.begin({ failure: { name: 'Put a', count: 1, kind: 'answer-lost' } });
     using client = new GrpcClient(url, own);
     await expect(client.call('put', { key: 'a' })).rejects.toMatchObject({ code: 14 });
@@ -88,7 +88,7 @@ describe.each(stores)('before %s', (name, start) => {
 
   // Corral's store runs in this process, so it can only shut down gracefully.
   it.runIf(name === 'etcd')(
-    'a member that dies ends connections, and new ones are refused',
+    'closes connections and refuses new ones when the member is killed',
     async () => {
       witness.begin({ failure: { name: 'Put a', count: 1, kind: 'leader-killed' } });
       using client = new GrpcClient(url, own);

@@ -15,7 +15,7 @@ it.each([
   'java|-classpath|/maven/boot.jar|org.codehaus.plexus.classworlds.launcher.Launcher|test',
   '/venv/bin/python3|-u|-c|import sys;exec(eval(sys.stdin.readline()))',
   '[pytest-xdist running] test_worker.py::test_takes_a_job',
-])('%s is a test runner', (line) => {
+])('recognizes %s as a test runner', (line) => {
   expect(isTestRunner(processOf(line), undefined)).toBe(true);
 });
 
@@ -23,15 +23,15 @@ it.each([
   '/shop/target/debug/worker',
   'java|-jar|worker.jar|/shop/target/surefire',
   'python3|-c|import worker; worker.main()',
-])('%s is none', (line) => {
+])('does not treat %s as a test runner', (line) => {
   expect(isTestRunner(processOf(line), undefined)).toBe(false);
 });
 
-it('a test binary of cargo that was started by itself is the application', () => {
+it('treats a cargo test binary that started itself as the application', () => {
   expect(isTestRunner(processOf(`${cargoTest}|worker`), processOf(cargoTest))).toBe(false);
 });
 
-it("Surefire's program has the same name in each run", () => {
+it("strips the timestamp from Surefire's jar name", () => {
   expect(programOf(['java', '-jar', booter])).toBe('/shop/target/surefire/surefirebooter.jar');
 });
 
@@ -66,7 +66,7 @@ it.each([
   ['java|-p|mods|-m|shop/com.example.Operator', 'shop/com.example.Operator', false],
   ['java|@/t/operator-20261226.args|--port|8080', '/t/operator.args', false],
   ['java|-version', 'java', false],
-])('%s is the program %s', (line, program, isTest) => {
+])('identifies the program of %s as %s', (line, program, isTest) => {
   const one = processOf(line);
 
   expect([programOf(one.words), isTestRunner(one, undefined)]).toEqual([program, isTest]);

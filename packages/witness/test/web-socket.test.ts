@@ -8,7 +8,7 @@ import type { Pair } from '../src/etcd/links/pair.js';
 import { EtcdRun } from '../src/etcd/run/run.js';
 import { Store } from '../src/etcd/run/store.js';
 
-it('what comes with the word that agrees to a WebSocket, and behind it, passes as it is', () => {
+it('forwards bytes unchanged after the 101 response, including those in the same chunk', () => {
   const [client, member] = [new EventEmitter(), new EventEmitter()];
   const heard = new Map([
     [client, ''],

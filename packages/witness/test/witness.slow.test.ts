@@ -11,7 +11,7 @@ import type { TestStore } from './support/store.js';
 const told = (seen: readonly Seen[]): readonly unknown[] =>
   seen.map(({ text, answer }) => `${text} -> ${answer ?? '...'}`);
 
-describe.each(stores)('before %s', (_, start) => {
+describe.each(stores)('recording in front of %s', (_, start) => {
   let store: TestStore;
   let witness: Witness;
   let url: string;
@@ -25,7 +25,7 @@ describe.each(stores)('before %s', (_, start) => {
     await store.stop();
   });
 
-  it('requests pass, and are seen with their answers', async () => {
+  it('records requests with their responses', async () => {
     witness.begin();
     using client = new GrpcClient(url);
 
@@ -49,7 +49,7 @@ describe.each(stores)('before %s', (_, start) => {
     ]);
   });
 
-  it('watches and renewals pass', async () => {
+  it('records watches, watch events and lease renewals', async () => {
     witness.begin();
     using client = new GrpcClient(url);
     const watch = client.open('watch');
@@ -75,7 +75,7 @@ describe.each(stores)('before %s', (_, start) => {
     ]);
   });
 
-  it('the JSON gateway and the v2 API pass', async () => {
+  it('records JSON gateway and v2 requests', async () => {
     witness.begin();
     const post = (path: string, body: object): Promise<unknown> =>
       rawFetch(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });
@@ -106,7 +106,7 @@ describe.each(stores)('before %s', (_, start) => {
     ]);
   });
 
-  it('clients that ask for the members stay behind it', async () => {
+  it("returns the proxy's URL in member lists", async () => {
     witness.begin();
     using client = new GrpcClient(url);
 
@@ -125,7 +125,7 @@ describe.each(stores)('before %s', (_, start) => {
   });
 });
 
-it('says which member it cannot stand before', async () => {
+it('rejects a member URL that uses https', async () => {
   const opened = Witness.open({ members: ['https://127.0.0.1:2379'], clock: systemClock });
 
   await expect(opened).rejects.toThrow(WitnessError);

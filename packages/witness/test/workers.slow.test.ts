@@ -42,7 +42,7 @@ async function program(url: string): Promise<void> {
   await Promise.all([work(), work(), work(), work(), work()]);
 }
 
-it.each(stores)('before %s, each case is met again', async (_, start) => {
+it.each(stores)('injects every selected fault in a later run against %s', async (_, start) => {
   const store = await start();
   onTestFinished(() => store.stop());
   await using witness = await Witness.open({ members: [store.url], clock: systemClock });

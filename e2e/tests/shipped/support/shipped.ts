@@ -54,7 +54,7 @@ export class Shipped {
   /** Runs etcdctl and returns its trimmed stdout. Throws with its stderr if it fails. */
   async etcdctl(words: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.run('etcdctl', [...patient, ...words]);
-    if (code !== 0) throw new Error(`etcdctl ${words.join(' ')} ended with ${code}: ${stderr}`);
+    if (code !== 0) throw new Error(`etcdctl ${words.join(' ')} exited with ${code}: ${stderr}`);
     return stdout.trim();
   }
 }
@@ -80,7 +80,7 @@ export class Running {
       const { exitCode, signalCode } = this.#child;
       if (this.stderr.includes(text)) return true;
       if (exitCode === null && signalCode === null) return undefined;
-      throw new Error(`ended with ${exitCode ?? signalCode ?? ''}: ${this.stderr}`);
+      throw new Error(`exited with ${exitCode ?? signalCode ?? ''}: ${this.stderr}`);
     };
     await poll(look, { what: `"${text}"`, timeoutMs: waitMs, clock: systemClock });
   }
@@ -118,12 +118,15 @@ export function allShipped(
   // Images contain the Node version that built them, so the bundles are tested only on the current
   // Node.
   const inImages = new Shipped(process.execPath, bundles);
-  return [...allInstalled().slice(1), [`one file each, Node ${process.version}`, inImages]];
+  return [...allInstalled().slice(1), [`single-file bundles, Node ${process.version}`, inImages]];
 }
 
 /** Returns the installed commands once for each supported Node that is available. */
 export function allInstalled(): readonly (readonly [string, Shipped])[] {
-  return nodes().map(([version, node]) => [`commands, Node ${version}`, new Shipped(node)]);
+  return nodes().map(([version, node]) => [
+    `installed commands, Node ${version}`,
+    new Shipped(node),
+  ]);
 }
 
 /** Returns the version and path of the current Node, and of each supported Node in CORRAL_TEST_NODES. */
@@ -133,7 +136,7 @@ function nodes(): readonly (readonly [string, string])[] {
   );
   if (named.length === 0) {
     reportNotTested(
-      `our programs are tried with Node ${process.version} alone: CORRAL_TEST_NODES names no others`,
+      `the programs are tested with Node ${process.version} only: CORRAL_TEST_NODES lists no other version`,
     );
   }
   return [[process.version, process.execPath], ...named];

@@ -16,7 +16,7 @@ export async function dataFolder(stage: Pick<Stage, 'cluster'>, node: string): P
   const layer = docker('inspect', '-f', '{{.GraphDriver.Data.UpperDir}}', container ?? '');
   const folder = join(layer, place);
   if (existsSync(folder)) return folder;
-  throw new Error(`the engine's files of ${node} are not on this machine: ${folder}`);
+  throw new Error(`Docker's files for ${node} are not on this host: ${folder}`);
 }
 
 /** Returns the paths of the WAL segments, oldest first. */

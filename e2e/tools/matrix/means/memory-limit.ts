@@ -16,14 +16,14 @@ const usage =
 
 export function memoryLimitMissing(runtime: RuntimeKind): string | undefined {
   if (runtime === 'docker') return undefined;
-  if (!existsSync(tree)) return 'this machine has no control groups of version 1';
+  if (!existsSync(tree)) return 'this host does not have cgroup v1';
   try {
     accessSync(tree, constants.W_OK);
     mkdirSync(join(tree, 'corral-probe'));
     rmdirSync(join(tree, 'corral-probe'));
     return undefined;
   } catch {
-    return 'control groups need root';
+    return 'creating a cgroup requires root';
   }
 }
 

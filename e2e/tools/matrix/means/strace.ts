@@ -13,7 +13,7 @@ export function straceMissing(): string | undefined {
   const scope = '/proc/sys/kernel/yama/ptrace_scope';
   const isFree = !existsSync(scope) || readFileSync(scope, 'utf8').trim() === '0';
   if (isFree || process.getuid?.() === 0) return undefined;
-  return `this kernel lets nobody but root attach to a running process (${scope})`;
+  return `this kernel lets only root attach to a running process (${scope})`;
 }
 
 /**
@@ -45,11 +45,11 @@ export async function disturb(
     await gone;
     const disturbed = readFileSync(calls, 'utf8').includes(`${call}(`);
     rmSync(folder, { recursive: true });
-    if (!disturbed) throw new Error(`the store of ${node} has not called ${call} meanwhile`);
+    if (!disturbed) throw new Error(`etcd on ${node} did not call ${call} during the fault`);
     stage.broke(what);
   };
   stage.undo(release);
-  await until(`strace to attach to the store of ${node} (${said.trim()})`, () =>
+  await until(`strace to attach to etcd on ${node} (${said.trim()})`, () =>
     said.includes('attached'),
   );
   return { release };

@@ -22,7 +22,7 @@ const ballast = 'ballast';
 
 /** Returns the reason why a volume cannot be mounted here, or undefined if it can. */
 export function volumeMissing(runtime: RuntimeKind): string | undefined {
-  if (runtime === 'docker') return 'all containers share the disk of the engine';
+  if (runtime === 'docker') return "all containers share Docker's disk";
   return process.getuid?.() === 0 ? undefined : 'mounting a disk for a node needs root';
 }
 
@@ -122,7 +122,7 @@ export class Volume {
       'open(F,"<",$ARGV[0]) or die $!; $n=pack("L",2); ioctl(F,0x8004587d,$n) or die $!';
     run('perl', '-e', shutdown, this.folder);
     this.#isOff = true;
-    if (this.#takesFiles()) throw new Error(`${this.folder} still takes writes without power`);
+    if (this.#takesFiles()) throw new Error(`${this.folder} is still writable after the power cut`);
     this.#stage.broke('power cut');
   }
 

@@ -11,7 +11,7 @@ const clockFile = '/var/lib/wall-clock';
 
 /** Returns the reason why clocks cannot be shifted here, or undefined if they can. */
 export function clocksMissing(runtime: RuntimeKind): string | undefined {
-  if (runtime === 'docker') return 'the image of the nodes has no libfaketime';
+  if (runtime === 'docker') return 'the node image has no libfaketime';
   return library === undefined
     ? "libfaketime is not installed (Debian's package faketime)"
     : undefined;

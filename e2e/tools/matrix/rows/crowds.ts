@@ -71,7 +71,7 @@ async function killUnderWatchers(stage: Stage): Promise<void> {
     (_, i) => new EtcdClient({ endpoints: [...urls.slice(i), ...urls.slice(0, i)] }),
   );
   const [bellman] = clients;
-  if (bellman === undefined) throw new Error('no node has a store');
+  if (bellman === undefined) throw new Error('no node has a client URL');
   const { etcdIndex } = await bellman.keys.get('', { quorum: true });
   const heard = new Array<number>(count).fill(0);
   const listen = async (i: number, signal: AbortSignal): Promise<void> => {
@@ -88,7 +88,7 @@ async function killUnderWatchers(stage: Stage): Promise<void> {
     await stage.world.client().then((client) => client.keys.set(bell, String(number)));
     return stage.time(() =>
       until(
-        `${count} watchers to hear ring ${number}`,
+        `${count} watchers to receive event ${number}`,
         () => heard.every((one) => one >= number),
         180_000,
       ),
@@ -189,7 +189,7 @@ function socketsFor(stage: Stage, wanted: number): number {
   const most = isDocker ? dockerProxyMax : Number(soft) - reserved;
   const count = Math.max(100, Math.min(wanted, most));
   if (count < wanted) {
-    const why = isDocker ? "Docker's proxy ends at some thousand" : `ulimit -n is ${soft}`;
+    const why = isDocker ? 'docker-proxy crashes at a few thousand' : `ulimit -n is ${soft}`;
     stage.notes.push(`scaled from ${wanted} sockets to ${count}: ${why}`);
   }
   return count;

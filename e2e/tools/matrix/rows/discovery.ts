@@ -17,7 +17,7 @@ const token = 'matrix';
 
 function ownService(runtime: RuntimeKind): string | undefined {
   if (runtime === 'process') return undefined;
-  return 'containers do not reach a service on the loopback address of this machine';
+  return "containers cannot reach a service on the host's loopback address";
 }
 
 export const discovery: readonly Row[] = [
@@ -42,7 +42,7 @@ export const discovery: readonly Row[] = [
         await stage.world.until(
           ({ nodes }) =>
             nodes.every(({ raft, role }) => role === 'worker' || raft !== null) ? true : undefined,
-          'all members to answer',
+          'all members to respond',
         );
       }
       await stage.progress(load, 30);

@@ -110,7 +110,7 @@ async function failSync(stage: Stage): Promise<void> {
     stage.world.until(
       (status) =>
         status.nodes.find((node) => node.name === leader)?.raft === null ? true : undefined,
-      'the store to end',
+      'etcd to exit',
     ),
   );
   await stage.progress(load, 50);

@@ -55,7 +55,7 @@ async function soak(stage: Stage): Promise<void> {
     const { victims, healthyAfterMs } = await play(stage, strike);
     faults += 1;
     slowest = Math.max(slowest, healthyAfterMs);
-    const whole = `whole again after ${Math.round(healthyAfterMs)} ms`;
+    const whole = `healthy again after ${Math.round(healthyAfterMs)} ms`;
     stage.say(`${strike.kind} ${victims}: ${whole}${progressOf(load)}`);
     if (systemClock.now() + minuteMs / 4 > until) break;
   }
@@ -125,5 +125,5 @@ function play(stage: Stage, strike: Strike): Promise<Struck> {
 }
 
 function progressOf({ counts }: Workload): string {
-  return `; ${answered(counts)} operations so far, ${counts.unknown} without an answer`;
+  return `; ${answered(counts)} operations so far, ${counts.unknown} with an unknown outcome`;
 }

@@ -90,7 +90,7 @@ async function delayed(stage: Stage, delayMs: number): Promise<void> {
   await stage.sleep(1_000);
   const from = systemClock.now();
   await stage.sleep(4_000);
-  if (load === undefined) throw new Error('no clients are at work');
+  if (load === undefined) throw new Error('no workload is running');
   const to = systemClock.now();
   const roundTripMs = 2 * delayMs;
   // A follower's client needs an extra round trip to reach the leader.

@@ -58,7 +58,7 @@ async function exhaustMemory(stage: Stage): Promise<void> {
   const { clientUrls } = await stage.cluster.resolve(follower);
   const asked = Array.from({ length: bodies }, () => putWithoutEnd(clientUrls[0] ?? ''));
   try {
-    await until(`the kernel to end the store of ${follower}`, () => lifeOf(pid) === 'gone', 60_000);
+    await until(`the kernel to kill etcd on ${follower}`, () => lifeOf(pid) === 'gone', 60_000);
   } finally {
     for (const one of asked) one.destroy();
   }

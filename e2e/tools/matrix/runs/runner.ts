@@ -53,7 +53,7 @@ export async function runRow(row: Row, options: RunOptions): Promise<RunResult> 
   const { runtime, seed, minutes, say = () => undefined, signal } = options;
   const { api, store } = options.subject ?? { api: 'v2', store: 'corral' };
   const isForCorral = store === 'etcd' && row.needsCorral === true;
-  const missing = isForCorral ? "the row is about Corral's own store" : row.missing?.(runtime);
+  const missing = isForCorral ? "the scenario requires Corral's store" : row.missing?.(runtime);
   const facts = { row, runtime, seed };
   const nothing: Pick<RunResult, 'injected' | 'figures' | 'notes'> & Partial<Stage> = {
     injected: [],
@@ -70,7 +70,7 @@ export async function runRow(row: Row, options: RunOptions): Promise<RunResult> 
     const means = store === 'etcd' ? { store } : {};
     const booting = World.boot({ workers: 0, ...row.cluster, ...means, runtime }, signal);
     await using world = await booting.catch((error: unknown) => {
-      throw new Error(`not tried, there was no cluster: ${errorMessage(error)}`, { cause: error });
+      throw new Error(`the cluster failed to boot: ${errorMessage(error)}`, { cause: error });
     });
     world.patience = patience;
     stage = new Stage({ world, runtime, api, seed, minutes, say, prng: seededPrng(seed) });
@@ -85,7 +85,7 @@ export async function runRow(row: Row, options: RunOptions): Promise<RunResult> 
   if (all.length > 0) return { ...seen, verdict: 'broken', reasons: all };
   if (unavailable !== undefined) return { ...seen, verdict: 'not here', reasons: [unavailable] };
   if (unjudged.length === 0) return { ...seen, verdict: 'held', reasons: [] };
-  const busy = `the machine was ${slowdown.toFixed(1)} times as slow as alone`;
+  const busy = `the host was ${slowdown.toFixed(1)} times slower than when idle`;
   return { ...seen, verdict: 'not judged', reasons: [...unjudged, busy] };
 }
 

@@ -3,7 +3,7 @@
 import type { RunResult, Subject } from './runner.js';
 import type { Summary } from './summary.js';
 
-const heads = ['', 'fault', 'promised', 'seen', 'verdict'];
+const heads = ['', 'fault', 'guarantee', 'observed', 'verdict'];
 /** The share of the flexible width that the fault, guarantee and observed columns each get. */
 const shares = [0.25, 0.3, 0.45];
 const verdictWidth = 10;
@@ -34,7 +34,7 @@ export function renderMarkdown(
   const words = `--runtime ${about.runtime}${subject} --seed ${about.seed}`;
   return `# Fault matrix, ${about.runtime} nodes
 
-${about.host}. Again: \`npm run matrix -- ${words}\`
+${about.host}. To reproduce: \`npm run matrix -- ${words}\`
 
 ${table.join('\n')}
 `;

@@ -46,7 +46,9 @@ function judgeHistory(stage: Stage, history: History): void {
     return;
   }
   if (verdict.kind === 'unknown') {
-    stage.reasons.push(`nobody can say whether the history of ${verdict.key} is linearizable`);
+    stage.reasons.push(
+      `the checker could not decide whether the history of ${verdict.key} is linearizable`,
+    );
     return;
   }
   const part = verdict.operations.slice(0, 6).map((operation) => JSON.stringify(operation));

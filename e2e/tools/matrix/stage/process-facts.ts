@@ -13,11 +13,11 @@ export async function storePid(
 ): Promise<number> {
   const { pid, container } = await cluster.resolve(node);
   if (pid !== null) return pid;
-  if (container === null) throw new Error(`${node} has no store`);
+  if (container === null) throw new Error(`${node} has no etcd process`);
   const lines = docker('top', container, '-eo', 'pid,args').split('\n');
   const found = lines.find((line) => line.includes('etcd2') && line.includes('node'));
   const inside = Number.parseInt(found ?? '', 10);
-  if (Number.isNaN(inside)) throw new Error(`no store runs in the container of ${node}`);
+  if (Number.isNaN(inside)) throw new Error(`no etcd process runs in the container of ${node}`);
   return inside;
 }
 

@@ -150,12 +150,12 @@ export class Stage {
     const { most, least } = bound;
     const wanted = most === undefined ? `at least ${least ?? ''}` : `at most ${rounded(most)}`;
     if (unit === 'ms' && most !== undefined && slowdown > slowdownMax) {
-      this.unjudged.push(`${what}: ${figure.value} ms, promised at most ${rounded(most)}`);
+      this.unjudged.push(`${what}: ${figure.value} ms, expected at most ${rounded(most)}`);
       return;
     }
     const isBusy = unit === 'ms' && slowdown >= busy;
-    const but = isBusy ? `, and the machine was ${rounded(slowdown)} times as slow` : '';
-    this.reasons.push(`${what}: ${`${figure.value} ${unit}`.trim()}, promised ${wanted}${but}`);
+    const but = isBusy ? `, and the host was ${rounded(slowdown)} times slower than when idle` : '';
+    this.reasons.push(`${what}: ${`${figure.value} ${unit}`.trim()}, expected ${wanted}${but}`);
   }
 
   /**
@@ -167,7 +167,7 @@ export class Stage {
     const isCalm = this.slowdown < slowdownMax;
     this.saw(what, changes, '', isCalm ? { most } : {});
     if (isCalm || changes <= most) return;
-    this.unjudged.push(`${what}: ${changes}, promised at most ${most}`);
+    this.unjudged.push(`${what}: ${changes}, expected at most ${most}`);
   }
 
   /** How many times slower the host has been than when idle, since the scenario started. */
@@ -176,7 +176,7 @@ export class Stage {
   }
 
   /** Records `description` as a note if `condition` is true, and as a violation otherwise. */
-  holds(what: string, isSo: boolean, seen = 'it is not so'): void {
+  holds(what: string, isSo: boolean, seen = 'false'): void {
     if (isSo) this.notes.push(what);
     else this.reasons.push(`${what}: ${seen}`);
   }
@@ -190,7 +190,7 @@ export class Stage {
   async undoAll(): Promise<void> {
     for (let end = this.#undo.pop(); end !== undefined; end = this.#undo.pop()) {
       await end().catch((error: unknown) => {
-        this.reasons.push(`not undone: ${errorMessage(error)}`);
+        this.reasons.push(`cleanup failed: ${errorMessage(error)}`);
       });
     }
   }
@@ -221,7 +221,7 @@ export class Stage {
     const pid = await storePid(this, node).catch(() => undefined);
     await this.cluster.inject({ kind, node });
     if (pid === undefined) return;
-    await until(`the store of ${node} to be ${wanted} after ${kind}`, () => lifeOf(pid) === wanted);
+    await until(`etcd on ${node} to be ${wanted} after ${kind}`, () => lifeOf(pid) === wanted);
   }
 }
 

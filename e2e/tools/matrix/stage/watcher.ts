@@ -46,7 +46,7 @@ export class Watcher {
     const last = changes.reduce((highest, { index }) => Math.max(highest, index), 0);
     try {
       await until(
-        `watcher ${this.#name} to hear of the last change (index ${last})`,
+        `watcher ${this.#name} to receive the last change (index ${last})`,
         () => this.#upTo >= last,
         lastEventWithinMs,
       );

@@ -16,7 +16,7 @@ const corral = (...words: readonly string[]): Promise<Ran> => asProcess(words, {
 const hasIpv6 = Object.values(networkInterfaces()).some((all) =>
   all?.some(({ address }) => address === '::1'),
 );
-if (!hasIpv6) reportNotTested('--port at ::1 is not tested here: the machine lacks that address');
+if (!hasIpv6) reportNotTested('--port at ::1 is not tested here: the host has no such address');
 const otherHost = hasIpv6 ? '[::1]' : '127.0.0.1';
 
 describe('before a cluster boots', () => {
@@ -28,7 +28,7 @@ describe('before a cluster boots', () => {
     [['run', '--env', 'ETCD'], 'expected NAME=TEMPLATE'],
     [['run', '--env', 'MY-ETCD={url}'], 'only letters, digits and _'],
     [['try', '--env', 'A={hostname}'], '{hostname} is not a placeholder'],
-  ])('%j is a usage error', async (words, text) => {
+  ])('rejects %j as a usage error', async (words, text) => {
     const { code, stderr } = await inProcess([...words, '--', 'true'], { home });
 
     expect([code, stderr]).toEqual([2, expect.stringContaining(text)]);
@@ -38,7 +38,7 @@ describe('before a cluster boots', () => {
     ['run', '127.0.0.1'],
     ['try', hasIpv6 ? '::1' : '127.0.0.1'],
     ['up', '0.0.0.0'],
-  ])('%s refuses a port that is in use at %s, and sends nothing to it', async (word, host) => {
+  ])('makes %s reject a port in use on %s without connecting to it', async (word, host) => {
     const held = await occupied(host);
     const command = word === 'up' ? [] : ['--', 'echo', 'ran'];
     const { code, stdout, stderr } = await corral(word, '--port', String(held.port), ...command);
@@ -51,7 +51,7 @@ describe('before a cluster boots', () => {
   });
 });
 
-it('run: a client with one address feels the death of the leader, and reconnects', async () => {
+it('disconnects a single-address client when the leader is killed, and lets it reconnect', async () => {
   const port = await freePort();
   const command = suite(
     home,
@@ -77,7 +77,7 @@ it('run: a client with one address feels the death of the leader, and reconnects
   expect([code, stderr]).toEqual([3, expect.stringContaining(`--port ${port} --env 'OWN={"host"`)]);
 });
 
-it('run --tls: the port speaks TLS, and the stored GOFLAGS stay', async () => {
+it('serves TLS on --port with run --tls, and keeps the stored GOFLAGS', async () => {
   const port = await freePort();
   mkdirSync(join(home, 'go'));
   writeFileSync(join(home, 'go', 'env'), 'GOFLAGS=-tags=integration\n');
@@ -93,7 +93,7 @@ it('run --tls: the port speaks TLS, and the stored GOFLAGS stay', async () => {
   expect(stdout).toContain(` https://127.0.0.1:${port} -tags=integration -count=1\n`);
 });
 
-it('try: faults hit requests at the single address, and its client survives them', async () => {
+it('injects faults into requests to the single address with try', async () => {
   const log = join(home, 'errors');
   const command = suite(
     home,
@@ -123,7 +123,7 @@ it('try: faults hit requests at the single address, and its client survives them
   expect(readFileSync(log, 'utf8')).toContain('ECONNRESET ECONNREFUSED\n');
 });
 
-it('up: the port avoids a paused member, and survives stop and start', async () => {
+it('routes up --port around a paused member, also after stop and start', async () => {
   const port = await freePort();
   const url = `http://127.0.0.1:${port}`;
   const name = async (): Promise<string> => {
@@ -152,7 +152,7 @@ it('up: the port avoids a paused member, and survives stop and start', async () 
 describe('run --fault', () => {
   const run = ['run', '--central', '1', '--fault', 'slow client:n1 --delay 1ms @0s', '--'];
 
-  it('warns while tests that never connect hang, and again at the end', async () => {
+  it('warns early and again at the end if the tests never connect', async () => {
     const { stderr } = await asProcess([...run, 'sleep', '600'], {
       home,
       onOutput: (text, kill) => {
@@ -167,7 +167,7 @@ describe('run --fault', () => {
   });
 
   it.each([
-    ['its endpoints', 'curl -sf "$CORRAL_URL/version"'],
+    ['the cluster URL', 'curl -sf "$CORRAL_URL/version"'],
     ['corral etcdctl', `${join(import.meta.dirname, '../../bin/corral')} etcdctl get a`],
   ])('does not warn when tests use %s', async (_, script) => {
     const { stderr } = await corral(...run, 'sh', '-c', `${script} && exit 3`);

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { chooseAddresses } from '../../src/protocols/etcd/addresses.js';
 import { LocalPorts } from '../../src/protocols/etcd/local-ports.js';
 
-it('the end of an outage does not take back a port that was yielded; the next run does', async () => {
+it('rebinds a suspended port before the next run, but not when an outage ends', async () => {
   const port = await freePort();
   const ports = await LocalPorts.take([port]);
   onTestFinished(() => ports.close());
@@ -24,7 +24,7 @@ it('the end of an outage does not take back a port that was yielded; the next ru
   await expect(Listener.open(localhostAddresses(port))).rejects.toThrow('EADDRINUSE');
 });
 
-it('refuses a host without a port, at which the tests might find another etcd', async () => {
+it('rejects {host} without a port, because the tests might reach another etcd', async () => {
   await expect(chooseAddresses({ env: ['ETCD_HOST={host}'] })).rejects.toThrow('--port 2379');
 });
 

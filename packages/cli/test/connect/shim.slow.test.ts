@@ -33,7 +33,7 @@ function leftOver(): readonly number[] {
   return pids.filter((pid) => isAlive(pid));
 }
 
-it('try: three servers, set up in three ways, are behind the proxy; one is killed', async () => {
+it('proxies servers that are configured by flags, variables and a config file', async () => {
   const all = await urls(6);
   const command = suite(
     home,
@@ -75,7 +75,7 @@ it('try: three servers, set up in three ways, are behind the proxy; one is kille
 });
 
 it.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])(
-  "try --store %s: a lease expires at the suite's server, whose leader is not killed",
+  "expires a lease on the suite's own %s server, but does not kill its leader",
   async (store) => {
     const [url, peer] = await urls(2);
     const command = suite(
@@ -100,7 +100,7 @@ it.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])(
   },
 );
 
-it("run --fault: the server runs, is gone afterwards, and is not Corral's cluster", async () => {
+it("warns that run --fault misses the suite's own etcd, and stops that server", async () => {
   const [url, peer] = await urls(2);
   const command = suite(
     home,

@@ -32,7 +32,7 @@ beforeAll(async () => {
   return () => stage.close();
 });
 
-it('runs an invocation in place of the command', async () => {
+it('runs an invocation instead of the default command', async () => {
   const [cwd, stdoutFile] = [join(home, 'below'), join(home, 'stdout')];
   mkdirSync(cwd);
   const words = ['sh', '-c', 'echo "${PWD##*/} $A $B ${PATH%%:*}"; echo to stderr >&2'];
@@ -45,7 +45,7 @@ it('runs an invocation in place of the command', async () => {
   expect(output).toMatchObject([{ text: 'to stderr' }]);
 });
 
-it('counts the requests of each run by itself', async () => {
+it('counts requests separately for each run', async () => {
   const factsOf = async (script: string): Promise<readonly unknown[]> => {
     const { usesDirect } = await stage.run(shell(script));
     return [stage.requestsSoFar?.(), usesDirect];
@@ -56,7 +56,7 @@ it('counts the requests of each run by itself', async () => {
   expect(await factsOf('true')).toEqual([0, false]);
 });
 
-it('has an outage only when somebody connects, and ends it with the run', async () => {
+it('starts an outage only when a client connects, and ends it with the run', async () => {
   const failure = { name: '', count: 1, kind: 'late-start' } as const;
   expect(await stage.run({ ...shell('true'), failure })).not.toHaveProperty('outage');
 
@@ -66,7 +66,7 @@ it('has an outage only when somebody connects, and ends it with the run', async 
   expect((await stage.run(shell(put))).code).toBe(0);
 });
 
-it('keeps its port when it has to replace its cluster', async () => {
+it('keeps its port when it replaces its cluster', async () => {
   const add = `curl -sf localhost:${port}/v3/cluster/member/add -d '{"peerURLs":["http://127.0.0.1:${await freePort()}"],"isLearner":true}'`;
   const before = await stage.run(shell(`echo $CORRAL_NAME; ${add}`));
   const after = await stage.run(shell(`echo $CORRAL_NAME; ${put}`));

@@ -12,7 +12,7 @@ it.each([
   ['wslview', {}, true],
   ['viewer', { BROWSER: 'viewer' }, true],
   ['none', { DISPLAY: ':0' }, false],
-])('%s with %j: %s', async (name, variables, isOpened) => {
+])('with %s installed and %j, opens a browser: %s', async (name, variables, isOpened) => {
   const PATH = newHome(onTestFinished);
   writeFileSync(join(PATH, name), '#!/bin/sh\n', { mode: 0o755 });
 

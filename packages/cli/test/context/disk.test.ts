@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { folderBytes } from '../../src/context/disk.js';
 import { newHome } from '../run.js';
 
-it('what is mounted in a folder is none of its data', async () => {
+it('excludes mount points from the disk usage', async () => {
   const folder = newHome(onTestFinished);
   for (const name of ['own', 'mounted']) {
     mkdirSync(join(folder, name));

@@ -11,7 +11,8 @@ import type { Ran } from '../run.js';
 
 vi.setConfig({ testTimeout: 90_000, hookTimeout: 60_000 });
 
-if (!hasTerminals) console.log('skipped: closed terminals need script(1) of util-linux');
+if (!hasTerminals)
+  console.log('skipped: testing closed terminals requires script(1) from util-linux');
 const hungUp = 129;
 
 const undo: (() => void)[] = [];
@@ -26,14 +27,14 @@ afterAll(async () => {
   for (const one of undo) one();
 });
 
-describe('on one cluster', () => {
+describe('interrupting commands on a running cluster', () => {
   beforeAll(async () => {
     const { code, stderr } = await corral('up', '--workers', '0');
     expect(code, stderr).toBe(0);
   });
 
-  describe.skipIf(!hasTerminals)('a terminal that is closed', () => {
-    it('ends check run in order: the leader that it killed is back', async () => {
+  describe.skipIf(!hasTerminals)('closing the terminal', () => {
+    it('stops check run cleanly and restarts the killed leader', async () => {
       const words = [...check, 'kill', '--out', join(home, 'closed')];
       const terminal = inTerminal(words, { home, onEnd: onTestFinished });
       await terminal.shows(/ kill +[1-9]/);
@@ -46,7 +47,7 @@ describe('on one cluster', () => {
       expect(stdout).toMatch(/^PASS .*\n acknowledged writes lost +0 of [1-9]/);
     });
 
-    it('ends logs -f at the next line', async () => {
+    it('stops logs -f at its next line of output', async () => {
       const terminal = inTerminal(['logs', '-f'], { home, onEnd: onTestFinished });
       await terminal.shows(/n\d /);
 
@@ -57,7 +58,7 @@ describe('on one cluster', () => {
     });
   });
 
-  it('who reads the progress no more calls check run off, which is no success', async () => {
+  it('aborts check run with exit code 141 when its progress pipe is closed', async () => {
     const words = [...check, 'slow', '--out', join(home, 'unread')];
     const line = `'${launcher}' ${words.join(' ')} 2>&1 | head -2; echo \${PIPESTATUS[0]}`;
 
@@ -68,7 +69,7 @@ describe('on one cluster', () => {
   });
 });
 
-it.skipIf(!hasTerminals)('up undoes what it made when its terminal is closed', async () => {
+it.skipIf(!hasTerminals)('undoes up when its terminal is closed', async () => {
   const terminal = inTerminal(['up', 'half', '--central', '1', '--workers', '0'], {
     home,
     onEnd: onTestFinished,
@@ -81,7 +82,7 @@ it.skipIf(!hasTerminals)('up undoes what it made when its terminal is closed', a
   expect(existsSync(join(home, 'clusters', 'half'))).toBe(false);
 });
 
-it('up whose result nobody reads keeps its cluster, and does not say otherwise', async () => {
+it('keeps the cluster if nothing reads the result of up', async () => {
   const line = `'${launcher}' up unread --central 1 --workers 0 | true`;
 
   const { stderr } = await asProcess(['-c', line], { home, by: ['bash'] });
@@ -109,7 +110,7 @@ describe('a second signal', () => {
     return { fake, endings, left: () => exit.mock.calls.length > 0 };
   }
 
-  it('leaves at once, but not where it is one more hang-up of the same terminal', () => {
+  it('exits immediately, unless it is a repeated SIGHUP', () => {
     const { fake, endings, left } = endingsOf();
     fake.emit('SIGHUP');
     fake.emit('SIGHUP');
@@ -120,7 +121,7 @@ describe('a second signal', () => {
     expect(left()).toBe(true);
   });
 
-  it('is the same Ctrl-C where npm sends it on', async () => {
+  it('is ignored if it is the Ctrl-C that npm forwards', async () => {
     const npm = spawn('sleep', ['600'], { argv0: 'npm exec corral up', stdio: 'ignore' });
     onTestFinished(() => void npm.kill('SIGKILL'));
     // /proc shows a process's command line only shortly after the process has started.

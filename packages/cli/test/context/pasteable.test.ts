@@ -11,9 +11,9 @@ const linked = 'node_modules/.bin/corral';
 it.each([
   ['a clone', [linked, 'packages/cli/bin/corral'], {}, 'npx corral'],
   ['a project that has installed it', [linked], {}, 'npx --no-install corral'],
-  ['any folder, from a git URL', [], {}, 'corral'],
-  ['any folder, with -p', [], { npm_config_package: 'a b.tgz' }, "npx -p 'a b.tgz' corral"],
-])('started by npx in %s', (_, files, more, command) => {
+  ['any directory, from a git URL', [], {}, 'corral'],
+  ['any directory, with -p', [], { npm_config_package: 'a b.tgz' }, "npx -p 'a b.tgz' corral"],
+])('suggests a safe command when started by npx in %s', (_, files, more, command) => {
   const project = newHome(onTestFinished);
   for (const file of files) {
     mkdirSync(dirname(join(project, file)), { recursive: true });

@@ -20,16 +20,19 @@ function screen(): { readonly context: Context; readonly text: () => string } {
   };
 }
 
-it.each([show, tell])('escapes codes in names, and keeps lines, columns and colours', (say) => {
-  const { context, text } = screen();
-  const { red, dim } = colours(context, 'stdout');
+it.each([show, tell])(
+  'escapes control codes in names, but keeps newlines, tabs and colors',
+  (say) => {
+    const { context, text } = screen();
+    const { red, dim } = colours(context, 'stdout');
 
-  say(context, `n1\t${red(name)}\n${dim(`  ${name}`)}\n`);
+    say(context, `n1\t${red(name)}\n${dim(`  ${name}`)}\n`);
 
-  expect(text()).toBe(`n1\t\u001b[31m${escaped}\u001b[39m\n\u001b[2m  ${escaped}\u001b[22m\n`);
-});
+    expect(text()).toBe(`n1\t\u001b[31m${escaped}\u001b[39m\n\u001b[2m  ${escaped}\u001b[22m\n`);
+  },
+);
 
-it('escapes them in errors, also in lines of files and logs, which lose their colours', async () => {
+it('escapes control codes in errors, and strips colors from log lines', async () => {
   const { context, text } = screen();
   const details = {
     log: ['\u001b[1;32mready\u001b[0m \u001b]0;title\u0007'],

@@ -11,11 +11,11 @@ const ofNpm = [
 ];
 const PATH = [...ofNpm, own].join(':');
 
-it('npm has put nothing in front of PATH', () => {
+it('removes the directories that npm prepends to PATH', () => {
   const environment = { PATH, npm_config_user_agent: 'npm/11.0.0', HOME: '/home/me' };
   expect(withUsersPath(environment)).toEqual({ ...environment, PATH: own });
 });
 
-it('without npm PATH stays as it is', () => {
+it('leaves PATH unchanged outside npm', () => {
   expect(withUsersPath({ PATH })).toEqual({ PATH });
 });

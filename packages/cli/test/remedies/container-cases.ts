@@ -59,7 +59,7 @@ export function containerCases() {
     {
       advice: 'corral fault partition * / * --for 2s%',
       raise: 'corral fault reset n1:w1 -n box',
-      unless: 'this kernel ends connections of others',
+      unless: 'this kernel can reset connections',
       shows: /n1 -x- w1/,
       after: [ready],
     },

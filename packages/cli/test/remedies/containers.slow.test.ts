@@ -21,10 +21,12 @@ afterAll(async () => {
   if (isHere) await give('corral down --all', scene);
 });
 
-describe.runIf(isHere)('on containers', () => {
-  it.each(containerCases())('$advice: $raise', (one) => tryRemedy(one, scene));
+describe.runIf(isHere)('remedies for container nodes', () => {
+  it.each(containerCases())('runs "$remedy", as suggested by "$trigger"', (one) =>
+    tryRemedy(one, scene),
+  );
 
-  it('a container of somebody else that has the name of a node is left alone', async () => {
+  it("does not touch an unrelated container that has a node's name", async () => {
     const names = 'docker ps --format {{.Names}} --filter label=io.corral.home=$CORRAL_HOME';
     const { stdout } = await give(`${names} | grep -- -w1`, scene);
     const name = stdout.trim().replace(/w1$/, 'w2');

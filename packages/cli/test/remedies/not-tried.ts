@@ -6,12 +6,12 @@ import type { processCases } from './process-cases.js';
 
 type Tried = ReturnType<typeof containerCases | typeof processCases>[number]['advice'];
 
-const machine = 'they change this machine, or the installation that is tested';
-const images = 'they ask a registry, or would make anew the images that others use on this engine';
-const archive = 'an archive of an image is as large as a system';
-const full = 'a disk, all ports or all networks of this machine would have to be taken';
+const machine = 'they change the host or the installation under test';
+const images = 'they contact a registry, or rebuild images that other tests use';
+const archive = 'an image archive is as large as an operating system';
+const full = 'the disk, ports or networks of the host would have to be exhausted';
 const between = 'something would have to break between two steps of one command';
-const elsewhere = 'other tests try them, or what they consist of';
+const elsewhere = 'other tests cover them or their parts';
 
 export const notTried: Readonly<Record<Exclude<CommandTemplate, Tried>, string>> = {
   'corral run *': elsewhere,
@@ -51,10 +51,10 @@ export const notTried: Readonly<Record<Exclude<CommandTemplate, Tried>, string>>
   'eval "$(corral env%)" && docker ps': elsewhere,
   'eval "$(corral env%)"': elsewhere,
   "sed -i 's/\\r$//' *": elsewhere,
-  'corral upgrade*': 'an upgrade would have to be interrupted, or to boot an image that does not',
+  'corral upgrade*': 'an upgrade would have to be interrupted, or use an image that does not boot',
   'corral stop* && corral start*': 'another version of Corral would have to start the cluster',
-  'corral open': 'the dashboard says it in a browser',
-  'corral cloud-config serve': 'it serves a page until somebody ends it',
-  'corral status --watch%': 'this machine would have to be slow for seconds',
-  'corral up OTHER-NAME --runtime docker': 'no runtime but containers has what is asked for',
+  'corral open': 'the dashboard suggests it in a browser',
+  'corral cloud-config serve': 'it serves a page until it is interrupted',
+  'corral status --watch%': 'the host would have to stall for seconds',
+  'corral up OTHER-NAME --runtime docker': 'only container nodes have the requested feature',
 };

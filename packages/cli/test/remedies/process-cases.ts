@@ -408,7 +408,7 @@ export function processCases(folder: string, repository: string) {
       advice: 'corral up *',
       beside: [{ advice: 'corral gc', shows: /^killed \d+ process/m }],
       raise: `unshare -Urm true || exit 0; unshare -Urm sh -c 'mount -t tmpfs -o size=64m none ${folder} && CORRAL_HOME=${folder} corral up small --central 1 --workers 0' && exit 98`,
-      unless: 'this machine has no name spaces for users',
+      unless: 'the host does not support user namespaces',
       fill: { ELSEWHERE: `${folder}/elsewhere` },
       shows: /^Ready/m,
       after: [`CORRAL_HOME=${folder}/elsewhere corral down small --if-exists`],

@@ -18,7 +18,7 @@ for (const why of new Set(Object.values(notTried))) {
   const commands = Object.entries(notTried).flatMap(([one, reason]) =>
     reason === why ? [one] : [],
   );
-  reportNotTested(`recommended by errors, and not tried, since ${why}: ${commands.join('; ')}`);
+  reportNotTested(`remedies that are not run, because ${why}: ${commands.join('; ')}`);
 }
 
 beforeAll(async () => {
@@ -30,4 +30,6 @@ afterAll(async () => {
   await give('corral down --all', scene);
 });
 
-it.each(processCases(folder, repository))('$advice: $raise', (one) => tryRemedy(one, scene));
+it.each(processCases(folder, repository))('runs "$remedy", as suggested by "$trigger"', (one) =>
+  tryRemedy(one, scene),
+);

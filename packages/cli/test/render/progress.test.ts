@@ -40,7 +40,7 @@ const done = { kind: 'step', name: 'proof', state: 'done', ms: 1234, text: 'read
 const warning = { kind: 'warning', text: 'taken as "off"' } as const;
 
 describe('without a terminal', () => {
-  it('a finished step is one line with the time first; a long one says so every five seconds', async () => {
+  it('prints a timestamped line per step, and a heartbeat every five seconds', async () => {
     const { clock, progress, text } = world({});
 
     progress.on(started);
@@ -56,7 +56,7 @@ describe('without a terminal', () => {
     );
   });
 
-  it('a step that never ended is said to have failed, and the fold of GitHub is closed', async () => {
+  it('reports an unfinished step as failed and closes the GitHub log group', async () => {
     const { clock, progress, text } = world({}, { environment: { GITHUB_ACTIONS: 'true' } });
 
     progress.on(started);
@@ -73,7 +73,7 @@ describe('without a terminal', () => {
     );
   });
 
-  it('a step that the user ended is undone, and did not fail', async () => {
+  it('reports a step as interrupted, not failed, after Ctrl-C', async () => {
     const interrupt = new AbortController();
     const { clock, progress, text } = world({}, { signal: interrupt.signal });
 
@@ -88,7 +88,7 @@ describe('without a terminal', () => {
     );
   });
 
-  it('quiet says warnings only', async () => {
+  it('prints only warnings in quiet mode', async () => {
     const { clock, progress, text } = world({}, { quiet: true });
 
     progress.on(started);
@@ -104,7 +104,7 @@ describe('without a terminal', () => {
 describe('on a terminal', () => {
   const erase = '\r\u001b[K';
 
-  it('the step under way is redrawn with its seconds and replaced by a mark', async () => {
+  it('redraws the current step and replaces it with a check mark', async () => {
     const { clock, progress, text } = world({ live: true });
 
     progress.on(started);
@@ -117,7 +117,7 @@ describe('on a terminal', () => {
     );
   });
 
-  it('a warning in the middle does not tear the line; ASCII where the locale has no more', () => {
+  it("keeps the step's line intact around a warning, on an ASCII terminal", () => {
     const { progress, text } = world({ live: true, unicode: false });
 
     progress.on(started);
@@ -130,7 +130,7 @@ describe('on a terminal', () => {
     );
   });
 
-  it('never wider than the terminal', () => {
+  it('truncates lines to the terminal width', () => {
     const { progress, text } = world({ live: true, width: 40 });
 
     progress.on({ ...done, text: 'x'.repeat(100) });
@@ -139,7 +139,7 @@ describe('on a terminal', () => {
     expect(text()).toContain('x…  1.2 s');
   });
 
-  it('shows that work goes on while it does, and nothing once it is over', async () => {
+  it('shows a spinner during work and erases it afterward', async () => {
     const { clock, progress, text } = world({ live: true });
 
     const result = await progress.during('adding', Promise.resolve(7));

@@ -60,7 +60,7 @@ const status: ClusterStatus = {
   timings: { total: 0, steps: [] },
 };
 
-it('what failed or was skipped has its reason, on nodes that run', () => {
+it('lists failed and skipped units with their reasons, only for running nodes', () => {
   const text = renderStatus({ status, faults: [], wallTime: 0 }, context);
 
   const lines = text.split('\n').filter((line) => line.includes('.service'));
@@ -70,7 +70,7 @@ it('what failed or was skipped has its reason, on nodes that run', () => {
   ]);
 });
 
-it('a worker that is stopped is named among the missing, with what brings it back', () => {
+it('lists a stopped worker as missing, with the command that starts it', () => {
   const worker = { ...node('w1', 'stopped'), role: 'worker' as const };
   const running = { ...node('n1', 'running'), raft: leading };
   const degraded = {
@@ -86,7 +86,7 @@ it('a worker that is stopped is named among the missing, with what brings it bac
   expect(text).not.toMatch(/^ {2}n1 .*fix:/m);
 });
 
-it('a learner is called one, and not counted among those that can be lost', () => {
+it('labels a learner and does not count it toward fault tolerance', () => {
   const [n1, n2, n3, n4] = ['n1', 'n2', 'n3', 'n4'].map((name) => ({
     ...node(name, 'running'),
     raft: { ...leading, role: 'follower' as const },
@@ -101,14 +101,14 @@ it('a learner is called one, and not counted among those that can be lost', () =
   expect(text).toMatch(/^ *n4 +learner +up/m);
 });
 
-describe('members that are no nodes', () => {
+describe('members that are not nodes', () => {
   const raft = { ...leading, role: 'follower' } as const;
   const away = { id: 'd4', name: 'n4', peerUrls: ['http://h:1'], clientUrls: [], raft: null };
   const nodes = ['n1', 'n2', 'n3'].map((name) => ({ ...node(name, 'running'), units: [], raft }));
   const render = (more: Partial<ClusterStatus>): string =>
     renderStatus({ status: { ...status, nodes, ...more }, faults: [], wallTime: 0 }, context);
 
-  it('are named, and counted', () => {
+  it('are listed and counted as voting members', () => {
     const led = {
       leader: 'n1',
       nodes: nodes.map((one) => (one.name === 'n1' ? { ...one, raft: leading } : one)),
@@ -131,7 +131,7 @@ describe('members that are no nodes', () => {
     expect(healthy).toMatch(/^1 more member that is not a node of this cluster: n4$/m);
   });
 
-  it('are missed where there is no quorum; a learner is not', () => {
+  it('count toward the quorum, unless they are learners', () => {
     const left = [node('n1', 'killed'), ...nodes.slice(1)];
     const learner = { ...away, id: 'e5', name: '', learner: true } as const;
 
@@ -146,7 +146,7 @@ describe('members that are no nodes', () => {
   });
 });
 
-describe('members that are slow to answer', () => {
+describe('members that are slow to respond', () => {
   const slow = (name: string): NodeStatus => ({
     ...node(name, 'running'),
     units: [],
@@ -178,7 +178,7 @@ describe('members that are slow to answer', () => {
       [member('n1', 'leader'), node('n2', 'killed'), slow('n3')],
       'DEGRADED  1 of 3 central nodes · slow to respond: n3 · unknown whether writes are possible',
     ],
-  ])('are no loss: %#', (nodes, verdict) => {
+  ])('are not reported as missing (case %#)', (nodes, verdict) => {
     const text = render('degraded', ...nodes);
 
     expect(text.split('\n')[0]).toBe(verdict);
@@ -187,7 +187,7 @@ describe('members that are slow to answer', () => {
     expect(text).not.toMatch(/^ {2}n3 .*fix:/m);
   });
 
-  it('are what a quorum may come back with', () => {
+  it('may restore the quorum, so writes are not called impossible', () => {
     const text = render('no-quorum', member('n1', 'follower'), node('n2', 'killed'), slow('n3'));
 
     expect(text).toMatch(
@@ -196,7 +196,7 @@ describe('members that are slow to answer', () => {
   });
 });
 
-it('what ran to its end counts as active; code from a working tree is named', () => {
+it('counts completed units as active and shows the hash of development code', () => {
   const text = renderStatus({ status, faults: [], wallTime: 0 }, context, true);
 
   expect(text).toMatch(/^NODE .* UNITS +DEV +FAULTS\n/m);
@@ -204,7 +204,7 @@ it('what ran to its end counts as active; code from a working tree is named', ()
   expect(text).toMatch(/^n2 .* 1\/3 +- +-$/m);
 });
 
-it('installed code is named where a build has come between the starts of nodes', () => {
+it('shows the hash of installed code only if it differs between nodes', () => {
   const shown = (...codes: readonly string[]): string => {
     const nodes = codes.map((code, i) => ({ ...node(`n${i + 2}`, 'running'), code }));
     return renderStatus({ status: { ...status, nodes }, faults: [], wallTime: 0 }, context, true);
@@ -214,7 +214,7 @@ it('installed code is named where a build has come between the starts of nodes',
   expect(shown('a1', 'a1')).not.toContain('installed');
 });
 
-describe('on a screen of 80 columns', () => {
+describe('on an 80-column terminal', () => {
   const narrow = { ...context, terminal: { ...plainTerminal, screen: true } };
   const cutOff = ['n2', 'n3', 'w1', 'w2', 'w3'].flatMap((other) => [
     { from: 'n1', to: other },
@@ -241,7 +241,7 @@ describe('on a screen of 80 columns', () => {
   };
   const text = renderStatus({ status: broken, faults, wallTime: 12_000 }, narrow);
 
-  it('each row of a table fits, and shows its faults', () => {
+  it('fits every table row and keeps the faults column', () => {
     const rows = text.split('\n').filter((line) => !/fix:|next:/.test(line));
 
     expect(rows.filter((line) => line.length > 80)).toEqual([]);
@@ -251,12 +251,12 @@ describe('on a screen of 80 columns', () => {
     expect(text).toMatch(/^ {2}#1 +cut +n1:n2 .*… +12 s ago$/m);
   });
 
-  it('a command that is to be copied is whole', () => {
+  it('does not truncate a suggested command', () => {
     expect(text).toMatch(/fix: corral fault heal 2 -n a-cluster-with-a-long-name-of-39-signs-x$/m);
   });
 });
 
-it('what does not count in a unit is told on the wide screen', () => {
+it('shows unit warnings only in wide output', () => {
   const warnings = ['/a.service:3: Foo= is ignored'];
   const units = [{ name: 'a.service', state: 'active' as const, warnings }];
   const view = { status: { ...status, nodes: [{ ...node('n1', 'running'), units }] }, faults: [] };
@@ -269,7 +269,7 @@ it('what does not count in a unit is told on the wide screen', () => {
   expect(lines(false)).not.toContain(line);
 });
 
-describe('units of fleet', () => {
+describe('fleet units', () => {
   const place = (name: string, sub: string): FleetPlace => ({ node: name, active: sub, sub });
   const fleetLinesOf = (fleet: StatusView['fleet']): readonly string[] => {
     const view = { status, faults: [], wallTime: 0, ...(fleet === undefined ? {} : { fleet }) };
@@ -278,7 +278,7 @@ describe('units of fleet', () => {
     return first < 0 ? [] : lines.slice(first + 1);
   };
 
-  it('have the nodes that they run on, or the reason why there is none', () => {
+  it('are listed with their nodes, or with the reason why they are unscheduled', () => {
     const units: FleetStatus['units'] = [
       { name: 'a.service', wanted: 'launched', places: [place('n1', 'running')] },
       {
@@ -297,7 +297,7 @@ describe('units of fleet', () => {
     ]);
   });
 
-  it('are counted where they are many, and not shown where there are none', () => {
+  it('are capped at 20 rows, and omitted if there are none', () => {
     const units = Array.from({ length: 25 }, (_, i) => {
       return { name: `a${i}.service`, wanted: 'launched', places: [] } as const;
     });

@@ -4,7 +4,7 @@ import type { ClusterStatus } from '@corral/cluster';
 
 type Node = ClusterStatus['nodes'][number];
 
-it('what several nodes share is said once, with their names; what is active or down not at all', () => {
+it('lists a shared problem once, and omits active units and stopped nodes', () => {
   const fleet = { name: 'fleet.service', state: 'skipped', reason: 'not there yet' } as const;
   const mine = { name: 'mine.service', state: 'failed', reason: 'it exited with 1' } as const;
   const store = { name: 'etcd2.service', state: 'active' } as const;
@@ -22,7 +22,7 @@ it('what several nodes share is said once, with their names; what is active or d
   ]);
 });
 
-it('a unit that starts is not called skipped', () => {
+it('does not report a starting unit as skipped', () => {
   const units = [{ name: 'fleet.service', state: 'skipped', reason: 'starting' }] as const;
   const nodes = [{ name: 'n1', state: 'running', units }] as readonly Partial<Node>[];
 

@@ -20,7 +20,7 @@ const context = { terminal: plainTerminal } as Context;
 it.each([
   ['E_FAILED', 1, 'UNDECIDED', 'unknown'],
   ['E_TIMEOUT', 6, 'FAIL', 'no'],
-])('trouble of the kind %s is %i, %s, and said once', (troubleId, exitCode, word, equal) => {
+])('maps the recovery error %s to exit code %i and %s', (troubleId, exitCode, word, equal) => {
   const facts = { trouble: 'b is away', troubleId };
   const text = renderVerdict(proven, facts, 'page', context);
 

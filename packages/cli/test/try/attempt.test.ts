@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { runCommandUnderTest } from '../../src/temporary-cluster/command-run.js';
 
-it('ends with the command, and not with what that has left behind', async () => {
+it('returns when the command exits, without waiting for its background processes', async () => {
   const script = 'setsid sleep 300 & echo $!; exit 3';
   const { code, isHung, output } = await runCommandUnderTest(['sh', '-c', script], {
     cwd: '.',
@@ -19,7 +19,7 @@ it('ends with the command, and not with what that has left behind', async () => 
   expect([code, isHung]).toEqual([3, false]);
 });
 
-it('lets an inspector know the process and take its own lines out of stdout', async () => {
+it('passes the PID to an inspector and lets it filter stdout', async () => {
   const events: unknown[] = [];
   const script = 'echo $$; echo probe; echo probe >&2';
 
@@ -41,9 +41,9 @@ it('lets an inspector know the process and take its own lines out of stdout', as
 });
 
 it.each([
-  ['before it begins', true],
-  ['while it runs, though it does not listen', false],
-])('ends a command that is called off %s', async (_, isEarly) => {
+  ['before it starts', true],
+  ['while it runs and ignores SIGTERM', false],
+])('kills a command that is aborted %s', async (_, isEarly) => {
   const folder = mkdtempSync(join(tmpdir(), 'corral-try-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const off = new AbortController();

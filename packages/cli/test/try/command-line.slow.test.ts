@@ -11,7 +11,7 @@ it.each([
   ['--html', 'folder', 'not a regular file'],
   ['--page', 'folder', 'not a regular file'],
   ['--junit', 'file/junit.xml', 'ENOTDIR|EEXIST'],
-])('refuses %s %s before it boots anything', async (option, path, why) => {
+])('rejects %s %s before booting a cluster', async (option, path, why) => {
   mkdirSync(join(home, 'folder'), { recursive: true });
   writeFileSync(join(home, 'file'), '');
   const { code, stderr } = await inProcess(['try', option, path, '--', 'true'], {
@@ -23,7 +23,7 @@ it.each([
   expect(code).toBe(2);
 });
 
-it('has survived nothing where it had no time to try', async () => {
+it('exits with 6 if the time runs out before any fault is tried', async () => {
   const options = ['--central', '1', '--time', '1ms', '--junit', 'new/junit.xml'];
   const script = 'curl -sf -XPUT "$CORRAL_URL/v2/keys/a" -dvalue=1';
   const { code, stdout } = await inProcess(['try', ...options, '--', 'sh', '-c', script], {
@@ -35,7 +35,7 @@ it('has survived nothing where it had no time to try', async () => {
   expect(code).toBe(6);
 });
 
-it('has survived nothing where the program no longer sends the request that is to fail', async () => {
+it('exits with 6 if the application never sends the targeted request', async () => {
   const options = ['--central', '1', '--only', 'Put gone#1=answer-lost'];
   const script = 'curl -sf -XPUT "$CORRAL_URL/v2/keys/a" -dvalue=1';
   const { code, stdout } = await inProcess(['try', ...options, '--', 'sh', '-c', script], {
@@ -47,7 +47,7 @@ it('has survived nothing where the program no longer sends the request that is t
   expect(code).toBe(6);
 });
 
-it('kills the program at a write, and calls an accepted finding no failure in any form', async () => {
+it('kills the application at a write, and reports an accepted finding as passing', async () => {
   const put = (key: string): string => `curl -sf -XPUT "$CORRAL_URL/v2/keys/${key}" -dvalue=1`;
   writeFileSync(join(home, 'worker.sh'), `${put('taken')}; ${put('done')}`);
   const script = 'sh worker.sh; curl -sf "$CORRAL_URL/v2/keys/done"';
@@ -65,7 +65,7 @@ it('kills the program at a write, and calls an accepted finding no failure in an
   rmSync(join(home, 'corral-try.json'));
 });
 
-it('gives its members the settings of --set', async () => {
+it('passes the --set options to the members', async () => {
   const script = `curl -s "$CORRAL_URL/v3/kv/put" -d '{"key":"YQ==","value":"${'A'.repeat(4_000)}"}'`;
   const options = ['--central', '1', '--set', 'max-request-bytes=1000'];
   const words = ['try', ...options, '--', 'sh', '-c', `${script}; false`];
@@ -74,7 +74,7 @@ it('gives its members the settings of --set', async () => {
   expect(stderr).toContain('request is too large');
 });
 
-it('gives each run a cluster as after a boot, also when the tests turn on passwords', async () => {
+it('gives each run a clean cluster, even if the tests enable authentication', async () => {
   const calls = [
     ['auth/user/add', { name: 'root', password: 'x' }],
     ['auth/user/grant', { user: 'root', role: 'root' }],

@@ -10,7 +10,7 @@ const home = newHome(afterAll);
 it.each([
   { runTimeout: '45s', html: 'a.html' },
   { limit: '45s', page: 'a.html' },
-])('%j sets the timeout and the HTML report', (flags) => {
+])('reads the timeout and the HTML report path from %j', (flags) => {
   const wishes = wishesOf({ only: [], ...flags }, { folder: home } as Context);
 
   expect(wishes).toMatchObject({ limitMs: 45_000, pagePath: join(home, 'a.html') });
@@ -22,7 +22,7 @@ it.each([
   ['--html', '.', /--html \.: not a regular file/],
   ['--page', '.', /--page \.: not a regular file/],
   ['--only', 'refused', /Append\s+-twice/],
-])('%s %s is a usage error that names the option as it was typed', async (option, value, error) => {
+])('rejects %s %s with a specific usage error', async (option, value, error) => {
   const { code, stderr } = await inProcess(['try', option, value, '--', 'true'], { home });
 
   expect(stderr).toMatch(error);

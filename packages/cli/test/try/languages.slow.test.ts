@@ -58,7 +58,7 @@ async function tryIn(
   isMended: boolean,
 ): Promise<{ code: number | null; report: Report }> {
   const { command, prepare, environment = {} } = languages[language] as Language;
-  const folder = join(home, `${language}${isMended ? '-mended' : ''}`);
+  const folder = join(home, `${language}${isMended ? '-fixed' : ''}`);
   mkdirSync(folder);
   cpSync(join(examples, language), folder, { recursive: true });
   if (isMended) execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: folder });
@@ -75,12 +75,12 @@ async function tryIn(
   return { code: ran.code, report: JSON.parse(ran.stdout) as Report };
 }
 
-describe.each(Object.keys(languages))('a service in %s', (language) => {
+describe.each(Object.keys(languages))('the example service in %s', (language) => {
   const { isHere, needs } = languages[language] as Language;
   if (!isHere()) reportNotTested(`corral try with ${language} is not tested here: ${needs}`);
 
   it.runIf(isHere())(
-    'that loses a job when an answer is lost is found out',
+    'loses a job when a response is lost, which is reported as a finding',
     async () => {
       const { code, report } = await tryIn(language, false);
 
@@ -91,7 +91,7 @@ describe.each(Object.keys(languages))('a service in %s', (language) => {
   );
 
   it.runIf(isHere())(
-    'that is mended survives',
+    'survives a lost response once it is fixed',
     async () => {
       const { code, report } = await tryIn(language, true);
 

@@ -32,17 +32,20 @@ it.each([
   [1, 'findings', 'corral'],
   [3, 'survived', 'corral'],
   ...(hasEtcd ? [[1, 'findings', 'etcd'] as const] : []),
-] as const)('a program that knows %i of 3 addresses: %s with %s', async (count, part, store) => {
-  const options = ['-o', 'json', '--store', store, '--only', 'Put a#1=leader-killed'];
-  const command = [process.execPath, program, String(count)];
-  const { stdout } = await inProcess(['try', ...options, '--', ...command], { home });
+] as const)(
+  'lists an application that knows %i of 3 addresses under %s with the %s store',
+  async (count, part, store) => {
+    const options = ['-o', 'json', '--store', store, '--only', 'Put a#1=leader-killed'];
+    const command = [process.execPath, program, String(count)];
+    const { stdout } = await inProcess(['try', ...options, '--', ...command], { home });
 
-  const tries = part === 'findings' ? 3 : 1;
-  const report = JSON.parse(stdout) as Report;
-  expect(report[part]).toMatchObject([{ id: 'Put a#1=leader-killed', tries }]);
-});
+    const tries = part === 'findings' ? 3 : 1;
+    const report = JSON.parse(stdout) as Report;
+    expect(report[part]).toMatchObject([{ id: 'Put a#1=leader-killed', tries }]);
+  },
+);
 
-it('a single member cannot lose its leader', async () => {
+it('rejects leader-killed for a single-member cluster', async () => {
   const words = ['try', '--central', '1', '--only', 'Put a#1=leader-killed', '--', 'true'];
   const { code, stderr } = await inProcess(words, { home });
 

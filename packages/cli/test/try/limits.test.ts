@@ -8,7 +8,7 @@ import { newHome } from '../run.js';
 
 const home = newHome(afterAll);
 
-it('does not parse an etcd configuration file above 1 MiB', () => {
+it('rejects an etcd config file larger than 1 MiB', () => {
   writeFileSync(join(home, 'etcd.yml'), '');
   truncateSync(join(home, 'etcd.yml'), 2 ** 20 + 1);
 
@@ -17,7 +17,7 @@ it('does not parse an etcd configuration file above 1 MiB', () => {
   );
 });
 
-it('stops a listing whose output has grown above 256 MiB', async () => {
+it('kills a test listing whose output exceeds 256 MiB', async () => {
   const stdoutFile = join(home, 'stdout');
   // A sparse file simulates the large output.
   const script = 'dd if=/dev/null of=stdout bs=1 seek=268435457 2>/dev/null; exec sleep 60';

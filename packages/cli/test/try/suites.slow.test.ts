@@ -28,7 +28,7 @@ function shop(): string {
   return directory;
 }
 
-it('finds the bug of a library, and nothing in the errors that it passes up', async () => {
+it("finds a library's bug and does not report propagated errors as findings", async () => {
   const [folder, port] = [shop(), String(await freePort())];
   const environment = { PATH, SHOP_PORT: port };
   const words = ['try', '--port', port, '-o', 'json', '--', 'npm', 'test'];
@@ -68,10 +68,10 @@ it('finds the bug of a library, and nothing in the errors that it passes up', as
 const isolated = 'ip link set lo up && exec "$@"';
 const canIsolate = spawnSync('unshare', ['-n', 'sh', '-c', isolated, '-', 'true']).status === 0;
 if (!canIsolate)
-  reportNotTested('corral try does not take port 2379 here: that needs a network namespace');
+  reportNotTested('corral try on port 2379 is not tested here: it needs a network namespace');
 
 it.runIf(canIsolate)(
-  'takes port 2379 by itself, and exits with 0 where errors are only passed up',
+  'binds port 2379 automatically, and exits with 0 if errors are only propagated',
   () => {
     const words = [
       'try',
@@ -116,12 +116,12 @@ const hasTooz = ['tooz', 'etcd3', 'testtools', 'fixtures'].every((name) =>
 );
 if (!hasTooz) {
   reportNotTested(
-    'tooz is not searched here: apt-get install python3-tooz python3-etcd3 python3-testtools python3-fixtures',
+    'corral try with tooz is not tested here: apt-get install python3-tooz python3-etcd3 python3-testtools python3-fixtures',
   );
 }
 
 it.runIf(hasTooz)(
-  "searches tests of Debian's tooz, whose errors are passed up",
+  "reports no findings for the tests of Debian's tooz, which propagate errors",
   async () => {
     const address = ['--env', 'TOOZ_TEST_URL=etcd3://{host}:{port}'];
     const filters = [

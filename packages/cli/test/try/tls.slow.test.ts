@@ -20,7 +20,7 @@ writeFileSync(
 );
 const command = ['--', process.execPath, program];
 
-it('corral run --tls has certificates for them', async () => {
+it('provides certificates to the command with corral run --tls', async () => {
   const { code, stdout } = await inProcess(['run', '--central', '1', '--tls', ...command], {
     home,
   });
@@ -28,7 +28,7 @@ it('corral run --tls has certificates for them', async () => {
   expect([code, stdout]).toEqual([0, '200\n']);
 });
 
-it('corral try --tls lets their requests fail, and says how to do so again', async () => {
+it('injects faults with corral try --tls, and keeps --tls in the reproduce command', async () => {
   const options = ['--central', '1', '--tls', '--only', 'Put a#1=answer-lost'];
   const { code, stdout } = await inProcess(['try', ...options, ...command], { home });
 

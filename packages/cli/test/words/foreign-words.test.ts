@@ -29,7 +29,7 @@ it.each([
   ['exec n1 -n', 'exec n1 -n'],
   ['status a -x', 'status a -x'],
   ['nothing a b', 'nothing a b'],
-])('%s is read as %s', (line, read) => {
+])('rewrites "%s" to "%s"', (line, read) => {
   expect(delimitForeignWords(program(), line.split(' ')).join(' ')).toBe(read);
 });
 
@@ -43,13 +43,13 @@ describe('ssh', () => {
     ['ssh -na --name b n1 -R 1:b:2', 'ssh -na --name b n1 +-R +1:b:2'],
     ['ssh --nmae a -z n1', 'ssh --nmae a -z n1'],
     ['exec n1 -L x', 'exec n1 -L x'],
-  ])('%s is read as %s', (line, read) => {
+  ])('rewrites "%s" to "%s"', (line, read) => {
     const words = gatherSshOptions(line.split(' '));
 
     expect(words.join(' ').replaceAll('--ssh-option=', '+')).toBe(read);
   });
 
-  it('refuses what neither knows, and its help names what ssh takes', async () => {
+  it("rejects an unknown option and documents ssh's options in its help", async () => {
     const home = newHome(onTestFinished);
     const ran = await inProcess(['ssh', '-z', 'n1'], { home });
     const help = await inProcess(['ssh', '--help'], { home });
@@ -64,20 +64,20 @@ describe('exec', () => {
   const run = (...words: readonly string[]): ReturnType<typeof inProcess> =>
     inProcess(words, { home: newHome(onTestFinished) });
 
-  it('takes options of its own between the node and the command', async () => {
+  it("accepts Corral's options between the node and the command", async () => {
     const ran = await run('exec', 'n1', '-n', 'some', '--', 'ls', '-n', 'other');
 
     expect(ran.stderr).toContain('no cluster "some"');
   });
 
-  it('leaves what comes after -- to the command, also what looks like a form of output', async () => {
+  it('passes everything after -- to the command, even -o json', async () => {
     const ran = await run('exec', 'n1', '-n', 'some', '--', 'ls', '-o', 'json');
 
     expect(ran.stderr).toContain('E_UNKNOWN_CLUSTER');
     expect(ran.stdout).toBe('');
   });
 
-  it('refuses an option of its own that it does not have', async () => {
+  it('rejects an unknown option before --', async () => {
     const ran = await run('exec', 'n1', '--nmae', 'some', '--', 'ls');
 
     expect([ran.code, ran.stderr]).toEqual([2, expect.stringContaining("option '--nmae'")]);

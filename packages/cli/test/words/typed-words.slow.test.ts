@@ -23,7 +23,7 @@ afterAll(async () => {
   await run('down --all');
 });
 
-describe('the cluster is named where one would name it', () => {
+describe('positions of the cluster name', () => {
   it.each([
     ['-n second status', /^HEALTHY/],
     ['-o json -n second status', /"name":"second"/],
@@ -35,7 +35,7 @@ describe('the cluster is named where one would name it', () => {
     ['logs second --grep leader', /leader/],
     ['node ls second', /^n1 /m],
     ['fault ls second', /^none/],
-  ])('%s', async (line, output) => {
+  ])('accepts "%s"', async (line, output) => {
     const { code, stdout, stderr } = await run(line);
 
     expect(code, stderr).toBe(0);
@@ -43,21 +43,21 @@ describe('the cluster is named where one would name it', () => {
     expect(stderr).not.toContain('cluster "first"');
   });
 
-  it('a node is meant where there is one of that name', async () => {
+  it('treats an argument as a node name if such a node exists', async () => {
     const { stdout } = await run('logs n1 -n first --grep leader');
 
     expect(stdout).toMatch(/leader/);
   });
 });
 
-describe('another word for it', () => {
+describe('synonyms of commands', () => {
   it.each([
     ['list', /^first .*\nsecond /m],
     ['nodes -n first', /^n1 /m],
     ['faults ls -n first', /^none/],
     ['log -n first --grep leader', /leader/],
     ['-v', /^corral \d/],
-  ])('%s works', async (line, output) => {
+  ])('accepts "%s"', async (line, output) => {
     const { code, stdout, stderr } = await run(line);
 
     expect(code, stderr).toBe(0);
@@ -74,7 +74,7 @@ describe('another word for it', () => {
     ['logs -n 5', 'To show the last lines, use --tail 5'],
     ['create', 'Did you mean up?'],
     ['destroy', 'Did you mean down?'],
-  ])('%s is answered with the right command', async (line, hint) => {
+  ])('suggests the right command for "%s"', async (line, hint) => {
     const { code, stderr } = await run(line);
 
     expect(code).toBe(2);
@@ -82,7 +82,7 @@ describe('another word for it', () => {
   });
 });
 
-describe('a name that is no cluster', () => {
+describe('an unknown cluster name', () => {
   it.each([
     ['status frist', 'corral status first'],
     ['-n secnod node ls', 'corral -n second node ls'],
@@ -95,7 +95,7 @@ describe('a name that is no cluster', () => {
     ['stop leader', 'corral node stop leader -n first'],
     ['stop n1,n2', 'corral ls'],
     ['down secnod', 'corral ls'],
-  ])('%s: the remedy is %s, and boots nothing', async (line, remedy) => {
+  ])('in "%s" gets the remedy "%s" instead of corral up', async (line, remedy) => {
     const { code, stderr } = await run(line);
 
     expect(code).toBe(3);
@@ -103,14 +103,14 @@ describe('a name that is no cluster', () => {
     expect(stderr).not.toContain('corral up');
   });
 
-  it('one with another number is that of a new cluster', async () => {
+  it('is treated as a new cluster if it differs only by a number', async () => {
     const { stderr } = await run('status first2');
 
     expect(stderr).toContain('corral up first2\n');
     expect(stderr).not.toContain('corral status first\n');
   });
 
-  it('one that several clusters have for a node has a remedy for each', async () => {
+  it('gets one remedy per cluster that has a node of that name', async () => {
     const { stderr } = await run('stop n1');
 
     expect(stderr).toContain('. n1 is a node of first, second\n');
@@ -123,7 +123,7 @@ it.each([
   ['describe second', 'corral status second'],
   ['kill first', 'corral stop first'],
   ['restart first', 'corral stop first && corral start first'],
-])('%s names a cluster, and means %s', async (line, meant) => {
+])('recognizes the cluster in "%s" and suggests "%s"', async (line, meant) => {
   expect((await run(line)).stderr).toContain(`Did you mean: ${meant}\n`);
 });
 
@@ -137,7 +137,7 @@ it.each([
   'describe n4 -n second',
   'get clusters',
   'get nodes -n first',
-])('%s is answered with a command that works', async (line) => {
+])('suggests a working command for "%s"', async (line) => {
   const { stderr } = await run(line);
   const meant = /Did you mean(?:: corral)? (.*?)\??\n|that is: corral (.*)\n/.exec(stderr);
   const command = meant?.[1] ?? meant?.[2] ?? '';
@@ -148,7 +148,7 @@ it.each([
   expect(`${answer.stdout}${answer.stderr}`).not.toBe('');
 });
 
-it('several nodes may be named with commas', async () => {
+it('accepts comma-separated node names', async () => {
   const { code, stdout } = await run('logs n1,n2 -n second --grep leader');
 
   expect(code).toBe(0);
@@ -156,11 +156,11 @@ it('several nodes may be named with commas', async () => {
   expect(stdout).toMatch(/^n2 /m);
 });
 
-describe('down where there is nothing', () => {
+describe('down without a cluster', () => {
   const down = (...words: readonly string[]): Promise<Ran> =>
     inProcess(['down', ...words], { home: newHome(onTestFinished) });
 
-  it('says so, and does not propose to boot it', async () => {
+  it('fails without suggesting corral up', async () => {
     const { code, stderr } = await down();
 
     expect(code).toBe(3);
@@ -169,7 +169,7 @@ describe('down where there is nothing', () => {
     expect(stderr).not.toContain('corral up');
   });
 
-  it('is no error with --if-exists', async () => {
+  it('succeeds with --if-exists', async () => {
     const [table, json] = [await down('--if-exists'), await down('x', '--if-exists', '-o', 'json')];
 
     expect([table.code, table.stdout]).toEqual([0, 'nothing to remove\n']);
@@ -180,7 +180,7 @@ describe('down where there is nothing', () => {
   });
 });
 
-describe('a hint can be pasted', () => {
+describe('commands in hints', () => {
   const byNpx = {
     npm_lifecycle_script: "'corral' status",
     npm_config_local_prefix: join(import.meta.dirname, '../../../..'),
@@ -189,8 +189,8 @@ describe('a hint can be pasted', () => {
   it.each([
     ['by npx', byNpx, 'npx corral ls'],
     ['by npx for another program', { npm_lifecycle_script: 'vitest run' }, 'corral ls'],
-    ['by its own name', {}, 'corral ls'],
-  ])('where corral was started %s', async (_how, environment, command) => {
+    ['directly', {}, 'corral ls'],
+  ])('can be pasted if Corral was started %s', async (_how, environment, command) => {
     const { stderr } = await run('status third', environment);
     const json = await run('status third -o json', environment);
 
@@ -198,14 +198,14 @@ describe('a hint can be pasted', () => {
     expect(JSON.parse(json.stdout)).toMatchObject({ remedies: [command, expect.anything()] });
   });
 
-  it('the names of clusters and folders are no commands', async () => {
+  it('are rewritten without affecting cluster names or paths', async () => {
     const { stdout } = await run('ls -o wide', byNpx);
 
     expect(stdout).not.toContain('npx');
   });
 });
 
-it('the verdict after a leader was removed is that of the next one', async () => {
+it('reports the status under the new leader after the leader is removed', async () => {
   await run('fault pause follower -n second');
 
   const { code, stdout, stderr } = await run('node rm leader -n second');

@@ -4,7 +4,7 @@ import { requireFirstMembers } from '../../src/client/brought-data.js';
 import { withInitialData } from '../../src/model/plan/initial-data.js';
 import { planOf } from '../support/plan.js';
 
-it('a cluster whose members have come or gone does not begin anew with its data', () => {
+it('rejects a reset to imported data after members were added or removed', () => {
   const plan = planOf({ name: 'one', central: 2 });
   const whole = withInitialData(
     plan,

@@ -16,14 +16,14 @@ const spec: ClusterSpec = {
 };
 
 it.each([
-  ['without a store', 'fleet: {}', /^c\.yaml has no settings under coreos\.etcd2/],
-  ['of a proxy', 'etcd2: {proxy: on}', /^c\.yaml:3 configures etcd2 as a proxy/],
+  ['has no etcd2 settings', 'fleet: {}', /^c\.yaml has no settings under coreos\.etcd2/],
+  ['configures a proxy', 'etcd2: {proxy: on}', /^c\.yaml:3 configures etcd2 as a proxy/],
   [
-    'with an address of another machine',
+    'listens on an address of another machine',
     'etcd2: {listen-client-urls: "http://192.0.2.1:2379"}',
     /^192\.0\.2\.1 is not an address of this machine/,
   ],
-])('a central file %s', async (_, section, message) => {
+])('rejects a central cloud-config that %s', async (_, section, message) => {
   const home = temporaryFolder();
   const given = { number: 251, discoveryPort: 4000, token: 't', createdAt: '' };
   new ClusterState(home, 'old').createPlan(makePlan(spec, given).plan, process.pid);

@@ -24,11 +24,14 @@ it.each([
   ['/hello', true, true],
   ['hallo', true, false],
   ['hello', false, false],
-])('%s of the v3 API, which the store serves: %s; found: %s', async (name, enableV3, found) => {
-  const plan = planOf({ name: 'k', enableV3 });
-  const stopped = stoppedStatus(plan);
-  const clientUrls = [await storeWith(name)];
-  const status = { ...stopped, nodes: stopped.nodes.map((node) => ({ ...node, clientUrls })) };
+])(
+  'looks up /hello with v3 key %s stored and enableV3=%s, and returns %s',
+  async (name, enableV3, found) => {
+    const plan = planOf({ name: 'k', enableV3 });
+    const stopped = stoppedStatus(plan);
+    const clientUrls = [await storeWith(name)];
+    const status = { ...stopped, nodes: stopped.nodes.map((node) => ({ ...node, clientUrls })) };
 
-  expect(await hasKey(plan, status, '/hello')).toBe(found);
-});
+    expect(await hasKey(plan, status, '/hello')).toBe(found);
+  },
+);

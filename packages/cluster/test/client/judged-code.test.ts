@@ -25,7 +25,7 @@ const write = (path: string, text: string, seconds: number): void => {
 function status(nodes: readonly Partial<NodeStatus>[]): Parameters<typeof judgedCode>[0] {
   const { name, nodes: all } = stoppedStatus(planOf({ name: 'one' }));
   const [first] = all;
-  if (first === undefined) throw new Error('the plan has a node');
+  if (first === undefined) throw new Error('the plan has no nodes');
   return { name, nodes: nodes.map((node) => ({ ...first, state: 'running', ...node })) };
 }
 
@@ -44,8 +44,8 @@ beforeEach(() => {
   installation = { ...findInstallation(), folder, programs };
 });
 
-describe('in a working tree', () => {
-  it('nodes that run what is built are judged, and their code is named', async () => {
+describe('code under test in a working tree', () => {
+  it('accepts nodes that run the current build and returns its hash', async () => {
     const code = installedCode();
 
     expect(() => requireNewBuild(installation)).not.toThrow();
@@ -53,7 +53,7 @@ describe('in a working tree', () => {
     expect(await judgedCode(status([{ code }, { code }]), installation)).toBe(`etcd2 ${code}`);
   });
 
-  it('nodes of the package are judged by a command of the compiled files, too', async () => {
+  it('accepts nodes that run the packaged bundle instead of the compiled files', async () => {
     write('dist/programs/etcd2.mjs', 'package', 1_002);
     const code = codeOfStore(findInstallation(join(folder, 'dist'))) ?? 'none';
 
@@ -61,7 +61,7 @@ describe('in a working tree', () => {
     expect(await judgedCode(status([{ code }]), installation)).toBe(`etcd2 ${code}`);
   });
 
-  it('a changed source of the store has to be built first; one of another program does not matter', async () => {
+  it('requires a rebuild only when a source file of the store has changed', async () => {
     const code = installedCode();
     write('packages/cli/src/main.ts', '//', 1_002);
     expect(() => requireNewBuild(installation)).not.toThrow();
@@ -83,7 +83,7 @@ describe('in a working tree', () => {
     });
   });
 
-  it('a container is judged when its image is that of the sources', async () => {
+  it('accepts a container only if its image matches the sources', async () => {
     const nodes = status([{ name: 'n1', container: 'c', code: '0123456789ab' }]);
     const judge = (code: string): Promise<string | undefined> =>
       judgedCode(nodes, installation, () => Promise.resolve(code));
@@ -96,7 +96,7 @@ describe('in a working tree', () => {
     await expect(judge('0123456789ab')).rejects.toThrow('has changed since the last build');
   });
 
-  it('a node that has started before the last build is not judged', async () => {
+  it('rejects a node that started before the last build', async () => {
     const before = installedCode();
     write('packages/raft/dist/.tsbuildinfo', 'new', 1_003);
     const code = installedCode();
@@ -115,7 +115,7 @@ describe('in a working tree', () => {
   });
 });
 
-it('where there are no sources, whatever runs is judged, and named', async () => {
+it('reports whatever code is running when the installation has no sources', async () => {
   rmSync(join(folder, 'packages/kv-raft/src'), { recursive: true });
   const nodes = [{ code: 'a' }, { dev: { etcd2: 'b' } }, { state: 'killed', code: 'c' }] as const;
 

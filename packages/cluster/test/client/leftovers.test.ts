@@ -24,8 +24,8 @@ async function orphan(folder: string): Promise<ChildProcess> {
   return child;
 }
 
-describe('leftovers', () => {
-  it('are found by cluster, also below a folder, not by a common beginning of the name', async () => {
+describe('leftover processes', () => {
+  it('finds processes by cluster or parent directory, not by name prefix', async () => {
     const home = temporaryFolder();
     const one = await orphan(join(home, 'clusters/a'));
     const two = await orphan(join(home, 'clusters/ab'));
@@ -39,7 +39,7 @@ describe('leftovers', () => {
     expect(pids(join(home, 'elsewhere'))).toEqual([]);
   });
 
-  it('are ended', async () => {
+  it('kills them with SIGKILL', async () => {
     const home = temporaryFolder();
     const child = await orphan(join(home, 'clusters/a'));
     const ended = once(child, 'exit');
@@ -52,7 +52,7 @@ describe('leftovers', () => {
 });
 
 describe('garbage collection', () => {
-  it('ends processes without a keeper and removes clusters that never ran; a dry run only tells', async () => {
+  it('kills orphaned processes and removes never-started clusters, except in a dry run', async () => {
     const home = temporaryFolder();
     const folder = join(home, 'clusters/unfinished');
     mkdirSync(folder, { recursive: true });
@@ -82,8 +82,8 @@ describe('garbage collection', () => {
   });
 });
 
-describe('garbage collection of what was being made', () => {
-  it('spares what a living command is at, and takes what a killed one left', async () => {
+describe('garbage collection of unfinished work', () => {
+  it('removes half-created clusters only if their creator is dead', async () => {
     const home = temporaryFolder();
     const plan = planOf({ name: 'new' });
     const dead = spawnSync('true').pid;
@@ -102,7 +102,7 @@ describe('garbage collection of what was being made', () => {
     ]);
   });
 
-  it('removes temporary folders of commands that were killed, and of no others', async () => {
+  it('removes only the temporary directories of killed commands', async () => {
     const home = temporaryFolder();
     const [dead, living] = [spawnSync('true').pid, process.pid];
     const names = [`corral-work.${dead}.a`, `corral-work.${living}.b`, `other.${dead}.c`];
@@ -117,7 +117,7 @@ describe('garbage collection of what was being made', () => {
     expect(readdirSync(home).sort()).toEqual(names.slice(1).sort());
   });
 
-  it('ends what a killed test has started, and no program of somebody who looks at its folder', async () => {
+  it('kills the processes of a killed test, but not others that read its directory', async () => {
     const home = temporaryFolder();
     const [dead, living] = [spawnSync('true').pid, process.pid];
     const [left, used] = [dead, living].map((pid) => join(home, `corral-work.${pid}.a`));
@@ -143,7 +143,7 @@ describe('garbage collection of what was being made', () => {
     expect(readdirSync(home)).toEqual([`corral-work.${living}.a`]);
   });
 
-  it('leaves to a keeper what that undoes by itself, and names it', async () => {
+  it('skips and reports a cluster that its daemon is already tearing down', async () => {
     const home = temporaryFolder();
     for (const name of ['dying', 'living']) {
       const state = new ClusterState(home, name);
@@ -167,7 +167,7 @@ describe('garbage collection of what was being made', () => {
     expect(listClusters(home)).toEqual(['dying', 'living']);
   });
 
-  it('keeps what it cannot see whole: a cluster whose engine does not answer', async () => {
+  it('keeps a cluster whose Docker daemon is unreachable', async () => {
     const home = temporaryFolder();
     const plan = planOf({ name: 'away', runtime: 'docker' });
     const engine = `unix://${join(home, 'none.sock')}`;
@@ -183,8 +183,8 @@ describe('garbage collection of what was being made', () => {
   });
 });
 
-describe('the state of a cluster on disk', () => {
-  it('is not made anew by who comes when it is gone', async () => {
+describe('cluster state on disk', () => {
+  it('does not recreate a deleted home directory when the control socket is used', async () => {
     const home = temporaryFolder();
     const state = new ClusterState(home, 'demo');
     mkdirSync(state.folder, { recursive: true });
@@ -199,7 +199,7 @@ describe('the state of a cluster on disk', () => {
     expect(existsSync(home)).toBe(false);
   });
 
-  it('has a socket name of its own for each folder, of exactly 108 bytes', () => {
+  it('gives each cluster a distinct abstract socket name of 108 bytes', () => {
     const home = temporaryFolder();
     const a = new ClusterState(home, 'a').socketPath();
     const b = new ClusterState(home, 'b').socketPath();

@@ -14,7 +14,7 @@ function keeperOf(events: readonly ClusterEvent[]): ConstructorParameters<typeof
   return { callIfHeld } as ConstructorParameters<typeof PastReader>[0];
 }
 
-it('has each event once, also when several deeds end at a time', async () => {
+it('adds each event once when two reads run concurrently', async () => {
   const timeline = new Timeline();
   const events: ClusterEvent[] = [];
   const reader = new PastReader(keeperOf(events), timeline);
@@ -26,7 +26,7 @@ it('has each event once, also when several deeds end at a time', async () => {
   expect(timeline.marks.map(({ text }) => text)).toEqual(['kill n1']);
 });
 
-it('ends each fault with its own end, though a cluster that starts again counts anew', async () => {
+it('matches each heal to its fault when fault IDs repeat after a restart', async () => {
   const timeline = new Timeline();
   const begun = systemClock.wallTime() + 1_000;
   const healed = { kind: 'healed', fault: 1, spec } as const;
@@ -44,7 +44,7 @@ it('ends each fault with its own end, though a cluster that starts again counts 
 });
 
 // The checkers must not treat any part of a membership change as a fault-free period.
-it('marks all the time that a change of members took, which judges do not take for calm', async () => {
+it('marks the full duration of a membership change', async () => {
   const timeline = new Timeline();
   const added = { kind: 'member', node: 'n2', role: 'central', change: 'added' } as const;
   const events = [{ ...added, id: 1, at: systemClock.wallTime() + 1_000, tookMs: 13_000 }];

@@ -40,10 +40,10 @@ coreos:
             ${line}
 `;
 
-describe('the option set', () => {
+describe('the set option', () => {
   test.override('spec', { central: 1, set: { 'max-txn-ops': 3 } });
 
-  test('reaches members, also those that are added, and after a stop', async ({ cluster }) => {
+  test('applies to initial and added members, and survives a restart', async ({ cluster }) => {
     await cluster.addNode('central');
     expect(await limitsOf(cluster)).toEqual([3, 3]);
 
@@ -54,12 +54,12 @@ describe('the option set', () => {
 });
 
 describe.each(['Environment=ETCD_MAX_TXN_OPS=4', 'EnvironmentFile=/etc/etcd.env'])(
-  'a drop-in with %s',
+  'a systemd drop-in with %s',
   (line) => {
     const central = { file: 'central.yaml', text: cloudConfig(line) };
     test.override('spec', { central: 1, cloudConfigs: { central } });
 
-    test('reaches members', async ({ cluster }) => {
+    test('applies the setting to the members', async ({ cluster }) => {
       expect(await limitsOf(cluster)).toEqual([4]);
     });
   },

@@ -5,7 +5,7 @@ import type { ClusterStatus } from '../../src/model/status/status.js';
 import { urlsForClients } from '../../src/model/status/targets.js';
 import { node } from '../support/node-status.js';
 
-it('begin with that of the leader, and are those of one role', () => {
+it('lists the endpoints of one role, with the leader first', () => {
   const nodes = ['n1', 'n2', 'n3', 'w1'].map((name) =>
     node(name, {
       role: name === 'w1' ? 'worker' : 'central',
@@ -23,7 +23,7 @@ it('begin with that of the leader, and are those of one role', () => {
   expect(endpointsOf({ ...status, leader: null }, 'central')).toContain('http://n1:2379');
 });
 
-it('are those that faults can break, where the keeper knows them', () => {
+it('prefers client proxy URLs when the daemon reports them', () => {
   const nodes = ['n1', 'n2'].map((name) =>
     node(name, { clientUrls: [`http://${name}:2379`], doorUrls: [`http://door-of-${name}:2379`] }),
   );
@@ -34,7 +34,7 @@ it('are those that faults can break, where the keeper knows them', () => {
   ]);
 });
 
-it('with https are those of the node itself, since its certificate names no other', () => {
+it('uses the node URL for https, because the certificate names only the node', () => {
   const secure = node('n1', {
     clientUrls: ['https://127.7.0.1:2379', 'http://127.7.0.1:4001'],
     doorUrls: ['https://127.7.250.1:2379', 'http://127.7.250.1:4001'],

@@ -38,7 +38,7 @@ function logsOf(pieces: Pieces, queries: LogQuery[] = []): UnitLogs {
 
 const pieces = { n1: [[1, 4], [5], [9]], n2: [[2, 3, 6, 7, 8]] };
 
-it('come as far as the order is known', async () => {
+it('returns lines only as far as their order is certain', async () => {
   const logs = logsOf(pieces);
   const told: string[][] = [];
   for (;;) {
@@ -50,13 +50,13 @@ it('come as far as the order is known', async () => {
   expect(told).toEqual([['1', '2', '3', '4'], ['5'], ['6', '7', '8'], ['9']]);
 });
 
-it('come whole for those who ask for all at once', async () => {
+it('returns all lines at once from more()', async () => {
   const lines = await logsOf(pieces).more();
 
   expect(lines.map(({ text }) => text).join('')).toBe('123456789');
 });
 
-it('come to an end while one of them grows', async () => {
+it('ends a read even while a log keeps growing', async () => {
   const logs = logsOf({ n1: [[1], [], [5]], n2: [[2], [3], [4], []] });
 
   const told = [await logs.more(), await logs.more()];
@@ -64,7 +64,7 @@ it('come to an end while one of them grows', async () => {
   expect(told.map((lines) => lines.map(({ text }) => text).join(''))).toEqual(['1234', '5']);
 });
 
-it('are asked for their last lines', async () => {
+it('passes the last option to the log query of every node', async () => {
   const queries: LogQuery[] = [];
   await logsOf(pieces, queries).next();
 

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { Witnessed } from '../../src/client/witnessed.js';
 
-it('a leader that is about to die is dead before the next test begins', async () => {
+it('waits for a pending leader kill before the next test starts', async () => {
   const member = createServer((_, answer) => answer.end('{}'));
   await once(member.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void member.close());

@@ -11,8 +11,8 @@ function ask(call: string, words: Readonly<Record<string, unknown>>): Promise<un
   return answerCall(echo, callOf(call), words, context);
 }
 
-describe('a call to the keeper', () => {
-  it('gives its words to the one that answers, and no others', async () => {
+describe('daemon RPC dispatch', () => {
+  it('passes only the declared parameters to the handler, with defaults', async () => {
     const fault = { kind: 'kill', node: 'n1' };
 
     expect(await ask('act', { node: 'n1', action: 'stop', force: true })).toEqual({
@@ -23,7 +23,7 @@ describe('a call to the keeper', () => {
     expect(await ask('shutdown', { remove: true })).toEqual({ remove: true, orderly: false });
   });
 
-  it('takes null for what is left out, as former versions send it', async () => {
+  it('treats null as an omitted parameter, as older versions send it', async () => {
     const words = { component: 'kv-raft', text: null, nodes: null };
 
     expect(await ask('dev', words)).toEqual({ component: 'kv-raft', bootLater: [] });
@@ -36,11 +36,11 @@ describe('a call to the keeper', () => {
     ['inject', { spec: { kind: 'cut' } }, '"links" must be a list'],
     ['dev', { component: 'kv-raft', nodes: 'n1' }, 'a list of strings as "nodes"'],
     ['upgrade', {}, 'an object as "system"'],
-  ])('%s is refused with %j', async (call, words, message) => {
+  ])('rejects %s with parameters %j', async (call, words, message) => {
     await expect(ask(call, words)).rejects.toThrow(message);
   });
 
-  it('that another version knows names the cure', () => {
+  it('attributes an unknown method to a version mismatch', () => {
     expect(() => callOf('toString')).toThrow('it was started by a different version of Corral');
   });
 });

@@ -27,7 +27,7 @@ async function serve(state: ClusterState, handler: CallHandler): Promise<void> {
 }
 
 describe('the control socket', () => {
-  it('carries events, then the result', async () => {
+  it('delivers events and then the result', async () => {
     const state = newState();
     await serve(state, (request, context) => {
       context.emit({ step: 1 });
@@ -47,7 +47,7 @@ describe('the control socket', () => {
     expect(events).toEqual([{ step: 1 }, { step: 2 }]);
   });
 
-  it('carries an error with its code, remedies and details', async () => {
+  it('preserves the code, remedies and details of an error', async () => {
     const state = newState();
     const options = { remedies: ['do this'], details: { node: 'n1' } };
     await serve(state, () =>
@@ -60,7 +60,7 @@ describe('the control socket', () => {
     expect(error).toMatchObject({ code: 'E_UNKNOWN_NODE', message: 'no node "x"', ...options });
   });
 
-  it('refuses an oversized request, naming the limit', async () => {
+  it('rejects an oversized request and names the limit', async () => {
     const state = newState();
     await serve(state, () => Promise.resolve('accepted'));
     const send = (length: number) => callKeeper(state, 'dev', { text: 'x'.repeat(length) });
@@ -72,7 +72,7 @@ describe('the control socket', () => {
     });
   });
 
-  it('names the cure where a keeper of an older version lacks a call', async () => {
+  it('suggests a restart when an older daemon lacks a method', async () => {
     const state = newState();
     await serve(state, ({ method }) =>
       Promise.reject(new Error(`the keeper knows no method ${method}`)),
@@ -84,7 +84,7 @@ describe('the control socket', () => {
     });
   });
 
-  it('lets a caller go that reads nothing of what it wanted to hear', async () => {
+  it('disconnects a caller that does not read its events', async () => {
     const state = newState();
     const released = new Promise<void>((resolve) => {
       void serve(state, async (_request, context) => {
@@ -104,7 +104,7 @@ describe('the control socket', () => {
     await released;
   });
 
-  it('turns an error that nobody expected into E_FAILED', async () => {
+  it('wraps an unexpected error as E_FAILED', async () => {
     const state = newState();
     await serve(state, () => Promise.reject(new Error('broken')));
 
@@ -114,7 +114,7 @@ describe('the control socket', () => {
     });
   });
 
-  it('tells the handler when the caller goes away', async () => {
+  it('aborts the handler when the caller disconnects', async () => {
     const state = newState();
     const caller = new AbortController();
     const gone = new Promise<string>((resolve) => {
@@ -133,7 +133,7 @@ describe('the control socket', () => {
     expect(await gone).toBe('the caller is gone');
   });
 
-  it('asks nothing for a caller that has given up before', async () => {
+  it('sends nothing if the signal is already aborted', async () => {
     const state = newState();
     const handled: string[] = [];
     await serve(state, ({ method }) => {
@@ -150,10 +150,10 @@ describe('the control socket', () => {
 
   it.each([
     ['a wrong secret', `${JSON.stringify({ secret: 'guess', method: 'shutdown', params: {} })}\n`],
-    ['no JSON', 'shutdown now\n'],
-    ['JSON of another form', '[1,2]\n'],
-    ['a line without end', 'x'.repeat(5 * 1024 * 1024)],
-  ])('hangs up on %s, does nothing, and goes on serving', async (_what, line) => {
+    ['invalid JSON', 'shutdown now\n'],
+    ['JSON that is not a request', '[1,2]\n'],
+    ['an oversized line', 'x'.repeat(5 * 1024 * 1024)],
+  ])('closes the connection on %s and keeps serving', async (_what, line) => {
     const state = newState();
     const handled: string[] = [];
     await serve(state, ({ method }) => {
@@ -174,7 +174,7 @@ describe('the control socket', () => {
     expect(handled).toEqual(['status']);
   });
 
-  it('has another secret with each keeper, in a file that only its owner reads', async () => {
+  it('writes a new secret on each start, readable only by its owner', async () => {
     const state = newState();
     const first = await serveControl(state, () => Promise.resolve(1));
     const before = state.secret();
@@ -188,7 +188,7 @@ describe('the control socket', () => {
     expect(await callKeeper(state, 'status')).toBe(2);
   });
 
-  it('takes calls of released versions, which say the secret at once', async () => {
+  it('accepts older clients that send the secret without a handshake', async () => {
     const state = newState();
     await serve(state, ({ method }) => Promise.resolve(method));
 
@@ -198,7 +198,7 @@ describe('the control socket', () => {
     expect(JSON.parse(await text(command))).toEqual({ kind: 'result', result: 'status' });
   });
 
-  it('is the lock: a second keeper of the same cluster is refused', async () => {
+  it('acts as a lock against a second daemon for the same cluster', async () => {
     const state = newState();
     await serve(state, () => Promise.resolve(null));
 
@@ -209,7 +209,7 @@ describe('the control socket', () => {
     expect(await hasKeeper(state)).toBe(true);
   });
 
-  it('without a keeper says so, and what to do', async () => {
+  it('reports E_KEEPER_GONE with remedies when no daemon is running', async () => {
     const state = newState();
 
     const error = await callKeeper(state, 'status').catch((thrown: unknown) => thrown);
@@ -226,7 +226,7 @@ describe('the control socket', () => {
   });
 });
 
-describe('another program that listens where the keeper does', () => {
+describe('an impostor listening on the control socket', () => {
   const secret = 'f00d'.repeat(8);
 
   async function listen(onLine: (socket: Socket) => void) {
@@ -246,11 +246,14 @@ describe('another program that listens where the keeper does', () => {
   }
 
   it.each<[string, (socket: Socket) => void]>([
-    ['hangs up', (socket) => socket.destroy()],
-    ['makes up a proof', (socket) => socket.write(`{"proof":"${'0'.repeat(64)}"}\n`)],
-    ['answers as if it had been told', (socket) => socket.write('{"kind":"result","result":1}\n')],
-    ['sends no JSON', (socket) => socket.write('hello\n')],
-  ])('is told no secret when it %s', async (_what, onLine) => {
+    ['closes the connection', (socket) => socket.destroy()],
+    ['forges the handshake proof', (socket) => socket.write(`{"proof":"${'0'.repeat(64)}"}\n`)],
+    [
+      'sends a result without a handshake',
+      (socket) => socket.write('{"kind":"result","result":1}\n'),
+    ],
+    ['sends invalid JSON', (socket) => socket.write('hello\n')],
+  ])('receives neither the secret nor the command when it %s', async (_what, onLine) => {
     const { state, heard } = await listen(onLine);
 
     await expect(callKeeper(state, 'status')).rejects.toMatchObject({
@@ -284,7 +287,7 @@ const server = createServer((socket) => {
 server.listen({ path: '\\0' + path }, () => console.log('here'));
 `;
 
-it('a keeper of a released version is known by its process, and asked as ever', async () => {
+it('sends the secret to a legacy daemon only if its command line matches', async () => {
   const state = newState();
   writeFileSync(join(state.folder, 'secret'), `${'f00d'.repeat(8)}\n`);
   const program = join(temporaryFolder(), 'keeper.cjs');

@@ -19,11 +19,11 @@ function newState(): ClusterState {
   return new ClusterState(home, 'k');
 }
 
-describe('a keeper that nobody asks for a boot', () => {
+describe('a daemon that receives no boot request', () => {
   it.each([
     ['up', false],
     ['start', true],
-  ])('goes away after "%s"; the folder stays: %s', async (mode, stays) => {
+  ])('exits in mode "%s" (keeps the cluster directory: %s)', async (mode, stays) => {
     const state = newState();
     expect(state.createPlan(plan, process.pid)).toBe(true);
 
@@ -37,7 +37,7 @@ describe('a keeper that nobody asks for a boot', () => {
   });
 });
 
-describe('a keeper that ends at the moment it is asked', () => {
+describe('a daemon that exits during a request', () => {
   async function dying(): Promise<{ readonly cluster: Cluster; readonly state: ClusterState }> {
     const state = newState();
     state.createPlan(plan, process.pid);
@@ -54,13 +54,13 @@ describe('a keeper that ends at the moment it is asked', () => {
     return { state, cluster: Cluster.attach(join(state.folder, '../..'), 'k') };
   }
 
-  it('leaves a stopped cluster, and no error', async () => {
+  it('reports the cluster as stopped instead of throwing', async () => {
     const { cluster } = await dying();
 
     expect(await cluster.status()).toMatchObject({ name: 'k', state: 'stopped' });
   });
 
-  it('does not keep its cluster from being removed', async () => {
+  it('does not prevent the cluster from being removed', async () => {
     const { cluster, state } = await dying();
 
     await cluster.down();
@@ -69,8 +69,8 @@ describe('a keeper that ends at the moment it is asked', () => {
   });
 });
 
-describe('what several commands make at once', () => {
-  it('is made by one: the plan of the first stays', () => {
+describe('creating the cluster state', () => {
+  it('keeps the first plan when two commands create the same cluster', () => {
     const state = newState();
     const other = new ClusterState(join(state.folder, '../..'), 'k');
 
@@ -81,7 +81,7 @@ describe('what several commands make at once', () => {
     expect(readdirSync(state.folder).sort()).toEqual(['maker', 'plan.json']);
   });
 
-  it('belongs to a folder, not to the words that a relative path is', () => {
+  it('resolves a relative home to an absolute directory', () => {
     const here = new ClusterState('home', 'k');
 
     expect(here.folder).toBe(join(process.cwd(), 'home/clusters/k'));

@@ -44,7 +44,7 @@ function home(source = server): { folder: string; options: Parameters<typeof lis
 
 const visit = ({ port }: PageAddress): Promise<string> => text(connect(port, '127.0.0.1'));
 
-it('starts the server for a visitor, lets it go when it is idle, and starts another', async () => {
+it('starts the server on demand, and again after it has gone idle', async () => {
   const { folder, options } = home();
   const close = await listenForPage(options);
   onTestFinished(close);
@@ -57,12 +57,12 @@ it('starts the server for a visitor, lets it go when it is idle, and starts anot
       const [other] = (await visit(address)).split(' ');
       return other === pid ? undefined : other;
     },
-    { clock: systemClock, what: 'another server', timeoutMs: 10_000 },
+    { clock: systemClock, what: 'a new server process', timeoutMs: 10_000 },
   );
   expect(next).toMatch(/^\d+$/);
 });
 
-it('lets nobody wait whose server has ended', async () => {
+it('closes waiting connections when the server exits', async () => {
   const { folder, options } = home('process.exit(1)');
   onTestFinished(await listenForPage(options));
   const address = readPageAddress(folder)!;
@@ -71,7 +71,7 @@ it('lets nobody wait whose server has ended', async () => {
   expect(await Promise.all(visits)).toEqual(['', '', '']);
 });
 
-it('keeps its port over restarts where it is free, and never its token', async () => {
+it('reuses its port after a restart if free, but generates a new token', async () => {
   const { folder, options } = home();
   const addresses: PageAddress[] = [];
   const restart = async (): Promise<void> => {

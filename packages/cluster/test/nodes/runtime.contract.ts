@@ -48,7 +48,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       return world.nodes;
     }
 
-    it('starts, kills, reboots, stops and starts nodes again', async () => {
+    it('reports the node state after start, kill, reboot and stop', async () => {
       const [node] = world.nodes;
       const seen = [await node.inspect()];
 
@@ -69,7 +69,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       }
     });
 
-    it('reboots a node that runs', async () => {
+    it('reboots a running node', async () => {
       const [node] = world.nodes;
       await node.start();
       const before = await node.inspect();
@@ -82,7 +82,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       if (before.container === null) expect(after.pid).not.toBe(before.pid);
     });
 
-    it('a node that is killed while it starts stays down', async () => {
+    it('keeps a node down if it is killed while starting', async () => {
       const [, node] = await halfRunning();
 
       const starting = node.start().catch((error: unknown) => error);
@@ -95,7 +95,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       expect(pid).toBeNull();
     });
 
-    it('only a node that runs can be paused', async () => {
+    it('rejects pausing a node that is not running', async () => {
       const [, node] = await halfRunning();
       const before = await node.inspect();
 
@@ -103,7 +103,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       expect((await node.inspect()).state).toBe(before.state);
     });
 
-    it('only units that are there, of a node that runs, are restarted', async () => {
+    it('rejects restarting an unknown unit or a unit on a stopped node', async () => {
       const [node, other] = await halfRunning();
       const before = await other.inspect();
 
@@ -112,7 +112,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       expect((await other.inspect()).state).toBe(before.state);
     });
 
-    it('a unit is restarted in place, however often', async () => {
+    it('restarts a unit more often than its start limit allows', async () => {
       const [node] = await halfRunning();
       const pids = new Set([(await node.inspect()).pid]);
 
@@ -129,7 +129,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       expect(facts.units).toContainEqual(activeStore);
     });
 
-    it('runs what lies in the dev folder, tells how it fails, and goes back when it is gone', async () => {
+    it('runs code from the dev directory until it is removed, and reports its failure', async () => {
       const [node] = await halfRunning();
       const dev = join(node.devFolder, 'etcd2.mjs');
       mkdirSync(node.devFolder, { recursive: true });
@@ -149,7 +149,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       expect(mended.pid).toBeGreaterThan(0);
     });
 
-    it('a paused node keeps its store, answers nothing, and goes on when started', async () => {
+    it('freezes a paused node and resumes the same process on start', async () => {
       const [one, two] = await running();
       const link = { from: one.plan.name, to: two.plan.name };
       const before = await two.inspect();
@@ -166,7 +166,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       expect(await world.runtime.probeLink(link)).toBe('passes');
     });
 
-    it('links pass, are cut one way or both, refuse, and pass again', async () => {
+    it('cuts, refuses and heals a link between two nodes', async () => {
       const { runtime } = world;
       const [one, two] = (await running()).map((node) => node.plan.name) as [string, string];
       const there = { from: one, to: two };
@@ -175,7 +175,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       expect(await probesOf(runtime, there, back)).toEqual(cutAndHealed);
     });
 
-    it('clients pass, are cut off one way or both, refused, and pass again', async () => {
+    it('cuts, refuses and heals the link between clients and a node', async () => {
       const { runtime } = world;
       const [one] = (await running()).map((node) => node.plan.name) as [string, string];
       const there = { from: 'client', to: one };
@@ -184,7 +184,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       expect(await probesOf(runtime, there, back)).toEqual(cutAndHealed);
     });
 
-    it('a dial to a node that is down does not pass', async () => {
+    it('fails to probe a node that is down', async () => {
       const [one, two] = await running();
 
       await two.kill();
@@ -193,7 +193,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
       expect(await world.runtime.probeLink(link)).toBe(world.down);
     });
 
-    it('the discovery service has an address while it is there', async () => {
+    it('exposes the discovery URL only while the service is running', async () => {
       const { discovery } = world.runtime;
       const first = discovery.url;
 

@@ -39,8 +39,8 @@ const endedInOrder = {
   isSaved: true,
 };
 
-describe('a node that stops lets a slow unit end, and names the one that it had to kill', () => {
-  it.concurrent('as processes', async () => {
+describe('stopping a node with a slow unit and a stuck unit', () => {
+  it.concurrent('waits for the slow unit and reports killing the stuck one, on a process node', async () => {
     const { runtime, plan, close } = await startProcessRuntime('slow', { ...spec, cloudConfigs });
     await runtime.setPlan(plan);
     const node = runtime.create(plan.nodes[0]!);
@@ -52,9 +52,11 @@ describe('a node that stops lets a slow unit end, and names the one that it had 
     }
   });
 
-  it.concurrent('as a container', async ({ skip }) => {
+  it.concurrent('waits for the slow unit and reports killing the stuck one, on a container node', async ({
+    skip,
+  }) => {
     const here = await containersHere();
-    if (here === undefined) return skip('the line above says why');
+    if (here === undefined) return skip('container nodes are not available');
     const name = `slow-${process.pid}`;
     await using world = await startDockerRuntime(here.engine, { ...spec, name, cloudConfigs });
     const node = world.runtime.create(world.plan.nodes[0]!);

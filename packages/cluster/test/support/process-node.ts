@@ -114,7 +114,12 @@ export async function startNode(
           const isThere = typeof wanted === 'string' ? text.includes(wanted) : wanted.test(text);
           return Promise.resolve(isThere ? text : undefined);
         },
-        { clock: systemClock, timeoutMs: 30_000, intervalMs: 20, what: `${unit} to say it` },
+        {
+          clock: systemClock,
+          timeoutMs: 30_000,
+          intervalMs: 20,
+          what: `${unit} to log the expected text`,
+        },
       ),
   };
 }

@@ -9,5 +9,5 @@ export function refusalOf(act: () => unknown): ClusterError {
     if (error instanceof ClusterError) return error;
     throw error;
   }
-  throw new Error('it was not refused');
+  throw new Error('expected a ClusterError, but nothing was thrown');
 }

@@ -43,7 +43,7 @@ export function sendEvents(
   const timer = clock.every(commentMs, () => unread.comment());
   reply.raw.once('close', () => {
     timer.cancel();
-    gone.abort(new Error('the reader is gone'));
+    gone.abort(new Error('the client disconnected'));
     unread.end();
   });
   void fill(unread, whenFull, follow(gone.signal));

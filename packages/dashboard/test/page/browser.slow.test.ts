@@ -10,7 +10,7 @@ import type { RunningDashboard } from '../../src/index.js';
 import { FakeSource } from '../support/fake-source.js';
 import { giveLongPast, longPastTerm } from '../support/long-past.js';
 
-describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
+describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () => {
   let browser: Browser;
   let source: FakeSource;
   let server: RunningDashboard;
@@ -60,7 +60,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
   const button = (name: string) => page.getByRole('button', { name, exact: true });
   const node = (name: string) => page.getByRole('option', { name: new RegExp(`^${name} `) });
 
-  it('kills the leader at a click, tells the failover, and gives the command', async () => {
+  it('kills the leader on click, then shows the failover and the command', async () => {
     await button('Kill the leader').click();
 
     await verdict('Degraded: n1 killed').waitFor();
@@ -76,7 +76,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     await verdict('Healthy, can lose 1').waitFor();
   });
 
-  it('needs no mouse', async () => {
+  it('can be operated with the keyboard alone', async () => {
     const tabTo = async (text: string): Promise<void> => {
       for (let presses = 0; presses < 40; presses += 1) {
         await page.keyboard.press('Tab');
@@ -87,7 +87,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
         });
         if (focused.startsWith(text)) return;
       }
-      throw new Error(`no Tab leads to ${text}`);
+      throw new Error(`pressing Tab never focused ${text}`);
     };
     await tabTo('Nodes');
     await page.keyboard.press('ArrowRight');
@@ -106,7 +106,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     await verdict('Healthy').waitFor();
   });
 
-  it('breaks the link along which a line is drawn', async () => {
+  it('cuts a link that was selected by dragging between two nodes', async () => {
     await node('n2').hover();
     await page.mouse.down();
     await node('n3').hover();
@@ -118,7 +118,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     expect(await page.locator('.broken title').textContent()).toBe('n2 → n3: cut');
   });
 
-  it('breaks what programs of this machine reach, where they have addresses for that', async () => {
+  it('injects faults on client links when the cluster has client proxies', async () => {
     expect(await node('client').count()).toBe(0);
     const { nodes } = await source.status();
     source.change({ nodes: nodes.map((one) => ({ ...one, doorUrls: [`http://${one.name}`] })) });
@@ -135,7 +135,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     await expect.poll(() => page.locator('.broken').count()).toBe(5);
   });
 
-  it('says why something is refused, and what helps', async () => {
+  it('shows the error and its remedies when a fault is rejected', async () => {
     const remedies = ['corral up --runtime docker'] as const;
     source.inject = () =>
       Promise.reject(new ClusterError('E_FAULT_UNAVAILABLE', 'no packets to lose', { remedies }));
@@ -147,7 +147,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     expect(wrong.splice(0)).toEqual([expect.stringContaining('409')]);
   });
 
-  it('keeps events and steps over a reload, and saves them as a test', async () => {
+  it('keeps events and recorded actions across a reload', async () => {
     await button('Kill the leader').click();
     await told('n2 became leader, term 3').waitFor();
     await page.reload();
@@ -158,7 +158,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     expect(text).toContain('await cluster.kill(leader.name);');
   });
 
-  it('shows a lost connection, and goes on where it was', async () => {
+  it('reports a lost connection and resumes when the server is back', async () => {
     const port = Number(new URL(server.url).port);
     await server.close();
     await page.getByRole('alert').getByText('The cluster is not responding').waitFor();
@@ -173,7 +173,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     wrong.splice(0);
   });
 
-  it('says where to find the cluster when it has started again, and asks no more', async () => {
+  it('suggests corral open and stops reconnecting after the token changes', async () => {
     const port = Number(new URL(server.url).port);
     await page.clock.install();
     await server.close();
@@ -189,7 +189,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     wrong.splice(0);
   });
 
-  it('gives its connection back while it is hidden, and then goes on where it was', async () => {
+  it('closes the event stream while the tab is hidden, and resumes afterward', async () => {
     const watchersAre = (count: number): Promise<unknown> =>
       poll(() => source.watchers === count || undefined, {
         clock: systemClock,
@@ -210,7 +210,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     await watchersAre(1);
   });
 
-  it('names the verdict in the title of a tab that nobody has looked at', async () => {
+  it('shows the cluster health in the title of a background tab', async () => {
     await page.addInitScript(() => Object.defineProperty(document, 'hidden', { value: true }));
     await page.reload();
     await page.waitForFunction(() => document.title === 'Healthy · fake · Corral');
@@ -218,7 +218,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     expect(await page.getByRole('status').textContent()).toContain('Healthy');
   });
 
-  it('takes a double click for one', async () => {
+  it('treats a double click as a single click', async () => {
     await button('Kill the leader').hover();
     for (const clickCount of [1, 2]) {
       await page.mouse.down({ clickCount });
@@ -232,7 +232,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     expect(source.told.filter(({ kind }) => kind === 'fault')).toHaveLength(1);
   });
 
-  it('forgets what was chosen when it is removed from the cluster', async () => {
+  it('clears the selection when the selected node leaves the cluster', async () => {
     await node('w2').click();
     await page.getByLabel('Link from w2 to').selectOption('n1');
     await page.getByRole('heading', { name: 'w2 ⇄ n1' }).waitFor();
@@ -242,7 +242,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     await button('Kill the leader').waitFor();
   });
 
-  it('shows what looks like a part of a page as text', async () => {
+  it('escapes HTML in event text', async () => {
     const bad = '<img src=x onerror="document.title=1">';
     source.tell({ kind: 'rollout', text: bad });
 
@@ -250,7 +250,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     expect(await page.locator('img').count()).toBe(0);
   });
 
-  it('has no serious fault of access, light or dark, and fits a phone', async () => {
+  it('has no serious accessibility violations and fits a phone screen', async () => {
     // The page's Content-Security-Policy would block the injected axe script.
     const judged = await open({ bypassCSP: true, viewport: { width: 360, height: 740 } });
     await judged.evaluate(axe.source);
@@ -268,7 +268,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     await judged.context().close();
   });
 
-  it('has little to do with 60 nodes and 10,000 events, also while news come', async () => {
+  it('uses little CPU per update with 60 nodes and 10,000 events', async () => {
     source = new FakeSource({ central: 5, workers: 55 });
     giveLongPast(source, Date.now());
     await page.goto('about:blank');

@@ -43,20 +43,20 @@ const cases: readonly (readonly [Order, string])[] = [
   [{ kind: 'heal', target: {} }, 'fault heal --all'],
 ];
 
-describe('the command that does the same', () => {
-  it.each(cases)('%j', (order, words) => {
+describe('formatCommand', () => {
+  it.each(cases)('formats the command for %j', (order, words) => {
     expect(commandOf(order, 'default')).toBe(`corral ${words}`);
     expect(commandOf(order, 'demo')).toBe(`corral ${words} -n demo`);
   });
 
-  it('is two where links are slowed one by one', () => {
+  it('joins two commands to slow a link in both directions', () => {
     const spec = { kind: 'slow', links: linksBetween(['n1'], ['n2']), delayMs: 80, jitterMs: 0 };
     expect(commandOf({ kind: 'fault', spec } as Order, 'default')).toBe(
       'corral fault slow n1:n2 --delay 80ms && corral fault slow n2:n1 --delay 80ms',
     );
   });
 
-  it('is known to the tool', async () => {
+  it('produces commands that the CLI accepts', async () => {
     const home = mkdtempSync(join(tmpdir(), 'corral-commands-'));
     onTestFinished(() => rmSync(home, { recursive: true, force: true }));
     // The CLI depends on the dashboard, so it is imported dynamically and without its types.

@@ -8,7 +8,7 @@ import { brokenLinks } from '../../src/page/picture/links.js';
 const names = (letter: string, count: number): readonly string[] =>
   Array.from({ length: count }, (_, i) => `${letter}${i + 1}`);
 
-describe('the layout', () => {
+describe('computeLayout', () => {
   it.each([
     [1, 0, 300],
     [3, 2, 300],
@@ -17,23 +17,26 @@ describe('the layout', () => {
     [7, 3, 300],
     [5, 55, 300],
     [5, 55, 900],
-  ])('keeps %i central nodes and %i workers apart, on %i pixels', (central, workers, width) => {
-    const { height, places } = layoutOf(names('n', central), names('w', workers), width);
-    const all = [...places.values()];
+  ])(
+    'keeps %i central nodes and %i workers apart in a width of %i pixels',
+    (central, workers, width) => {
+      const { height, places } = layoutOf(names('n', central), names('w', workers), width);
+      const all = [...places.values()];
 
-    expect(all).toHaveLength(central + workers);
-    for (const [index, a] of all.entries()) {
-      expect(a.x).toBeGreaterThanOrEqual(28);
-      expect(a.x).toBeLessThanOrEqual(width - 28);
-      expect(a.y).toBeLessThanOrEqual(height - 20);
-      for (const b of all.slice(index + 1)) {
-        expect(Math.hypot(a.x - b.x, a.y - b.y)).toBeGreaterThan(56);
+      expect(all).toHaveLength(central + workers);
+      for (const [index, a] of all.entries()) {
+        expect(a.x).toBeGreaterThanOrEqual(28);
+        expect(a.x).toBeLessThanOrEqual(width - 28);
+        expect(a.y).toBeLessThanOrEqual(height - 20);
+        for (const b of all.slice(index + 1)) {
+          expect(Math.hypot(a.x - b.x, a.y - b.y)).toBeGreaterThan(56);
+        }
       }
-    }
-  });
+    },
+  );
 });
 
-describe('broken links', () => {
+describe('findFaultyLinks', () => {
   const faultsOf = (...specs: readonly Fault[]): readonly FaultRecord[] =>
     specs.map((spec, id) => ({ id, spec, since: '', until: null }));
   const slow = {
@@ -43,7 +46,7 @@ describe('broken links', () => {
     jitterMs: 0,
   } as const;
 
-  it('are one line where both directions suffer the same', () => {
+  it('merges both directions into one link when they have the same fault', () => {
     const cut = { kind: 'cut', links: linksBetween(['n2'], ['n1', 'n3']) } as const;
     const links = brokenLinks(faultsOf(cut), []);
 
@@ -53,7 +56,7 @@ describe('broken links', () => {
     ]);
   });
 
-  it('are all among central nodes that may have no leader', () => {
+  it('shows a no-leader fault as cuts between all central nodes', () => {
     const links = brokenLinks(faultsOf({ kind: 'no-leader' }), ['n1', 'n2', 'n3']);
 
     expect(links.map(({ from, to, kind }) => `${from}-${to} ${kind}`)).toEqual([
@@ -63,7 +66,7 @@ describe('broken links', () => {
     ]);
   });
 
-  it('are two where they do not, and the worse fault hides the other', () => {
+  it('keeps directions with different faults apart, and shows the worse fault', () => {
     const oneWay = { kind: 'cut', links: [{ from: 'n2', to: 'n1' }] } as const;
     const words = (...specs: readonly Fault[]): readonly string[] =>
       brokenLinks(faultsOf(...specs), []).map((link) => `${link.from}>${link.to} ${link.words}`);

@@ -14,14 +14,14 @@ const event = (id: number): ClusterNews => {
   return { kind: 'event', event: added };
 };
 
-it('keeps each event once, also when a new connection tells it again', () => {
+it('ignores events that are resent after a reconnection', () => {
   takeNews([event(1), event(2)]);
   takeNews([event(1), event(2), event(3)]);
 
   expect(events.value.map(({ id }) => id)).toEqual([1, 2, 3]);
 });
 
-it('keeps an election once, also when a cluster that starts again tells it under another number', () => {
+it('ignores an election that a restarted cluster resends with a new ID', () => {
   const elected = (id: number, term: number): ClusterNews => ({
     kind: 'event',
     event: {
@@ -41,7 +41,7 @@ it('keeps an election once, also when a cluster that starts again tells it under
   expect(events.value.map(({ id }) => id)).toEqual([1, 101]);
 });
 
-it('has events in the order of time, whenever it hears of them', () => {
+it('sorts events by time, not by arrival', () => {
   const late = event(4) as Extract<ClusterNews, { readonly kind: 'event' }>;
   takeNews([event(1), event(3)]);
   takeNews([{ ...late, event: { ...late.event, at: 2 } }]);
@@ -49,7 +49,7 @@ it('has events in the order of time, whenever it hears of them', () => {
   expect(events.value.map(({ id }) => id)).toEqual([1, 4, 3]);
 });
 
-it('breaks the line of a chart where nobody looked for a while', () => {
+it('breaks the chart line where samples are missing', () => {
   const told = [1_000, 2_000, 60_000].map((at) => ({ at, writesPerSecond: at, writeMs: null }));
 
   expect(seriesOf(told, ({ writesPerSecond }) => writesPerSecond)).toEqual([
@@ -59,9 +59,9 @@ it('breaks the line of a chart where nobody looked for a while', () => {
 });
 
 it.each([
-  ['no figure', [], [940, 1_000]],
-  ['one figure', [990], [930, 990]],
-  ['figures of minutes', [700, 990], [700, 990]],
-])('a chart with %s has real times on its axis, of a minute at least', (_, seconds, range) => {
+  ['no samples', [], [940, 1_000]],
+  ['one sample', [990], [930, 990]],
+  ['minutes of samples', [700, 990], [700, 990]],
+])('gives a chart with %s a time axis of at least one minute', (_, seconds, range) => {
   expect(timesOf(seconds, 1_000_000)).toEqual(range);
 });

@@ -32,8 +32,8 @@ const election: Happening = {
 const story = (events: readonly ClusterEvent[]): string =>
   storyOf(events.at(-1) as Election, events);
 
-describe('a failover', () => {
-  it('tells who was lost, who stood, who voted, and how long writes waited', () => {
+describe('describeElection', () => {
+  it('names the cause, the candidate, the voters and the write delay', () => {
     const events = eventsOf(
       [500, { kind: 'fault', fault: 1, spec: { kind: 'pause', node: 'n3' } }],
       [600, { kind: 'healed', fault: 1, spec: { kind: 'pause', node: 'n3' } }],
@@ -47,7 +47,7 @@ describe('a failover', () => {
     );
   });
 
-  it('names a cause that got its number after the election', () => {
+  it("finds a cause whose event ID is higher than the election's", () => {
     const killed = { kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n2' } } as const;
     const events = [
       { ...killed, id: 3, at: 1_000, tookMs: 400 },
@@ -57,7 +57,7 @@ describe('a failover', () => {
     expect(story(events)).toMatch(/^n2 was killed\. n1 and n3 lost contact with it after 17 ms\. /);
   });
 
-  it('names no cause from before the last election', () => {
+  it('ignores causes from before the previous election', () => {
     const events = eventsOf(
       [500, { kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n2' } }],
       [600, { ...election, leader: 'n2', before: 'n1' }],
@@ -67,7 +67,7 @@ describe('a failover', () => {
     expect(story(events)).toMatch(/^n1 and n3 lost contact with n2\. /);
   });
 
-  it('tells of several candidates, and of attempts in vain', () => {
+  it('describes competing candidates and repeated campaigns', () => {
     const stood = (at: number, node: string): ElectionStep => ({ at, node, did: 'stood' });
     const vote: ElectionStep = { at: 10, node: 'n3', did: 'voted', about: 'n1' };
     const contested: Happening = {
@@ -80,7 +80,7 @@ describe('a failover', () => {
     );
   });
 
-  it('says no more than is known', () => {
+  it('omits details that were not recorded', () => {
     const bare: Happening = { ...election, waitedMs: null, steps: [] };
 
     expect(story(eventsOf([1_033, bare]))).toBe('n1 became leader in term 8.');
@@ -88,7 +88,7 @@ describe('a failover', () => {
   });
 });
 
-describe('a fault', () => {
+describe('fault descriptions', () => {
   it.each<[Fault, string, string]>([
     [{ kind: 'kill', node: 'n2' }, 'n2 killed', 'n2 was killed'],
     [
@@ -104,14 +104,14 @@ describe('a fault', () => {
       ...(['n1 ⇄ n3 loses 30%', 'The link between n1 and n3 was made lossy'] as const),
     ],
     [{ kind: 'discovery' }, 'discovery service down', 'The discovery service was taken down'],
-  ])('%j has a name and a story', (spec, title, told) => {
+  ])('gives %j a title and a sentence', (spec, title, told) => {
     expect(faultTitle(spec)).toBe(title);
     const [event] = eventsOf([1, { kind: 'fault', fault: 1, spec }]);
     expect(titleOf(event!)).toBe(told);
   });
 });
 
-describe('the headline', () => {
+describe('buildHeadline', () => {
   const whole = statusOf({ central: 3 });
   const since = '2026-01-01T00:00:00Z';
   const kill = (id: number, node: string): FaultRecord => ({
@@ -133,13 +133,13 @@ describe('the headline', () => {
     faults,
   });
 
-  it('says how the cluster is, and who is missing', () => {
+  it("states the cluster's health and names the missing nodes", () => {
     expect(headline(whole)).toBe('Healthy, can lose 1 of 3 central nodes');
     const degraded = { ...whole, state: 'degraded', tolerates: 0, nodes: without('n2') } as const;
     expect(headline(degraded, [kill(1, 'n2')])).toBe('Degraded: n2 killed');
   });
 
-  it('names an alarm, and a member that waits for a quorum', () => {
+  it('names an alarm, or a member that is waiting for quorum', () => {
     const alarms = ['a1', 'b2'].map((memberId) => ({ alarm: 'NOSPACE', memberId, node: null }));
     expect(headline({ ...whole, state: 'degraded', alarms })).toBe('Degraded: alarm NOSPACE');
     const nodes = without('n2', 'n3').map((node) =>
@@ -150,7 +150,7 @@ describe('the headline', () => {
     );
   });
 
-  it('names who is cut off, and the links that are slow', () => {
+  it('names partitioned nodes and slow links', () => {
     const cut: FaultRecord = {
       id: 2,
       spec: { kind: 'cut', links: linksBetween(['n3'], ['n1', 'n2']) },

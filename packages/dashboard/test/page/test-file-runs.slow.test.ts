@@ -10,7 +10,7 @@ import type { Moment, Step } from '../../src/page/orders/steps.js';
 import { testFileName, testFileOf } from '../../src/page/record/test-file.js';
 import { statusOf } from './support/status.js';
 
-it('a saved test plays again what was clicked, and passes', { timeout: 120_000 }, () => {
+it('generates a test that passes on a real cluster', { timeout: 120_000 }, () => {
   const healthy: Moment = { leader: 'n1', state: 'healthy' };
   const degraded: Moment = { leader: 'n1', state: 'degraded' };
   const n2Leads: Moment = { leader: 'n2', state: 'degraded' };

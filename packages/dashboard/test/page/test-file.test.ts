@@ -15,7 +15,7 @@ const step = (order: Order, before: Moment, fault: number | null = null): Step =
   at: 0,
 });
 
-it('breaks the node that leads, whatever its name, and waits as the cluster did', () => {
+it('targets the current leader and waits for the recorded cluster states', () => {
   const steps = [
     step({ kind: 'fault', spec: { kind: 'kill', node: 'n1' } }, n1Leads, 1),
     step({ kind: 'heal', target: { id: 1 } }, { leader: 'n2', state: 'degraded' }),
@@ -49,7 +49,7 @@ it('breaks the node that leads, whatever its name, and waits as the cluster did'
   `);
 });
 
-it('names other nodes by their parts, and workers by name', () => {
+it('refers to central nodes by role and to workers by name', () => {
   const steps = [
     step({ kind: 'fault', spec: { kind: 'cut', links: linksBetween(['n2'], ['n3']) } }, n1Leads, 1),
     step({ kind: 'act', node: 'w1', action: 'stop' }, isHampered),
@@ -99,7 +99,7 @@ it('names other nodes by their parts, and workers by name', () => {
   `);
 });
 
-it('takes the leader away as long as by hand, and heals no fault that was set elsewhere', () => {
+it("keeps a fault's duration, and skips healing a fault injected elsewhere", () => {
   const steps = [
     step({ kind: 'fault', spec: { kind: 'no-leader' }, forMs: 5_000 }, n1Leads, 1),
     step({ kind: 'heal', target: { id: 9 } }, n1Leads),

@@ -11,7 +11,7 @@ const add = (at: number, happening: Happening): void => {
 };
 const kill = (node: string) => ({ kind: 'kill', node }) as const;
 
-describe('lanes', () => {
+describe('buildLanes', () => {
   events = [];
   add(10, { kind: 'election', term: 1, leader: 'n1', before: null, waitedMs: null, steps: [] });
   add(100, { kind: 'fault', fault: 1, spec: kill('n1') });
@@ -31,32 +31,32 @@ describe('lanes', () => {
   const spans = (lane: number, layer = 0): readonly string[] =>
     lanes[lane]?.layers[layer]?.map(({ text, from, to }) => `${text} ${from}-${to}`) ?? [];
 
-  it('show who led, and when nobody did', () => {
+  it("shows each leader's span and the gaps without a leader", () => {
     expect(spans(0)).toEqual(['n1 10-100', 'n2 130-Infinity']);
     expect(spans(0, 1)).toEqual(['writes waited 30 ms 100-130']);
   });
 
-  it('show that nobody leads now', () => {
+  it('shows an open-ended gap while there is no leader', () => {
     const [leadership] = lanesOf(events, { inForce: [2], hasLeader: false });
     const gap = leadership?.layers[1]?.at(-1);
     expect(gap).toMatchObject({ text: 'writes are waiting', from: 310, to: Infinity });
   });
 
-  it('do not show that writes wait while a node is being stopped', () => {
+  it('starts the gap only after a stop fault has completed', () => {
     const spec = { kind: 'stop', node: 'n2' } as const;
     const stopped = { kind: 'fault', fault: 4, spec, id: 99, at: 400, tookMs: 200 } as const;
     const [leadership] = lanesOf([...events, stopped], { inForce: [4], hasLeader: false });
     expect(leadership?.layers[1]?.at(-1)).toMatchObject({ text: 'writes are waiting', from: 600 });
   });
 
-  it('show faults from their beginning to their end, side by side where they overlap', () => {
+  it("shows each fault's span, with overlapping faults in separate rows", () => {
     // The third fault is no longer active and has no recorded end.
     expect(spans(1)).toEqual(['n1 killed 100-200', 'n1 killed 300-300']);
     expect(spans(2)).toEqual(['n3 killed 150-Infinity']);
     expect(spans(3)).toEqual(['w1 was restarted 310-310']);
   });
 
-  it('show what each member did in an election that is looked at closely', () => {
+  it('adds lanes with election steps only when zoomed in', () => {
     const titles = (to: number) =>
       withSteps(lanes, events, { from: 0, to }).map(({ title }) => title);
 
@@ -65,7 +65,7 @@ describe('lanes', () => {
   });
 });
 
-describe('boxes', () => {
+describe('layOutBoxes', () => {
   const item = (from: number, to = from): Item => ({
     from,
     to,
@@ -78,7 +78,7 @@ describe('boxes', () => {
       ({ x, width, count }) => [x, width, count],
     );
 
-  it('are as long as they can be seen, and never too small', () => {
+  it('clips boxes to the visible range and enforces a minimum width', () => {
     expect(
       seen([item(0, 500), item(900, 1_200), item(1_500), item(1_900, 9_000), item(3_000)]),
     ).toEqual([
@@ -88,11 +88,11 @@ describe('boxes', () => {
     ]);
   });
 
-  it('end at the present where something goes on', () => {
+  it('ends an open-ended item at the current time', () => {
     expect(seen([item(1_400, Infinity)])).toEqual([[200, 200, 1]]);
   });
 
-  it('stand for many where these are too dense', () => {
+  it('merges items that are too close together', () => {
     const dense = Array.from({ length: 10_000 }, (_, i) => item(1_000 + i / 10));
     const boxes = seen(dense);
 
@@ -105,13 +105,13 @@ describe('boxes', () => {
   });
 });
 
-describe('the stretch of time', () => {
-  it('is zoomed around a place that stays', () => {
+describe('time range', () => {
+  it('zooms around an anchor and pans by a fraction', () => {
     expect(zoomed({ from: 0, to: 1_000 }, 0.5, 0.25)).toEqual({ from: 125, to: 625 });
     expect(moved({ from: 0, to: 1_000 }, -0.5)).toEqual({ from: -500, to: 500 });
   });
 
-  it('has ticks at round times, as exact as it is short', () => {
+  it('places ticks at round times, more precisely for shorter ranges', () => {
     const from = new Date(2026, 0, 1, 12, 0, 0, 250).getTime();
     const texts = (length: number) =>
       ticksOf({ from, to: from + length }, 400).map(({ text }) => text);

@@ -6,7 +6,7 @@ import type { FastifyReply } from 'fastify';
 import { expect, it } from 'vitest';
 import { sendEvents } from '../../src/server/event-stream.js';
 
-it('is bounded by the length of the messages, too', async () => {
+it('pauses the source when the queued messages reach the length limit', async () => {
   const raw = new EventEmitter();
   const reply = { raw, type: () => reply, header: () => reply, send: () => reply };
   let told = 0;

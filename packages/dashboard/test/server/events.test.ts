@@ -26,7 +26,7 @@ const isWatched = (watchers: number) =>
     timeoutMs: 5_000,
   });
 
-it('begins with how things stand, and goes on with what happens', async () => {
+it('sends the current status first, then events and status changes', async () => {
   const events = readEvents(url);
 
   expect(await nextOf(events)).toMatchObject({
@@ -48,9 +48,9 @@ it('begins with how things stand, and goes on with what happens', async () => {
 });
 
 it.each([
-  ['its address', '?after=1', {}],
-  ['its header, which is newer than the address', '?after=0', { 'last-event-id': '1' }],
-])('goes on after the event in %s', async (_where, query, headers) => {
+  ['the query string', '?after=1', {}],
+  ['Last-Event-ID, which overrides the query string', '?after=0', { 'last-event-id': '1' }],
+])('resumes after the event ID in %s', async (_where, query, headers) => {
   const events = readEvents(`${url}${query}`, headers);
   await nextOf(events);
 
@@ -58,14 +58,14 @@ it.each([
   await events.return();
 });
 
-it('refuses what is not the number of an event', async () => {
+it('rejects an event ID that is not a number', async () => {
   const { status, body } = await rawFetch(`${url}?after=first`);
 
   expect(status).toBe(400);
   expect(JSON.parse(body)).toMatchObject({ id: 'E_USAGE' });
 });
 
-it('says every 15 seconds that it is there', async () => {
+it('sends a keep-alive comment every 15 seconds', async () => {
   const events = readEvents(url);
   await nextOf(events);
   await clock.advance(15_000);
@@ -74,7 +74,7 @@ it('says every 15 seconds that it is there', async () => {
   await events.return();
 });
 
-it('says why it ends', async () => {
+it('sends the error as the last message when the daemon exits', async () => {
   const events = readEvents(url);
   await nextOf(events);
   source.end();
@@ -83,7 +83,7 @@ it('says why it ends', async () => {
   expect(await events.next()).toMatchObject({ done: true });
 });
 
-it('tells one who reads slowly the last status only, and each event', async () => {
+it('coalesces status updates for a slow client but delivers every event', async () => {
   const large = new FakeSource({ workers: 57 });
   const other = await startDashboard({ source: large, token: 'secret', clock });
   onTestFinished(() => other.close());

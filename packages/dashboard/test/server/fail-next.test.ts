@@ -26,7 +26,7 @@ async function call(
   return [status, JSON.parse(body)];
 }
 
-it('a failure has an id, by which it tells that it was taken back', async () => {
+it('returns a fault ID and reports the fault as undone after DELETE', async () => {
   const asked = await call('POST', '', order);
   // This request has a content type but no body.
   const [takenBack] = await call('DELETE', '');
@@ -41,7 +41,7 @@ it.each([
   [{ ...order, name: '' }, '"name" must be'],
   [{ ...order, kind: 'killed-after' }, '"kind" must be one of answer-lost, '],
   [{ ...order, count: 0 }, '"count" must be 1 or more'],
-])('%j is refused', async (sent, words) => {
+])('rejects the invalid body %j', async (sent, words) => {
   expect(await call('POST', '', sent)).toMatchObject([
     400,
     { message: expect.stringContaining(words) as unknown },
@@ -53,11 +53,11 @@ it.each([
   ['/first', 404],
   ['/1?waitMs=soon', 400],
   ['/1?waitMs=600001', 400],
-])('fail-next%s has the status %i', async (rest, status) => {
+])('responds to GET fail-next%s with status %i', async (rest, status) => {
   expect((await call('GET', rest))[0]).toBe(status);
 });
 
-it('a body above the limit is rejected with the limit, at both addresses of the API', async () => {
+it('rejects a body over 2 MiB on both servers, naming the limit', async () => {
   const { requests } = source;
   const front = await startFailNextFront({ page: server.url, requests, kinds: ['answer-lost'] });
   onTestFinished(() => front.close());
@@ -76,7 +76,7 @@ it('a body above the limit is rejected with the limit, at both addresses of the 
   }
 });
 
-it('takes a POST without a body whatever its content type says, as Go sends it', async () => {
+it('accepts a POST with a content type but no body, as Go sends it', async () => {
   const { status } = await fetch(`${server.url}api/v1/heal`, { method: 'POST', headers });
 
   expect(status).toBe(200);

@@ -18,9 +18,9 @@ afterAll(() => server.close());
 const origin = () => new URL(server.url).origin;
 const port = () => new URL(server.url).port;
 
-describe('the token', () => {
+describe('access token', () => {
   it.each(['/', '/secre/', '/secret2/api/v1/status', '/api/v1/status', '//secret/', '/%73ecret/'])(
-    'is wrong in %s',
+    'responds 404 to the wrong or missing token in %s',
     async (path) => {
       const { status, body } = await rawFetch(`${origin()}${path}`);
 
@@ -29,7 +29,7 @@ describe('the token', () => {
     },
   );
 
-  it('that is missing in a browser is explained to a person', async () => {
+  it('explains a missing token to a browser in plain text', async () => {
     const { status, headers, body } = await rawFetch(origin(), {
       headers: { accept: 'text/html' },
     });
@@ -39,7 +39,7 @@ describe('the token', () => {
     expect(body).toContain('corral open');
   });
 
-  it('may lack the slash behind it', async () => {
+  it('redirects to add a missing trailing slash', async () => {
     const { status, headers } = await rawFetch(`${origin()}/secret`);
 
     expect(status).toBe(308);
@@ -47,14 +47,14 @@ describe('the token', () => {
   });
 });
 
-describe('a request', () => {
+describe('request validation', () => {
   it.each([
     ['from another origin', { origin: 'http://127.0.0.2' }],
-    ['from no origin', { origin: 'null' }],
-    ['that a browser says is from another site', { 'sec-fetch-site': 'cross-site' }],
-    ['from another port of this machine', { 'sec-fetch-site': 'same-site' }],
-    ['for a name that is not ours', { host: 'evil.example', origin: 'http://evil.example' }],
-  ])('%s breaks nothing', async (_which, headers) => {
+    ['from a null origin', { origin: 'null' }],
+    ['marked as cross-site', { 'sec-fetch-site': 'cross-site' }],
+    ['from another port of the host', { 'sec-fetch-site': 'same-site' }],
+    ['with an unknown Host header', { host: 'evil.example', origin: 'http://evil.example' }],
+  ])('rejects a write %s', async (_which, headers) => {
     const options = { method: 'POST', headers: { ...json, ...headers }, body: kill };
     const { status } = await rawFetch(`${server.url}api/v1/faults`, options);
 
@@ -62,7 +62,7 @@ describe('a request', () => {
     expect(await source.faults()).toEqual([]);
   });
 
-  it('for a name that is not ours reads nothing', async () => {
+  it('rejects a read with an unknown Host header', async () => {
     const { status, body } = await rawFetch(`${server.url}api/v1/status`, {
       headers: { host: 'evil.example' },
     });
@@ -72,7 +72,7 @@ describe('a request', () => {
     expect(body).not.toContain('nodes');
   });
 
-  it('for any name is answered by a container, whose networks name it', async () => {
+  it('accepts any Host header when hasAnyName is set', async () => {
     const container = await startDashboard({ source, token: 'secret', hasAnyName: true });
     const headers = { host: 'etcd.test:8080' };
 
@@ -90,11 +90,11 @@ describe('a request', () => {
   });
 
   it.each([
-    ['text, which a foreign page may send unasked', { 'content-type': 'text/plain' }, kill, 415],
-    ['a form', { 'content-type': 'application/x-www-form-urlencoded' }, 'spec=1', 415],
-    ['broken JSON', json, '{', 400],
+    ['plain text, which needs no CORS preflight', { 'content-type': 'text/plain' }, kill, 415],
+    ['form data', { 'content-type': 'application/x-www-form-urlencoded' }, 'spec=1', 415],
+    ['invalid JSON', json, '{', 400],
     ['more than 2 MiB', json, `"${'x'.repeat(2 * 1024 * 1024)}"`, 413],
-  ])('with %s is refused', async (_what, headers, body, expected) => {
+  ])('rejects a body of %s', async (_what, headers, body, expected) => {
     const answer = await rawFetch(`${server.url}api/v1/faults`, { method: 'POST', headers, body });
 
     expect(answer.status).toBe(expected);
@@ -102,7 +102,7 @@ describe('a request', () => {
     expect(await source.faults()).toEqual([]);
   });
 
-  it('of the page itself is welcome', async () => {
+  it("accepts a write from the dashboard's own origin", async () => {
     const headers = {
       ...json,
       origin: `http://127.0.0.1:${port()}`,
@@ -118,7 +118,7 @@ describe('a request', () => {
   });
 });
 
-it('the page may load nothing from elsewhere, and shows the validator', async () => {
+it('serves the dashboard with a strict Content-Security-Policy that allows the validator', async () => {
   const { headers, body } = await rawFetch(server.url);
   const policy = String(headers['content-security-policy']);
 

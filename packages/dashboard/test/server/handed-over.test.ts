@@ -17,7 +17,7 @@ class Parent extends EventEmitter<{ message: [unknown, unknown] }> {
 const silent = () =>
   new Duplex({ read: () => undefined, write: (_chunk, _encoding, done) => done() });
 
-it('says after a minute without an open connection how many have come', async () => {
+it('reports the connection count after each minute without an open connection', async () => {
   const parent = new Parent();
   const clock = new ManualClock();
   serveHandedOver(createServer(), parent, { clock, idleMs: 60_000 });

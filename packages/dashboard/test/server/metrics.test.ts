@@ -10,7 +10,7 @@ import { addStore } from '../support/fake-store.js';
 
 const root = join(import.meta.dirname, '../../../..');
 
-it('the lines of all nodes stand below one head, whatever else they say', () => {
+it('groups the samples of all nodes under one header per metric', () => {
   const first = [
     '# HELP a_total Things, with "quotes".',
     '# TYPE a_total counter',
@@ -42,7 +42,7 @@ it('the lines of all nodes stand below one head, whatever else they say', () => 
   ]);
 });
 
-it('tells of nodes that are up, of failovers, and what each running member tells', async () => {
+it('reports node states, failovers and the metrics of running members', async () => {
   const source = new FakeSource({ workers: 0 });
   const store = await addStore(source);
   const server = await startDashboard({ source, token: 'secret' });
@@ -67,7 +67,7 @@ it('tells of nodes that are up, of failovers, and what each running member tells
   expect(new Set(heads).size).toBe(heads.length);
 });
 
-it('counts a failover whose cause began before it, and got its number after it', async () => {
+it('counts a failover whose cause has a higher event ID', async () => {
   const source = new FakeSource({ workers: 0 });
   const server = await startDashboard({ source, token: 'secret' });
   onTestFinished(() => server.close());
@@ -81,7 +81,7 @@ it('counts a failover whose cause began before it, and got its number after it',
   expect(body.split('\n')).toContain('corral_failover_seconds_count 1');
 });
 
-describe('the dashboard of Grafana', () => {
+describe('Grafana dashboard', () => {
   type Panel = {
     readonly title: string;
     readonly datasource?: unknown;
@@ -95,7 +95,7 @@ describe('the dashboard of Grafana', () => {
   const known = [...names, 'corral_node_up', 'corral_failover_seconds'];
 
   it.each(panels.map((panel) => [panel.title, panel] as const))(
-    '%s asks for figures that there are',
+    'queries only existing metrics in the panel %s',
     (_title, { datasource, targets = [] }) => {
       const asked = targets.flatMap(
         ({ expr }) => expr.match(/\b(corral|etcd|process|os)_\w+/g) ?? [],

@@ -39,7 +39,7 @@ afterAll(async () => {
   await store.close();
 });
 
-it('has each route, and no other', async () => {
+it('documents exactly the routes that the server has', async () => {
   const routes: RouteOptions[] = [];
   const app = dashboardServer({ source, token: 'secret' }, (route) => routes.push(route));
   await app.ready();
@@ -64,7 +64,7 @@ it('has each route, and no other', async () => {
   expect(named.sort()).toEqual(served.sort());
 });
 
-it('says what answers look like', async () => {
+it('has schemas that match the real responses', async () => {
   await source.inject({ kind: 'kill', node: 'n1' }, { forMs: 5_000 });
   await source.inject({ kind: 'slow', links: [{ from: 'n2', to: 'w1' }], delayMs: 5, jitterMs: 0 });
   await source.inject({ kind: 'no-leader' });

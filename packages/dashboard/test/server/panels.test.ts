@@ -27,8 +27,8 @@ const api = (path: string) => `${server.url}api/v1/${path}`;
 const jsonOf = async (path: string): Promise<unknown> =>
   JSON.parse((await rawFetch(api(path))).body);
 
-describe('keys', () => {
-  it('are written and read as at a member, with its status and headers', async () => {
+describe('keys proxy', () => {
+  it("forwards reads and writes with the member's status and headers", async () => {
     const put = await rawFetch(api('keys/a%20b/c?prevExist=false'), {
       method: 'PUT',
       headers: form,
@@ -45,7 +45,7 @@ describe('keys', () => {
     expect(JSON.parse(missing.body)).toMatchObject({ errorCode: 100, cause: '/none' });
   });
 
-  it('are watched, and the index is known at once', async () => {
+  it("sends a watch's index header before the first event", async () => {
     const gone = new AbortController();
     const watched = await fetch(api('keys/watched?wait=true'), { signal: gone.signal });
     expect(watched.headers.get('x-etcd-index')).toMatch(/^\d+$/);
@@ -55,7 +55,7 @@ describe('keys', () => {
     expect(await watched.json()).toMatchObject({ action: 'set', node: { value: 'seen' } });
   });
 
-  it('are watched no longer than their reader is there', async () => {
+  it("cancels the member's watch when the client disconnects", async () => {
     const watchers = async (): Promise<string | undefined> =>
       /^etcd_store_watchers\{node="n1"\} (\d+)$/m.exec(
         (await rawFetch(`${server.url}metrics`)).body,
@@ -77,7 +77,7 @@ describe('keys', () => {
     await until('0');
   });
 
-  it('of other paths are not reached', async () => {
+  it('rejects a path that escapes from the keys API', async () => {
     const path = '/secret/api/v1/keys/%2e./../v2/members';
     const { status } = await rawFetch(api('keys'), { path });
 
@@ -85,14 +85,14 @@ describe('keys', () => {
   });
 });
 
-describe('logs', () => {
+describe('logs route', () => {
   const line = (node: string, second: number) => ({
     node,
     time: `2026-01-01T12:00:0${second}.000Z`,
     text: `line ${second}`,
   });
 
-  it('are one stream of all nodes, and end', async () => {
+  it('streams the lines of all nodes since a given time, then ends', async () => {
     const ofJournal = { ...line('n1', 3), cursor: 's=1' };
     source.logLines.push(line('n1', 2), line('n2', 1), ofJournal);
     const texts: unknown[] = [];
@@ -103,7 +103,7 @@ describe('logs', () => {
     expect(texts).toEqual([line('n1', 2), line('n1', 3)]);
   });
 
-  it('of one node are followed', async () => {
+  it('follows the log of one node', async () => {
     const events = readEvents(api('logs?node=n2&follow=1'));
     expect(await nextOf(events)).toMatchObject({ data: line('n2', 1) });
     source.logLines.push(line('n1', 4), line('n2', 5));
@@ -112,7 +112,7 @@ describe('logs', () => {
     await events.return();
   });
 
-  it('may be longer than a slow reader takes at a time', async () => {
+  it('delivers a log that is larger than the send queue', async () => {
     const long = new FakeSource();
     long.logLines.push(...Array.from({ length: 50_000 }, () => line('n3', 6)));
     const other = await startDashboard({ source: long, token: 'secret' });
@@ -132,7 +132,7 @@ describe('logs', () => {
     ['tail=few', 400, 'E_USAGE'],
     ['unit=a&unit=b', 400, 'E_USAGE'],
     ['unit=../n2/etcd2', 400, 'E_USAGE'],
-  ])('are refused for %s', async (query, status, id) => {
+  ])('rejects the query %s', async (query, status, id) => {
     const answer = await rawFetch(api(`logs?${query}`));
 
     expect(answer.status).toBe(status);
@@ -140,7 +140,7 @@ describe('logs', () => {
   });
 });
 
-it('units of fleet are told, or that there is no fleet', async () => {
+it('returns the fleet units, or null if fleet is not running', async () => {
   expect(await jsonOf('fleet')).toBeNull();
 
   source.fleetStatus = {
@@ -150,7 +150,7 @@ it('units of fleet are told, or that there is no fleet', async () => {
   expect(await jsonOf('fleet')).toEqual(source.fleetStatus);
 });
 
-it('the reboot lock of each group names the nodes that hold it', async () => {
+it("lists each group's reboot lock with the nodes that hold it", async () => {
   const etcd = await source.client();
   const lockOf = (group: string) =>
     new RebootLock({ etcd, group, clock: systemClock, prng: randomPrng() });
@@ -184,7 +184,7 @@ it('the reboot lock of each group names the nodes that hold it', async () => {
   ]);
 });
 
-it('the discovery token has its seats in the order in which they were taken', async () => {
+it("lists the discovery token's members in registration order", async () => {
   expect(await jsonOf('discovery')).toMatchObject({
     token: 'a1b2',
     size: 3,
@@ -196,7 +196,7 @@ it('the discovery token has its seats in the order in which they were taken', as
   });
 });
 
-it('without a store that answers, keys and locks say so', async () => {
+it('responds 503 for keys and locks when no member is reachable', async () => {
   const none = new FakeSource();
   none.useStore(await connectionRefusedUrl());
   const other = await startDashboard({ source: none, token: 'secret' });

@@ -59,7 +59,7 @@ async function eventsUntil(
   return seen;
 }
 
-it('a leader is killed and healed over HTTP, and a reader that was away misses nothing', async () => {
+it('kills and heals the leader, and loses no events across reconnections', async () => {
   const form = { 'content-type': 'application/x-www-form-urlencoded' };
   const put = await rawFetch(`${url}api/v1/keys/kept`, {
     method: 'PUT',
@@ -95,7 +95,7 @@ it('a leader is killed and healed over HTTP, and a reader that was away misses n
   expect(JSON.parse(got.body)).toMatchObject({ node: { value: '1' } });
 });
 
-it('the figures of all members are in one place, and the failover with them', async () => {
+it('serves the metrics of all members and the failover histogram', async () => {
   const { body } = await rawFetch(`${url}metrics`);
 
   for (const name of ['n1', 'n2', 'n3']) {
@@ -105,7 +105,7 @@ it('the figures of all members are in one place, and the failover with them', as
   expect(body).toMatch(/^corral_failover_seconds_count [1-9]/m);
 });
 
-it('the log of a member and the seats of the discovery token can be read', async () => {
+it("serves a member's log and the discovery token's registrations", async () => {
   const lines: unknown[] = [];
   for await (const { data } of readEvents(`${url}api/v1/logs?node=n1`)) lines.push(data);
   const { body } = await rawFetch(`${url}api/v1/discovery`);
@@ -116,7 +116,7 @@ it('the log of a member and the seats of the discovery token can be read', async
   expect(seats.map(({ name }) => name).sort()).toEqual(['n1', 'n2', 'n3']);
 });
 
-it('a page of another origin breaks nothing', async () => {
+it('rejects a fault request from another origin', async () => {
   const before = await cluster.faults();
   const { status } = await rawFetch(`${url}api/v1/faults`, {
     method: 'POST',

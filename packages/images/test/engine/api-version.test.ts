@@ -40,7 +40,7 @@ it.each([
   ['1.24', 'Docker 29.0.0 supports 1.44 or later'],
   ['1.53', 'Docker 29.0.0 supports 1.52 at most'],
   ['latest', 'not a valid API version (example: 1.52)'],
-])('%s is refused with one that would do', async (chosen, why) => {
+])('rejects API version %s and suggests a supported one', async (chosen, why) => {
   const environment = { DOCKER_HOST: await engineOf(docker29), DOCKER_API_VERSION: chosen };
 
   await expect(connectEngine(environment)).rejects.toMatchObject({
@@ -55,13 +55,13 @@ it.each([
   ['1.52', docker29],
   ['1.41', { ...docker29, MinAPIVersion: '1.40' }],
   ['1.44', podman],
-])('%s is taken by %j', async (chosen, version) => {
+])('accepts API version %s for %j', async (chosen, version) => {
   const environment = { DOCKER_HOST: await engineOf(version), DOCKER_API_VERSION: chosen };
 
   expect(await connectEngine(environment)).toMatchObject({ version: version.Version });
 });
 
-it('without the variable the engine is asked once', async () => {
+it('sends only a ping when DOCKER_API_VERSION is unset', async () => {
   const asked: string[] = [];
 
   await connectEngine({ DOCKER_HOST: await engineOf(docker29, asked) });

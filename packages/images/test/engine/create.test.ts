@@ -5,7 +5,7 @@ import { FakeEngine } from '../fake-engine.js';
 
 const secret = { 'io.corral.node-plan': 'passwd: $6$salt' };
 
-it('a container is created with its name in the address and the rest in the body', async () => {
+it('creates a container with only its name in the URL', async () => {
   await using fake = await FakeEngine.start({
     'POST /containers/create': { status: 201, json: { Id: 'c1' } },
   });
@@ -17,7 +17,7 @@ it('a container is created with its name in the address and the rest in the body
   expect(JSON.parse(fake.asked[0]!.body.toString())).toEqual({ Image: 'i', Labels: secret });
 });
 
-it('a network is created with all in the body', async () => {
+it('creates a network with all options in the body', async () => {
   await using fake = await FakeEngine.start({
     'POST /networks/create': { status: 201, json: { Id: 'w1' } },
   });

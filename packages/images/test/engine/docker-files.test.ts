@@ -22,20 +22,20 @@ function withOversized(name: string) {
   return { directory, message: `cannot read ${file}: larger than the limit of 16 MiB` };
 }
 
-it('refuses an oversized config.json instead of falling back to another daemon', () => {
+it('rejects an oversized config.json instead of falling back to another daemon', () => {
   const { directory, message } = withOversized('config.json');
 
   expect(() => placesToTry({ DOCKER_CONFIG: directory })).toThrow(message);
 });
 
-it('refuses an oversized context', () => {
+it('rejects an oversized context file', () => {
   const id = createHash('sha256').update('big').digest('hex');
   const { directory, message } = withOversized(`contexts/meta/${id}/meta.json`);
 
   expect(() => placesToTry({ DOCKER_CONFIG: directory, DOCKER_CONTEXT: 'big' })).toThrow(message);
 });
 
-it('refuses an oversized certificate', async () => {
+it('rejects an oversized certificate', async () => {
   const { directory, message } = withOversized('ca.pem');
   const environment = {
     DOCKER_HOST: (await connectionRefusedUrl()).replace('http:', 'tcp:'),

@@ -84,14 +84,14 @@ function homeWithContext(host = 'unix:///far.sock'): string {
   return home;
 }
 
-describe('places', () => {
-  it('are DOCKER_HOST alone where it is set', () => {
+describe('choosing Docker endpoints', () => {
+  it('uses only DOCKER_HOST if it is set', () => {
     expect(placesToTry({ DOCKER_HOST: 'tcp://h:2375' }, '/none')).toEqual([
       { rule: 'DOCKER_HOST', address: 'tcp://h:2375' },
     ]);
   });
 
-  it('are the socket and the rootless one where nothing was chosen', () => {
+  it('uses the default and rootless sockets if nothing is selected', () => {
     const home = homeWithContext();
     const environment = { XDG_RUNTIME_DIR: '/run/me', DOCKER_CONTEXT: '' };
 
@@ -100,7 +100,7 @@ describe('places', () => {
     expect(addresses).toEqual(['unix:///var/run/docker.sock', 'unix:///run/me/docker.sock']);
   });
 
-  it('are the context alone that was chosen', () => {
+  it('uses only the context selected in config.json', () => {
     const home = homeWithContext();
     writeFileSync(join(home, '.docker/config.json'), '{"currentContext":"far"}');
 
@@ -109,7 +109,7 @@ describe('places', () => {
     expect(places).toEqual([{ rule: 'context "far"', address: 'unix:///far.sock' }]);
   });
 
-  it('have the certificates of a context', () => {
+  it('uses the certificates of a context', () => {
     const home = homeWithContext('tcp://127.0.0.1:2376');
     const id = createHash('sha256').update('far').digest('hex');
     const certificates = join(home, '.docker/contexts/tls', id, 'docker');
@@ -128,19 +128,19 @@ describe('places', () => {
       'ssh://h',
       'the Docker context "far" (DOCKER_CONTEXT) points to ssh://h: only unix:// and tcp:// are supported',
     ],
-  ])('are none for the context %s that cannot be used: %s', (name, host, message) => {
+  ])('rejects the unusable context %s with host %s', (name, host, message) => {
     expect(() => placesToTry({ DOCKER_CONTEXT: name }, homeWithContext(host))).toThrow(
       expect.objectContaining({ code: 'E_NO_DOCKER', message }),
     );
   });
 
-  it('have the context that DOCKER_CONTEXT names, also where none was ever chosen', () => {
+  it('uses the context in DOCKER_CONTEXT without a config.json', () => {
     const places = placesToTry({ DOCKER_CONTEXT: 'far' }, homeWithContext());
 
     expect(places).toEqual([{ rule: 'context "far"', address: 'unix:///far.sock' }]);
   });
 
-  it('leave out an engine inside a node, which `corral env NODE` has chosen for docker', () => {
+  it('skips a daemon inside a node that corral env has selected', () => {
     const inside = 'tcp://127.0.0.1:23308';
 
     const ours = placesToTry({ DOCKER_HOST: inside, CORRAL_NODE_ENGINE: inside }, '/none');
@@ -155,17 +155,17 @@ describe('places', () => {
     expect(theirs).toEqual([{ rule: 'DOCKER_HOST', address: 'tcp://h:1' }]);
   });
 
-  it('that are none of the known forms are refused with what would do', () => {
+  it('rejects an unsupported scheme and names the supported ones', () => {
     expect(() => placesToTry({ DOCKER_HOST: 'ssh://h' }, '/none')).toThrow(
       /DOCKER_HOST=ssh:\/\/h: only unix:\/\/ and tcp:\/\/ are supported/,
     );
   });
 });
 
-describe('an engine', () => {
+describe('connecting to a Docker daemon', () => {
   const version = { Version: '20.10.24', ApiVersion: '1.41' };
 
-  it('is described by what it says of itself', async () => {
+  it('reports the address and version of the daemon', async () => {
     const address = await fakeEngine({ '/version': version, '/info': { CgroupVersion: '2' } });
 
     const engine = await connectEngine({ DOCKER_HOST: address });
@@ -174,7 +174,7 @@ describe('an engine', () => {
     expect(engine.isLocal).toBe(true);
   });
 
-  it('is asked in a version of its API, in that of DOCKER_API_VERSION where it is set', async () => {
+  it('uses the API version of the daemon unless DOCKER_API_VERSION is set', async () => {
     const asked: string[] = [];
     const newer = { Version: '28.2.2', ApiVersion: '1.50' };
     const address = await fakeEngine({ '/version': newer, '/info': {} }, asked);
@@ -192,7 +192,7 @@ describe('an engine', () => {
     });
   });
 
-  it('is reached over TLS, and later by what it took', async () => {
+  it('connects over TLS and can reconnect with the returned settings', async () => {
     const chosen = { ...(await tlsEngine({ '/version': version })), DOCKER_TLS_VERIFY: '1' };
 
     const { address, settings } = await connectEngine(chosen);
@@ -201,7 +201,7 @@ describe('an engine', () => {
     expect((await again.docker.version()).Version).toBe('20.10.24');
   });
 
-  it('is told to need TLS where it was asked without, and a wrong certificate is named', async () => {
+  it('explains missing TLS settings and an untrusted certificate', async () => {
     const chosen = await tlsEngine({ '/version': version });
     const other = await tlsEngine({ '/version': version });
     const { DOCKER_CERT_PATH } = other;
@@ -218,7 +218,7 @@ describe('an engine', () => {
     });
   });
 
-  it('may be Podman, which says so', async () => {
+  it('detects Podman', async () => {
     const components = [{ Name: 'Podman Engine', Version: '4.3.1' }];
     const podman = { Version: '4.3.1', ApiVersion: '1.41', Components: components };
     const address = await fakeEngine({ '/version': podman });
@@ -226,7 +226,7 @@ describe('an engine', () => {
     expect(await connectEngine({ DOCKER_HOST: address })).toMatchObject({ isPodman: true });
   });
 
-  it('is the one that was asked for, whatever DOCKER_HOST is in the environment of the process', async () => {
+  it('ignores DOCKER_HOST in process.env in favor of the given environment', async () => {
     const address = await fakeEngine({ '/version': version });
     vi.stubEnv('DOCKER_HOST', await connectionRefusedUrl());
     onTestFinished(() => void vi.unstubAllEnvs());
@@ -237,7 +237,7 @@ describe('an engine', () => {
     expect(asked.Version).toBe('20.10.24');
   });
 
-  it('that is too old is E_DOCKER_OLD, with what is needed', async () => {
+  it('reports E_DOCKER_OLD with the required version for an old daemon', async () => {
     const old = { Version: '19.03.1', ApiVersion: '1.40' };
     const address = await fakeEngine({ '/version': old, '/info': {} });
 
@@ -249,7 +249,7 @@ describe('an engine', () => {
     });
   });
 
-  it('that does not answer is E_NO_DOCKER, with what was tried and why it failed', async () => {
+  it('reports E_NO_DOCKER with the address and cause for a missing socket', async () => {
     const path = join(folder(), 'none.sock');
 
     await expect(connectEngine({ DOCKER_HOST: `unix://${path}` })).rejects.toMatchObject({
@@ -258,7 +258,7 @@ describe('an engine', () => {
     });
   });
 
-  it('that nobody listens for is refused, not missing', async () => {
+  it('reports ECONNREFUSED when nothing listens on the port', async () => {
     await expect(
       connectEngine({ DOCKER_HOST: await connectionRefusedUrl() }),
     ).rejects.toMatchObject({
@@ -278,7 +278,7 @@ function asNobody(script: string): string {
   return execFileSync(process.execPath, words, { ...user, env: {}, cwd: '/' }).toString();
 }
 
-it('a socket that may not be used is E_DOCKER_PERMISSION, with who may', () => {
+it('reports E_DOCKER_PERMISSION with the owner of an inaccessible socket', () => {
   const closed = folder();
   const path = join(closed, 'docker.sock');
   writeFileSync(path, '');

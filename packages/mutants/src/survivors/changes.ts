@@ -329,7 +329,7 @@ class Finder {
   }
 
   #wake(node: Node, to: string): string {
-    return `$change.isAwake(${this.#id(node, to)})`;
+    return `$change.isActive(${this.#id(node, to)})`;
   }
 
   #id(node: Node, to: string, such?: string): number {

@@ -11,7 +11,7 @@ const judges = {
   core: 'packages/raft/test/simulation/mutant-checker.ts',
 };
 
-const entry = 'hunt-with-judge';
+const entry = 'checker-entry';
 
 export async function bundleJudge(
   judge: keyof typeof judges,
@@ -20,9 +20,9 @@ export async function bundleJudge(
 ): Promise<void> {
   const name = (path: string): string => JSON.stringify(join(repository, path));
   const program =
-    `import { hunt } from ${name('packages/mutants/src/trial/hunt.ts')};\n` +
+    `import { runUntilFailure } from ${name('packages/mutants/src/trial/hunt.ts')};\n` +
     `import { failureOf } from ${name(judges[judge])};\n` +
-    'await hunt(process.argv.slice(2), failureOf);\n';
+    'await runUntilFailure(process.argv.slice(2), failureOf);\n';
   const bundle = await rolldown({
     input: entry,
     platform: 'node',

@@ -79,7 +79,7 @@ export async function runSeeds(
 ): Promise<Found> {
   const folder = mkdtempSync(join(tmpdir(), 'corral-mutants-'));
   try {
-    const file = join(folder, 'judge.mjs');
+    const file = join(folder, 'checker.mjs');
     await bundleJudge(trial.judge, trial.edits, file);
     return (await run(
       [file, trial.aim, String(options.budgetS), ...trial.seeds],

@@ -2,22 +2,22 @@
 import { describe, expect, it } from 'vitest';
 import { parseCommand } from '../../src/command/args.js';
 
-describe('the command line', () => {
-  it('takes one seed, a range, or a time', () => {
+describe('parseCommand', () => {
+  it('accepts a single seed, a range of seeds or a time limit', () => {
     expect(parsed('--seed 7')).toMatchObject({ kind: 'seeds', from: 7, to: 7, profile: 'swarm' });
     expect(parsed('--seeds 1..9 --jobs 2')).toMatchObject({ from: 1, to: 9, jobs: 2 });
     expect(parsed('--minutes 0.5')).toMatchObject({ from: 42, to: Infinity, minutes: 0.5 });
     expect(parsed('--seed 7 --minutes 1')).toMatchObject({ from: 7, to: Infinity, minutes: 1 });
   });
 
-  it('takes the checks of one disk, and settings as they are printed', () => {
+  it('accepts the disk check commands and JSON settings', () => {
     expect(parsed('crash-points')).toMatchObject({ kind: 'crash-points', from: 42 });
     expect(parsed('corruption --seed 3')).toMatchObject({ kind: 'corruption', from: 3 });
     expect(parsed('--seed 7 --settings {"members":3}')).toMatchObject({ world: { members: 3 } });
     expect(parsed('--seed 7 --world {"members":3}')).toMatchObject({ world: { members: 3 } });
   });
 
-  it('takes the size of a cluster for scale', () => {
+  it('accepts a cluster size for the scale command', () => {
     const scale = { kind: 'scale', workers: 1_000, members: 5, from: 42 };
     expect(parsed('scale --members 5')).toMatchObject(scale);
   });
@@ -43,7 +43,7 @@ describe('the command line', () => {
     ['--seed 1 --settings 5', '--settings must be a JSON object'],
     ['--seed 1 --world {"everyMs":{"flood":1}}', /^unknown fault "flood"\. Choose one of: /],
     ['--sed 1', /^Unknown option '--sed'/],
-  ])('"%s" is refused with a reason', (words, message) => {
+  ])('rejects "%s" with an explanation', (words, message) => {
     const found = parseCommand(split(words), 42);
 
     expect(found.kind).toBe('mistake');

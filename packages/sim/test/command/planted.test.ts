@@ -14,8 +14,8 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-it('a disk that forgets what it has synced is noticed at the next crash', async () => {
-  vi.spyOn(FileNode.prototype, 'synced').mockReturnValue(undefined);
+it('detects a disk that loses synced writes, and shrinks the failing run', async () => {
+  vi.spyOn(FileNode.prototype, 'markSynced').mockReturnValue(undefined);
 
   const found = await run('--seed 5 --profile crash --shrink');
 
@@ -31,7 +31,7 @@ it('a disk that forgets what it has synced is noticed at the next crash', async 
   expect(faultsIn(smaller.out)).toBeLessThan(faultsIn(found.out));
 });
 
-it('a core that speaks before it has saved is noticed at once', async () => {
+it('detects a Raft core that sends messages before persisting its state', async () => {
   const ready: (this: RaftNode) => Ready = Reflect.get(RaftNode.prototype, 'ready');
   vi.spyOn(RaftNode.prototype, 'ready').mockImplementation(function (this: RaftNode) {
     const { messages, messagesAfterSave, ...rest } = ready.call(this);
@@ -43,7 +43,7 @@ it('a core that speaks before it has saved is noticed at once', async () => {
   expect(out).toContain('a promise is durable before it is spoken: a');
 });
 
-it('a store that lists thousands of keys in one turn is noticed', async () => {
+it('detects a store that lists thousands of keys without yielding', async () => {
   vi.spyOn(MvccStore.prototype, 'rangeInParts').mockImplementation(function* (
     this: MvccStore,
     request,

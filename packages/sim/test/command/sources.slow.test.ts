@@ -25,12 +25,12 @@ beforeAll(() => {
   symlinkSync(join(repository, 'node_modules'), join(tree, 'node_modules'));
   git('init', '-q');
   git('add', 'packages');
-  git('commit', '-qm', 'As it is');
+  git('commit', '-qm', 'Initial commit');
 });
 
 afterAll(() => rmSync(tree, { recursive: true }));
 
-it('corral-sim judges a change of a source at once, and names it', () => {
+it('picks up a source change without a build and names the changed file', () => {
   const text = readFileSync(election, 'utf8');
   const changed = text.replace(/ = canVote && core\.log\.isUpToDate\(.*;/, ' = canVote;');
   expect(changed).not.toBe(text);

@@ -16,7 +16,7 @@ function fileOf(...texts: readonly string[]): FileNode {
   return new FileNode(bytes);
 }
 
-it('bytes whose sync failed are gone after a power failure, whatever was synced elsewhere', () => {
+it('loses data whose sync failed, even after other pages are synced', () => {
   const file = fileOf('old', 'old');
   file.write(Buffer.from('new'), pageBytes);
   file.syncFailed();
@@ -29,7 +29,7 @@ it('bytes whose sync failed are gone after a power failure, whatever was synced 
   expect(file.read(0, 4).toString()).toBe('more');
 });
 
-it('a later write saves the whole page that it changes', () => {
+it('persists a whole page when a later write to it is synced', () => {
   const file = fileOf('old', 'old');
   file.write(Buffer.alloc(2 * pageBytes, 'n'), 0);
   file.syncFailed();

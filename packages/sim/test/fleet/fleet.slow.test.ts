@@ -6,7 +6,7 @@ import { profile } from '../../src/options/profiles.js';
 const fleet = { machines: 4, ttlMs: 6_000, isFencing: true } as const;
 const quiet = { everyMs: {}, clients: 0, faultyMs: 40_000 };
 
-it('units run where their user wants them when all faults have ended, and never twice', async () => {
+it('runs every unit as desired after the faults, and never on two machines', async () => {
   const { failure, counts } = await runSeed(8, { change: profile('fleet', { faultyMs: 40_000 }) });
 
   expect(failure).toBeUndefined();
@@ -14,7 +14,7 @@ it('units run where their user wants them when all faults have ended, and never 
   expect(counts.get('unit started')).toBeGreaterThan(6);
 });
 
-it('a seed gives the same run twice', async () => {
+it('produces the same run twice from one seed', async () => {
   const change = profile('fleet', { faultyMs: 5_000 });
 
   const [first, second] = [await runSeed(3, { change }), await runSeed(3, { change })];
@@ -22,7 +22,7 @@ it('a seed gives the same run twice', async () => {
   expect([second.trace, second.events]).toEqual([first.trace, first.events]);
 });
 
-it('a fleetd that starts again while its machine is cut off knows when units have to stop', async () => {
+it('stops units in time when fleetd restarts during a partition', async () => {
   const faults = ['fleetd killed while cut off'] as const;
   // With this seed, a unit would run twice if the new fleetd waited a full TTL.
   const { failure, counts } = await runSeed(10, {
@@ -33,7 +33,7 @@ it('a fleetd that starts again while its machine is cut off knows when units hav
   expect(counts.get(faults[0])).toBeGreaterThan(0);
 });
 
-it('units of a lost machine run elsewhere 5 seconds after its time to live at the latest', async () => {
+it("reschedules a lost machine's units within 5 seconds after its TTL", async () => {
   const faults = ['machine lost'] as const;
   const { failure, counts } = await runSeed(15, {
     change: profile('fleet', { ...quiet, faultyMs: 20_000, fleet: { ...fleet, faults } }),
@@ -43,7 +43,7 @@ it('units of a lost machine run elsewhere 5 seconds after its time to live at th
   expect(counts.get('unit of a lost machine')).toBeGreaterThan(0);
 });
 
-it('a store without a majority costs no machine its units', async () => {
+it('keeps units running while the store has no quorum', async () => {
   const faults = ['store without majority'] as const;
   // With this seed, the outage is long enough that units would stop if fleetd did not recognize it.
   const { failure, counts } = await runSeed(9, {
@@ -54,7 +54,7 @@ it('a store without a majority costs no machine its units', async () => {
   expect(counts.get(faults[0])).toBeGreaterThan(0);
 });
 
-it('finds units that run twice where machines do not stop them in time', async () => {
+it('detects a unit that runs twice when fencing is disabled', async () => {
   const faults = ['machine cut off'] as const;
   // With this seed, a machine is cut off for long enough to lose its units.
   const { failure } = await runSeed(6, {

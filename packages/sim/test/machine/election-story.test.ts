@@ -25,7 +25,7 @@ const request: VoteRequest = {
   lastTerm: 4,
 };
 
-it('tells who stands with which end of the log, who votes for it, and who leads', async () => {
+it("logs each candidate's last entry, the votes and the winner", async () => {
   const story: string[] = [];
   const change = profile('calm', { members: 3, spares: 0, failover: 'etcd' });
 
@@ -50,6 +50,6 @@ it.each([
   ['it has already voted for a3', { term: 5, vote: 'a3' }, {}],
   ['it follows a3', { term: 5, leader: 'a3' }, {}],
   ['it is waiting for another election to finish', {}, {}],
-] as const)('a voter refuses since %s', (why, known, asked) => {
+] as const)('explains a rejected vote with "%s"', (why, known, asked) => {
   expect(whyNot({ ...voter, ...known }, { ...request, ...asked })).toBe(why);
 });

@@ -14,7 +14,7 @@ const quiet = {
   failover: 'quick',
 } as const;
 
-it('is there until nobody has come for a while, so that no request is lost on its way', async () => {
+it('keeps responding until requests stop arriving, so that none is lost', async () => {
   const world = new World({ seed: 1, change: (drawn) => ({ ...drawn, ...quiet, clockSpread: 0 }) });
   world.begin();
   await world.loop.runUntil(5_000);

@@ -8,7 +8,7 @@ import { SimProcess } from '../../src/time/process.js';
 const state = { rate: 1, offsetMs: 0 };
 const times = { delayMs: 5, tailMs: 5, loss: 0.1, resendMs: 20 };
 
-it('what is sent on one connection arrives in order when cuts end', async () => {
+it("delivers a connection's frames in order after cuts are healed", async () => {
   for (let seed = 1; seed <= 50; seed += 1) {
     const loop = new Loop();
     const prng = seededPrng(seed);
@@ -37,7 +37,7 @@ it('what is sent on one connection arrives in order when cuts end', async () => 
   }
 });
 
-it('an end that a cut has held back is noticed soon after it, however long silence is borne', async () => {
+it('reports a close soon after a cut heals, despite a long silence timeout', async () => {
   const loop = new Loop();
   const network = new Network(loop, {
     prng: seededPrng(1),

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { drawOptions } from '../../src/options/options.js';
 import { profile } from '../../src/options/profiles.js';
 
-it('gives worlds with large requests links that carry them, unless somebody wants others', () => {
+it('uses the default append size for large requests unless it is overridden', () => {
   const prng = seededPrng(1);
   const drawn = drawOptions(prng);
   const raft = { ...drawn.raft, maxAppendBytes: 500 };

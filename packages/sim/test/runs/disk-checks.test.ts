@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { checkCorruption, checkCrashPoints } from '../../src/runs/disk-checks.js';
 
-it('a member that stops at any disk operation finds all that it had promised', async () => {
+it('recovers all acknowledged state after a crash at any disk operation', async () => {
   const found = await checkCrashPoints({
     seed: 1,
     operations: 200,
@@ -14,7 +14,7 @@ it('a member that stops at any disk operation finds all that it had promised', a
   expect(found.points).toBeGreaterThan(100);
 });
 
-it('damage to bytes at rest is noticed, or makes no difference', async () => {
+it('either detects file corruption or recovers the correct state', async () => {
   const found = await checkCorruption({ seed: 1, damages: 500, onProgress: () => undefined });
 
   expect(found.violation).toBeUndefined();

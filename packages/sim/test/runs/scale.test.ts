@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { describeScale, measureScale } from '../../src/runs/scale.js';
 
-test('counts what workers ask of the members, also when the leader dies', async () => {
+test("measures the workers' load at startup, in steady state and during failover", async () => {
   const workers = 6;
   const report = await measureScale({ workers, members: 3, seed: 1 });
   // Each worker reads the engine leader every two seconds, and renews its own key five times in 30

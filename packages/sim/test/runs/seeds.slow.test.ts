@@ -13,8 +13,8 @@ const seedsOf: Partial<Record<ProfileName, readonly number[]>> = {
   v3: [50008],
 };
 
-describe('a seed', () => {
-  it('gives the same run twice, and in another process; its neighbour gives another', async () => {
+describe('runSeed', () => {
+  it('repeats a run exactly for the same seed, even in another process', async () => {
     const first = await runSeed(7);
     const second = await runSeed(7);
     const neighbour = await runSeed(8);
@@ -29,7 +29,7 @@ describe('a seed', () => {
 
   // The fleet profile has its own test file.
   it.each(profileNames.filter((name) => name !== 'fleet'))(
-    'breaks no rule under the faults "%s"',
+    'violates no invariant with the profile "%s"',
     async (name) => {
       for (const seed of seedsOf[name] ?? [2, 3]) {
         const { failure } = await runSeed(seed, { change: profile(name) });
@@ -39,14 +39,14 @@ describe('a seed', () => {
     },
   );
 
-  it('lets no member vote whose disk was emptied: the others tell it that it was there before', async () => {
+  it('keeps a member with a wiped disk from rejoining and voting', async () => {
     const { failure, counts } = await runSeed(4, { change: profile('disk') });
 
     expect(failure).toBeUndefined();
     expect(counts.get('refused to start E_BOOTSTRAPPED_BEFORE')).toBe(1);
   });
 
-  it('ends leases of the v3 API in time where nothing is wrong', async () => {
+  it('expires v3 leases on time when there are no faults', async () => {
     let ended = 0;
     for (const seed of [2, 4]) {
       const { failure, counts } = await runSeed(seed, { change: profile('calm', { v3: true }) });

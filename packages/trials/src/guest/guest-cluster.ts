@@ -102,7 +102,11 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
         (error: unknown) => void (cause = error),
       );
     try {
-      await poll(remove, { clock: systemClock, what: 'the removal', timeoutMs: removalMs });
+      await poll(remove, {
+        clock: systemClock,
+        what: 'the keys to be deleted',
+        timeoutMs: removalMs,
+      });
     } catch (error) {
       if (!(error instanceof PollTimeoutError)) throw error;
       const message = `could not delete the keys under ${this.folder}: ${errorMessage(cause)}`;

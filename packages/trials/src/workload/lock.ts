@@ -66,7 +66,7 @@ export class LockJob implements Job {
       }
       return this.#stays.every(({ isGone }) => isGone) || undefined;
     };
-    const limits = { clock: systemClock, what: 'the end of all leases', timeoutMs: withinMs };
+    const limits = { clock: systemClock, what: 'all leases to expire', timeoutMs: withinMs };
     await poll(look, limits).catch(() => undefined);
   }
 }

@@ -177,7 +177,7 @@ export class Workload {
     const reader = this.#api.connect({ endpoints });
     let cause: unknown;
     const note = (error: unknown): undefined => void (cause = error);
-    const limits = { clock: systemClock, what: 'the last reads', timeoutMs: withinMs };
+    const limits = { clock: systemClock, what: 'the final reads', timeoutMs: withinMs };
     try {
       const last = await poll(() => this.#markEnd(reader), limits);
       const read = await poll(() => this.#readAll(reader).catch(note), limits);

@@ -14,7 +14,7 @@ function directoryWith(history: string): { readonly directory: string; readonly 
   return { directory, file };
 }
 
-describe('readFolder', () => {
+describe('readResults', () => {
   it('rejects a file above the limit before it parses a line', async () => {
     const { directory, file } = directoryWith('not JSON\n');
     truncateSync(file, 2 * 1024 ** 3 + 1);

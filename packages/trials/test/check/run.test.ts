@@ -9,7 +9,7 @@ import type { Workload } from '../../src/workload/workload.js';
 it.each([
   ['E_TIMEOUT', ['stop within 10000']],
   ['E_FAILED', ['stop within 60000', 'converged']],
-] as const)('after %s of a fault waits for %j', async (code, expected) => {
+] as const)('after a fault fails with %s, waits for %j', async (code, expected) => {
   const waits: string[] = [];
   const steps: string[] = [];
   const workload = {

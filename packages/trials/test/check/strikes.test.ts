@@ -18,13 +18,13 @@ function draw(seed: number, count: number, central = 5, victimsMax = 2): readonl
 
 const strike: Strike = { kind: 'kill', victims: [0], restMs: 1, holdMs: 1, degree: 0.2 };
 
-describe('strikes', () => {
-  it('are the same for the same seed, and others for another', () => {
+describe('generateRandomFaults', () => {
+  it('generates the same faults for the same seed only', () => {
     expect(draw(1, 50)).toEqual(draw(1, 50));
     expect(draw(1, 50)).not.toEqual(draw(2, 50));
   });
 
-  it('hit each place, leaders most, at most so many at once, with every fault', () => {
+  it('covers every node and fault kind, and targets the leader most often', () => {
     const all = draw(3, 400);
 
     const hits = [0, 1, 2, 3, 4].map(
@@ -36,12 +36,12 @@ describe('strikes', () => {
     expect(new Set(all.map(({ kind }) => kind))).toEqual(new Set(strikeKinds));
   });
 
-  it('can be drawn for one node and for all', () => {
+  it('can target a single node or all nodes', () => {
     expect(new Set(draw(4, 20, 1, 1).flatMap(({ victims }) => victims))).toEqual(new Set([0]));
     expect(draw(4, 50, 3, 3).some(({ victims }) => victims.length === 3)).toBe(true);
   });
 
-  it.each(linkKinds)('break every link where all are victims: %s', (kind) => {
+  it.each(linkKinds)('affects every link for %s if all nodes are targets', (kind) => {
     const names = ['n2', 'n1', 'n3'];
 
     const [spec] = specsOf({ ...strike, kind, victims: [0, 1, 2] }, names, [...names, 'w1']);
@@ -51,7 +51,7 @@ describe('strikes', () => {
     expect(pairs).toEqual(new Set(['n1,n2', 'n2,n3', 'n1,n3']));
   });
 
-  it('become faults of the nodes that have the roles now', () => {
+  it('resolves targets to the nodes that currently have those roles', () => {
     const names = ['n2', 'n1', 'n3'];
     const all = ['n1', 'n2', 'n3', 'w1'];
 
@@ -71,12 +71,12 @@ describe('strikes', () => {
   });
 });
 
-describe('the first strikes of a check', () => {
+describe('planInitialFaults', () => {
   const kinds = ['kill', 'partition', 'pause'] as const;
   const kindsIn = (timeMs: number): readonly string[] =>
     firstStrikes(kinds, timeMs).map(({ kind }) => kind);
 
-  it('are each kind once, against the leader, within ten seconds', () => {
+  it('injects each kind once against the leader within ten seconds', () => {
     const strikes = firstStrikes(kinds, 10_000);
 
     expect(strikes.map(({ kind, victims }) => [kind, ...victims])).toEqual([
@@ -88,11 +88,11 @@ describe('the first strikes of a check', () => {
     expect(tookMs).toBeLessThan(8_000);
   });
 
-  it('last longer than an election time-out, so that another member has to lead', () => {
+  it('holds each fault for longer than an election timeout', () => {
     for (const { holdMs } of firstStrikes(kinds, 10_000)) expect(holdMs).toBeGreaterThan(2_000);
   });
 
-  it('are the first kinds alone where time is short, and all where there is enough', () => {
+  it("includes only as many kinds as fit in the check's duration", () => {
     expect(kindsIn(1_000)).toEqual(['kill']);
     expect(kindsIn(timeForAllMs(kinds) - 1)).toEqual(['kill', 'partition']);
     expect(kindsIn(timeForAllMs(kinds))).toEqual(kinds);

@@ -16,8 +16,8 @@ function newFolder(): string {
   return folder;
 }
 
-describe('a judgement', () => {
-  it('passes what is true', async () => {
+describe('evaluateHistory', () => {
+  it('passes a history from a correct store', async () => {
     const judgement = judge(await historyOf('well'));
 
     expect(judgement).toMatchObject({ verdict: 'passed', lost: [], unknown: 0, notTaken: 0 });
@@ -25,7 +25,7 @@ describe('a judgement', () => {
     expect(reasonOf(judgement)).toBeUndefined();
   });
 
-  it('says which key lost what was acknowledged', async () => {
+  it('names the key that lost an acknowledged write', async () => {
     const judgement = judge(await historyOf('forgetful'));
 
     expect(judgement.verdict).toBe('violation');
@@ -33,7 +33,7 @@ describe('a judgement', () => {
     expect(reasonOf(judgement)).toMatch(/^\/corral-check\/\w+\/0\/k\d+: .*(absent|not found)/);
   });
 
-  it('neither passes nor calls lost what nobody looked for; what the search gave up it does not pass', () => {
+  it('is undecided if a write was never read back, or the search gave up', () => {
     const node = { value: 'v', modifiedIndex: 3, createdIndex: 3 };
     const outcome = { kind: 'ok', node, previous: undefined, index: 3 } as const;
     const write = { client: 1, key: '/a', action: { kind: 'set', value: 'v' } } as const;
@@ -51,7 +51,7 @@ describe('a judgement', () => {
     );
   });
 
-  it('does not pass a history in which nothing was written', () => {
+  it('does not pass a history without writes', () => {
     const judgement = judge({ operations: [], marks: [] });
 
     expect(judgement.verdict).toBe('undecided');
@@ -59,8 +59,8 @@ describe('a judgement', () => {
   });
 });
 
-describe('the folder of a check', () => {
-  it('holds what judges the same again, the page, and the command', async () => {
+describe('results directory', () => {
+  it('saves a history that evaluates the same, the report and the repro script', async () => {
     const folder = join(newFolder(), 'new');
     const history = fromZero(await historyOf('forgetful'));
     const judgement = judge(history);
@@ -77,7 +77,7 @@ describe('the folder of a check', () => {
     expect(Math.min(...history.operations.map(({ invokedAt }) => invokedAt))).toBe(0);
   });
 
-  it('shows what watchers missed and who wrote without a lock', async () => {
+  it('reports missed watch events and unguarded writes in the HTML report', async () => {
     const folder = join(newFolder(), 'new');
     const { operations, marks } = fromZero(await historyOf('well'));
     const times = { ttl: 1, renewedAt: 0, leftAt: 0, seenAt: 0 };
@@ -102,7 +102,7 @@ describe('the folder of a check', () => {
     expect(readFileSync(page, 'utf8')).toMatch(/✗<\/b> Watcher 1 missed.*✗<\/b> Client 1 wrote/s);
   });
 
-  it('is never written over another, and says what cannot be read', async () => {
+  it('rejects a non-empty or uncreatable directory, and an unreadable history', async () => {
     const folder = newFolder();
     checkEmpty(folder);
     writeFileSync(join(folder, 'history.ndjson'), 'x\n');

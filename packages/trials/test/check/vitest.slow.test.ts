@@ -5,8 +5,8 @@ import { describe, onTestFinished } from 'vitest';
 import { expect, test } from '../../src/check/vitest.js';
 import { historyOf } from '../support/lying.js';
 
-describe('expectations', () => {
-  test('pass what is true', async () => {
+describe('expect matchers', () => {
+  test('passes a history from a correct store', async () => {
     const history = await historyOf('well');
 
     expect(history).toBeLinearizable();
@@ -15,7 +15,7 @@ describe('expectations', () => {
     expect(() => expect(history).not.toBeLinearizable()).toThrow('is not linearizable');
   });
 
-  test('are not met by a history that proves nothing', async () => {
+  test('fails a history that proves nothing', async () => {
     onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
     const nothing = { operations: [], marks: [] };
     const { operations, marks } = await historyOf('well');
@@ -33,7 +33,7 @@ describe('expectations', () => {
     );
   });
 
-  test('tell what is wrong, where the page is, and how to repeat it', async ({ seed }) => {
+  test("reports the problem, the report's path and how to reproduce it", async ({ seed }) => {
     onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
     const history = await historyOf('forgetful');
     const message = messageOf(() => expect(history).toBeLinearizable());
@@ -54,7 +54,7 @@ describe('expectations', () => {
     );
   });
 
-  test('name the quick failover where a limit is shorter than an election of etcd', async () => {
+  test('suggests quick failover if the limit is shorter than an etcd election', async () => {
     onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
     const history = { ...(await historyOf('well')), couldBeQuicker: true };
 

@@ -35,7 +35,7 @@ it.each([
   '"./my break.sh"',
   'echo',
   'WHERE=here ./plain.sh',
-])('%s is for the shell', (command) => {
+])('accepts %s', (command) => {
   expect(refusalOf(command)).toBeUndefined();
 });
 
@@ -48,6 +48,6 @@ it.each([
   ['my break.sh hard', `needs quotes inside the value | --nemesis "'./my break.sh' hard"`],
   ['./plain.sh', './plain.sh is not executable | chmod +x ./plain.sh'],
   ['./windows.sh', "so its interpreter cannot be found | sed -i 's/\\r$//'"],
-])('%j is refused', (command, reason) => {
+])('rejects %j', (command, reason) => {
   expect(refusalOf(command)).toContain(reason);
 });

@@ -17,7 +17,7 @@ const found = (id: string, more: Partial<Found> = {}): Found => {
 const without = (id: string, v3: string): Found => found(id, { apis: { v2: served(id), v3 } });
 
 describe('endpoints', () => {
-  it('are read as etcdctl reads them', () => {
+  it('parses endpoints like etcdctl', () => {
     expect(readEndpoints('10.0.0.1:2379, https://b:2379/,[::1]:2379', false)).toEqual([
       'http://10.0.0.1:2379',
       'https://b:2379',
@@ -34,7 +34,7 @@ describe('endpoints', () => {
     ['http://a:2379/v2', 'must not have a path'],
     ['a:2379,http://a:2379', 'listed twice'],
     ['http://root:secret@a:2379', '"http://root@a:2379" contains credentials'],
-  ])('"%s" is refused', (text, message) => {
+  ])('rejects "%s"', (text, message) => {
     expect(() => readEndpoints(text, false)).toThrow(message);
   });
 
@@ -47,13 +47,13 @@ describe('endpoints', () => {
     ['http://a:1', 'connect ECONNREFUSED 10.0.0.1:1', /^connection refused$/],
     ['https://a:1', 'self-signed certificate in certificate chain', /--cacert$/],
     ['http://a:1', '200 <html>', /^not an etcd server: the response was "200 <html>"$/],
-  ])('%s: "%s" is explained', (url, said, expected) => {
+  ])('explains the error from %s: "%s"', (url, said, expected) => {
     expect(explainSilence(url, said)).toMatch(expected);
   });
 });
 
-describe('the choice', () => {
-  it('is v3 where all have it, and names members and those that nobody asks', () => {
+describe('resolveCluster', () => {
+  it('chooses v3 if all members serve it, and lists members without an endpoint', () => {
     expect(choose([found('b'), found('a')], undefined)).toMatchObject({
       api: 'v3',
       members: [{ name: 'n-b' }, { name: 'n-a' }],
@@ -62,7 +62,7 @@ describe('the choice', () => {
     expect(choose([found('a')], 'v2').api).toBe('v2');
   });
 
-  it('is v2 where v3 is not there, and never because it was refused', () => {
+  it('falls back to v2 if v3 is missing, but not if it rejects the request', () => {
     expect(choose([found('a'), without('b', '404: 404 page not found')], undefined).api).toBe('v2');
     const refused = [without('a', 'etcdserver: authentication failed')];
     expect(() => choose(refused, undefined)).toThrow('authentication failed');
@@ -76,7 +76,7 @@ describe('the choice', () => {
       'different clusters: http://a:2379 (cluster one), http://b:2379 (cluster two)',
     ],
     [[found('a', { apis: { v2: 'none', v3: '404' } })], 'does not serve a client API'],
-  ])('refuses %#', (all, message) => {
+  ])('rejects endpoints that do not form one cluster (case %#)', (all, message) => {
     expect(() => choose(all, undefined)).toThrow(ClusterError);
     expect(() => choose(all, undefined)).toThrow(message);
   });

@@ -52,8 +52,8 @@ async function strikeBy(command: string, lost?: string) {
   return { error, marks, said };
 }
 
-describe('a command of the user', () => {
-  it('hears start and stop, with the same leader for both', async () => {
+describe('CommandNemesis', () => {
+  it('runs start and stop with the same leader in their environment', async () => {
     const { error, marks, said } = await strikeBy(
       'f() { echo "$1 $NEMESIS_STRIKE $NEMESIS_SEED $NEMESIS_LEADER $NEMESIS_TARGET $NEMESIS_ENDPOINTS"; }; f',
     );
@@ -71,7 +71,7 @@ describe('a command of the user', () => {
     ]);
   });
 
-  it('that fails ends the check, after a last stop', async () => {
+  it('fails the check if start fails, and still runs stop', async () => {
     const { error, said } = await strikeBy('f() { echo "no $1"; [ "$1" = stop ] || exit 3; }; f');
 
     expect(String(error)).toMatch(
@@ -80,7 +80,7 @@ describe('a command of the user', () => {
     expect(said).toMatch(/\nno start\n# .* stop\nno stop\n$/);
   });
 
-  it('that brings a member back too late is told which, and where its output is', async () => {
+  it('names the member that did not come back, and points to the log', async () => {
     const { error } = await strikeBy('echo', 'a');
 
     expect(error).toMatchObject({
@@ -90,7 +90,7 @@ describe('a command of the user', () => {
     });
   });
 
-  it('that hangs is ended with all that it has started, and hears stop', async () => {
+  it('terminates a hanging start with its children, and runs stop', async () => {
     const hangs = 'f() { [ "$1" = stop ] || { sleep 77 & echo "$!"; wait; }; }; f';
     const { error, marks } = await strikeBy(hangs);
 

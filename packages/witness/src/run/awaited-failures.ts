@@ -50,7 +50,7 @@ export class AwaitedFailures {
   }
 
   /** Returns the fault to inject into this request. If several match, the oldest wins. */
-  take(seen: Seen): Omit<Awaited, 'isMeant'> | undefined {
+  take(seen: Seen): Omit<Awaited, 'matches'> | undefined {
     // Every trigger must count the request. A matching trigger that is not chosen fires on its next
     // match.
     const [first] = [...this.#waiting].filter((one) => one.isMeant(seen.name, seen.count));

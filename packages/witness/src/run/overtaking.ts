@@ -27,7 +27,7 @@ export class Overtaking {
    * Resolves to whether another request overtook `request` within `withinMs`. Resolves to false if
    * the client abandons it first.
    */
-  async wait(asker: object, rivals: Omit<Waiting, 'goOn'>, withinMs: number): Promise<boolean> {
+  async wait(asker: object, rivals: Omit<Waiting, 'release'>, withinMs: number): Promise<boolean> {
     let isOvertaken = false;
     const over = new AbortController();
     this.#waiting.set(asker, {

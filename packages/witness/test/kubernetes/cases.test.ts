@@ -49,55 +49,55 @@ function casesIn(...runs: readonly (readonly KubernetesSeen[])[]) {
   return { cases: idsOf(cases), similar: idsOf(similar), shared: [...shared] };
 }
 
-describe('the operator', () => {
+describe('inferRoles', () => {
   const inTest = 'a.test/manager GET pods?watch=1\na.test/manager PUT pods/a';
 
   it.each<[string, string, Partial<Parameters<typeof rolesOf>[1]>, string[], string[]]>([
     [
-      'is a process that watches, with all its clients',
+      'treats all clients of a watching process as the operator',
       'op/cache GET pods?watch=1\nop/writer PUT pods/a\na.test/go PUT pods/a',
       {},
       ['op/cache', 'op/writer'],
       [],
     ],
     [
-      'is no kubectl that waits',
+      'does not mistake kubectl wait for the operator',
       'sh/kubectl GET pods?watch=1\nop/go GET pods?watch=1',
       {},
       ['op/go'],
       [],
     ],
     [
-      'has another user agent than the test in its process',
+      'tells the operator from the test in one process by user agent',
       `${inTest}\na.test/own POST pods`,
       {},
       ['a.test/manager'],
       [],
     ],
     [
-      "shares client-go's default user agent with the helpers of a test that has another one",
+      "treats a client with client-go's default user agent as shared",
       'a.test/kubernetes/$Format GET pods?watch=1\na.test/own POST pods',
       {},
       ['a.test/kubernetes/$Format'],
       ['a.test/kubernetes/$Format'],
     ],
     [
-      'shares its client with the test that writes by no other',
+      'treats the client as shared if the test writes through no other',
       `${inTest}\na.test/election PUT events/a`,
       {},
       ['a.test/manager'],
       ['a.test/manager'],
     ],
     [
-      'has its client for itself where the test asks directly',
+      'does not treat the client as shared if the test uses the direct port',
       inTest,
       { usesDirect: true },
       ['a.test/manager'],
       [],
     ],
-    ['is none in tests that call Reconcile by themselves', 'a.test/go PUT pods/a', {}, [], []],
+    ['finds no operator in tests that call Reconcile directly', 'a.test/go PUT pods/a', {}, [], []],
     [
-      'is whom the user names',
+      'uses the operator name that the user specifies',
       'op/go GET pods?watch=1\ncron/go PUT pods/a',
       { word: 'cron' },
       ['cron/go'],
@@ -111,7 +111,7 @@ describe('the operator', () => {
   });
 });
 
-it('fails the first and the last request of a class, of the operator alone', () => {
+it("selects the operator's first and last request of each class", () => {
   const { cases, similar } = casesIn(
     run(`
       a.test/go PUT pods/a
@@ -141,7 +141,7 @@ it('fails the first and the last request of a class, of the operator alone', () 
   expect(similar).toContain('update pod a#2=conflict');
 });
 
-it('fails only what came in each run, with a star for names that were generated', () => {
+it('selects only requests that occur in every run, and masks generated names', () => {
   const runOf = (name: string, more = ''): readonly KubernetesSeen[] =>
     run(`op/go GET secrets?watch=1\nop/go PUT pods/web-${name}${more}`);
 
@@ -152,7 +152,7 @@ it('fails only what came in each run, with a star for names that were generated'
   ]);
 });
 
-it('spares the set-up and the polling of a test that shares its client, and takes no server from it', () => {
+it("skips setup, polling and restarts if the test shares the operator's client", () => {
   const { cases, shared } = casesIn(
     run(`
       a.test/go POST secrets
@@ -165,7 +165,7 @@ it('spares the set-up and the polling of a test that shares its client, and take
   expect(shared).toContain('create pod in default');
 });
 
-it('spares what envtest itself asks through the client of the manager, though the test has another one', () => {
+it("skips envtest's setup requests through the manager's client", () => {
   const { cases, shared } = casesIn(
     run(`
       a.test/go POST secrets
@@ -180,7 +180,7 @@ it('spares what envtest itself asks through the client of the manager, though th
 });
 
 it.each([undefined, 'op/'])(
-  'knows an operator whose user agent differs from run to run; word: %s',
+  'recognizes an operator whose user agent varies between runs (name hint: %s)',
   (word) => {
     const roles = rolesOf(run('op/1 GET pods?watch=1\nsh/kubectl POST pods'), {
       usesDirect: false,
@@ -193,7 +193,7 @@ it.each([undefined, 'op/'])(
   },
 );
 
-it("fails the operator's reads where senders are known, and its work in the clean-up last", () => {
+it("selects the operator's reads if senders are known, and defers its cleanup writes", () => {
   const origins = [
     { sender: 'operator' },
     { sender: 'test' },

@@ -99,8 +99,8 @@ async function refusalOf(rest: string, options: ClientOptions = {}): Promise<Inc
   return ((await once(socket, 'unexpected-response')) as [unknown, IncomingMessage])[1];
 }
 
-describe('a watch over WebSocket', () => {
-  it('is recorded with its events, and shows that its client is an operator', async () => {
+describe('WebSocket watch', () => {
+  it('records the watch and its events, and identifies its client as an operator', async () => {
     const { got } = await open('?watch=true', { headers: { 'user-agent': 'fabric8' } });
     const large = eventOf('b', '6', 'é'.repeat(1_000_000));
 
@@ -120,7 +120,7 @@ describe('a watch over WebSocket', () => {
     expect(operators).toEqual([expect.stringContaining('fabric8')]);
   });
 
-  it('has binary messages in protocol buffers, also for an injected 410', async () => {
+  it('uses binary messages for protobuf, including an injected 410', async () => {
     const added = Buffer.from(recorded.added, 'base64');
     const { got } = await open('?watch=true', protobuf);
     sockets[0]!.send(added);
@@ -142,7 +142,7 @@ describe('a watch over WebSocket', () => {
     expect(old.got).toEqual([Buffer.from(expired, 'latin1')]);
   });
 
-  it('keeps its target, origin and subprotocols, answers pings, and is not compressed', async () => {
+  it('preserves the URL, origin and subprotocols, and disables compression', async () => {
     const token = `a.${Buffer.from('{"sub":"ann"}').toString('base64url')}.c`;
     const bearer = `base64url.bearer.authorization.k8s.io.${Buffer.from(token).toString('base64url')}`;
     const rest = '?labelSelector=a%3Db&watch=true';
@@ -164,7 +164,7 @@ describe('a watch over WebSocket', () => {
     ['1001 bye', (socket: WebSocket) => socket.close(1001, 'bye')],
     ['1005', (socket: WebSocket) => socket.close()],
     ['1006', (socket: WebSocket) => socket.terminate()],
-  ])("ends with %s when the server's does", async (code, end) => {
+  ])('closes with %s when the server does', async (code, end) => {
     const { got, closed } = await open();
     sockets[0]!.send(eventOf('a', '5'));
     await expect.poll(() => got.length).toBe(1);
@@ -175,7 +175,7 @@ describe('a watch over WebSocket', () => {
     expect(witness.seen).toHaveLength(2);
   });
 
-  it('ends at the server when the client closes it, or the next run begins', async () => {
+  it("closes the server's socket when the client closes or a new run starts", async () => {
     const [first, second] = [await open(), await open()];
 
     first.socket.close(1000);
@@ -185,7 +185,7 @@ describe('a watch over WebSocket', () => {
     expect([await first.closed, await second.closed]).toEqual(['1000', '1006']);
   });
 
-  it('gets the refusal of the server, and breaks when the server is gone', async () => {
+  it("forwards the server's rejection, and hangs up if the server is down", async () => {
     const refusal = await refusalOf('?watch=true&forbidden');
     expect([refusal.statusCode, await text(refusal)]).toEqual([403, '{}']);
     server.close();
@@ -198,18 +198,21 @@ describe('a watch over WebSocket', () => {
   it.each([
     ['refused', 503, undefined],
     ['throttled', 429, '1'],
-  ] as const)('is %s at the upgrade, and its retry passes', async (kind, code, retryAfter) => {
-    await begin(watchName, kind);
+  ] as const)(
+    'injects %s at the upgrade, and lets the retry succeed',
+    async (kind, code, retryAfter) => {
+      await begin(watchName, kind);
 
-    const refusal = await refusalOf('?watch=true');
+      const refusal = await refusalOf('?watch=true');
 
-    expect([refusal.statusCode, refusal.headers['retry-after']]).toEqual([code, retryAfter]);
-    expect(JSON.parse(await text(refusal))).toMatchObject({ kind: 'Status', code });
-    expect(heard).toEqual([]);
-    await open();
-  });
+      expect([refusal.statusCode, refusal.headers['retry-after']]).toEqual([code, retryAfter]);
+      expect(JSON.parse(await text(refusal))).toMatchObject({ kind: 'Status', code });
+      expect(heard).toEqual([]);
+      await open();
+    },
+  );
 
-  it('loses the response to its upgrade', async () => {
+  it('drops the upgrade response for answer-lost', async () => {
     await begin(watchName, 'answer-lost');
 
     await expect(open()).rejects.toThrow('socket hang up');
@@ -222,7 +225,7 @@ describe('a watch over WebSocket', () => {
     ['watch-ended', '1000'],
     ['watch-expired', '1000'],
     ['restarted', '1006'],
-  ] as const)('%s: closes with %s in place of the event', async (kind, code) => {
+  ] as const)('%s closes with %s instead of delivering the event', async (kind, code) => {
     await begin(`${watchName}: added b`, kind);
     const { got, closed } = await open();
     sockets[0]!.send(eventOf('a', '5'));
@@ -235,7 +238,7 @@ describe('a watch over WebSocket', () => {
     expect(witness.seen.at(-1)?.failure).toBe(kind);
   });
 
-  it('gets a 410 as its only event when it resumes from an expired version', async () => {
+  it('sends a single 410 event when resuming from an expired version', async () => {
     await begin(`${watchName}: added b`, 'watch-expired');
     const first = await open();
     sockets[0]!.send(eventOf('b', '6'));
@@ -250,7 +253,7 @@ describe('a watch over WebSocket', () => {
     ]);
   });
 
-  it('stale-cache: gets its events half a second after the response to a write', async () => {
+  it('stale-cache delays events until 500 ms after the response to a write', async () => {
     await begin('create pod in default', 'stale-cache');
     const { socket } = await open();
     await once(request(url, { method: 'POST', ca, agent: false }).end(), 'response');
@@ -263,7 +266,7 @@ describe('a watch over WebSocket', () => {
     expect(witness.seen.at(-1)).toMatchObject({ text: `${watchName}: added a`, at: 500 });
   });
 
-  it('of the test passes without a fault', async () => {
+  it("injects no fault into the test's own watch", async () => {
     await witness.begin({ spares: () => true });
     witness.failNext('*', 'refused');
     const { got } = await open();
@@ -274,7 +277,7 @@ describe('a watch over WebSocket', () => {
     expect(witness.seen).toEqual([]);
   });
 
-  it("with a malformed handshake gets the server's refusal", async () => {
+  it('lets the server reject a malformed handshake', async () => {
     const headers = {
       connection: 'Upgrade',
       upgrade: 'websocket',
@@ -289,7 +292,7 @@ describe('a watch over WebSocket', () => {
     expect(witness.seen).toEqual([]);
   });
 
-  it('with a certificate of an unknown authority is unauthorized', async () => {
+  it('rejects a certificate from an unknown CA with 401', async () => {
     const refusal = await refusalOf('?watch=true', ours.issueClient('eve'));
 
     expect([refusal.statusCode, heard]).toEqual([401, []]);
@@ -297,7 +300,7 @@ describe('a watch over WebSocket', () => {
 });
 
 it.each(['exec?command=ls', 'attach', 'portforward', 'log?follow=true', 'proxy/a?watch=true'])(
-  'the WebSocket of %s passes untouched',
+  'tunnels the WebSocket of %s unchanged',
   async (subresource) => {
     witness.failNext('*', 'refused');
     const { socket } = await open(`/a/${subresource}`);
@@ -310,7 +313,7 @@ it.each(['exec?command=ls', 'attach', 'portforward', 'log?follow=true', 'proxy/a
   },
 );
 
-describe('repeated headers pass unchanged in both directions', () => {
+describe('repeated headers', () => {
   const repeated = { 'impersonate-group': ['a', 'b, c'], 'impersonate-extra-scopes': ['x', 'y'] };
   // The types of `ws` do not allow arrays as header values.
   const options = { headers: repeated } as unknown as ClientOptions;
@@ -338,13 +341,13 @@ describe('repeated headers pass unchanged in both directions', () => {
       async () => (await refusalOf('?watch=1&forbidden', options)).rawHeaders,
     ],
     ['another upgrade', async () => (await refusalOf('/a/exec?forbidden', options)).rawHeaders],
-  ])('%s', async (_, ask) => {
+  ])('preserves them in both directions for %s', async (_, ask) => {
     expect(valuesIn(await ask())).toEqual(warnings);
     expect({ ...heard[0]!.headersDistinct }).toMatchObject(repeated);
   });
 });
 
-it('knows whether any request has come in the current run', async () => {
+it('reports whether any request has arrived in the current run', async () => {
   expect(witness.isReached).toBe(false);
 
   await once(request(new URL('/version', url), { ca, agent: false }).end(), 'response');

@@ -38,7 +38,7 @@ const byHttp2: Ask = async (method, url, { headers, as } = {}) => {
   const { origin, pathname, search } = new URL(url);
   const session = connect(origin, { ca: users.authority, ...as }).on('error', () => undefined);
   const body = session.request({ ':method': method, ':path': pathname + search, ...headers }).end();
-  const ended = once(body, 'close').then(() => Promise.reject(new Error('no answer')));
+  const ended = once(body, 'close').then(() => Promise.reject(new Error('no response')));
   const [head] = (await Promise.race([once(body, 'response'), ended])) as [IncomingHttpHeaders];
   return { status: Number(head[':status']), headers: head, body };
 };
@@ -113,7 +113,7 @@ describe.each([
   ['HTTP/1.1', byHttp1],
   ['HTTP/2', byHttp2],
 ])('over %s', (_, ask) => {
-  it.each(['refused', 'throttled'] as const)('%s says that it was injected', async (kind) => {
+  it.each(['refused', 'throttled'] as const)('marks the %s error as injected', async (kind) => {
     witness.failNext('*', kind);
 
     const { body } = await ask('GET', url);
@@ -121,7 +121,7 @@ describe.each([
     expect(await text(body)).toMatch(/"message":"[^"]+ \(injected by corral\)"/);
   });
 
-  it('an exception in the proxy is thrown in place of what was seen', async () => {
+  it('rethrows an internal error from `seen`', async () => {
     const spares = (): boolean => {
       throw new Error('planted');
     };
@@ -132,7 +132,7 @@ describe.each([
     expect(() => witness.seen).toThrow('proxy failed and dropped a connection: planted');
   });
 
-  it('a server that is gone, or a lost response to a watch, is no error of the proxy', async () => {
+  it('does not treat a stopped server or a dropped watch as an internal error', async () => {
     await begin('watch pods in default', 'answer-lost');
 
     await expect(ask('GET', `${url}?watch=1`)).rejects.toThrow();
@@ -142,7 +142,7 @@ describe.each([
     expect(witness.seen).toHaveLength(2);
   });
 
-  it('users stay who they are, and cannot name others', async () => {
+  it("forwards the user's identity, and ignores a forged user header", async () => {
     const forged = { 'x-remote-user': 'root' };
 
     await ask('GET', url, { as: users.issueClient('ann'), headers: forged });
@@ -154,7 +154,7 @@ describe.each([
     expect(stranger.status).toBe(401);
   });
 
-  it('the answer is lost of a request that the server took', async () => {
+  it('answer-lost drops the response to a request that the server received', async () => {
     await begin('create pod in default', 'answer-lost');
 
     await expect(ask('POST', url)).rejects.toThrow();
@@ -167,7 +167,7 @@ describe.each([
   it.each([
     ['refused', 503, undefined],
     ['throttled', 429, '1'],
-  ] as const)('a request is %s, and the server hears nothing of it', async (kind, code, retry) => {
+  ] as const)('%s rejects a request without forwarding it', async (kind, code, retry) => {
     await begin('create pod in default', kind);
 
     const { status, headers, body } = await ask('POST', url);
@@ -177,7 +177,7 @@ describe.each([
     expect(heard).toEqual([]);
   });
 
-  it('requests of the test never fail, and do not count', async () => {
+  it("neither fails nor counts the test's own requests", async () => {
     await begin('create pod in default', 'refused');
 
     const ofTest = [
@@ -189,7 +189,7 @@ describe.each([
     expect((await ask('POST', url)).status).toBe(503);
   });
 
-  it('somebody else changes the object just before an update', async () => {
+  it('conflict modifies the object just before an update', async () => {
     await begin('update status of pod a', 'conflict');
 
     await ask('PUT', `${url}/a/status`);
@@ -197,7 +197,7 @@ describe.each([
     expect(heard).toEqual(['PATCH pods/a by corral', 'PUT pods/a/status by nobody']);
   });
 
-  it('a write waits until the test has written the same object', async () => {
+  it('overtaken delays a write until the test has written the same object', async () => {
     await begin('update pod a', 'overtaken');
 
     const held = ask('PUT', `${url}/a`);
@@ -214,7 +214,7 @@ describe.each([
     expect(witness.seen[0]?.failure).toBe('overtaken');
   });
 
-  it('events come half a second behind the answer to a write', async () => {
+  it('stale-cache delays events until 500 ms after the response to a write', async () => {
     await begin('create pod in default', 'stale-cache');
     const { body } = await ask('GET', `${url}?watch=1`);
     const event = once(createInterface(body), 'line');
@@ -235,7 +235,7 @@ describe.each([
   it.each([
     ['watch-ended', ['4', '5', '6']],
     ['watch-expired', ['4', '6']],
-  ] as const)('%s: the server hears of watches from the versions %j', async (kind, versions) => {
+  ] as const)('%s lets only watches from versions %j reach the server', async (kind, versions) => {
     await begin('watch pods in default: added b', kind);
     const { body } = await ask('GET', `${url}?watch=1&resourceVersion=4`);
 
@@ -256,7 +256,7 @@ describe.each([
     for (const watch of [old, fresh]) watch.body.destroy();
   });
 
-  it('the next run begins when the server has answered the writes of the last one', async () => {
+  it("starts the next run only after the previous run's writes have completed", async () => {
     await witness.begin();
     void ask('POST', `${url}?slowly=watch`).catch(() => undefined);
     await expect.poll(() => watches.length).toBe(1);
@@ -264,14 +264,14 @@ describe.each([
 
     const begun = witness.begin().then(() => order.push('begun'));
     await ask('GET', direct);
-    order.push('answered');
+    order.push('responded');
     watches[0]!.end('{}');
     await begun;
 
-    expect(order).toEqual(['answered', 'begun']);
+    expect(order).toEqual(['responded', 'started']);
   });
 
-  it('the server refuses connections for two seconds, but not those of the test', async () => {
+  it('restarted refuses connections for two seconds, except on the direct port', async () => {
     await begin('create pod in default', 'restarted');
 
     await expect(ask('POST', url)).rejects.toThrow();
@@ -282,7 +282,7 @@ describe.each([
     await expect.poll(async () => (await ask('POST', url)).status).toBe(200);
   });
 
-  it('a restart leaves the port to a test that uses it, too', async () => {
+  it('restarted keeps the port open for a test that shares it', async () => {
     const ofTest = { headers: { 'user-agent': 'test' } };
     await begin('create pod in default', 'restarted');
     await ask('GET', url, ofTest);
@@ -294,7 +294,7 @@ describe.each([
   });
 });
 
-it('a failure that does not suit its request says so, and the request passes', async () => {
+it('forwards a request and reports a problem if the fault does not apply', async () => {
   const { came } = witness.failNext('list pods in *', 'conflict');
 
   expect((await byHttp1('GET', url)).status).toBe(200);
@@ -302,7 +302,7 @@ it('a failure that does not suit its request says so, and the request passes', a
   expect((await came).failure).toBeUndefined();
 });
 
-it('stale-cache misses a write of a resource that nobody caches', async () => {
+it('does not inject stale-cache for a resource that no client caches', async () => {
   const { came } = witness.failNext('create pod in *', 'stale-cache');
 
   expect((await byHttp1('POST', url)).status).toBe(200);
@@ -310,7 +310,7 @@ it('stale-cache misses a write of a resource that nobody caches', async () => {
   expect((await came).failure).toBeUndefined();
 });
 
-it('a WebSocket passes, with its user', async () => {
+it('tunnels a WebSocket and forwards its user', async () => {
   const headers = { connection: 'Upgrade', upgrade: 'websocket' };
   const sent = request(url, { headers, ca: users.authority, ...users.issueClient('ann') }).end();
   const [, socket] = (await once(sent, 'upgrade')) as [unknown, Duplex];

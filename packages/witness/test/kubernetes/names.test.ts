@@ -6,7 +6,7 @@ import { phraseOf, readRequest, sortOf } from '../../src/kubernetes/names/reques
 
 const apps = '/apis/apps/v1/namespaces';
 
-describe('a request', () => {
+describe('parseRequest', () => {
   it.each([
     ['POST /api/v1/namespaces/default/configmaps?fieldManager=a', 'create configmap in default'],
     [`PUT ${apps}/default/deployments/web/status`, 'update status of deployment web'],
@@ -24,7 +24,7 @@ describe('a request', () => {
     ['POST /apis/example.com/v1/caches', 'create cache'],
     ['POST /apis/example.com/v1/databases', 'create database'],
     ['GET /api/v1/namespaces/default/endpoints/a', 'get endpoints a'],
-  ])('%s is %s', (line, name) => {
+  ])('names %s as "%s"', (line, name) => {
     const [method = '', target = ''] = line.split(' ');
 
     expect(phraseOf(readRequest(method, target)!).parts.join('')).toBe(name);
@@ -37,18 +37,18 @@ describe('a request', () => {
     '/apis/apps/v1/',
     '/healthz',
     '/openapi/v3/apis/apps/v1',
-  ])('for %s has no name, and never fails', (target) =>
+  ])('ignores %s, which is not about objects', (target) =>
     expect(readRequest('GET', target)).toBeUndefined(),
   );
 
-  it('for a subresource knows the path of its object, and a dry run writes nothing', () => {
+  it('returns the object path for a subresource, and treats a dry run as a read', () => {
     const asked = readRequest('PUT', `${apps}/shop/deployments/web/scale?dryRun=All`)!;
 
     expect([asked.path, sortOf(asked)]).toEqual([`${apps}/shop/deployments/web`, 'read']);
   });
 });
 
-describe('the events of a watch', () => {
+describe('readWatchEvents', () => {
   const field = (number: number, ...parts: readonly (string | Buffer)[]): Buffer => {
     const bytes = Buffer.concat(parts.map((part) => Buffer.from(part)));
     const { length } = bytes;
@@ -80,7 +80,7 @@ describe('the events of a watch', () => {
   it.each([
     ['application/json', inJson],
     ['application/vnd.kubernetes.protobuf;stream=watch', inProtobuf],
-  ])('are read in %s, however they are cut', async (type, encode) => {
+  ])('parses %s events regardless of chunk boundaries', async (type, encode) => {
     const whole = Buffer.concat([encode('a'), encode('ü')]);
     const expected = ['a', 'ü'].map((name) => {
       return { type: 'ADDED', name, namespace: 'shop', resourceVersion: '12', bytes: encode(name) };
@@ -96,7 +96,7 @@ describe('the events of a watch', () => {
   });
 
   it.each(['application/json', 'application/cbor-seq'])(
-    'pass unread where they are no %s',
+    'passes on data that cannot be parsed as %s',
     async (type) => {
       const bytes = Buffer.from('?\n');
 

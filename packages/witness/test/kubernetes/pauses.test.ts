@@ -54,7 +54,7 @@ async function begin(options: { pause?: Pause; failure?: Failure } = {}) {
   return { run, test, send, watch };
 }
 
-it("holds the first write of the clean-up until the operator is quiet, and never fails the test's requests", async () => {
+it("holds the test's first cleanup write until the operator is quiet", async () => {
   const { test, send } = await begin({
     failure: { name: 'update pod a', count: 1, kind: 'refused' },
   });
@@ -68,7 +68,7 @@ it("holds the first write of the clean-up until the operator is quiet, and never
   expect([own, ...held].map(({ heldMs }) => heldMs)).toEqual([0, 300, 0]);
 });
 
-it('keeps the time at which a request ended, when its connection ends later', async () => {
+it("keeps a request's end time when its connection closes later", async () => {
   const { run, test, send } = await begin();
   const { entry } = await send('operator', 'PUT', 'pods/a');
   test.phase = 'clean-up';
@@ -88,7 +88,7 @@ it('does not wait for an operator that the test has stopped', async () => {
   expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(0);
 });
 
-it('waits longer for a watch that the fault has ended, but not forever', async () => {
+it('waits longer, up to a limit, for a watch that the fault ended', async () => {
   const failure = {
     name: 'watch pods in default: added a',
     count: 1,
@@ -103,7 +103,7 @@ it('waits longer for a watch that the fault has ended, but not forever', async (
   expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(6_300);
 });
 
-it("pauses once, at the first read after the test's last step and after the fault", async () => {
+it('pauses once, at the first read after the last write and the fault', async () => {
   const failure = { name: 'update pod b', count: 1, kind: 'refused' } as const;
   const { send } = await begin({ failure, pause: { afterWrites: 2, quietMs: 1_000 } });
   const read = async (): Promise<number> => (await send('test', 'GET', 'pods/a')).heldMs;

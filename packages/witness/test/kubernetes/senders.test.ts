@@ -35,32 +35,32 @@ it.each([
   ['waits for an update', 'PUT', typed('Update'), 'test'],
   ['waits for a status update', 'PUT', typed('UpdateSubResource'), 'test'],
   [
-    'applies by a clientset',
+    'applies through a clientset',
     'PATCH',
     waitingIn('k8s.io/client-go/gentype.(*alsoApplier[...]).Apply'),
     'test',
   ],
-  ['waits in a method of its own', 'PUT', waitingIn('example.com/operator.send'), 'test'],
-  ['waits in plain HTTP', 'PUT', ['net/http.(*Client).do', 'example.com/operator.send'], 'test'],
+  ['waits in its own method', 'PUT', waitingIn('example.com/operator.send'), 'test'],
+  ['waits in net/http', 'PUT', ['net/http.(*Client).do', 'example.com/operator.send'], 'test'],
   ['sleeps', 'PUT', ['time.Sleep'], 'operator'],
   ['polls', 'PUT', typed('Get'), 'operator'],
   [
-    'asks discovery',
+    'queries discovery',
     'GET',
     waitingIn('k8s.io/client-go/discovery.(*DiscoveryClient).downloadAPIs'),
     'operator',
   ],
-])('the test %s: %s', async (_, method, stack, sender) => {
+])('identifies the sender while the test %s (%s)', async (_, method, stack, sender) => {
   expect(await sendersWith(stack).senders.originOf(pod(method))).toEqual({ sender, phase: 'body' });
 });
 
-it('knows nothing where the process does not answer', async () => {
+it("returns no sender if the test's process does not respond", async () => {
   expect(
     await new Senders(systemClock, () => Promise.resolve(undefined)).originOf(pod('PUT')),
   ).toEqual({});
 });
 
-it('looks again where the test may be waiting for its own last request', async () => {
+it('inspects again if the test may still be waiting for its previous request', async () => {
   const { senders } = sendersWith(typed('Update'), typed('Update'), ['time.Sleep']);
 
   const origins = [await senders.originOf(pod('PUT')), await senders.originOf(pod('PUT'))];
@@ -68,13 +68,13 @@ it('looks again where the test may be waiting for its own last request', async (
   expect(origins.map(({ sender }) => sender)).toEqual(['test', 'operator']);
 });
 
-it('looks again where the stack of the test names no verb', async () => {
+it("inspects again if the test's stack shows no verb", async () => {
   const { senders } = sendersWith(['net/http.(*Client).do'], ['time.Sleep']);
 
   expect(await senders.originOf(pod('PUT'))).toMatchObject({ sender: 'operator' });
 });
 
-it("is the operator's while the test is held in a request of the same verb, also of the same object", async () => {
+it("attributes a request to the operator while the test's identical one is held", async () => {
   const { senders } = sendersWith(typed('Get'));
   for (let i = 0; i < 5; i += 1) await senders.originOf(pod('GET'));
 
@@ -83,7 +83,7 @@ it("is the operator's while the test is held in a request of the same verb, also
   expect(await senders.originOf(pod('GET'))).toMatchObject({ sender: 'operator' });
 });
 
-it('stops looking at the polling of a test, unless the operator reads the same', async () => {
+it('inspects a polling test less often, unless the operator reads the same object', async () => {
   const looksFor = async (...stacks: readonly (readonly string[])[]): Promise<number> => {
     const { senders, looks } = sendersWith(...stacks);
     for (let i = 0; i < 50; i += 1) await senders.originOf(pod('GET'));

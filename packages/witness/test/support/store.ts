@@ -12,13 +12,14 @@ export type TestStore = { readonly url: string; stop(): Promise<void> };
 
 const realEtcd = '/usr/bin/etcd';
 export const stores: readonly (readonly [name: string, start: () => Promise<TestStore>])[] = [
-  ['our store', startOurs],
+  ['Corral store', startOurs],
   ...(isInstalled() ? [['etcd', startReal] as const] : []),
 ];
 
 function isInstalled(): boolean {
   const isThere = existsSync(realEtcd);
-  if (!isThere) console.log(`witness: no ${realEtcd} here, not compared`);
+  if (!isThere)
+    console.log(`witness: skipping the comparison with etcd, because ${realEtcd} is missing`);
   return isThere;
 }
 

@@ -181,7 +181,7 @@ function printer(context: Context, withName: boolean): (line: LogLine | EventLin
   const known: string[] = [];
   return (line) => {
     const { node, text } = line;
-    if (context.terminal.screen && 'forPeople' in line) {
+    if (context.terminal.screen && 'displayText' in line) {
       show(context, `${c.bold(line.forPeople)}\n`);
       return;
     }

@@ -27,8 +27,8 @@ function run(folder: string, program: string, text: string, ...words: string[]):
   return stdout + stderr;
 }
 
-describe('a component', () => {
-  it('is built from the sources of the tree and of no other, in one file that runs', async () => {
+describe('building a component', () => {
+  it('bundles the sources of the given tree into one runnable file', async () => {
     const { folder, write } = smallTree();
     write(
       'packages/kv-raft/src/main.ts',
@@ -43,7 +43,7 @@ describe('a component', () => {
     expect(built.modules).toBeGreaterThanOrEqual(5);
   });
 
-  it('may use words that the compiler translates for Node', async () => {
+  it('transpiles syntax that Node lacks, such as using declarations', async () => {
     const { folder, write } = smallTree();
     write(
       'packages/kv-raft/src/main.ts',
@@ -55,7 +55,7 @@ describe('a component', () => {
     expect(run(join(folder, 'node'), 'etcd2', built.text)).toBe('object\nclosed\n');
   });
 
-  it('has another hash when its code changes, and the same one when it does not', async () => {
+  it('derives the hash from the code, and builds reproducibly', async () => {
     const { folder, write } = smallTree();
 
     const first = await buildComponent(store, folder);
@@ -68,7 +68,7 @@ describe('a component', () => {
     expect(third.text).toBe(first.text);
   });
 
-  it('is refused when a package.json of the tree is oversized', async () => {
+  it('rejects an oversized package.json', async () => {
     const { folder, write } = smallTree();
     write('packages/kit/package.json', '{}'.padEnd(1024 * 1024 + 1));
 
@@ -77,7 +77,7 @@ describe('a component', () => {
     );
   });
 
-  it('with errors of types is built all the same', async () => {
+  it('builds despite type errors', async () => {
     const { folder, write } = smallTree();
     write('packages/kit/src/greeting.ts', `export const greeting: number = 'hello';\n`);
 
@@ -89,24 +89,24 @@ describe('a component', () => {
   it.each([
     ['cannot be parsed', `export const greeting = = 'x';\n`, 1, 'Unexpected token'],
     [
-      'imports a file that is not there',
+      'imports a missing file',
       `export { greeting } from './no.js';\n`,
       1,
       `Could not resolve './no.js'`,
     ],
     [
-      'imports a package that is not there',
+      'imports a missing package',
       `\nimport 'nosuch';\nexport const greeting = 1;\n`,
       2,
       `Could not resolve 'nosuch'`,
     ],
     [
-      'imports a name that is not there',
+      'imports a missing export',
       `import { nosuch } from './index.js';\nexport const greeting = nosuch;\n`,
       1,
       'is not exported by',
     ],
-  ])('that %s is refused, with file, line and column', async (_name, text, line, why) => {
+  ])('reports the file and line of a source that %s', async (_name, text, line, why) => {
     const { folder, write } = smallTree();
     write('packages/kit/src/greeting.ts', text);
 
@@ -127,7 +127,7 @@ describe('a component', () => {
     });
   });
 
-  it('that is missing in the tree is refused', async () => {
+  it('rejects a component that is missing from the tree', async () => {
     const { folder } = smallTree();
 
     const failure = buildComponent(findComponent('etcdctl'), folder);
@@ -138,7 +138,7 @@ describe('a component', () => {
 
 describe('the components of this repository', () => {
   it.each(components.map((one) => [one.name, one] as const))(
-    '%s is built and starts; as a library it starts nothing',
+    'builds %s, which runs as a program and, if a library, loads without starting',
     async (name, one) => {
       // Write the bundle under node_modules, because vitest transforms files loaded from anywhere
       // else, which is slow.
@@ -161,19 +161,19 @@ describe('the components of this repository', () => {
     ['coreos-cloudinit', 'cloudinit'],
     ['discovery', 'discovery-service'],
     ['fleet', 'fleetd'],
-  ])('%s is another word for %s', (word, name) => {
+  ])('resolves the alias %s to %s', (word, name) => {
     expect(findComponent(word).name).toBe(name);
   });
 
-  it('are listed to who asks for another one', () => {
+  it('lists the valid components when given an unknown name', () => {
     expect(() => findComponent('clock')).toThrow(
       /unknown component "clock"\. Components: kv-raft \(etcd2, proxy, raft, store\), flanneld/,
     );
   });
 });
 
-describe('a working tree', () => {
-  it('is found from any folder in it, and refused where there is none', () => {
+describe('finding the working tree', () => {
+  it('finds the root from a subdirectory and throws outside a tree', () => {
     const { folder } = smallTree();
 
     expect(findTree(join(folder, 'packages/kit/src'))).toBe(folder);
@@ -182,8 +182,8 @@ describe('a working tree', () => {
   });
 });
 
-describe('types', () => {
-  it('are checked over the same sources; each error has its place; a later check cancels one', async () => {
+describe('type checking', () => {
+  it('reports errors with their location and cancels a superseded check', async () => {
     const { folder, write } = smallTree();
     using checker = new TypeChecker(store, folder, { isAwaited: true });
 
@@ -206,7 +206,7 @@ describe('types', () => {
     });
   });
 
-  it('that cannot be checked are said so, with the reason', async () => {
+  it('reports the reason when the check cannot run', async () => {
     const { folder } = smallTree();
     rmSync(join(folder, 'tsconfig.base.json'));
     using checker = new TypeChecker(store, folder, { isAwaited: true });

@@ -31,8 +31,8 @@ function watching(folders: readonly string[]): {
   };
 }
 
-describe('sources that are watched', () => {
-  it('are those of all packages', () => {
+describe('watching sources', () => {
+  it('covers the src directory of every package', () => {
     const { folder } = smallTree();
 
     expect([...sourceFolders(folder)].sort()).toEqual([
@@ -41,7 +41,7 @@ describe('sources that are watched', () => {
     ]);
   });
 
-  it('tell when they are written, renamed onto, made or removed', async () => {
+  it('reports files that are written, replaced, created or removed', async () => {
     const { folder, write } = smallTree();
     const changes = watching(sourceFolders(folder));
     const file = 'packages/kit/src/greeting.ts';
@@ -64,7 +64,7 @@ describe('sources that are watched', () => {
     );
   });
 
-  it('are also those in folders that are made later', async () => {
+  it('reports changes in directories that are created later', async () => {
     const { folder, write } = smallTree();
     const changes = watching(sourceFolders(folder));
     mkdirSync(join(folder, 'packages/kit/src/deep/er'), { recursive: true });
@@ -76,7 +76,7 @@ describe('sources that are watched', () => {
     await changes.next();
   });
 
-  it('are not what editors leave beside them', async () => {
+  it('ignores editor temporary files and non-source files', async () => {
     const { folder, write } = smallTree();
     const changes = watching(sourceFolders(folder));
 
@@ -90,7 +90,7 @@ describe('sources that are watched', () => {
   });
 });
 
-describe('changes that come together', () => {
+describe('coalescing changes', () => {
   function coalescer(clock: ManualClock) {
     const ends: (() => void)[] = [];
     let runs = 0;
@@ -105,7 +105,7 @@ describe('changes that come together', () => {
     return { made, end: () => ends.shift()?.(), runs: () => runs };
   }
 
-  it('are one run, a quiet moment after the last', async () => {
+  it('runs once, after a quiet period that follows the last change', async () => {
     const clock = new ManualClock();
     const { made, runs } = coalescer(clock);
 
@@ -119,7 +119,7 @@ describe('changes that come together', () => {
     expect([early, runs()]).toEqual([0, 1]);
   });
 
-  it('during a run are one more run after it, and never two at a time', async () => {
+  it('queues one more run for changes that arrive during a run', async () => {
     const clock = new ManualClock();
     const { made, end, runs } = coalescer(clock);
     made.poke();
@@ -139,7 +139,7 @@ describe('changes that come together', () => {
     expect([during, after, runs()]).toEqual([1, 2, 2]);
   });
 
-  it('after the end begin nothing; what is under way is waited for', async () => {
+  it('waits for the current run on close and starts no new ones', async () => {
     const clock = new ManualClock();
     const { made, end, runs } = coalescer(clock);
     let closed = false;

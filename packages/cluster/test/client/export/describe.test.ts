@@ -11,7 +11,7 @@ function planned(change: Partial<ClusterSpec> = {}): ClusterPlan {
   return makePlan({ ...spec, ...change }, given).plan;
 }
 
-it('nodes keep names, roles and ports, and no address of this machine', () => {
+it('keeps node names, roles and ports, but drops host addresses', () => {
   const cluster = describeForExport(planned());
 
   expect(cluster).toMatchObject({
@@ -41,7 +41,7 @@ coreos:
   units: [{name: web.service, command: start, content: "[Service]\\nExecStart=/bin/true"}]
 `;
 
-it('settings and TLS files of a cloud-config go along; what only a machine has is listed', () => {
+it('exports cloud-config settings and TLS files, and lists machine-only parts', () => {
   const set = { 'max-txn-ops': 9 };
   const plan = planned({ workers: 0, cloudConfigs: { central: { file: 'c.yaml', text } }, set });
   const cluster = describeForExport(plan);
@@ -75,7 +75,7 @@ it('settings and TLS files of a cloud-config go along; what only a machine has i
   expect(forEtcd.omissions.map(({ what }) => what)).toEqual(['ETCD_DEBUG on n1']);
 });
 
-it('settings that the cluster was asked for are told from those of its files', () => {
+it('separates explicitly requested settings from those in the cloud-config', () => {
   const set = { 'max-txn-ops': 9, 'auth-token': 'simple', 'watch-history': 5000 };
   const plan = planned({ cloudConfigs: { central: { file: 'c.yaml', text } }, set });
   const askedOf = (store: 'corral' | 'etcd') =>
@@ -86,7 +86,7 @@ it('settings that the cluster was asked for are told from those of its files', (
   expect(askedOf('etcd')).toEqual([both, {}]);
 });
 
-it('what names files of a machine stays in its cloud-config, and goes into no container', () => {
+it('treats a setting that refers to a file on the node as machine-only', () => {
   const unit = `  units:
     - name: etcd2.service
       command: start
@@ -105,7 +105,7 @@ it.each([
   ['3.6.5', undefined],
   ['3.7.0', true],
   ['4.0.0', true],
-])('etcd %s lacks discovery: %s', (version, lacks) => {
+])('sets lacksDiscovery for etcd %s to %s', (version, lacks) => {
   const plan = { ...planned(), etcd: { version } } as ClusterPlan;
 
   expect(describeForExport(plan).store.lacksDiscovery).toBe(lacks);

@@ -21,7 +21,7 @@ async function unfitFleet(): Promise<{ readonly fleet: Fleet; readonly asked: ()
   return { fleet: new Fleet(host), asked: () => count };
 }
 
-it('is waited for until the time is up', async () => {
+it('keeps polling for a unit until the timeout', async () => {
   const { fleet, asked } = await unfitFleet();
 
   const waited = fleet.waitFor('web', 'running', { within: '1s' });
@@ -33,7 +33,7 @@ it('is waited for until the time is up', async () => {
   expect(asked()).toBeGreaterThan(4);
 });
 
-it('says so in an error of the cluster', async () => {
+it('reports a store error as a ClusterError', async () => {
   const { fleet } = await unfitFleet();
 
   await expect(fleet.start('web', '[Service]\nExecStart=/bin/a\n')).rejects.toMatchObject({

@@ -47,8 +47,8 @@ function unitIn(snapshot: Snapshot, on = nodes): FleetUnit {
   return unit;
 }
 
-describe('a unit of fleet', () => {
-  it('is on the node whose machine has it', () => {
+describe('fleet unit status', () => {
+  it('places a unit on the node with the matching machine ID', () => {
     const unit = unitIn(snapshotOf(idOf('w1')));
 
     expect(unit).toEqual({
@@ -59,7 +59,7 @@ describe('a unit of fleet', () => {
     expect(describeUnit(unit)).toBe('web.service is active (running) on w1');
   });
 
-  it('is no more on a node that was killed, whatever the registry says', () => {
+  it('does not place a unit on a killed node, despite the registry', () => {
     const killed = nodes.map((node) =>
       node.name === 'w1' ? { ...node, state: 'killed' as const } : node,
     );
@@ -73,7 +73,7 @@ describe('a unit of fleet', () => {
     expect(fleetStatus(snapshotOf(undefined), killed).nodes).toEqual(['n1']);
   });
 
-  it('that fits nowhere says why for each node, by its name', () => {
+  it('explains for each node why a unit cannot be scheduled', () => {
     const { why } = unitIn(snapshotOf(undefined, 'MachineMetadata=disk=ssd\n'));
 
     expect(why).toMatch(/^no machine can run it\. n1, w1: MachineMetadata= requires disk=ssd/);
@@ -85,9 +85,12 @@ describe('a unit of fleet', () => {
     ['launched', 'w1', 'failed', false],
     ['launched', undefined, 'inactive', false],
     ['inactive', undefined, 'inactive', true],
-  ])('%s on %s: %s is %s', (targetState, node, state, wanted) => {
-    const target = node === undefined ? undefined : idOf(node);
+  ])(
+    'with target state %s on node %s, isInState(%s) returns %s',
+    (targetState, node, state, wanted) => {
+      const target = node === undefined ? undefined : idOf(node);
 
-    expect(isInState(unitIn(snapshotOf(target, '', { targetState })), state)).toBe(wanted);
-  });
+      expect(isInState(unitIn(snapshotOf(target, '', { targetState })), state)).toBe(wanted);
+    },
+  );
 });

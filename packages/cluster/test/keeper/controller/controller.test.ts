@@ -32,8 +32,8 @@ function world(
   return { runtime, controller, plans };
 }
 
-describe('a controller', () => {
-  it('knows every planned node before anything is started', async () => {
+describe('Controller', () => {
+  it('reports every planned node as stopped before the boot', async () => {
     const { controller } = world();
 
     const status = await controller.status();
@@ -47,7 +47,7 @@ describe('a controller', () => {
     expect(status).toMatchObject({ state: 'stopped', leader: null, discovery: null });
   });
 
-  it('a node that does not start ends the boot with that error', async () => {
+  it('fails the boot with the error of a node that cannot start', async () => {
     const { controller, runtime } = world();
     runtime.nodes.get('n2')!.startError = new Error('etcd2 of n2 does not start');
     const steps: unknown[] = [];
@@ -59,38 +59,43 @@ describe('a controller', () => {
     expect(steps.at(-1)).toMatchObject({ name: 'central nodes', state: 'started' });
   });
 
-  it('an aborted boot ends with the reason', async () => {
+  it('rejects an aborted boot with the abort reason', async () => {
     const { controller } = world();
     const abort = new AbortController();
     // In-memory nodes never elect a leader, so the boot would keep waiting unless it is aborted.
     const booting = controller.boot((event) => {
       const { name, state } = event as { readonly name: string; readonly state: string };
-      if (name === 'central nodes' && state === 'started') abort.abort(new Error('asked to'));
+      if (name === 'central nodes' && state === 'started')
+        abort.abort(new Error('aborted by test'));
     }, abort.signal);
 
-    await expect(booting).rejects.toThrow('asked to');
+    await expect(booting).rejects.toThrow('aborted by test');
   });
 
   // etcd's gateway waits a minute before it retries members that were not up yet, so it must start
   // after them.
   it.each([
-    ['proxies of ours with the members', undefined, 'running'],
-    ['the gateway of an etcd behind them', { file: '/usr/bin/etcd', version: '3.4.23' }, 'stopped'],
+    ['built-in proxies together with the members', undefined, 'running'],
+    [
+      'an etcd gateway only after the members',
+      { file: '/usr/bin/etcd', version: '3.4.23' },
+      'stopped',
+    ],
   ])('starts %s', async (_what, etcd, state) => {
     const { controller, runtime } = world(systemClock, etcd);
     const abort = new AbortController();
     const booting = controller.boot((event) => {
       const { name } = event as { readonly name: string };
-      if (name === 'central nodes') setImmediate(() => abort.abort(new Error('asked to')));
+      if (name === 'central nodes') setImmediate(() => abort.abort(new Error('aborted by test')));
     }, abort.signal);
 
-    await expect(booting).rejects.toThrow('asked to');
+    await expect(booting).rejects.toThrow('aborted by test');
 
     expect(runtime.nodes.get('n3')!.state).toBe('running');
     expect(runtime.nodes.get('w1')!.state).toBe(state);
   });
 
-  it('start by hand ends a fault on the node; the links stay as they are', async () => {
+  it('clears the node fault on a manual start, but keeps link faults', async () => {
     const { controller, runtime } = world();
     for (const node of runtime.nodes.values()) await node.start();
     await controller.inject({ kind: 'kill', node: 'n1' }, 0);
@@ -102,7 +107,7 @@ describe('a controller', () => {
     expect(n1).toMatchObject({ state: 'running', faults: ['cut:n1>n2'] });
   });
 
-  it('tells the state of units in the three words of the contract', async () => {
+  it('reports a unit as active, or as skipped on a stopped node', async () => {
     const { controller, runtime } = world();
     await runtime.nodes.get('n1')!.start();
 
@@ -112,7 +117,7 @@ describe('a controller', () => {
     expect(n2?.units).toEqual([{ name: 'etcd2.service', state: 'skipped', reason: 'stopped' }]);
   });
 
-  it('calls a member slow that gives no answer, but not one that was paused meanwhile', async () => {
+  it('marks an unresponsive member as slow, unless it was paused meanwhile', async () => {
     const clock = new ManualClock();
     const { controller, runtime } = world(clock);
     const asked = new Set<string>();
@@ -139,7 +144,7 @@ describe('a controller', () => {
     expect(state).toBe('no-quorum');
   });
 
-  it('an unknown node is named with those that are there', async () => {
+  it('lists the existing nodes when given an unknown node', async () => {
     const { controller } = world();
 
     await expect(controller.act('n9', 'stop')).rejects.toMatchObject({
@@ -148,7 +153,7 @@ describe('a controller', () => {
     });
   });
 
-  it('a worker that does not come up is taken back, and its name is free again', async () => {
+  it('rolls back a worker that fails to start, and frees its name', async () => {
     const { controller, runtime, plans } = world();
     const create = runtime.create.bind(runtime);
     runtime.create = (plan) => {
@@ -165,7 +170,7 @@ describe('a controller', () => {
     expect(runtime.nodes.has('w2')).toBe(false);
   });
 
-  it('a removed node takes its faults with it', async () => {
+  it('clears the faults of a removed node', async () => {
     const { controller, runtime } = world();
     for (const node of runtime.nodes.values()) await node.start();
     await controller.inject({ kind: 'kill', node: 'w1' }, 0);
@@ -177,7 +182,7 @@ describe('a controller', () => {
     expect((await controller.status()).nodes.map((node) => node.name)).toEqual(['n1', 'n2', 'n3']);
   });
 
-  it('starts the nodes that are off, and leaves those that a fault has ended', async () => {
+  it('starts stopped nodes, and killed ones only when the whole cluster is down', async () => {
     const { controller, runtime } = world();
     const states = (): string => [...runtime.nodes.values()].map(({ state }) => state).join(' ');
     const start = async (): Promise<string> => {
@@ -199,7 +204,7 @@ describe('a controller', () => {
     expect(await start()).toBe('nothing');
   });
 
-  it('shut down gives workers their time before it ends the members that they ask', async () => {
+  it('stops workers before members during a graceful shutdown', async () => {
     const { controller, runtime } = world();
     for (const node of runtime.nodes.values()) await node.start();
     const worker = runtime.nodes.get('w1')!;
@@ -218,7 +223,7 @@ describe('a controller', () => {
     expect(new Set(states())).toEqual(new Set(['killed']));
   });
 
-  it('who removes a cluster does not wait for its orderly end', async () => {
+  it('cuts a graceful shutdown short on killAll', async () => {
     const { controller, runtime } = world();
     for (const node of runtime.nodes.values()) await node.start();
     runtime.nodes.get('w1')!.slowUnits = ['db.service'];
@@ -230,7 +235,7 @@ describe('a controller', () => {
     await expect(down).resolves.toBeUndefined();
   });
 
-  it('a reboot has the whole time of a boot when its units have ended', async () => {
+  it('does not count slow unit shutdown against the boot timeout of a reboot', async () => {
     const clock = new ManualClock();
     const { controller, runtime } = world(clock);
     const node = runtime.nodes.get('n1')!;
@@ -248,7 +253,7 @@ describe('a controller', () => {
     expect(node.state).toBe('running');
   });
 
-  it('shut down ends every node and the runtime', async () => {
+  it('stops every node and closes the runtime on shutdown', async () => {
     const { controller, runtime } = world();
     for (const node of runtime.nodes.values()) await node.start();
 

@@ -28,7 +28,7 @@ async function world() {
   return { runtime, clock, controller, told, node };
 }
 
-it('a fault of a node is told with its beginning', async () => {
+it('timestamps a node fault with the start of its injection', async () => {
   const { controller, clock, told, node } = await world();
 
   const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
@@ -42,7 +42,7 @@ it('a fault of a node is told with its beginning', async () => {
 it.each([
   [{ kind: 'discovery' } as const],
   [{ kind: 'reset', links: [{ from: 'n1', to: 'n2' }] } as const],
-])('so is the fault %j', async (spec) => {
+])('timestamps the fault %j with the start of its injection', async (spec) => {
   const { controller, runtime, clock, told } = await world();
   runtime.discovery.stop = runtime.resetLink = () => clock.sleep(40);
 
@@ -51,7 +51,7 @@ it.each([
   expect(told).toMatchObject([{ kind: 'fault', at: 1_000 }]);
 });
 
-it('a fault that another one replaces ends when that begins', async () => {
+it('ends a replaced fault at the time that its replacement starts', async () => {
   const { controller, clock, told, node } = await world();
   await controller.inject({ kind: 'pause', node: 'w1' }, 0);
   await clock.advance(100);
@@ -68,7 +68,7 @@ it('a fault that another one replaces ends when that begins', async () => {
   ]);
 });
 
-it('no fault ends before it has begun, although an earlier one replaces it', async () => {
+it('never ends a fault before its start, even if an earlier injection replaces it', async () => {
   const { controller, clock, told, node } = await world();
 
   const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
@@ -85,7 +85,7 @@ it('no fault ends before it has begun, although an earlier one replaces it', asy
   ]);
 });
 
-it('nor does one end before it has come back, when its node did not start', async () => {
+it('never ends a fault before it was reinstated by a failed heal', async () => {
   const { controller, clock, told, node } = await world();
   await controller.inject({ kind: 'kill', node: 'w1' }, 0);
   node.startError = new Error('stopped while it started');
@@ -104,7 +104,7 @@ it('nor does one end before it has come back, when its node did not start', asyn
   ]);
 });
 
-it('a new node is told with its beginning', async () => {
+it('timestamps an added node with the start of the operation', async () => {
   const { controller, runtime, clock, told } = await world();
   const { url } = await serve((_request, response) => {
     void clock.advance(300).then(() => response.end('{"action":"set","node":{"key":"/a"}}'));
@@ -124,7 +124,7 @@ it('a new node is told with its beginning', async () => {
   ]);
 });
 
-it('the removal of a node is told with its beginning', async () => {
+it('timestamps a removed node with the start of the operation', async () => {
   const { controller, clock, told, node } = await world();
 
   const removing = controller.removeNode('w1');

@@ -54,8 +54,8 @@ async function world(): Promise<{
   };
 }
 
-describe('a fault', () => {
-  it('on a node is in force until healed, and named at the node', async () => {
+describe('Faults', () => {
+  it('keeps a node fault active and listed until it is healed', async () => {
     const { faults, states } = await world();
 
     const killed = await faults.inject({ kind: 'kill', node: 'n1' }, 0);
@@ -77,7 +77,7 @@ describe('a fault', () => {
     expect(faults.list()).toEqual([]);
   });
 
-  it('is known to break its node while it comes into force, also beside another one', async () => {
+  it('reports a pending injection on a node, even after a concurrent one finishes', async () => {
     const { faults, runtime } = await world();
     const node = runtime.nodes.get('n1')!;
     node.slowUnits = ['db.service'];
@@ -92,7 +92,7 @@ describe('a fault', () => {
     expect(faults.isBreaking('n1')).toBe(false);
   });
 
-  it('on the links of clients needs no node of that name, and is healed by it', async () => {
+  it('accepts "client" as a link endpoint, for injecting and for healing', async () => {
     const { faults, rule } = await world();
 
     await faults.inject({ kind: 'cut', links: linksBetween(['client'], ['n1', 'n2']) }, 0);
@@ -109,7 +109,7 @@ describe('a fault', () => {
     expect(rule('client>n2')?.cut).toBe(false);
   });
 
-  it('heals by itself when its time is over, and no other fault with it', async () => {
+  it('heals only the expired fault when its duration ends', async () => {
     const { faults, clock, rule, states } = await world();
     await faults.inject({ kind: 'kill', node: 'n3' }, 0);
     const cut = await faults.inject(
@@ -128,7 +128,7 @@ describe('a fault', () => {
     expect(faults.list().map(({ spec }) => spec.kind)).toEqual(['kill']);
   });
 
-  it('is proven while it is in force, and its time counts from when it came into force', async () => {
+  it('verifies a fault while it is active, and counts that time toward its duration', async () => {
     const { faults, clock, runtime, rule } = await world();
     const probe = runtime.probeLink.bind(runtime);
     const cutFor = async (proofMs: number): Promise<unknown> => {
@@ -150,7 +150,7 @@ describe('a fault', () => {
     expect(await cutFor(3_000)).toEqual({ proven: true, leftMs: 0, after: false });
   });
 
-  it('healed by hand does not come up again when its time is over', async () => {
+  it('cancels the expiry timer of a manually healed fault', async () => {
     const { faults, clock, states } = await world();
     await faults.inject({ kind: 'kill', node: 'n1' }, 1_000);
     await faults.heal(1);
@@ -162,7 +162,7 @@ describe('a fault', () => {
     expect(clock.pendingTimers).toBe(0);
   });
 
-  it('that cannot heal by itself is told in the log', async () => {
+  it('logs a failed automatic heal and keeps the fault', async () => {
     const { faults, clock, log, runtime } = await world();
     await faults.inject({ kind: 'kill', node: 'n1' }, 1_000);
     runtime.nodes.get('n1')!.startError = new Error('no such program');
@@ -178,7 +178,7 @@ describe('a fault', () => {
     expect(faults.wordsOf('n1')).toEqual([]);
   });
 
-  it('replaces the one that was on the same node', async () => {
+  it('replaces an earlier fault on the same node', async () => {
     const { faults, clock, states } = await world();
     await faults.inject({ kind: 'pause', node: 'n1' }, 1_000);
     await faults.inject({ kind: 'kill', node: 'n1' }, 0);
@@ -189,7 +189,7 @@ describe('a fault', () => {
     expect(faults.wordsOf('n1')).toEqual(['kill']);
   });
 
-  it('that does not come into force leaves what was there', async () => {
+  it('keeps the existing fault when an injection fails', async () => {
     const { faults, states } = await world();
     await faults.inject({ kind: 'kill', node: 'n1' }, 0);
 
@@ -199,7 +199,7 @@ describe('a fault', () => {
     expect(states()).toBe('killed running running');
   });
 
-  it('of an unknown node or kind is refused, and nothing has happened', async () => {
+  it('rejects an unknown node or unavailable kind without side effects', async () => {
     const { faults, runtime } = await world();
     const links = [{ from: 'n1', to: 'n9' }];
 
@@ -215,8 +215,8 @@ describe('a fault', () => {
   });
 });
 
-describe('faults on links', () => {
-  it('add up, and each takes only its own part away', async () => {
+describe('link faults', () => {
+  it('combines faults on one link and heals each separately', async () => {
     const { faults, rule } = await world();
     const links = [{ from: 'n1', to: 'n2' }];
     const slow = { kind: 'slow', links, delayMs: 10, jitterMs: 1 } as const;
@@ -236,7 +236,7 @@ describe('faults on links', () => {
     expect(faults.wordsOf('n3')).toEqual([]);
   });
 
-  it('of one node are healed without those between others', async () => {
+  it('heals the links of one node without affecting the others', async () => {
     const { faults, rule } = await world();
     await faults.inject({ kind: 'cut', links: linksBetween(['n1'], ['n2', 'n3']) }, 0);
     await faults.inject({ kind: 'kill', node: 'n2' }, 0);
@@ -249,7 +249,7 @@ describe('faults on links', () => {
     expect(faults.wordsOf('n1')).toEqual(['cut:n1>n3', 'cut:n3>n1']);
   });
 
-  it('no-leader cuts each central node off from each, until its time is over', async () => {
+  it('cuts all links between members for the duration of no-leader', async () => {
     const { faults, clock, runtime } = await world();
     const cuts = (): number => [...runtime.rules.values()].filter(({ cut }) => cut).length;
 
@@ -267,7 +267,7 @@ describe('faults on links', () => {
     expect(faults.list()).toEqual([]);
   });
 
-  it('no-leader ends whole when one of its nodes is healed, and leaves other cuts', async () => {
+  it('ends no-leader entirely when one node is healed, but keeps other cuts', async () => {
     const { faults, rule } = await world();
     await faults.inject({ kind: 'cut', links: [{ from: 'n1', to: 'n2' }] }, 0);
     await faults.inject({ kind: 'no-leader' }, 0);
@@ -282,7 +282,7 @@ describe('faults on links', () => {
     expect(faults.list().map(({ spec }) => spec.kind)).toEqual(['cut']);
   });
 
-  it('refuse resets what is open; reset does only that, once', async () => {
+  it('resets open connections for refuse and reset, but keeps only refuse active', async () => {
     const { faults, runtime, rule } = await world();
     const links = [{ from: 'n1', to: 'n2' }];
 
@@ -297,7 +297,7 @@ describe('faults on links', () => {
     expect(faults.list().length).toBe(1);
   });
 
-  it('that have no effect are an error, and undone', async () => {
+  it('rolls back and reports a fault that has no effect', async () => {
     const { faults, runtime, rule } = await world();
     runtime.broken.add('n1>n2');
 
@@ -309,7 +309,7 @@ describe('faults on links', () => {
     expect(rule('n1>n2')?.cut).toBe(false);
   });
 
-  it('of a node that is gone are forgotten', async () => {
+  it('forgets the link faults of a removed node', async () => {
     const { faults } = await world();
     await faults.inject({ kind: 'cut', links: linksBetween(['n1', 'n3'], ['n2']) }, 0);
 

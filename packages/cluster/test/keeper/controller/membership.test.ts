@@ -26,9 +26,9 @@ function healthy(url: string, of = plan): ClusterStatus {
   return { ...stopped, state: 'healthy', nodes, leader: 'n1' };
 }
 
-describe('a member that is to come', () => {
+describe('adding a member', () => {
   // The new member refuses to start if its initial cluster has a different member count.
-  it('is told of members that are down, too: it refuses to start with another count', async () => {
+  it('includes members that are down in the initial cluster', async () => {
     const members = [
       { id: 'a', name: 'one', peerURLs: ['http://10.0.0.1:2380'] },
       { id: 'b', name: 'dead', peerURLs: ['http://10.0.0.2:2380'] },
@@ -60,7 +60,7 @@ describe('a member that is to come', () => {
     expect(environment['ETCD_NAME']).toBe('n4');
   });
 
-  it('listens where the others look for it, also a real etcd with a port of its own', async () => {
+  it('listens on the advertised peer port of a real etcd with a custom port', async () => {
     const text = '#cloud-config\ncoreos:\n  etcd2:\n    listen-peer-urls: http://0.0.0.0:12380\n';
     const cloudConfigs = { central: { file: 'own.yaml', text } };
     const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
@@ -77,7 +77,7 @@ describe('a member that is to come', () => {
     });
   });
 
-  it('is refused with the command that brings back a member that is missing', async () => {
+  it('suggests starting the stopped member when the cluster rejects the request', async () => {
     const refuse: RequestListener = (_request, response) => {
       response.writeHead(500).end('etcdserver: unhealthy cluster');
     };
@@ -93,7 +93,7 @@ describe('a member that is to come', () => {
     });
   });
 
-  it('is announced again while those that run have yet to be connected for long enough', async () => {
+  it('retries while the running members have not been connected long enough', async () => {
     const refusal = [500, '{"message":"unhealthy cluster: 1 connected for five seconds"}'] as const;
     const { asked } = await announce([[200, '{"members":[]}']], [refusal, refusal]);
 
@@ -112,7 +112,7 @@ describe('a member that is to come', () => {
     const asked: string[] = [];
     const answers = [...refusals, [201, '{"id":"d4","name":"","peerURLs":[]}'] as const, ...turns];
     const { url } = await serve((request, response) => {
-      const [status, body] = answers[asked.length] ?? [500, 'asked too often'];
+      const [status, body] = answers[asked.length] ?? [500, 'too many requests'];
       asked.push(`${request.method ?? ''} ${request.url ?? ''}`);
       response.writeHead(status).end(body);
     });
@@ -126,7 +126,7 @@ describe('a member that is to come', () => {
   /** Listing or removing members fails only after all three members have sent this response. */
   const busy = [503, 'busy'] as const;
 
-  it('is taken back when it cannot be told whom to join: nobody waits for it', async () => {
+  it('removes the new member again when the members cannot be listed', async () => {
     const { asked, error } = await announce([busy, busy, busy, [204, '']]);
 
     expect(asked.at(-1)).toBe('DELETE /v2/members/d4');
@@ -135,7 +135,7 @@ describe('a member that is to come', () => {
     });
   });
 
-  it('is said to be left, with the command that removes it, when it cannot be taken back', async () => {
+  it('reports a leftover member and how to remove it when the rollback fails', async () => {
     const { error } = await announce([busy, busy, busy, busy, busy, busy]);
 
     expect(error).toMatchObject({
@@ -147,7 +147,7 @@ describe('a member that is to come', () => {
     });
   });
 
-  it('asks another member when one does not list them', async () => {
+  it('tries another member when one fails to list the members', async () => {
     const { asked, error } = await announce([busy, [200, '{"members":[]}']]);
 
     expect(error).toMatchObject({ ETCD_INITIAL_CLUSTER: `n4=http://${coming.address}:2380` });
@@ -155,7 +155,7 @@ describe('a member that is to come', () => {
   });
 });
 
-describe('a member that is to leave', () => {
+describe('removing a member', () => {
   /**
    * Removes n3 from a cluster of `central` members while n2 is down. The fake API rejects the first
    * two rounds of requests, as a cluster does right after a boot.
@@ -181,12 +181,12 @@ describe('a member that is to leave', () => {
     );
   }
 
-  it('is waited for while another member is down only if a majority would be left', async () => {
+  it('retries with another member down only if a quorum would remain', async () => {
     expect(await dismissBeside(5)).toBe('removed');
     expect(await dismissBeside(3)).toBe('the cluster refused to remove n3: unhealthy cluster');
   });
 
-  it('stays a node when the members cannot be listed: nobody knows that it is none', async () => {
+  it('fails when the members cannot be listed to confirm the membership', async () => {
     const { url } = await serve((_request, response) => response.writeHead(503).end('busy'));
 
     const view = { status: healthy(url), faults: [], wallTime: 0 };

@@ -13,7 +13,7 @@ function failuresOf() {
   return { requests, clock, failures };
 }
 
-it('tells who waits as soon as the request has failed', async () => {
+it('resolves a waiting caller as soon as the fault hits a request', async () => {
   const { requests, failures } = failuresOf();
   const { id } = await failures.ask(order);
   const hit = { request: 'Put /jobs/1', answer: null };
@@ -24,7 +24,7 @@ it('tells who waits as soon as the request has failed', async () => {
   expect(await looked).toEqual({ id, ...order, hit, problem: null, unwatched: 2 });
 });
 
-it('tells that nothing was hit when the time is over', async () => {
+it('reports no hit when the timeout expires', async () => {
   const { clock, failures } = failuresOf();
   const { id } = await failures.ask(order);
 
@@ -34,7 +34,7 @@ it('tells that nothing was hit when the time is over', async () => {
   expect(await looked).toMatchObject({ hit: null, problem: null });
 });
 
-it('forgets a failure that is over for a new one, and never one that waits', async () => {
+it('evicts a finished fault at the limit, but never a pending one', async () => {
   const { failures } = failuresOf();
   for (let i = 0; i < 1_000; i += 1) await failures.ask(order);
   await expect(failures.ask(order)).rejects.toThrow('1000 are already waiting');

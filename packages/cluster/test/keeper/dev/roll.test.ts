@@ -9,8 +9,8 @@ function codes(cluster: FakeCluster, ...names: readonly string[]): readonly (str
   return names.map((name) => listCode(cluster.node(name).devFolder)['etcd2']);
 }
 
-describe('new code', () => {
-  it('goes to workers, then to followers, and to the leader last', async () => {
+describe('rolling out code', () => {
+  it('updates workers first, then followers, and the leader last', async () => {
     const cluster = await FakeCluster.start();
 
     const report = await cluster.roll('good');
@@ -28,7 +28,7 @@ describe('new code', () => {
     expect(cluster.node('n2').code).toBe(good.text);
   });
 
-  it('is told step by step, with what it took the place of', async () => {
+  it('reports each step with the old and new code hashes', async () => {
     const cluster = await FakeCluster.start(3, 0);
     await cluster.give('n2', 'before');
 
@@ -43,7 +43,7 @@ describe('new code', () => {
     ]);
   });
 
-  it('goes to the nodes that are named and no others', async () => {
+  it('updates only the named nodes', async () => {
     const cluster = await FakeCluster.start();
 
     await cluster.roll('good', ['n1', 'w1']);
@@ -52,7 +52,7 @@ describe('new code', () => {
     expect(codes(cluster, 'w1', 'n1', 'n2')).toEqual([good.hash, good.hash, undefined]);
   });
 
-  it('does not restart what runs it already', async () => {
+  it('does not restart a node that already runs the code', async () => {
     const cluster = await FakeCluster.start(3, 0);
     await cluster.give('n3', 'good');
 
@@ -67,7 +67,7 @@ describe('new code', () => {
     });
   });
 
-  it('leaves out nodes that are down, and says so; one that was named is refused', async () => {
+  it('skips a node that is down, but fails if it was named', async () => {
     const cluster = await FakeCluster.start(3, 0);
     await cluster.node('n3').kill();
 
@@ -84,7 +84,7 @@ describe('new code', () => {
     expect(codes(cluster, 'n2', 'n3')).toEqual([good.hash, undefined]);
   });
 
-  it('does not go to a cluster without a quorum', async () => {
+  it('refuses to start without a quorum', async () => {
     const cluster = await FakeCluster.start(3, 0);
     await cluster.node('n3').kill();
     await cluster.node('n2').kill();
@@ -93,7 +93,7 @@ describe('new code', () => {
     expect(codes(cluster, 'n1')).toEqual([undefined]);
   });
 
-  it('tells beforehand that writes wait where no member can be missed', async () => {
+  it('warns that writes block when the only member restarts', async () => {
     const cluster = await FakeCluster.start(1, 0);
 
     await cluster.roll('good');
@@ -104,7 +104,7 @@ describe('new code', () => {
     });
   });
 
-  it('an interrupted roll ends with the node under way', async () => {
+  it('stops after the current node when interrupted', async () => {
     const cluster = await FakeCluster.start(3, 0);
     cluster.node('n2').onEvent = () => cluster.interrupt();
 
@@ -115,7 +115,7 @@ describe('new code', () => {
   });
 
   // A graceful stop of fleetd would also stop its units.
-  it('of fleetd kills it, since it would end its units; the store is left alone', async () => {
+  it('kills fleetd to restart it, and leaves the store running', async () => {
     const cluster = await FakeCluster.start(1, 0);
 
     await cluster.roll('x', undefined, 'fleet');
@@ -127,7 +127,7 @@ describe('new code', () => {
     ]);
   });
 
-  it('of what a node boots with makes the node boot; of a mere client restarts nothing', async () => {
+  it('reboots the node for cloudinit and restarts nothing for etcdctl', async () => {
     const cluster = await FakeCluster.start(3, 0);
 
     await cluster.roll('x', ['n2'], 'cloudinit');
@@ -141,32 +141,29 @@ describe('new code', () => {
   });
 });
 
-describe('code that makes it worse', () => {
+describe('rolling out unhealthy code', () => {
   it.each([
     ['does not come up', "console.error('boom'); process.exit(1)", /does not come up/],
-    ['ends again', '// dies', /its store exited again/],
+    ['exits after starting', '// dies', /its store exited again/],
     ['never catches up', '// lags', /it has applied the log only up to index 3 of 40 after 10 s/],
     ['finds no leader', '// splits', /it has no leader after 10 s/],
-  ])(
-    '%s: the node gets back what it had, and no other node is touched',
-    async (_name, code, why) => {
-      const cluster = await FakeCluster.start(3, 0);
-      await cluster.give('n2', 'before');
+  ])('rolls back the node and touches no other when the code %s', async (_name, code, why) => {
+    const cluster = await FakeCluster.start(3, 0);
+    await cluster.give('n2', 'before');
 
-      const failure = await cluster.roll(code).catch((error: unknown) => error);
+    const failure = await cluster.roll(code).catch((error: unknown) => error);
 
-      const before = stampCode('before');
-      expect(failure).toMatchObject({ code: 'E_DEV_WORSE', exitCode: 1 });
-      expect(String(failure)).toMatch(why);
-      expect(String(failure)).toContain(`n2 was rolled back to ${before.hash}`);
-      expect(cluster.events).toEqual(['restart etcd2.service n2', 'restart etcd2.service n2']);
-      expect(cluster.node('n2').code).toBe(before.text);
-      expect(codes(cluster, 'n1', 'n3')).toEqual([undefined, undefined]);
-      expect((await cluster.status()).state).toBe('healthy');
-    },
-  );
+    const before = stampCode('before');
+    expect(failure).toMatchObject({ code: 'E_DEV_WORSE', exitCode: 1 });
+    expect(String(failure)).toMatch(why);
+    expect(String(failure)).toContain(`n2 was rolled back to ${before.hash}`);
+    expect(cluster.events).toEqual(['restart etcd2.service n2', 'restart etcd2.service n2']);
+    expect(cluster.node('n2').code).toBe(before.text);
+    expect(codes(cluster, 'n1', 'n3')).toEqual([undefined, undefined]);
+    expect((await cluster.status()).state).toBe('healthy');
+  });
 
-  it('is waited for two seconds at most once the roll is interrupted', async () => {
+  it('shortens the health check to two seconds after an interrupt', async () => {
     const cluster = await FakeCluster.start(3, 0);
     cluster.node('n2').onEvent = () => cluster.interrupt();
 
@@ -175,7 +172,7 @@ describe('code that makes it worse', () => {
     );
   });
 
-  it('tells the last lines of the new code, not of the old one', async () => {
+  it('reports the last log lines of the new code', async () => {
     const cluster = await FakeCluster.start(3, 0);
 
     const failure = await cluster
@@ -186,7 +183,7 @@ describe('code that makes it worse', () => {
     expect(String(failure)).toContain('n2 was rolled back to the installed code');
   });
 
-  it('on a worker is found by a read through it', async () => {
+  it('rolls back a worker that fails a read', async () => {
     const cluster = await FakeCluster.start();
     cluster.silent.add('w1');
 
@@ -201,7 +198,7 @@ describe('code that makes it worse', () => {
     expect(codes(cluster, 'w1', 'w2')).toEqual([undefined, undefined]);
   });
 
-  it('a node before it that went down meanwhile gets back its code, too; others keep theirs', async () => {
+  it('also rolls back an already updated node that crashed meanwhile', async () => {
     const cluster = await FakeCluster.start(5, 0);
     const { onEvent } = cluster.node('n4');
     cluster.node('n4').onEvent = (event) => {
@@ -231,7 +228,7 @@ describe('code that makes it worse', () => {
     ]);
   });
 
-  it('counts also where a node was missing before: one more may not be', async () => {
+  it('fails when a second node goes down in an already degraded cluster', async () => {
     const cluster = await FakeCluster.start(5, 0);
     await cluster.node('n5').kill();
     const { onEvent } = cluster.node('n3');
@@ -249,8 +246,8 @@ describe('code that makes it worse', () => {
   });
 });
 
-describe('on a busy machine', () => {
-  it('code is not blamed while other members are slow, too', async () => {
+describe('rolling out on a busy host', () => {
+  it('does not blame the code while other members are slow too', async () => {
     const cluster = await FakeCluster.start(3, 0);
     const { onEvent } = cluster.node('n2');
     cluster.node('n2').onEvent = (event) => {
@@ -264,7 +261,7 @@ describe('on a busy machine', () => {
     expect(nodes.map(({ node, now }) => [node, now])).toEqual([['n2', good.hash]]);
   });
 
-  it('the cluster is measured by what it was with all members that are only slow', async () => {
+  it('counts a slow member as healthy in the state before the rollout', async () => {
     const cluster = await FakeCluster.start(3, 0);
     cluster.slow.set('n3', 5);
     cluster.node('n2').onEvent = () => void (cluster.node('n3').crashed = true);
@@ -275,8 +272,8 @@ describe('on a busy machine', () => {
   });
 });
 
-describe('taking code away', () => {
-  it('restarts the nodes that had it, one at a time, and no others', async () => {
+describe('removing rolled-out code', () => {
+  it('restarts only the nodes that had the code, one at a time', async () => {
     const cluster = await FakeCluster.start();
     await cluster.give('n1', 'good');
     await cluster.give('w2', 'good');
@@ -288,7 +285,7 @@ describe('taking code away', () => {
     expect(cluster.node('n1').code).toBeUndefined();
   });
 
-  it('takes no restart that somebody asks for meanwhile for a crash', async () => {
+  it('does not mistake a concurrent manual restart for a crash', async () => {
     const cluster = await FakeCluster.start(3, 0);
     await cluster.give('n2', 'good');
     const n2 = cluster.node('n2');
@@ -307,7 +304,7 @@ describe('taking code away', () => {
     expect(looks).toBe(3);
   });
 
-  it('works on nodes that are down, and without a quorum', async () => {
+  it('works on killed nodes and without a quorum', async () => {
     const cluster = await FakeCluster.start(3, 0);
     await cluster.roll('good');
     await cluster.node('n2').kill();

@@ -15,8 +15,8 @@ function own(ms: number, msg: string, fields: Readonly<Record<string, unknown>>)
   return JSON.stringify({ time, level: 'info', msg, pkg: 'etcdserver', ...fields });
 }
 
-describe('the logs of members', () => {
-  it('tell who lost the leader, stood, voted and won', () => {
+describe('elections in member logs', () => {
+  it('reconstructs who lost the leader, campaigned, voted and won', () => {
     const n2 = readSteps(
       'n2',
       [
@@ -54,7 +54,7 @@ describe('the logs of members', () => {
     ]);
   });
 
-  it('tell of a first leader that was killed before anybody looked, by those who followed it', () => {
+  it('infers a killed first leader from the logs of its followers', () => {
     const follows = (ms: number, term: number, leader: string, leaderName: string): string =>
       own(ms, 'leader elected', { term, leader, leaderName, role: 'follower' });
     const n2 = readSteps(
@@ -86,7 +86,7 @@ describe('the logs of members', () => {
     expect(electionsOf(n3, unseen)).toEqual([]);
   });
 
-  it('say nothing of a member that had lost its leader before, and found it again', () => {
+  it('omits leader losses that are unrelated to the election', () => {
     const n2 = [
       own(1_000, 'lost leader', { term: 2, leader: 'a1' }),
       own(5_000, 'leader elected', { term: 2, leader: 'a1', role: 'follower' }),
@@ -110,7 +110,7 @@ describe('the logs of members', () => {
     ]);
   });
 
-  it('are read in the words of etcd 3.4, too', () => {
+  it('parses the log format of etcd 3.4', () => {
     const line = (text: string): string => `2026-01-01 00:00:01.234567 I | raft: ${text}`;
     const steps = readSteps(
       'n1',
@@ -123,7 +123,7 @@ describe('the logs of members', () => {
         line('raft.node: a1 elected leader b2 at term 3'),
         line('raft.node: a1 changed leader from b2 to c3 at term 3'),
         line('a1 became leader at term 3'),
-        'a line of somebody else',
+        'an unrelated line',
       ],
       nameOf,
     );
@@ -140,7 +140,7 @@ describe('the logs of members', () => {
   });
 });
 
-describe('an outage', () => {
+describe('the start of an outage', () => {
   const central = ['n1', 'n2', 'n3'];
   const steps = [{ at: at(1_020), node: 'n2', did: 'lost-leader' } as const];
   const election = { before: 'n1', steps, at: at(1_040) };
@@ -159,17 +159,17 @@ describe('an outage', () => {
     ['a follower is killed', event({ kind: 'kill', node: 'n3' }), 1_020],
     ['the leader is cut off from all', cut('n2', 'n3'), 1_000],
     ['the leader keeps a majority', cut('n2'), 1_020],
-  ])('begins when %s', (_what, fault, begin) => {
+  ])('is the time of the fault or else of the leader loss when %s', (_what, fault, begin) => {
     expect(outageBegin(election, [fault], central)).toBe(at(begin));
   });
 
-  it('does not begin with an orderly stop, in which the leader serves until it hands over', () => {
+  it('ignores a graceful stop, during which the leader keeps serving', () => {
     const stopped = { ...event({ kind: 'stop', node: 'n1' }), tookMs: 500 };
 
     expect(outageBegin(election, [stopped], central)).toBe(at(1_020));
   });
 
-  it('does not begin with what was healed before', () => {
+  it('ignores a fault that was already healed', () => {
     const spec = { kind: 'pause', node: 'n1' } as const;
     const paused = event(spec);
     const healed = { kind: 'healed', fault: 1, spec, id: 2, at: at(1_010) } as const;
@@ -177,7 +177,7 @@ describe('an outage', () => {
     expect(outageBegin(election, [paused, healed], central)).toBe(at(1_020));
   });
 
-  it('begins with a fault that another one is still replacing', () => {
+  it('uses the earlier fault while its replacement is still being injected', () => {
     const spec = { kind: 'pause', node: 'n1' } as const;
     const slow = { at: at(1_010), tookMs: 400 };
     const healed = { kind: 'healed', fault: 1, spec, id: 2, ...slow } as const;
@@ -186,7 +186,7 @@ describe('an outage', () => {
     expect(outageBegin(election, [event(spec), healed, killed], central)).toBe(at(1_000));
   });
 
-  it('begins when too few follow the leader', () => {
+  it('is the moment at which the leader loses its majority', () => {
     const losses = [500, 1_020, 1_030].map((ms) => ({ ...steps[0]!, at: at(ms) }));
 
     expect(outageBegin({ ...election, steps: losses }, [], central)).toBe(at(1_020));

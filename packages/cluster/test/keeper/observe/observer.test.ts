@@ -108,8 +108,8 @@ function words(news: ClusterNews): string {
   return event.kind === 'node' ? `${event.node} ${event.state}` : event.kind;
 }
 
-describe('an observer', () => {
-  it('tells how things stand, then what happened, then each change', async () => {
+describe('cluster monitor', () => {
+  it('sends the status, then past events, then each change', async () => {
     const world = new World();
     world.elect('n1');
     world.observer.tell({ kind: 'order', node: 'n2', action: 'restart' });
@@ -130,7 +130,7 @@ describe('an observer', () => {
     leave();
   });
 
-  it('tells of a node that a fault ends nothing but the fault, whenever it looks', async () => {
+  it('reports only the fault, not the node stop that it causes', async () => {
     const world = new World();
     const leave = await world.watch();
     world.heard.length = 0;
@@ -152,7 +152,7 @@ describe('an observer', () => {
     leave();
   });
 
-  it('tells nothing but the fault where that has taken long to end its node', async () => {
+  it('reports only the fault even if stopping the node took a long time', async () => {
     const world = new World();
     const leave = await world.watch();
     const began = world.clock.wallTime();
@@ -172,7 +172,7 @@ describe('an observer', () => {
     leave();
   });
 
-  it('gives rates of the time between two looks, however long the answers take', async () => {
+  it('computes rates over the polling interval, even with slow responses', async () => {
     const world = new World();
     const leave = await world.watch();
     await world.clock.advance(2_000);
@@ -186,7 +186,7 @@ describe('an observer', () => {
     expect(second!.writesPerSecond * seconds).toBeCloseTo(50);
   });
 
-  it('looks once for all, and not at all without them', async () => {
+  it('shares one poll among watchers and stops polling without any', async () => {
     const world = new World();
     world.elect('n1');
     const [first, second] = [await world.watch(), await world.watch()];
@@ -200,7 +200,7 @@ describe('an observer', () => {
     expect(world.looks).toBe(both);
   });
 
-  it('tells a first watcher what came before in the order of time, and one that breaks off the rest', async () => {
+  it('replays past events in time order with safe resume IDs', async () => {
     const world = new World();
     world.observer.tell({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n1' } });
     await world.clock.advance(10);
@@ -225,7 +225,7 @@ describe('an observer', () => {
     expect(events.map(({ kind }) => kind)).toEqual(['fault', 'election', 'healed']);
   });
 
-  it('goes on behind the event that a watcher had', async () => {
+  it('resumes after the last event ID that a watcher received', async () => {
     const world = new World();
     world.elect('n1');
     world.observer.tell({ kind: 'rollout', text: 'other code' });
@@ -251,7 +251,7 @@ describe('an observer', () => {
     }
   });
 
-  it('tells of no node that comes and goes in a change of the cluster', async () => {
+  it('does not report nodes that stop and start during a cluster change', async () => {
     const world = new World();
     const leave = await world.watch();
     world.isChanging = true;
@@ -268,7 +268,7 @@ describe('an observer', () => {
     leave();
   });
 
-  it('knows of each election that is over when it is asked, whoever watches', async () => {
+  it('includes a just-finished election in a query while a watcher is active', async () => {
     const world = new World();
     world.elect('n1');
     const leave = await world.watch();
@@ -280,7 +280,7 @@ describe('an observer', () => {
     expect(events.map((event) => event.kind === 'election' && event.leader)).toEqual(['n1', 'n2']);
   });
 
-  it('knows what was done to a node while nobody looked', async () => {
+  it('does not duplicate node commands that ran while nothing was polling', async () => {
     const world = new World();
     world.elect('n1');
     world.observer.tell({ kind: 'order', node: 'n3', action: 'stop' });
@@ -294,7 +294,7 @@ describe('an observer', () => {
     expect(events.map(({ kind }) => kind)).toEqual(['order', 'election', 'order']);
   });
 
-  it('tells nothing that an older look has seen after a newer one', async () => {
+  it('does not let a stale poll overwrite a newer one', async () => {
     const world = new World();
     world.elect('n1');
     await world.observer.past(0, true);

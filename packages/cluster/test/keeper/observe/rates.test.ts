@@ -21,7 +21,7 @@ function member(
   );
 }
 
-it('counts as the leader does, and the delay where clients were served', () => {
+it('takes the write rate from the leader and the latency from all members', () => {
   const before = {
     at: 1_000,
     members: new Map([
@@ -43,7 +43,7 @@ it('counts as the leader does, and the delay where clients were served', () => {
   });
 });
 
-it('begins anew with a member that was started again, and is silent of what nobody wrote', () => {
+it('ignores the counters of restarted and new members', () => {
   const before = { at: 0, members: new Map([['n1', member(100, 50, 0)]]) };
   const now = {
     at: 1_000,

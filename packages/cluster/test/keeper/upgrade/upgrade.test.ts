@@ -58,8 +58,8 @@ class Upgrading {
 
 const good = stampCode('good').text;
 
-describe('an upgrade', () => {
-  it('boots one node after the other, each with the reboot lock of its machine', async () => {
+describe('rolling upgrade', () => {
+  it('reboots one node at a time while holding the reboot lock', async () => {
     const upgrading = await Upgrading.start(3, 1);
     const system = systemOf('good');
 
@@ -78,7 +78,7 @@ describe('an upgrade', () => {
     });
   });
 
-  it('does not touch what has the system already, unless installed programs have changed', async () => {
+  it('skips nodes that are up to date, unless the installed programs changed', async () => {
     const upgrading = await Upgrading.start();
     const system = systemOf('good');
     await upgrading.run(system);
@@ -99,7 +99,7 @@ describe('an upgrade', () => {
     expect(last.filter(({ ms }) => ms > 0).map(({ node }) => node)).toEqual(['n2']);
   });
 
-  it('tells on the node what update_engine would, but for a need to reboot', async () => {
+  it('writes update_engine status files, without ever requesting a reboot', async () => {
     const upgrading = await Upgrading.start();
 
     await upgrading.run(systemOf('good'));
@@ -115,7 +115,7 @@ describe('an upgrade', () => {
     );
   });
 
-  it('reaches the leader also while a worker is down', async () => {
+  it('skips a stopped worker and still upgrades the leader', async () => {
     const upgrading = await Upgrading.start(3, 2);
     await upgrading.cluster.node('w1').stop();
 
@@ -125,7 +125,7 @@ describe('an upgrade', () => {
     expect(skipped).toEqual([{ node: 'w1', why: 'is stopped' }]);
   });
 
-  it('waits for the lock, and says who holds it since when', async () => {
+  it('waits for the lock and reports who holds it', async () => {
     const upgrading = await Upgrading.start();
     const { lock, cluster } = upgrading;
     lock.take('n3', 'a new kernel');
@@ -141,7 +141,7 @@ describe('an upgrade', () => {
     expect(cluster.events.slice(0, 2)).toEqual(['unlock n3', 'lock n2']);
   });
 
-  it('ends while it waits for the lock when it is interrupted; no node is touched', async () => {
+  it('changes no node when interrupted while waiting for the lock', async () => {
     const upgrading = await Upgrading.start();
     upgrading.lock.take('n3', 'a new kernel');
     const known: (string | null | undefined)[] = [];
@@ -159,7 +159,7 @@ describe('an upgrade', () => {
     expect(upgrading.cluster.events).toEqual([]);
   });
 
-  it('does not take away a member that the quorum needs', async () => {
+  it('refuses to reboot a member that the quorum needs', async () => {
     const upgrading = await Upgrading.start();
     await upgrading.cluster.node('n3').kill();
 
@@ -170,7 +170,7 @@ describe('an upgrade', () => {
     expect(upgrading.cluster.events).toEqual([]);
   });
 
-  it('says where there is no lock, and goes on', async () => {
+  it('warns and continues when the reboot lock is unavailable', async () => {
     const upgrading = await Upgrading.start(1);
     const world = { ...upgrading.world, lockOf: undefined };
 
@@ -181,8 +181,8 @@ describe('an upgrade', () => {
   });
 });
 
-describe('a system that makes a node worse', () => {
-  it('is on no other node, and is not tried again unless it is named', async () => {
+describe('an upgrade that fails the health check', () => {
+  it('rolls back the first node and retries only if the system is named', async () => {
     const upgrading = await Upgrading.start();
     await upgrading.run(systemOf('good'));
     upgrading.cluster.leader = 'n1';
@@ -210,7 +210,7 @@ describe('a system that makes a node worse', () => {
   });
 });
 
-describe('an upgrade whose keeper was killed', () => {
+describe('an upgrade whose daemon was killed', () => {
   /** Sets up a cluster in which n2 has booted the new system, but its health was never checked. */
   async function halfway(): Promise<Upgrading> {
     const upgrading = await Upgrading.start();
@@ -228,7 +228,7 @@ describe('an upgrade whose keeper was killed', () => {
     return upgrading;
   }
 
-  it('is taken back by the next one, which releases the lock and goes on', async () => {
+  it('is rolled back and unlocked by the next upgrade', async () => {
     const upgrading = await halfway();
 
     await upgrading.run(systemOf('better'));
@@ -239,7 +239,7 @@ describe('an upgrade whose keeper was killed', () => {
     expect(upgrading.lock.holders).toEqual([]);
   });
 
-  it('is taken back also where the node was just down', async () => {
+  it('is recovered even if the node is stopped', async () => {
     const upgrading = await halfway();
     await upgrading.cluster.node('n2').stop();
 
@@ -248,7 +248,7 @@ describe('an upgrade whose keeper was killed', () => {
     expect(upgrading.codeOf('n2')).toBe(stampCode('better').text);
   });
 
-  it('has no second try where the node boots before that', async () => {
+  it('restores the last good system before the node boots again', async () => {
     const upgrading = await halfway();
     const node = upgrading.cluster.node('n2');
     await node.stop();
@@ -261,8 +261,8 @@ describe('an upgrade whose keeper was killed', () => {
   });
 });
 
-describe('the plan of an upgrade', () => {
-  it('has the order, what each node has and gets, and whether writes wait; it changes nothing', async () => {
+describe('planning an upgrade', () => {
+  it('lists the node order and versions without changing anything', async () => {
     const upgrading = await Upgrading.start(2, 1);
     const system = systemOf('good');
 

@@ -25,7 +25,7 @@ async function forgetful(): Promise<{ readonly url: string; readonly got: string
   return { url: `${url}/`, got };
 }
 
-it('a read is asked again where a kept connection breaks, and a write is sent once', async () => {
+it('retries a read on a stale connection, but sends a write only once', async () => {
   const { url, got } = await forgetful();
 
   expect((await ask(url))?.body).toBe('well');
@@ -37,7 +37,7 @@ it('a read is asked again where a kept connection breaks, and a write is sent on
   expect(got).toEqual(['PUT']);
 });
 
-it('nobody listens', async () => {
+it('returns "none" when nothing is listening', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
@@ -46,7 +46,7 @@ it('nobody listens', async () => {
   expect(await askOnce(`http://127.0.0.1:${port}/`, {})).toBe('none');
 });
 
-it('a member that serves https alone answers, whoever has signed its certificate', async () => {
+it('accepts an https member regardless of who signed its certificate', async () => {
   const { server } = issueCertificates({ authorityName: 'a', hosts: ['n1'], now: Date.now() });
   const member = createSecureServer(server, (_request, response) => response.end('well'));
   member.listen(0, '127.0.0.1');
@@ -65,6 +65,6 @@ it.each([
   ['{"error":"etcdserver: no leader"}', 'etcdserver: no leader'],
   ['404 page not found\n', '404 page not found'],
   ['null', 'null'],
-])('reads the message of %j', (body, message) => {
+])('extracts the error message from %j', (body, message) => {
   expect(messageOf(body)).toBe(message);
 });

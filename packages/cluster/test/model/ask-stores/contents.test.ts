@@ -9,7 +9,7 @@ import { emptyStore } from '../../../src/model/ask-stores/contents.js';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-it('a watch from the present revision on does not tell of keys that were there before', async () => {
+it('does not replay deleted keys to a watch from the current revision', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'corral-contents-'));
   const store = await startEmbeddedStore({
     dataDir,

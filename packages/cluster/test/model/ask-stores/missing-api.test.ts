@@ -29,13 +29,13 @@ it.each<['v2' | 'v3', string, Answer]>([
   ['v3', '/v3/kv/range', noUser],
   ['v3', '/v3/kv/range', [503, '{"error":"etcdserver: no leader","code":14}']],
   ['v2', '/v2/keys/', [401, '{"errorCode":110,"message":"The request requires user"}']],
-])('a store that refuses has the %s API: %s', async (api, path, answer) => {
+])('treats an error response as proof of the %s API (%s)', async (api, path, answer) => {
   const { url } = await serve(store({ [path]: answer }));
 
   await expect(requireApi(plan, url, api)).resolves.toBeUndefined();
 });
 
-it('a store without the path lacks the API', async () => {
+it('reports the API as missing when the path is not found', async () => {
   const version: Answer = [200, '{"etcdserver":"2.3.8","etcdcluster":"2.3.0"}'];
   const { url } = await serve(store({ '/v3/kv/range': noPath, '/version': version }));
 
@@ -44,14 +44,14 @@ it('a store without the path lacks the API', async () => {
   );
 });
 
-it('the keys of a store that gives no answer are not taken for none', async () => {
+it('does not mistake an unresponsive store for an empty one', async () => {
   const { url } = await serve(store({ '/v2/keys/': v2Keys }));
 
   await expect(emptyStore([url])).rejects.toThrow('did not respond to a request for its keys');
   expect((await contentsOf(url)).refusal).toContain('did not respond to a request for its keys');
 });
 
-it('a store with one API has the keys of that one', async () => {
+it('lists the keys of a store that serves only one API', async () => {
   const { url } = await serve(store({ '/v2/keys/': v2Keys, '/v3/kv/range': noPath }));
 
   expect(await contentsOf(url)).toEqual({ v3Keys: 0, v2Keys: ['/a'] });
@@ -60,7 +60,7 @@ it('a store with one API has the keys of that one', async () => {
 it.each<[StoreAdapter, string, string, Answer]>([
   [v3Adapter, '/v3/kv/range', '/v3/kv/put', noUser],
   [v2Adapter, '/v2/keys/', '/v2/keys/corral/ready', [401, '{"errorCode":110}']],
-])('a store with users works, also for a boot, which knows none', async (adapter, ...given) => {
+])('treats a store that requires credentials as ready', async (adapter, ...given) => {
   const [read, write, answer] = given;
   const { url } = await serve(store({ [read]: answer, [write]: answer }));
 
@@ -68,7 +68,7 @@ it.each<[StoreAdapter, string, string, Answer]>([
   expect(await adapter.writeProof(url, '1')).toBe('guarded');
 });
 
-it('a store without a leader does not work yet', async () => {
+it('treats a store without a leader as not ready', async () => {
   const answer: Answer = [503, '{"error":"etcdserver: no leader","code":14}'];
   const { url } = await serve(store({ '/v3/kv/range': answer, '/v3/kv/put': answer }));
 

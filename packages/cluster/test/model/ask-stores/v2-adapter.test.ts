@@ -45,8 +45,8 @@ async function startMember(raft: Raft): Promise<{
   return member;
 }
 
-describe('a look at a store', () => {
-  it('takes role and term from one answer: a leader that was deposed is none of the new term', async () => {
+describe('querying the Raft status of a member', () => {
+  it('reports a deposed leader as a follower of the new term', async () => {
     const { url } = await startMember(deposed);
 
     expect(await v2Adapter.raft(url)).toEqual({
@@ -59,13 +59,13 @@ describe('a look at a store', () => {
     });
   });
 
-  it('tells a learner', async () => {
+  it('reports a learner', async () => {
     const { url } = await startMember({ ...deposed, learners: ['a1'] });
 
     expect(await v2Adapter.raft(url)).toMatchObject({ role: 'follower', learner: true });
   });
 
-  it('tells a member that waits for a quorum, and alarms', async () => {
+  it('reports alarms and that the member is waiting for a quorum', async () => {
     const alarms = [{ alarm: 'NOSPACE', memberId: 'b2' }];
     const { url } = await startMember({ ...deposed, leader: null, serves: false, alarms });
 
@@ -76,7 +76,7 @@ describe('a look at a store', () => {
     });
   });
 
-  it('reads the state of a store from an earlier release, which has no probe', async () => {
+  it('falls back to the older status format when /debug/member is missing', async () => {
     const status = {
       id: 'a1',
       term: 4,
@@ -101,7 +101,7 @@ describe('a look at a store', () => {
     });
   });
 
-  it('tells one that is late from one that is not there', async () => {
+  it('distinguishes a slow member from an unreachable one', async () => {
     const clock = new ManualClock();
     const member = await startMember(deposed);
     member.isHeld = true;
@@ -116,7 +116,7 @@ describe('a look at a store', () => {
     expect([await late, gone]).toEqual(['late', 'none']);
   });
 
-  it('counts an answer that came while this process was busy', async () => {
+  it('accepts a response that arrived while the event loop was blocked', async () => {
     // The fake member runs in a worker thread, so it can respond while this thread is blocked.
     const shared = new Int32Array(new SharedArrayBuffer(8));
     const worker = new Worker(answeringThread, { eval: true, workerData: shared });
@@ -166,8 +166,8 @@ const answeringThread = `
   server.listen(0, '127.0.0.1', () => parentPort.postMessage(server.address().port));
 `;
 
-describe('members that are asked together', () => {
-  it('a leader that is late leads as long as its followers say so; a follower is only slow', async () => {
+describe('querying several members', () => {
+  it('keeps a slow leader as leader only while its followers confirm it', async () => {
     const clock = new ManualClock();
     const leads = { id: 'a1', term: 4, commit: 12, leader: 'a1', role: 'leader' };
     const follows = { ...leads, role: 'follower' };

@@ -8,7 +8,7 @@ const table = `21 1 8:1 / / rw,relatime - ext4 /dev/a rw
 23 21 0:6 / /home/a\\040b rw,nosuid,nodev - ext4 /dev/b rw
 `;
 
-it('a mount that is only read names again what its source forbids; blanks are escaped', () => {
+it('repeats the source restrictions on read-only mounts and escapes spaces', () => {
   const text = fstab(
     [
       { kind: 'bind', from: '/home/a b/c', to: '/r/x y', readOnly: true },
@@ -27,7 +27,7 @@ it('a mount that is only read names again what its source forbids; blanks are es
   );
 });
 
-it('what is mounted below a folder that is only read can only be read, too', () => {
+it('makes mounts nested in a read-only directory read-only too', () => {
   const below = `24 22 0:7 / /dev/a/b rw,nosuid - tmpfs t rw\n25 22 0:8 / /dev/a rw - tmpfs t rw\n`;
   const text = fstab(
     [{ kind: 'bind', from: '/dev', to: '/r/dev', readOnly: true, deep: true }],
@@ -41,7 +41,7 @@ it('what is mounted below a folder that is only read can only be read, too', () 
   );
 });
 
-it("a flag of our own servers means the node's path and address, as its variable does", () => {
+it('maps paths and listen addresses in flags to those of the node', () => {
   const words = [
     '--data-dir=/var/lib/x',
     '-wal-dir',

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { removeTree } from '../../../src/model/home/remove-tree.js';
 import { temporaryFolder } from '../../support/folder.js';
 
-it.each(['', '/home/user'])('is not removed with a mount at "%s" in it', (place) => {
+it.each(['', '/home/user'])('refuses to remove a directory with a mount at "%s"', (place) => {
   const folder = temporaryFolder();
   mkdirSync(join(folder, 'home', 'user'), { recursive: true });
   writeFileSync(join(folder, 'file'), '');

@@ -16,31 +16,34 @@ function newState(): { readonly home: string; readonly state: ClusterState } {
   return { home, state };
 }
 
-describe('the folder of a cluster', () => {
-  it('keeps the plan, and nothing of how it was written', () => {
+describe('the cluster state directory', () => {
+  it('stores the plan and leaves no temporary files', () => {
     const { state } = newState();
 
     expect(state.readPlan()).toEqual(plan);
     expect(readdirSync(state.folder)).toEqual(['plan.json']);
   });
 
-  it.each(['', '{', '{}', '[]', '{"schema":2,"nodes":[]}'])('says that %j is no plan', (text) => {
-    const { state } = newState();
-    writeFileSync(join(state.folder, 'plan.json'), text);
+  it.each(['', '{', '{}', '[]', '{"schema":2,"nodes":[]}'])(
+    'reports the plan file %j as corrupt',
+    (text) => {
+      const { state } = newState();
+      writeFileSync(join(state.folder, 'plan.json'), text);
 
-    expect(() => state.readPlan()).toThrow(
-      expect.objectContaining({
-        code: 'E_CONFIG',
-        message: expect.stringMatching(
-          /the plan of cluster "demo" cannot be read: .*plan\.json/,
-        ) as string,
-        remedies: ['corral down demo  # removes the cluster, with its data'],
-      }),
-    );
-    expect(state.holds(plan)).toBe(false);
-  });
+      expect(() => state.readPlan()).toThrow(
+        expect.objectContaining({
+          code: 'E_CONFIG',
+          message: expect.stringMatching(
+            /the plan of cluster "demo" cannot be read: .*plan\.json/,
+          ) as string,
+          remedies: ['corral down demo  # removes the cluster, with its data'],
+        }),
+      );
+      expect(state.holds(plan)).toBe(false);
+    },
+  );
 
-  it('of another cluster that is damaged does not keep a new one from its addresses', async () => {
+  it('allocates addresses for a new cluster despite a corrupt plan of another', async () => {
     const { home, state } = newState();
     writeFileSync(join(state.folder, 'plan.json'), '');
 
@@ -55,7 +58,7 @@ describe('the folder of a cluster', () => {
     expect(chosen.plan.name).toBe('other');
   });
 
-  it('knows its own plan from that of another life', () => {
+  it('distinguishes its plan from that of a recreated cluster', () => {
     const { state } = newState();
     const later = { ...plan, createdAt: '2026-01-02T00:00:00Z' };
 

@@ -15,7 +15,7 @@ it.each([
   ['EROFS', '/var/lib', 'E_FOLDER_UNFIT', 'CORRAL_HOME'],
   ['ENOSPC', '/var/lib/corral/clusters/a/plan.json', 'E_DISK_LOW', 'CORRAL_HOME'],
   ['EACCES', join(tmpdir(), 'corral-a'), 'E_FOLDER_UNFIT', 'TMPDIR'],
-])('%s at %s is %s, and names %s', (code, path, id, variable) => {
+])('maps %s on %s to %s and suggests setting %s', (code, path, id, variable) => {
   expect(asUnfitFolder(refused(code, path), home)).toMatchObject({
     code: id,
     message: expect.stringContaining(`Set ${variable} to use another directory`) as string,
@@ -23,6 +23,6 @@ it.each([
 });
 
 it.each([refused('EACCES', '/etc/shadow'), refused('ENOENT', join(home, 'a')), new Error('x'), 1])(
-  'leaves %s as it is',
+  'returns the unrelated error %s unchanged',
   (error) => expect(asUnfitFolder(error, home)).toBe(error),
 );

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { lastLines } from '../../../src/model/logs/last-lines.js';
 import { temporaryFolder } from '../../support/folder.js';
 
-it.each([0, 2 ** 36])('costs the same where %i bytes come before it', (before) => {
+it.each([0, 2 ** 36])('reads only one block when %i bytes precede the last lines', (before) => {
   const path = join(temporaryFolder(), 'a.log');
   writeFileSync(path, '');
   truncateSync(path, before);
@@ -21,7 +21,7 @@ it.each([0, 2 ** 36])('costs the same where %i bytes come before it', (before) =
   expect(read).toBe(65_536);
 });
 
-it('goes back as far as it takes', () => {
+it('reads backward until enough lines match', () => {
   const path = join(temporaryFolder(), 'a.log');
   writeFileSync(path, `first\nsecond\n${'other\n'.repeat(50_000)}half`);
 

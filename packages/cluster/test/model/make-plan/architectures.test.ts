@@ -26,13 +26,13 @@ const specs: Readonly<Record<Exclude<Preset, 'plain'>, ClusterSpec>> = {
 };
 const architectures = Object.entries(specs) as readonly [keyof typeof specs, ClusterSpec][];
 
-it('every preset is looked at', () => {
+it('covers every preset and every example directory', () => {
   expect(['plain', ...Object.keys(specs)]).toEqual(presets);
   expect(readdirSync(folder).sort()).toEqual(Object.keys(specs).sort());
 });
 
-describe.each(architectures)('%s', (preset, spec) => {
-  it('is the same as its files, in which nothing is found', () => {
+describe.each(architectures)('the %s preset', (preset, spec) => {
+  it('matches its example files, which validate cleanly', () => {
     const { central, worker } = defaultCloudConfigs[preset];
     const texts: Readonly<Record<string, string>> =
       central === worker
@@ -54,7 +54,7 @@ describe.each(architectures)('%s', (preset, spec) => {
     }
   });
 
-  it('needs no numbers, no warning, and is the same when it is asked for again', () => {
+  it('plans without warnings and reproduces its corral up command', () => {
     const { plan, warnings } = makePlan(spec, given);
 
     expect(warnings).toEqual([]);
@@ -63,7 +63,7 @@ describe.each(architectures)('%s', (preset, spec) => {
     expect(upCommand(specOf(plan))).toBe(`corral up x --preset ${preset}${runtime}`);
   });
 
-  it('is the same after an update of Corral that words its files differently', () => {
+  it('reports no differences after a Corral update changes its cloud-configs', () => {
     const { plan } = makePlan(spec, given);
     const nodes = plan.nodes.map((node) => ({
       ...node,
@@ -76,7 +76,7 @@ describe.each(architectures)('%s', (preset, spec) => {
   });
 });
 
-describe('a preset', () => {
+describe('presets', () => {
   it.each([
     [
       { ...specs.easy, central: 3 },
@@ -101,11 +101,18 @@ describe('a preset', () => {
       '--preset laptop needs container nodes: process nodes have no Docker daemon',
       ['corral up x --preset laptop --runtime docker'],
     ],
-  ] as const)('refuses what it cannot be, and names what works: %#', (spec, message, remedies) => {
-    expect(refusalOf(() => checkSpec(spec))).toMatchObject({ code: 'E_CONFIG', message, remedies });
-  });
+  ] as const)(
+    'rejects a conflicting spec and suggests alternatives (case %#)',
+    (spec, message, remedies) => {
+      expect(refusalOf(() => checkSpec(spec))).toMatchObject({
+        code: 'E_CONFIG',
+        message,
+        remedies,
+      });
+    },
+  );
 
-  it('keeps its numbers when a node is to be added', () => {
+  it('enforces its node count limits when a node is added', () => {
     const { plan } = makePlan(specs.easy, given);
 
     expect(planAddedNode(plan, 'worker').name).toBe('w3');
@@ -119,13 +126,13 @@ describe('a preset', () => {
     });
   });
 
-  it('gives its first worker the file that its workers have', () => {
+  it('gives the first added worker the worker cloud-config of the preset', () => {
     const { plan } = makePlan(specs.dev, given);
 
     expect(planAddedNode(plan, 'worker').cloudConfig.file).toBe('built-in dev worker.yaml');
   });
 
-  it('counts beside a file of the user for the other role', () => {
+  it('keeps the preset when a user cloud-config replaces one role', () => {
     const central = { file: 'c.yaml', path: '/c.yaml', text: '#cloud-config\n' };
     const { plan } = makePlan({ ...specs.production, cloudConfigs: { central } }, given);
 

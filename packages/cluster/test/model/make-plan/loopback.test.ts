@@ -22,7 +22,7 @@ coreos:
         ExecStop=/usr/bin/curl http://127.0.0.1:24001/
 `;
 
-it('units that ask the loopback address for the store are told, with the line and the cure', () => {
+it('warns about unit lines that use the loopback address for the store', () => {
   const cloudConfigs = { central: { file: 'a.yaml', text } };
   const plan = planOf({ cloudConfigs });
 
@@ -34,7 +34,7 @@ it('units that ask the loopback address for the store are told, with the line an
   ]);
 });
 
-it('lists the first 100 such lines of a file, and counts the rest', () => {
+it('lists the first 100 loopback warnings of a file and counts the rest', () => {
   const more = Array.from(
     { length: 103 },
     (_, i) => `        ExecStop=/bin/a localhost:2379/${i}\n`,

@@ -23,8 +23,8 @@ function refusal(change: Partial<ClusterSpec>): ClusterError {
   return refusalOf(() => makePlan(spec(change), given));
 }
 
-describe('a plan', () => {
-  it('names and numbers nodes by role, each with an address of its own', () => {
+describe('planning a cluster', () => {
+  it('numbers nodes by role and gives each a unique address', () => {
     const { plan, warnings } = makePlan(spec(), given);
 
     expect(plan.nodes.map(({ name, address }) => `${name} ${address}`)).toEqual([
@@ -39,11 +39,11 @@ describe('a plan', () => {
     expect(warnings).toEqual([]);
   });
 
-  it('is the same for the same question, and keeps machine ids over plans', () => {
+  it('produces the same plan, including machine IDs, for the same spec', () => {
     expect(makePlan(spec(), given)).toEqual(makePlan(spec(), given));
   });
 
-  it('gives members the names of their nodes; who has a cloud-config names them there', () => {
+  it('sets ETCD_NAME to the node name unless the user supplies the cloud-config', () => {
     const central = config('coreos:\n  etcd2:\n    discovery: https://discovery.etcd.io/t\n');
     const names = (cloudConfigs: ClusterSpec['cloudConfigs']): unknown =>
       makePlan(spec({ cloudConfigs }), given).plan.nodes.map(
@@ -54,7 +54,7 @@ describe('a plan', () => {
     expect(names({ central })).toEqual([undefined, undefined, undefined, 'w1', 'w2']);
   });
 
-  it('puts the own discovery service into the built-in cloud-configs, and the address of the node', () => {
+  it('substitutes the discovery URL and node address in built-in cloud-configs', () => {
     const [node] = makePlan(spec(), given).plan.nodes;
 
     const text = addressed(node!);
@@ -63,14 +63,14 @@ describe('a plan', () => {
     expect(text).not.toContain('$private_ipv4');
   });
 
-  it('collects the public tokens that the cloud-configs name, once each', () => {
+  it('collects the public discovery tokens of the cloud-configs without duplicates', () => {
     const central = config('coreos:\n  etcd2:\n    discovery: https://discovery.etcd.io/abc123\n');
     const { plan } = makePlan(spec({ cloudConfigs: { central, worker: central } }), given);
 
     expect(plan.publicTokens).toEqual(['abc123']);
   });
 
-  it.each([2, 4])('warns that %i central nodes tolerate no more than one fewer', (central) => {
+  it.each([2, 4])('warns about an even number of central nodes (%i)', (central) => {
     const { warnings } = makePlan(spec({ central }), given);
 
     expect(warnings.map(({ text }) => text)).toEqual([
@@ -78,7 +78,7 @@ describe('a plan', () => {
     ]);
   });
 
-  it('takes the host name of the file as the name of the one node', () => {
+  it('names a single node after the hostname in its cloud-config', () => {
     const central = config('hostname: core-01\n');
     const { plan } = makePlan(spec({ central: 1, workers: 0, cloudConfigs: { central } }), given);
 
@@ -87,7 +87,7 @@ describe('a plan', () => {
     ]);
   });
 
-  it('adds the next free name of a role with its cloud-config', () => {
+  it('gives an added node the first free name and the cloud-config of its role', () => {
     const worker = config('coreos:\n  etcd2:\n    proxy: on\n');
     const { plan } = makePlan(spec({ cloudConfigs: { worker } }), given);
     const without = { ...plan, nodes: plan.nodes.filter((node) => node.name !== 'w1') };
@@ -101,7 +101,7 @@ describe('a plan', () => {
     expect(planAddedNode(plan, 'central').name).toBe('n4');
   });
 
-  it('begins to look for addresses at a number that depends on the name, from 2 to 250', () => {
+  it('derives the first cluster number to try, 2 to 250, from the name', () => {
     const numbers = Array.from({ length: 500 }, (_, i) => numbersFrom(`cluster-${i}`)[0]!);
 
     expect(Math.min(...numbers)).toBeGreaterThanOrEqual(2);
@@ -110,13 +110,13 @@ describe('a plan', () => {
   });
 });
 
-describe('a plan that cannot be', () => {
+describe('planning an invalid cluster', () => {
   it.each([
     [{ name: 'Not OK' }, 'E_CONFIG', /"Not OK" is not a valid cluster name/],
     [{ central: 0 }, 'E_CONFIG', /--central 0: must be between 1 and 99/],
     [{ central: 100 }, 'E_CONFIG', /--central 100/],
     [{ workers: 141 }, 'E_CONFIG', /--workers 141: must be between 0 and 140/],
-  ] as const)('%j is refused', (change, code, message) => {
+  ] as const)('rejects %j', (change, code, message) => {
     const error = refusal(change);
 
     expect(error.code).toBe(code);
@@ -124,7 +124,7 @@ describe('a plan that cannot be', () => {
     expect(error.exitCode).toBe(8);
   });
 
-  it('names file, line and column of what is wrong in a cloud-config, and what was meant', () => {
+  it('reports the location of an unknown cloud-config key and suggests a correction', () => {
     const central = config('coreos:\n  etcd2:\n    advertise-client-url: http://x:1\n');
     const error = refusal({ cloudConfigs: { central } });
 
@@ -134,7 +134,7 @@ describe('a plan that cannot be', () => {
     expect(error.remedies.join()).toContain('--ignore-unknown');
   });
 
-  it('turns unknown keys into warnings on request', () => {
+  it('downgrades unknown keys to warnings with ignoreUnknown', () => {
     const central = config('coreos:\n  etcd2:\n    advertise-client-url: http://x:1\n');
     const { warnings } = makePlan(spec({ cloudConfigs: { central }, ignoreUnknown: true }), given);
 
@@ -150,18 +150,15 @@ describe('a plan that cannot be', () => {
     'discovery',
     '12',
     'x'.repeat(64),
-  ])(
-    'refuses the host name %s: it would be the name of the node, and of its folder',
-    (hostname) => {
-      const central = config(`hostname: "${hostname}"\n`);
-      const error = refusal({ central: 1, cloudConfigs: { central } });
+  ])('rejects the hostname %s as a node and directory name', (hostname) => {
+    const central = config(`hostname: "${hostname}"\n`);
+    const error = refusal({ central: 1, cloudConfigs: { central } });
 
-      expect(error.code).toBe('E_CLOUD_CONFIG');
-      expect(error.message).toContain(`mine.yaml sets hostname: ${hostname}`);
-    },
-  );
+    expect(error.code).toBe('E_CLOUD_CONFIG');
+    expect(error.message).toContain(`mine.yaml sets hostname: ${hostname}`);
+  });
 
-  it('refuses two nodes of the same name', () => {
+  it('rejects two nodes with the same name', () => {
     const named = config('hostname: same\n');
     const twice = refusal({
       central: 1,
@@ -175,7 +172,7 @@ describe('a plan that cannot be', () => {
     expect(taken.message).toContain('two nodes are named w2');
   });
 
-  it('refuses a second node of a file that names its one node', () => {
+  it('rejects adding a node whose cloud-config sets a hostname in use', () => {
     const central = config('hostname: core-01\n');
     const { plan } = makePlan(spec({ central: 1, workers: 0, cloudConfigs: { central } }), given);
 
@@ -184,7 +181,7 @@ describe('a plan that cannot be', () => {
     );
   });
 
-  it('refuses a host name for several nodes, and a script', () => {
+  it('rejects a hostname shared by several nodes, and a script as cloud-config', () => {
     const named = refusal({ cloudConfigs: { central: config('hostname: one\n') } });
     const script = refusal({
       cloudConfigs: { worker: { file: 'run.sh', text: '#!/bin/sh\necho hi\n' } },

@@ -32,8 +32,8 @@ function saved(): {
   return { path, spec, plan: planOf({ central: 2, workers: 1, cloudConfigs }) };
 }
 
-describe('a cloud-config on disk', () => {
-  it('is read as editors save it', () => {
+describe('reading a cloud-config file', () => {
+  it('accepts UTF-16 with a byte order mark and CRLF line endings', () => {
     const { path } = saved();
     const windows = Buffer.from(`\ufeff${first.replaceAll('\n', '\r\n')}`, 'utf16le');
     writeFileSync(path, windows);
@@ -41,7 +41,7 @@ describe('a cloud-config on disk', () => {
     expect(readCloudConfig(path).text).toBe(first);
   });
 
-  it('is read once where the shell has opened it, as in central=/dev/stdin < FILE', () => {
+  it('keeps no path for a file passed as a file descriptor', () => {
     const { path } = saved();
     const fd = openSync(path, 'r');
     onTestFinished(() => closeSync(fd));
@@ -50,7 +50,7 @@ describe('a cloud-config on disk', () => {
     expect(readCloudConfig(file)).toEqual({ file, text: first });
   });
 
-  it('that is no text is refused with line and column', () => {
+  it('reports the line and column of invalid UTF-8', () => {
     const { path } = saved();
     writeFileSync(path, Buffer.from('#cloud-config\nhostname: caf\xe9\n', 'latin1'));
 
@@ -60,8 +60,8 @@ describe('a cloud-config on disk', () => {
   });
 });
 
-describe('a node that starts again', () => {
-  it('has what its file says by then', () => {
+describe('reloading the cloud-config on a node restart', () => {
+  it('picks up changes to the file', () => {
     const { path, plan } = saved();
     const [node] = plan.nodes;
     const changed = text('listen-client-urls: http://0.0.0.0:4001');
@@ -75,20 +75,28 @@ describe('a node that starts again', () => {
   });
 
   it.each([
-    ['is gone', undefined, /^cannot read .*a\.yaml: ENOENT.*; n1 keeps its previous cloud-config$/],
-    ['is broken', '#cloud-config\na: [\n', /a\.yaml:\d+:\d+ .*; n1 keeps its previous/],
     [
-      'has a mistake in a key',
+      'was deleted',
+      undefined,
+      /^cannot read .*a\.yaml: ENOENT.*; n1 keeps its previous cloud-config$/,
+    ],
+    ['has a syntax error', '#cloud-config\na: [\n', /a\.yaml:\d+:\d+ .*; n1 keeps its previous/],
+    [
+      'has a misspelled key',
       text('discoverry: x'),
       /a\.yaml:4:5 .*"discoverry".*; n1 keeps its previous/,
     ],
-    ['names all nodes the same', `${first}hostname: one\n`, /sets hostname: one but is used for 2/],
     [
-      'is for a worker now',
+      'gives all nodes one hostname',
+      `${first}hostname: one\n`,
+      /sets hostname: one but is used for 2/,
+    ],
+    [
+      'now configures a proxy',
       text('proxy: on'),
       /a\.yaml:4 configures etcd2 as a proxy.*; n1 keeps its previous/,
     ],
-  ])('keeps what it had when the file %s', (_, now, warning) => {
+  ])('keeps the previous cloud-config when the file %s', (_, now, warning) => {
     const { path, plan } = saved();
     const [node] = plan.nodes;
     if (now === undefined) rmSync(path);
@@ -100,7 +108,7 @@ describe('a node that starts again', () => {
     expect(renewed.warnings).toEqual([expect.stringMatching(warning)]);
   });
 
-  it('is told of a mistake in a key what up tells: what was probably meant', () => {
+  it('suggests the same correction for a misspelled key as corral up', () => {
     const { path, spec } = saved();
     const wrong = text('discoverry: x', 'heartbeat-interval: 50');
     writeFileSync(path, wrong);
@@ -116,7 +124,7 @@ describe('a node that starts again', () => {
     expect(renewed.warnings).toContain(told);
   });
 
-  it('keeps its data and the address that other members know', () => {
+  it('keeps the data directory and peer URLs of an existing member', () => {
     const { path, plan } = saved();
     writeFileSync(path, text('data-dir: /srv/etcd', 'listen-peer-urls: http://0.0.0.0:9999'));
 
@@ -132,8 +140,8 @@ describe('a node that starts again', () => {
   });
 });
 
-describe('what up says of a cluster that is there', () => {
-  it('that its file has changed, and which nodes have not read it', () => {
+describe('corral up on an existing cluster', () => {
+  it('reports a changed file and the nodes that have not read it', () => {
     const { path, plan, spec } = saved();
     writeFileSync(path, text('heartbeat-interval: 50'));
     const asked = { ...spec, cloudConfigs: { central: readCloudConfig(path) } };
@@ -148,7 +156,7 @@ describe('what up says of a cluster that is there', () => {
     expect(withCloudConfigs(plan, asked).plan.nodes[1]?.cloudConfig.text).toContain('heartbeat');
   });
 
-  it('that a file nobody named again has changed, unless it is gone', () => {
+  it('reports changes to a file from an earlier run, unless it was deleted', () => {
     const { path, plan, spec } = saved();
     const same = changedFiles({ ...spec, kept: ['central'] }, plan);
     writeFileSync(path, text('heartbeat-interval: 50'));
@@ -167,7 +175,7 @@ describe('what up says of a cluster that is there', () => {
     ]);
   });
 
-  it('that it has another preset, which it takes once it is stopped', () => {
+  it('suggests stopping the cluster to switch to another preset', () => {
     const { spec } = saved();
     const plan = planOf({ central: 2, workers: 1 });
     const asked = { ...spec, cloudConfigs: {}, preset: 'production' } as const;
@@ -184,7 +192,7 @@ describe('what up says of a cluster that is there', () => {
     );
   });
 
-  it('how nodes are added and removed without a loss', () => {
+  it('suggests node add and node rm for different node counts', () => {
     const { plan, spec } = saved();
     const more = existsError({ ...spec, workers: 3 }, plan, true);
     const fewer = existsError({ ...spec, central: 1, workers: 0 }, plan, true);

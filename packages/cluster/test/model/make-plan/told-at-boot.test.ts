@@ -22,7 +22,7 @@ write_files:
     permissions: 420
 `;
 
-it('tells what the node will not be, and leaves the rest to a check', () => {
+it('warns at boot only about problems that change the resulting node', () => {
   const spec = { name: 'c', central: 1, workers: 0, ignoreUnknown: false };
   const cloudConfigs = { central: { file: 'a.yaml', text } };
   const given = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };

@@ -4,7 +4,7 @@ import { clusterNetwork, nodeAddress } from '../../../src/model/plan/addresses.j
 
 const numbers = Array.from({ length: 249 }, (_, i) => i + 2);
 
-it('a process has a loopback address, a container one of the lower half of its network', () => {
+it('gives process nodes loopback addresses and containers the lower half of the subnet', () => {
   expect(nodeAddress('process', 7, 101)).toBe('127.7.0.101');
   expect(nodeAddress('docker', 7, 101)).toBe('10.212.14.101');
   expect(clusterNetwork(7)).toEqual({
@@ -16,7 +16,7 @@ it('a process has a loopback address, a container one of the lower half of its n
   });
 });
 
-it('no two clusters share a network, and each is a real one', () => {
+it('gives every cluster number a distinct, valid subnet', () => {
   const networks = numbers.map(clusterNetwork);
 
   const halves = networks.flatMap(({ prefix, engineRange }) => [

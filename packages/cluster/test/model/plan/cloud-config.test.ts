@@ -18,14 +18,14 @@ it('reads a file of exactly 1 MiB', () => {
   expect(readCloudConfig(fileOfSize(limit)).text).toHaveLength(limit);
 });
 
-it('refuses a larger file, naming it and the limit', () => {
+it('rejects a larger file and names the limit', () => {
   expect(refusalOf(() => readCloudConfig('a.yaml', fileOfSize(limit + 1)))).toMatchObject({
     code: 'E_CLOUD_CONFIG',
     message: 'cannot read a.yaml: larger than the limit of 1 MiB',
   });
 });
 
-it('refuses endless input', () => {
+it('rejects endless input', () => {
   expect(refusalOf(() => readCloudConfig('/dev/zero')).message).toBe(
     'cannot read /dev/zero: larger than the limit of 1 MiB',
   );

@@ -18,11 +18,11 @@ it.each([
     { ...none, v2: { keys: 3, users: 0 }, alarmsLeftOut: ['NOSPACE'] },
     '3 keys in the v2 API, from etcd 3.5; not imported: the alarm NOSPACE',
   ],
-])('%j is told as a line', (facts, text) => {
+])('formats %j as one line', (facts, text) => {
   expect(describeData(facts)).toBe(text);
 });
 
-it('is for the first central nodes, by the place where these find it', () => {
+it('passes the data path only to central nodes, as their runtime sees it', () => {
   const plan = planOf({ name: 'one', central: 2, workers: 1 });
   const data = { ...none, path: '/old' };
   const told = ({ nodes }: typeof plan) =>

@@ -20,8 +20,8 @@ function newFolder(): string {
   return join(home, 'dev');
 }
 
-describe('code on disk', () => {
-  it('has a name that depends on the code alone, and tells it without being read whole', () => {
+describe('code files', () => {
+  it('identifies code by a hash of its content', () => {
     const folder = newFolder();
     const one = stampCode('export const one = 1;\n');
 
@@ -34,7 +34,7 @@ describe('code on disk', () => {
     expect(listCode(folder)).toEqual({ etcd2: one.hash });
   });
 
-  it('can be executed, and leaves nothing beside it', () => {
+  it('writes an executable file and replaces it on the next write', () => {
     const folder = newFolder();
 
     writeCode(folder, 'etcd2', stampCode('first').text);
@@ -45,7 +45,7 @@ describe('code on disk', () => {
     expect(Object.keys(listCode(folder))).toEqual(['etcd2']);
   });
 
-  it('is a program of its own name for a PATH, until it is taken away', () => {
+  it('provides a command of the same name until the code is removed', () => {
     const folder = newFolder();
     writeCode(folder, 'etcdctl', stampCode(`console.log('from the tree');\n`).text);
 
@@ -56,7 +56,7 @@ describe('code on disk', () => {
     expect(readdirSync(codeBins(folder))).toEqual([]);
   });
 
-  it('that was laid there by hand is of unknown origin; what is no program does not count', () => {
+  it('lists unstamped code as unknown and ignores other files', () => {
     const folder = newFolder();
     writeCode(folder, 'etcd2', 'no stamp');
     writeFileSync(join(folder, 'notes.txt'), '');
@@ -65,7 +65,7 @@ describe('code on disk', () => {
     expect(listCode(folder)).toEqual({ etcd2: 'unknown' });
   });
 
-  it('is gone after it was taken away, as if there had never been any', () => {
+  it('removes code and tolerates missing files', () => {
     const folder = newFolder();
     removeCode(folder, 'etcd2');
     writeCode(folder, 'etcd2', stampCode('x').text);
@@ -79,8 +79,8 @@ describe('code on disk', () => {
   });
 });
 
-describe('code that the keeper loads', () => {
-  it('is the installed one until there is another, and each other one in its turn', async () => {
+describe('loading code in the daemon', () => {
+  it('loads the latest written code, or else the installed module', async () => {
     const folder = newFolder();
     const installed = { answer: 0 };
     const load = async (): Promise<number> => (await loadCode(folder, 'tool', installed)).answer;

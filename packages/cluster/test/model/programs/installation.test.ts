@@ -21,14 +21,14 @@ function installation(): string {
   return folder;
 }
 
-it('a whole installation has all programs', () => {
+it('accepts a complete installation', () => {
   expect(() => requirePrograms(installation())).not.toThrow();
 });
 
 it.each([
-  ['is not there', 'etcd2', `${packages}/kv-raft/bin/etcd2.js`],
+  ['is missing', 'etcd2', `${packages}/kv-raft/bin/etcd2.js`],
   ['is not built', 'etcdctl', `${packages}/etcd-client/dist/etcdctl.js`],
-])('a program that %s is named, with the cure', (_how, name, lost) => {
+])('names a program that %s and suggests npm ci', (_how, name, lost) => {
   const folder = installation();
   rmSync(join(folder, lost), { recursive: true });
 

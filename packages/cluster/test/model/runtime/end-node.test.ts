@@ -25,7 +25,7 @@ async function endSlowly(
   return said;
 }
 
-it('tells what a node waits for whenever that changes', async () => {
+it('reports the units that a stopping node waits for whenever they change', async () => {
   const said = await endSlowly(endedWell, (seconds) =>
     seconds < 10 ? ['db.service', 'web.service'] : seconds < 15 ? ['db.service'] : [],
   );
@@ -37,7 +37,7 @@ it('tells what a node waits for whenever that changes', async () => {
   ]);
 });
 
-it('tells which units had to be killed, and that the whole node had to be', async () => {
+it('reports killed units and that the node itself was killed', async () => {
   const said = await endSlowly({ killedUnits: ['db.service'], isKilled: true }, () => []);
 
   expect(said.slice(1)).toEqual([

@@ -2,8 +2,11 @@
 import { expect, it } from 'vitest';
 import { alarmAdvice } from '../../../src/model/status/alarms.js';
 
-it.each(['NOSPACE', 'CORRUPT'])('tells how to clear %s with authentication on', (alarm) => {
-  const alarms = [{ alarm, memberId: 'a1', node: 'n1' }];
+it.each(['NOSPACE', 'CORRUPT'])(
+  'explains how to clear %s when authentication is enabled',
+  (alarm) => {
+    const alarms = [{ alarm, memberId: 'a1', node: 'n1' }];
 
-  expect(alarmAdvice({ name: 'default', alarms })).toContain('ETCDCTL_USER=root:PASSWORD');
-});
+    expect(alarmAdvice({ name: 'default', alarms })).toContain('ETCDCTL_USER=root:PASSWORD');
+  },
+);

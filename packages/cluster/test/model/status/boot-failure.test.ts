@@ -8,8 +8,8 @@ import { planOf } from '../../support/plan.js';
 const plan = planOf({ central: 2 });
 const late = new ClusterError('E_TIMEOUT', 'a leader: not within 120000 ms');
 
-describe('a time-out at boot', () => {
-  it('names the store that is not ready', async () => {
+describe('explaining a boot timeout', () => {
+  it('names the node whose store is not ready', async () => {
     const [one, two] = plan.nodes.map((node) => new MemoryNode(node));
     await one!.start();
 
@@ -22,7 +22,7 @@ describe('a time-out at boot', () => {
     });
   });
 
-  it('says so when every store runs', async () => {
+  it('reports that all stores are running if none is at fault', async () => {
     const nodes = plan.nodes.map((node) => new MemoryNode(node));
     for (const node of nodes) await node.start();
 
@@ -34,7 +34,7 @@ describe('a time-out at boot', () => {
     });
   });
 
-  it('leaves other errors as they are', async () => {
+  it('returns other errors unchanged', async () => {
     const other = new ClusterError('E_FAILED', 'no');
 
     expect(await explainTimeout(other, [])).toBe(other);

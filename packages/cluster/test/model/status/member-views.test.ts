@@ -31,8 +31,8 @@ const own = [
   { id: 'c3', name: 'n3', peerURLs: [peerUrlOf(2)], clientURLs: [] },
 ];
 
-describe('members that are no nodes', () => {
-  it('are those that neither an address nor an id tells for a node, each with its own view', async () => {
+describe('members outside the cluster nodes', () => {
+  it('lists members that match no node by address or ID, with their Raft status', async () => {
     const says = { id: 'd4', term: 2, commit: 5, lead: 'a1', raftState: 'StateFollower' };
     const there = await storeWith({ '/debug/vars': { 'raft.status': says }, '/v2/keys/': {} });
     const added = [
@@ -58,7 +58,7 @@ describe('members that are no nodes', () => {
     ]);
   });
 
-  it('are asked by https where they have no other address', async () => {
+  it('queries a member over https if it has no other client URL', async () => {
     const says = { id: 'd4', term: 2, commit: 5, lead: 'a1', raftState: 'StateFollower' };
     const { server } = issueCertificates({ authorityName: 'a', hosts: ['d4'], now: Date.now() });
     const member = createServer(server, (_request, response) =>
@@ -83,7 +83,7 @@ describe('members that are no nodes', () => {
     expect(found.map((one) => [one.id, one.raft?.role])).toEqual([['d4', 'follower']]);
   });
 
-  it('are asked for where the newest list is', async () => {
+  it('takes the member list from the most up-to-date member', async () => {
     const old = await storeWith({ '/v2/members': { members: own } });
     const added = { id: 'd4', name: 'n4', peerURLs: ['http://127.0.0.1:1'] };
     const url = await storeWith({ '/v2/members': { members: [...own, added] } });

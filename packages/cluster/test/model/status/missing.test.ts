@@ -23,8 +23,8 @@ function view(
   return { status: { name, nodes, leader: null }, faults, wallTime };
 }
 
-describe('the missing nodes', () => {
-  it('are named with the fault that took them, its age, and the command that heals it', () => {
+describe('explaining missing nodes', () => {
+  it('names the responsible fault, its age and the heal command', () => {
     const nodes = [
       node('n1'),
       node('n2', { state: 'killed', raft: null }),
@@ -44,7 +44,7 @@ describe('the missing nodes', () => {
     ]);
   });
 
-  it('were stopped by hand when no fault is in force: start brings them back', () => {
+  it('suggests node start for a node stopped without a fault', () => {
     const nodes = [node('n1'), node('n2', { state: 'stopped', raft: null })];
 
     const { missing } = explainMissing(view(nodes, [], 'other'));
@@ -54,7 +54,7 @@ describe('the missing nodes', () => {
     ]);
   });
 
-  it('may run without an answering store, or without following anybody: their log tells more', () => {
+  it('suggests the logs for a running node whose store does not respond', () => {
     const silent = node('n3', { raft: null });
 
     const { missing } = explainMissing(view([node('n1'), node('n2'), silent]));
@@ -64,7 +64,7 @@ describe('the missing nodes', () => {
     ]);
   });
 
-  it('may only be slow to answer, which is told apart; one that is cut off is not only slow', () => {
+  it('distinguishes a slow node from a partitioned one', () => {
     const late = { raft: null, slowToAnswer: true } as const;
     const nodes = [node('n1'), node('n2', late), node('n3', late)];
     const cut = fault(4, { kind: 'cut', links: linksBetween(['n3'], ['n1', 'n2']) });
@@ -83,7 +83,7 @@ describe('the missing nodes', () => {
     });
   });
 
-  it('are cut off when every way to the largest group is cut; several faults are healed at the node', () => {
+  it('reports partitioned nodes, and heals by node name if several faults apply', () => {
     const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'].map((name) => node(name));
     const one = fault(4, { kind: 'cut', links: linksBetween(['n4'], ['n1', 'n2', 'n3', 'n5']) });
     const two = fault(6, {
@@ -101,7 +101,7 @@ describe('the missing nodes', () => {
     ]);
   });
 
-  it('are not those that a way around a cut still reaches, and workers never are', () => {
+  it('does not report workers or nodes that are still indirectly reachable', () => {
     const nodes = [node('n1'), node('n2'), node('n3'), node('w1', { role: 'worker', raft: null })];
     const cut = fault(1, { kind: 'cut', links: linksBetween(['n1'], ['n3']) });
 
@@ -112,7 +112,7 @@ describe('the missing nodes', () => {
     });
   });
 
-  it('are those on the other side of the leader, even when its side is the smaller one', () => {
+  it('treats the side with the leader as reachable, even if it is smaller', () => {
     const nodes = [node('n1'), node('n2'), node('n3')];
     const cut = fault(1, { kind: 'cut', links: linksBetween(['n1'], ['n2', 'n3']) });
     const led = view(nodes, [cut]);
@@ -124,7 +124,7 @@ describe('the missing nodes', () => {
 });
 
 describe('E_NO_QUORUM', () => {
-  it('names who is there, who is missing and why, and a command for each', () => {
+  it('lists reachable and missing nodes, with reasons and remedies', () => {
     const nodes = [
       node('n1'),
       node('n2', { state: 'killed', raft: null }),
@@ -145,7 +145,7 @@ describe('E_NO_QUORUM', () => {
     expect(error.remedies).toEqual(['corral fault heal 2 && corral node start n3']);
   });
 
-  it('heals everything where there is much to heal', () => {
+  it('suggests fault heal --all when many faults are active', () => {
     const names = ['n1', 'n2', 'n3', 'n4', 'n5'];
     const nodes = names.map((name) => node(name, { state: 'killed', raft: null }));
     const faults = names.map((name, i) => fault(i + 1, { kind: 'kill', node: name }));
@@ -156,7 +156,7 @@ describe('E_NO_QUORUM', () => {
     expect(error.remedies).toEqual(['corral fault heal --all']);
   });
 
-  it('says that an election is under way when enough nodes can talk to each other', () => {
+  it('reports an election in progress when a majority is reachable', () => {
     const error = noQuorumError('no', view([node('n1'), node('n2'), node('n3')]));
 
     expect(error.message).toBe(
@@ -174,6 +174,6 @@ it.each([
   [7200, '2 h'],
   [47 * 3600, '47 h'],
   [49 * 3600, '2 d'],
-])('an age of %i seconds is "%s"', (seconds, text) => {
+])('formats an age of %i seconds as "%s"', (seconds, text) => {
   expect(age(new Date(wallTime - seconds * 1000).toISOString(), wallTime)).toBe(text);
 });

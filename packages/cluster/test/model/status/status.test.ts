@@ -46,7 +46,7 @@ const learner = ({ raft, ...rest }: Brief): Brief => {
   return { ...rest, raft: raft && { ...raft, learner: true } };
 };
 
-describe('the verdict', () => {
+describe('cluster health', () => {
   it.each([
     [['L2', 'F2', 'F2', 'worker'], 'healthy', 1],
     [['L2', 'F2', 'F2', 'F2', 'F2'], 'healthy', 2],
@@ -65,11 +65,11 @@ describe('the verdict', () => {
     [['slow', 'C3', 'killed'], 'no-quorum', 0],
     [['slow', 'C3', 'C3'], 'no-quorum', 0],
     [['slow', 'killed', 'paused'], 'no-quorum', 0],
-  ] as const)('%j is %s and can lose %i', (words, state, tolerates) => {
+  ] as const)('rates %j as %s, tolerating %i more failures', (words, state, tolerates) => {
     expect(judge(nodes(...words))).toEqual({ state, tolerates });
   });
 
-  it('counts nobody as slow who is cut off from all others', () => {
+  it('does not count a fully partitioned member as merely slow', () => {
     const cut = ['cut:n1>n2', 'cut:n3>n1'];
     const list = (faults: readonly string[]): Brief[] => [
       node('n1', 'slow', faults),
@@ -80,17 +80,17 @@ describe('the verdict', () => {
     expect([judge(list([])).state, judge(list(cut)).state]).toEqual(['degraded', 'no-quorum']);
   });
 
-  it('is not healthy while a fault is in force', () => {
+  it('is degraded while a fault is active', () => {
     const list = [node('n1', 'L2'), node('n2', 'F2', ['slow:n1>n2']), node('n3', 'F2')];
 
     expect(judge(list).state).toBe('degraded');
   });
 });
 
-describe('a learner', () => {
+describe('cluster health with a learner', () => {
   const following = learner(node('l', 'F2'));
 
-  it('is no voter: it bears no loss, and hides none', () => {
+  it('does not count the learner toward the quorum or fault tolerance', () => {
     expect(judge([...nodes('L2'), following])).toEqual({ state: 'healthy', tolerates: 0 });
     expect(judge([...nodes('L2', 'F2', 'F2'), following])).toEqual({
       state: 'healthy',
@@ -102,14 +102,14 @@ describe('a learner', () => {
     expect(hasQuorum([...nodes('L2', 'killed', 'killed'), following])).toBe(false);
   });
 
-  it('has to follow in a cluster that is healthy', () => {
+  it('is degraded if the learner does not follow the leader', () => {
     const lost = learner(node('l', 'C2'));
 
     expect(judge([...nodes('L2', 'F2', 'F2'), lost])).toEqual({ state: 'degraded', tolerates: 1 });
   });
 });
 
-describe('a member that is no node', () => {
+describe('cluster health with a member outside the nodes', () => {
   const other = (word: string, more: Partial<OtherMember> = {}): OtherMember => {
     const { name, raft } = node('n4', word);
     return { id: 'd4', name, peerUrls: [], clientUrls: [], raft, ...more };
@@ -125,13 +125,13 @@ describe('a member that is no node', () => {
     [['killed', 'L3', 'F3'], other('F3'), 'degraded', 0],
     [['stopped', 'stopped', 'stopped'], other('F3'), 'stopped', 0],
   ] as const)(
-    'votes as well: %j and %j are %s and can lose %i',
+    'rates %j plus %j as %s, tolerating %i more failures',
     (words, more, state, tolerates) => {
       expect(judge(nodes(...words), [more])).toEqual({ state, tolerates });
     },
   );
 
-  it('counts when a leader is waited for', () => {
+  it('counts the member when deciding whether an election can finish', () => {
     const left = { nodes: nodes('killed', 'C3', 'C3') as unknown as NodeStatus[], leader: null };
     const led = { nodes: nodes('F2', 'F2', 'F2') as unknown as NodeStatus[], leader: null };
     const electing = { ...left, state: 'no-quorum' } as const;
@@ -144,13 +144,13 @@ describe('a member that is no node', () => {
   });
 });
 
-describe('what is committed', () => {
+describe('the commit index', () => {
   const at = (name: string, word: string, applied: number, faults: string[] = []): Brief => {
     const made = node(name, word, faults);
     return { ...made, raft: made.raft && { ...made.raft, commit: applied, applied } };
   };
 
-  it('has to be with all who follow and are not hampered', () => {
+  it('must be applied by every running follower without a fault', () => {
     const [leader, follower] = [at('n1', 'L2', 9), at('n2', 'F2', 9)];
 
     expect(committedOf([leader, follower, at('n3', 'C9', 40)])).toBe(9);
@@ -160,13 +160,13 @@ describe('what is committed', () => {
   });
 });
 
-describe('who leads and who serves', () => {
-  it('is the leader of the highest term; an older one does not know yet', () => {
+describe('finding the leader and the serving members', () => {
+  it('picks the leader with the highest term', () => {
     expect(leaderOf(nodes('L2', 'L3', 'F3'))?.name).toBe('n1');
     expect(leaderOf(nodes('F3', 'F3'))).toBeUndefined();
   });
 
-  it('counts those who follow in the same term', () => {
+  it('counts only the leader and followers of the current term as serving', () => {
     expect(servingOf(nodes('L3', 'F3', 'L2', 'C3', 'paused')).map(({ name }) => name)).toEqual([
       'n0',
       'n1',
@@ -174,29 +174,29 @@ describe('who leads and who serves', () => {
   });
 });
 
-describe('a cluster has settled', () => {
+describe('whether a cluster has settled', () => {
   const settled = (list: readonly Brief[], lost?: string): boolean =>
     isSettled(
       { nodes: list as unknown as NodeStatus[], leader: leaderOf(list)?.name ?? null },
       lost,
     );
 
-  it('when somebody else leads and the others follow', () => {
+  it('is true once a new leader is elected and the others follow it', () => {
     expect(settled(nodes('killed', 'L3', 'F3'), 'n0')).toBe(true);
     expect(settled(nodes('killed', 'C3', 'C3'), 'n0')).toBe(false);
     expect(settled(nodes('killed', 'L3', 'F2'), 'n0')).toBe(false);
   });
 
-  it('not while the lost leader is taken for one', () => {
+  it('is false while the lost leader still appears to lead', () => {
     expect(settled(nodes('L2', 'F2', 'F2'), 'n0')).toBe(false);
     expect(settled(nodes('L2', 'F2', 'F2'))).toBe(true);
   });
 
-  it('when too few are left for a leader', () => {
+  it('is true when too few members remain to elect a leader', () => {
     expect(settled(nodes('killed', 'killed', 'C3'), 'n0')).toBe(true);
   });
 
-  it('when those who do not hear the leader have noticed, and the others follow', () => {
+  it('waits for partitioned members to lose the leader, and the others to follow', () => {
     const cut = ['cut:n0>n1', 'cut:n1>n0', 'cut:n0>n2', 'cut:n2>n0'];
     const list = (first: string, second = 'F2'): Brief[] => [
       node('n0', first, cut),
@@ -215,21 +215,21 @@ describe('a cluster has settled', () => {
     expect(settled(list('C2', 'C2'))).toBe(false);
   });
 
-  it('with whatever a slow or one-way link makes of a node', () => {
+  it('accepts any role for a member behind a slow or one-way link', () => {
     const slow = [node('n0', 'L2'), node('n1', 'C2', ['slow:n0>n1']), node('n2', 'F2')];
     const unheard = [node('n0', 'L2'), node('n1', 'F2', ['cut:n1>n0']), node('n2', 'F2')];
 
     expect([settled(slow), settled(unheard)]).toEqual([true, true]);
   });
 
-  it('without those that are cut off', () => {
+  it('ignores a stale leader that is partitioned', () => {
     const list = [node('n0', 'L2', ['cut:n0>n1']), node('n1', 'L3'), node('n2', 'F3')];
 
     expect(settled(list, 'n0')).toBe(true);
   });
 });
 
-describe('an election is under way', () => {
+describe('whether an election is in progress', () => {
   it.each([
     [['C3', 'F2', 'F2'], 'no-quorum', true],
     [['C3', 'C3', 'killed'], 'no-quorum', true],
@@ -239,7 +239,7 @@ describe('an election is under way', () => {
     [['C3', 'killed', 'killed'], 'no-quorum', false],
     [['C3', 'paused', 'killed', 'worker'], 'no-quorum', false],
     [['L2', 'F2', 'F2'], 'healthy', false],
-  ] as const)('%j of a cluster that is %s: %s', (words, state, expected) => {
+  ] as const)('for %j in a %s cluster is %s', (words, state, expected) => {
     expect(isElecting({ nodes: nodes(...words), state })).toBe(expected);
   });
 });

@@ -28,7 +28,7 @@ function running(leader: string | null): ClusterStatus {
   return { ...stoppedStatus(plan), nodes, leader };
 }
 
-describe('a target', () => {
+describe('resolving a node target', () => {
   it.each([
     ['n2', 'n2'],
     ['leader', 'n1'],
@@ -36,11 +36,11 @@ describe('a target', () => {
     ['worker', 'w1'],
     ['any', 'n1'],
     ['w2', 'w2'],
-  ])('%s is %s', (target, name) => {
+  ])('resolves %s to %s', (target, name) => {
     expect(resolveTarget(running('n1'), target).name).toBe(name);
   });
 
-  it('a follower is one that nothing is wrong with, where there is one', () => {
+  it('prefers a follower without faults', () => {
     const status = running('n1');
     const broken = (names: readonly string[]) =>
       status.nodes.map((node) => ({ ...node, faults: names.includes(node.name) ? ['cut'] : [] }));
@@ -49,7 +49,7 @@ describe('a target', () => {
     expect(resolveTarget({ ...status, nodes: broken(['n2', 'n3']) }, 'follower').name).toBe('n2');
   });
 
-  it('a follower may be slow to answer where the leader is known', () => {
+  it('accepts a slow member as a follower if the leader is known', () => {
     const status = running('n1');
     const nodes = status.nodes.map((node) =>
       node.role === 'central' ? { ...node, raft: null, slowToAnswer: true as const } : node,
@@ -61,7 +61,7 @@ describe('a target', () => {
     );
   });
 
-  it('a unique beginning is enough, an ambiguous one is not', () => {
+  it('accepts a unique name prefix and rejects an ambiguous one', () => {
     const status = running('n1');
     const nodes = status.nodes.map((node) =>
       node.name === 'n3' ? { ...node, name: 'core-01' } : node,
@@ -72,19 +72,19 @@ describe('a target', () => {
     expect(() => resolveTarget(status, 'n1,n2')).toThrow('Specify a single node here.');
   });
 
-  it('a role that nobody has now says so', () => {
+  it('reports a role that no node currently has', () => {
     expect(() => resolveTarget(running(null), 'leader')).toThrow(
       'There is currently no leader in "demo". Nodes: n1 n2 n3 w1 w2; roles: leader(none)',
     );
   });
 });
 
-describe('differences', () => {
-  it('none when the same is asked for', () => {
+describe('comparing a spec with a plan', () => {
+  it('finds no differences for the original spec', () => {
     expect(differences(spec, plan)).toEqual([]);
   });
 
-  it('names numbers and cloud-configs', () => {
+  it('lists changed node counts and cloud-configs', () => {
     const worker = { file: 'mine.yaml', text: '#cloud-config\n' };
 
     expect(differences({ ...spec, central: 5, cloudConfigs: { worker } }, plan)).toEqual([

@@ -9,45 +9,45 @@ const said = (facts: Omit<UnitFacts, 'name'>): readonly (string | undefined)[] =
 };
 
 it.each<[string, Omit<UnitFacts, 'name'>, string, string | undefined]>([
-  ['that runs', { state: 'active' }, 'active', undefined],
+  ['that is running', { state: 'active' }, 'active', undefined],
   [
-    'that runs with a remark',
+    'that is running with an ignored directive',
     { state: 'active', reason: 'User= ignored' },
     'active',
     'User= ignored',
   ],
-  ['that reads its settings anew', { state: 'reloading' }, 'active', 'reloading'],
-  ['that did its work', { state: 'inactive', detail: 'done' }, 'active', 'completed'],
+  ['that is reloading', { state: 'reloading' }, 'active', 'reloading'],
+  ['that has completed', { state: 'inactive', detail: 'done' }, 'active', 'completed'],
   ['that was stopped', { state: 'inactive' }, 'skipped', 'stopped'],
   [
-    'that ended by itself',
+    'that exited by itself',
     { state: 'inactive', reason: 'exited with 0' },
     'skipped',
     'exited with 0',
   ],
-  ['that starts', { state: 'activating' }, 'skipped', 'starting'],
+  ['that is starting', { state: 'activating' }, 'skipped', 'starting'],
   [
-    'that says what it waits for',
+    'that is starting with a status message',
     { state: 'activating', reason: 'no configuration yet' },
     'skipped',
     'starting: no configuration yet',
   ],
   [
-    'that breaks again and again',
+    'in a restart loop',
     { state: 'activating', detail: 'restarting', reason: 'exited with 1; restarts in 100 ms' },
     'failed',
     'exited with 1; restarts in 100 ms',
   ],
-  ['that ends', { state: 'deactivating' }, 'skipped', 'stopping'],
+  ['that is stopping', { state: 'deactivating' }, 'skipped', 'stopping'],
   ['that failed', { state: 'failed', reason: 'exited with 1' }, 'failed', 'exited with 1'],
-  ['that failed, nobody knows how', { state: 'failed' }, 'failed', 'it failed'],
+  ['that failed without a reason', { state: 'failed' }, 'failed', 'it failed'],
   ['that cannot run here', { state: 'skipped', reason: 'masked' }, 'skipped', 'masked'],
-  ['in a state that is not known', { state: 'maintenance' }, 'skipped', 'maintenance'],
-])('a unit %s', (_which, facts, state, reason) => {
+  ['in an unknown state', { state: 'maintenance' }, 'skipped', 'maintenance'],
+])('maps the state of a unit %s', (_which, facts, state, reason) => {
   expect(said(facts)).toEqual(['a.service', state, reason]);
 });
 
-it('what does not count in its files is told whatever the state', () => {
+it('includes unit file warnings in the status', () => {
   const warnings = ['/a.service:3: Foo= is ignored'];
 
   expect(unitStatus({ name: 'a.service', state: 'active', warnings })).toEqual({

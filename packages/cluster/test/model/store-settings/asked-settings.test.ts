@@ -49,8 +49,8 @@ ${lines.map((line) => `            ${line}\n`).join('')}`;
   return warnings.map((one) => one.text).filter((one) => /has no effect|overrides/.test(one));
 }
 
-describe('a setting of the cluster', () => {
-  it.each(['max-txn-ops', 'ETCD_MAX_TXN_OPS'])('%s reaches all members', (name) => {
+describe('a cluster-wide setting', () => {
+  it.each(['max-txn-ops', 'ETCD_MAX_TXN_OPS'])('applies %s to all members', (name) => {
     const ours = plan({ [name]: 64 }).plan;
     const real = plan({ [name]: '64' }, { store: 'etcd' }).plan;
 
@@ -60,7 +60,7 @@ describe('a setting of the cluster', () => {
     expect(upCommand(specOf(ours))).toContain(' --set max-txn-ops=64 ');
   });
 
-  it('is told from what an added member alone has, also where that is the first one left', () => {
+  it('is not confused with the join settings of the only remaining member', () => {
     const { plan: before } = plan({ 'max-txn-ops': 64 }, { central: 1 });
     const added = planAddedNode(before, 'central');
     const joined = {
@@ -81,7 +81,7 @@ describe('a setting of the cluster', () => {
     expect(planAddedNode(left, 'central').environment).not.toHaveProperty('ETCD_INITIAL_CLUSTER');
   });
 
-  it('is brought in by the next start', () => {
+  it('takes effect on the next start of an existing cluster', () => {
     const { plan: before } = plan(undefined);
     const wanted = { ...plain, set: { 'max-txn-ops': 64 } };
 
@@ -102,17 +102,17 @@ describe('a setting of the cluster', () => {
     [{ 'enable-v3': false }, /enable-v3=false: must be true: the v3 API can only be disabled/],
     [{ ETCD_ENABLE_V3: '1' }, /enable-v3=1: must be true: the v3 API can only be disabled/],
     [{ 'heartbeat-interval': 1000 }, /-election-timeout\[1000ms\] should be at least as 5 times/],
-  ])('%j is refused before anything is made', (set, message) => {
+  ])('rejects %j during planning', (set, message) => {
     expect(() => plan(set)).toThrow(message);
   });
 
-  it('comes with the corrected command where its name is mistyped', () => {
+  it('suggests the corrected command for a misspelled name', () => {
     const remedies = ['corral up x --set max-txn-ops=64 --central 2 --workers 1'];
 
     expect(() => plan({ 'max-txn-op': 64 })).toThrow(expect.objectContaining({ remedies }));
   });
 
-  it('that has no effect is named, with the reason', () => {
+  it('warns with a reason when it has no effect', () => {
     const text = '--set backend-batch-limit=5 has no effect: Corral has no bbolt database';
 
     expect(plan({ 'backend-batch-limit': 5 }).warnings).toContainEqual({
@@ -125,7 +125,7 @@ describe('a setting of the cluster', () => {
 });
 
 describe('a setting in a cloud-config', () => {
-  it('is reported without a line number once there are more than etcd has', () => {
+  it('omits line numbers from warnings once there are more settings than etcd has', () => {
     const warnings = warningsOf(Array.from({ length: 300 }, (_, i) => `Environment=ETCD_X${i}=1`));
 
     expect(warnings).toHaveLength(300);
@@ -148,17 +148,17 @@ describe('a setting in a cloud-config', () => {
         'c.yaml:14 ETCD_LOGGER=capnslog has no effect: Corral has only one logger, which writes JSON lines',
       ],
     ],
-  ])('%j: %j', (lines, warnings) => {
+  ])('with drop-in lines %j gives the warnings %j', (lines, warnings) => {
     expect(warningsOf(lines)).toEqual(warnings);
   });
 
-  it('with a wrong value is refused, with its place', () => {
+  it('rejects an invalid value and reports its location', () => {
     expect(() => warningsOf(['Environment=ETCD_SNAPSHOT_COUNT=many'])).toThrow(
       'c.yaml:14 ETCD_SNAPSHOT_COUNT=many: must be a non-negative integer',
     );
   });
 
-  it('of an environment file wins over the option, which is told', () => {
+  it('warns that an environment file overrides --set', () => {
     const file = ['EnvironmentFile=-/etc/etcd.env'];
 
     expect(warningsOf(file)).toEqual([]);

@@ -37,8 +37,8 @@ function storedEarlier(more: Record<string, string> = {}): ClusterPlan {
   return { ...plan, nodes };
 }
 
-describe('the members of a new cluster', () => {
-  it.each(presets)('have the defaults of 3.6 with the preset %s', (preset) => {
+describe('etcd defaults of a new cluster', () => {
+  it.each(presets)('uses the 3.6 defaults with the preset %s', (preset) => {
     const { central, workers } = architectures[preset];
     const { nodes } = planOf({ preset, central, workers, runtime: 'docker' });
 
@@ -47,13 +47,13 @@ describe('the members of a new cluster', () => {
 
   it.each<readonly [string, Partial<ClusterSpec>, string]>([
     ['no option', {}, '3.6'],
-    ['a file for the workers alone', { workers: 1, cloudConfigs: { worker: own } }, '3.6'],
-    ['a file without coreos.etcd2', { cloudConfigs: { central: unitAlone } }, '3.6'],
-    ['a file with coreos.etcd2', { cloudConfigs: { central: own } }, '2.3'],
-    ['that file and --set', { cloudConfigs: { central: own }, set: { defaults: '3.6' } }, '3.6'],
-    ['--set alone', { set: { defaults: '2.3' } }, '2.3'],
+    ['only a worker cloud-config', { workers: 1, cloudConfigs: { worker: own } }, '3.6'],
+    ['a cloud-config without coreos.etcd2', { cloudConfigs: { central: unitAlone } }, '3.6'],
+    ['a cloud-config with coreos.etcd2', { cloudConfigs: { central: own } }, '2.3'],
+    ['coreos.etcd2 and --set', { cloudConfigs: { central: own }, set: { defaults: '3.6' } }, '3.6'],
+    ['only --set', { set: { defaults: '2.3' } }, '2.3'],
     ['no v3 API', { enableV3: false }, '2.3'],
-  ])('with %s', (_what, spec, defaults) => {
+  ])('picks the expected defaults with %s', (_what, spec, defaults) => {
     const plan = planOf({ central: 3, ...spec });
     const again = { ...specOf(plan), enableV3: spec.enableV3 };
 
@@ -63,13 +63,13 @@ describe('the members of a new cluster', () => {
     expect(upCommand(again).includes('--set')).toBe(spec.set !== undefined);
   });
 
-  it.each(['defaults', 'ETCD_DEFAULTS'])('cannot have an empty value for %s', (name) => {
+  it.each(['defaults', 'ETCD_DEFAULTS'])('rejects an empty value for %s', (name) => {
     const spec = { ...specOf(planOf({ central: 1 })), set: { [name]: '' } };
 
     expect(() => checkSpec(spec)).toThrow('--set defaults=: must be 3.6 or 2.3');
   });
 
-  it('keep their defaults when they are exported, which a real etcd has anyway', () => {
+  it('exports the defaults setting, except for a real etcd', () => {
     const plan = planOf({ central: 1, workers: 0 });
     const real = describeForExport(plan, { store: 'etcd' });
 
@@ -80,8 +80,8 @@ describe('the members of a new cluster', () => {
   });
 });
 
-describe('a cluster of an earlier release', () => {
-  it('keeps the defaults of 2.3 at its next start, also for added nodes, until --set changes them', () => {
+describe('a cluster from an earlier release', () => {
+  it('keeps the 2.3 defaults until --set changes them', () => {
     const plan = storedEarlier();
     const spec = specOf(plan);
 
@@ -91,18 +91,18 @@ describe('a cluster of an earlier release', () => {
     expect(membersOf(changed)).toEqual(['3.6']);
   });
 
-  it('starts although it has stored enable-v2=false', () => {
+  it('accepts a stored enable-v2=false', () => {
     expect(() => checkSpec(specOf(storedEarlier({ ETCD_ENABLE_V2: 'false' })))).not.toThrow();
   });
 });
 
-describe('a setting without effect', () => {
+describe('settings that have no effect', () => {
   const given = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '2026-01-01' };
   const plain = { name: 'x', central: 1, workers: 1, cloudConfigs: {}, ignoreUnknown: false };
   const warningsOf = (more: Partial<ClusterSpec>): readonly string[] =>
     makePlan({ ...plain, ...more }, given).warnings.map(({ text }) => text);
 
-  it.each(['enable-v2', 'ETCD_ENABLE_V2'])('%s=false is refused, but for a real etcd', (name) => {
+  it.each(['enable-v2', 'ETCD_ENABLE_V2'])('rejects %s=false, except for a real etcd', (name) => {
     const set = { [name]: false };
 
     expect(() => warningsOf({ set })).toThrow(
@@ -112,7 +112,7 @@ describe('a setting without effect', () => {
     expect(warningsOf({ set: { [name]: true } })).toEqual([]);
   });
 
-  it('is named where only proxies read it, or only the v3 API', () => {
+  it('warns about a setting that only proxies or the disabled v3 API read', () => {
     expect(warningsOf({ set: { 'proxy-dial-timeout': 5 } })).toEqual([
       expect.stringMatching(/^--set proxy-dial-timeout=5 has no effect: .*only proxies read/),
     ]);
@@ -125,13 +125,13 @@ describe('a setting without effect', () => {
     ['client-cert-auth', true, 'no member listens on an https URL'],
     ['peer-auto-tls', true, 'no member listens on an https URL'],
     ['bump-revision', 1000, 'it only applies to data imported with --from'],
-  ])('%s is named where the cluster lacks what it applies to', (name, value, why) => {
+  ])('warns about %s when the cluster lacks what it applies to', (name, value, why) => {
     expect(warningsOf({ set: { [name]: value } })).toEqual([
       expect.stringContaining(`--set ${name}=${value} has no effect: ${why}`),
     ]);
   });
 
-  it('is named where a cloud-config has it', () => {
+  it('warns about ineffective settings in a cloud-config', () => {
     const line = 'Environment=ETCD_ENABLE_V2=false ETCD_ENABLE_V3=false ETCD_MAX_TXN_OPS=5';
     const dropIn = `      drop-ins:\n        - name: 40.conf\n          content: "[Service]\\n${line}"\n`;
     const central = { ...unitAlone, text: `${unitAlone.text}${dropIn}` };

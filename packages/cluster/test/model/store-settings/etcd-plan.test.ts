@@ -8,7 +8,7 @@ const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
 const plan = planOf({ name: 'e', central: 2, workers: 1 }, { etcd });
 const [n1, , w1] = plan.nodes;
 
-it('members know each other by names, and tell clients their addresses', () => {
+it('advertises host names to peers and IP addresses to clients', () => {
   expect(n1?.store).toMatchObject({
     ETCD_DISCOVERY: '',
     ETCD_INITIAL_CLUSTER: 'n1=http://n1.corral:2380,n2=http://n2.corral:2380',
@@ -18,7 +18,7 @@ it('members know each other by names, and tell clients their addresses', () => {
   });
 });
 
-it('each node has its own address for every other one, by which its link is known', () => {
+it('gives each node a separate address for every link to another node', () => {
   const seenFrom = (name: string): readonly string[] =>
     hostsOf(plan, name, plan.nodes)
       .filter((host) => host.name.endsWith('.corral'))
@@ -36,7 +36,7 @@ it('each node has its own address for every other one, by which its link is know
   ]);
 });
 
-it('a worker passes connections on to the members, over its links', () => {
+it('runs a worker as an etcd gateway to the member host names', () => {
   expect(etcdCommand(plan, w1!, plan.nodes).slice(1)).toEqual([
     'gateway',
     'start',
@@ -45,7 +45,7 @@ it('a worker passes connections on to the members, over its links', () => {
   ]);
 });
 
-it('ports of a cloud-config count, whatever it says of other members', () => {
+it('uses the ports of a cloud-config but not its name or discovery URL', () => {
   const text = `#cloud-config
 coreos:
   etcd2:

@@ -17,10 +17,10 @@ const quick: ClusterSpec = { ...plain, failover: 'quick' };
 const told = ({ nodes }: Pick<ClusterPlan, 'nodes'>): readonly (string | undefined)[] =>
   nodes.map((node) => /ETCD_FAILOVER=(\w+)/.exec(storeDropIn(node))?.[1]);
 
-describe('a plan with the quick failover', () => {
+describe('a cluster with quick failover', () => {
   const { plan } = makePlan(quick, given);
 
-  it('tells every store, also those of nodes that are added and of other machines', () => {
+  it('sets ETCD_FAILOVER on all nodes, including added and exported ones', () => {
     const exported = describeForExport(plan).nodes;
     const { omissions } = describeForExport(plan, { store: 'etcd' });
 
@@ -33,22 +33,22 @@ describe('a plan with the quick failover', () => {
     });
   });
 
-  it('is in the status, and in the command that makes one like it', () => {
+  it('shows the setting in the status and in the corral up command', () => {
     expect(storeFacts(plan).failover).toBe('quick');
     expect(upCommand(specOf(plan))).toContain(' --failover quick ');
   });
 });
 
-describe('a cluster that was booted without a word about it', () => {
+describe('a cluster booted without a failover setting', () => {
   const { plan } = makePlan(plain, given);
 
-  it('leaves it to the store, whose clients see what those of etcd see', () => {
+  it('leaves ETCD_FAILOVER unset, which is equivalent to etcd', () => {
     expect(told(plan)).toEqual([undefined, undefined]);
     expect(storeFacts(plan).failover).toBeUndefined();
     expect(differences({ ...plain, failover: 'etcd' }, plan)).toEqual([]);
   });
 
-  it('differs while it runs, and takes it when it starts', () => {
+  it('requires a restart to change the failover mode', () => {
     const next = withCloudConfigs(plan, quick).plan;
     const back = withCloudConfigs(next, { ...plain, failover: 'etcd' }).plan;
 
@@ -63,7 +63,7 @@ describe('a cluster that was booted without a word about it', () => {
   });
 });
 
-it('a cloud-config can say it, too', () => {
+it('reads the failover mode from a cloud-config', () => {
   const text =
     '#cloud-config\ncoreos:\n  units:\n  - name: etcd2.service\n    command: start\n    drop-ins:\n    - name: a.conf\n      content: |\n        [Service]\n        Environment=ETCD_FAILOVER=quick\n';
   const cloudConfigs = { central: { file: 'c.yaml', text } };
@@ -71,7 +71,7 @@ it('a cloud-config can say it, too', () => {
   expect(failoverOf(makePlan({ ...plain, cloudConfigs }, given).plan)).toBe('quick');
 });
 
-it('a real etcd has one way alone, and says so before anything is booted', () => {
+it('rejects quick failover for a real etcd, and unknown modes', () => {
   const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
   const asked = { ...plain, store: 'etcd', failover: 'etcd' } as const;
   const slow = { ...plain, failover: 'slow' } as unknown as ClusterSpec;

@@ -36,7 +36,7 @@ describe('a central cloud-config', () => {
       'https://discovery.etcd.io/new?size=3',
       'this URL creates tokens: use the URL that it returns',
     ],
-  ])('whose discovery is %s gets a token of the cluster, and its line is told', (url, flaw) => {
+  ])('replaces the unusable discovery URL %s and warns with its line', (url, flaw) => {
     const central = file('c', [`discovery: ${url}`, 'listen-client-urls: http://0.0.0.0:2379']);
     const { plan, said } = planned({ cloudConfigs: { central } });
 
@@ -47,7 +47,7 @@ describe('a central cloud-config', () => {
     ]);
   });
 
-  it('without a way to other members gets one; the comment that was its discovery is told', () => {
+  it('adds a discovery URL if there is none, and points to the commented-out line', () => {
     const lines = ['name: a', '# discovery: https://discovery.etcd.io/<token>'];
     const { plan, said } = planned({ central: 1, cloudConfigs: { central: file('c', lines) } });
 
@@ -55,7 +55,7 @@ describe('a central cloud-config', () => {
     expect(said.join()).toMatch(/^c.yaml:5 neither discovery nor initial-cluster is set for etcd2/);
   });
 
-  it('with a token of its own keeps it, also one that a drop-in sets', () => {
+  it('keeps a valid discovery token, even one set in a drop-in', () => {
     const url = 'https://discovery.etcd.io/0123abc';
     const inSection = planned({ cloudConfigs: { central: file('c', [`discovery: ${url}`]) } });
     const text = `#cloud-config
@@ -74,7 +74,7 @@ coreos:
     }
   });
 
-  it('that names machines elsewhere is told so, and its nodes find each other all the same', () => {
+  it('replaces an initial-cluster of foreign hosts with discovery, and warns', () => {
     const list = 'a=http://$private_ipv4:2380,b=http://192.0.2.5:2380,c=http://192.0.2.6:2380';
     const lines = ['name: a', `initial-cluster: ${list}`];
     const { plan, said } = planned({ cloudConfigs: { central: file('c', lines) } });
@@ -91,7 +91,7 @@ coreos:
     ]);
   });
 
-  it('whose list fits the nodes is used as it is', () => {
+  it('keeps an initial-cluster that matches the nodes', () => {
     const lines = ['name: solo', 'initial-cluster: solo=http://$private_ipv4:2380'];
     const { plan, said } = planned({ central: 1, cloudConfigs: { central: file('c', lines) } });
 
@@ -100,7 +100,7 @@ coreos:
     expect(said).toEqual([]);
   });
 
-  it('that lists itself by its host name finds itself', () => {
+  it('resolves the node hostname in initial-cluster to its address', () => {
     const lines = ['name: solo', 'initial-cluster: solo=http://core-1:2380'];
     const { text } = file('c', lines);
     const central = { file: 'c.yaml', text: `${text}hostname: core-1\n` };
@@ -113,7 +113,7 @@ coreos:
     expect(said).toEqual([]);
   });
 
-  it('that tells the others the address of another machine tells them its own', () => {
+  it('replaces a foreign advertised address with that of the node', () => {
     const lines = [
       'discovery: https://discovery.etcd.io/abc',
       'advertise-client-urls: http://192.0.2.9:2379,http://192.0.2.9:4001',
@@ -143,7 +143,7 @@ coreos:
     ['listen-client-urls', 'http://a:2379, http://0.0.0.0', 'has no port', /:2379, or :2380/],
     ['initial-advertise-peer-urls', 'http://a:2380/v2', 'has a path', 'use http://a:2380'],
     ['listen-client-urls', 'tcp://0.0.0.0:2379', 'begins with tcp://', /supports only http/],
-  ])('with %s: %s is refused with its line', (option, url, why, cure) => {
+  ])('rejects %s: %s and reports its line', (option, url, why, cure) => {
     const central = file('c', ['name: a', `${option}: ${url}`]);
     const refused: unknown = expect.objectContaining({
       code: 'E_CLOUD_CONFIG',
@@ -155,7 +155,7 @@ coreos:
     expect(() => planned({ cloudConfigs: { central } })).toThrow(why);
   });
 
-  it('that leaves its URLs out listens where the node is', () => {
+  it('defaults to listening on all addresses and advertising the node address', () => {
     const central = file('c', ['discovery: https://discovery.etcd.io/abc']);
     const { plan } = planned({ central: 1, cloudConfigs: { central } });
 
@@ -170,7 +170,7 @@ coreos:
     ]);
   });
 
-  it('that has no section and starts the store by its unit has a store', () => {
+  it('runs a store when only the etcd2.service unit is listed', () => {
     const text = '#cloud-config\ncoreos:\n  units: [{name: etcd2.service, command: start}]\n';
     const { plan } = planned({ central: 1, cloudConfigs: { central: { file: 'c.yaml', text } } });
 
@@ -185,7 +185,7 @@ coreos:
       'c.yaml:4 lists only one member',
       '--central 1',
     ],
-  ])('with %j is refused for three nodes, with its line and a cure', (lines, message, cure) => {
+  ])('rejects %j for three members and suggests a remedy', (lines, message, cure) => {
     const { plan } = planned({ cloudConfigs: { central: file('c', lines) } });
 
     expect(() => checkCentralNodes(plan)).toThrow(
@@ -198,7 +198,7 @@ coreos:
   });
 });
 
-describe('what a boot will leave out is told before it, once and with its place:', () => {
+describe('warnings about cloud-config entries that a boot will skip', () => {
   it.each([
     [
       'users: [{name: demo, coreos_ssh_import_github: someone}]',
@@ -213,7 +213,7 @@ describe('what a boot will leave out is told before it, once and with its place:
       'manage_etc_hosts: all',
       'c.yaml:5:19 "all" is not a valid value for manage_etc_hosts; use localhost, or remove the key',
     ],
-  ])('%s', (line, warning) => {
+  ])('reports %s once, with its location', (line, warning) => {
     const { text } = file('c', ['discovery: https://discovery.etcd.io/abc']);
     const central = { file: 'c.yaml', text: `${text}${line}\n` };
     const { said } = planned({ central: 1, cloudConfigs: { central } });
@@ -221,7 +221,7 @@ describe('what a boot will leave out is told before it, once and with its place:
     expect(said.filter((one) => one.startsWith('c.yaml:5'))).toEqual([warning]);
   });
 
-  it('a unit whose name leads out of its folder', () => {
+  it('reports a unit name that contains a slash', () => {
     const { text } = file('c', ['discovery: https://discovery.etcd.io/abc']);
     const central = { file: 'c.yaml', text: `${text}  units: [{name: a/b, command: start}]\n` };
     const { said } = planned({ central: 1, cloudConfigs: { central } });
@@ -231,7 +231,7 @@ describe('what a boot will leave out is told before it, once and with its place:
     ]);
   });
 
-  it('a discovery URL of etcd 0.4 that is none', () => {
+  it('reports an invalid discovery URL in the etcd 0.4 section', () => {
     const text = '#cloud-config\ncoreos:\n  etcd:\n    discovery: x\n';
     const { said } = planned({ central: 1, cloudConfigs: { central: { file: 'c.yaml', text } } });
 
@@ -241,7 +241,7 @@ describe('what a boot will leave out is told before it, once and with its place:
   });
 });
 
-describe('a worker', () => {
+describe('a worker cloud-config', () => {
   const central = file('c', ['discovery: https://discovery.etcd.io/abc']);
   const workerOf = (lines: readonly string[], more: ClusterSpec['cloudConfigs'] = { central }) => {
     const cloudConfigs = { ...more, worker: file('w', ['proxy: on', ...lines]) };
@@ -261,14 +261,14 @@ describe('a worker', () => {
       ['initial-cluster: 6d8d9d92=http://192.0.2.7:2380'],
       /^w.yaml:5 initial-cluster lists hosts that are not nodes of this cluster \(192.0.2.7\)/,
     ],
-  ])('with %j follows the central nodes of its cluster', (lines, word) => {
+  ])('uses the discovery URL of the central nodes and warns, given %j', (lines, word) => {
     const { store, said } = workerOf(lines);
 
     expect(store).toMatchObject({ ETCD_DISCOVERY: url });
     expect(said).toEqual([expect.stringMatching(word)]);
   });
 
-  it('that names central nodes, or their token, is left alone', () => {
+  it('is unchanged if it already points to the central nodes', () => {
     for (const line of [`discovery: ${url}`, 'initial-cluster: n1=http://127.7.0.1:2380']) {
       const { store, said } = workerOf([line]);
 
@@ -277,7 +277,7 @@ describe('a worker', () => {
     }
   });
 
-  it('of the built-in file follows central nodes that have a file, without a word', () => {
+  it('silently adopts a custom central discovery URL if it is the built-in one', () => {
     const { plan, said } = planned({ central: 1, workers: 1, cloudConfigs: { central } });
 
     expect(plan.nodes[1]?.store).toEqual({ ETCD_DISCOVERY: url });
@@ -285,14 +285,14 @@ describe('a worker', () => {
     expect(planAddedNode(plan, 'worker').store).toEqual({ ETCD_DISCOVERY: url });
   });
 
-  it('with a token of its own follows central nodes of the built-in file, without a word', () => {
+  it('silently adopts the discovery URL of built-in central nodes', () => {
     const { store, said } = workerOf([`discovery: ${url}`], {});
 
     expect(store).toMatchObject({ ETCD_DISCOVERY: own });
     expect(said).toEqual([]);
   });
 
-  it('is given the list where the central nodes have one', () => {
+  it('uses the initial-cluster of the central nodes if they have one', () => {
     const alone = file('c', ['name: a', 'initial-cluster: a=http://localhost:2380']);
     const { store } = workerOf([`discovery: ${url}`], { central: alone });
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { nodeUrls } from '../../../src/model/store-settings/store-urls.js';
 import { alone, planOf } from '../../support/plan.js';
 
-it('the first client URL needs no certificate, whatever the cloud-config begins with', () => {
+it('lists http client URLs before https ones', () => {
   const { file, text } = alone();
   const both = 'https://0.0.0.0:2379,http://0.0.0.0:4001,http://0.0.0.0:4002';
   const central = { file, text: text.replace(/(listen-client-urls: ).*/, `$1${both}`) };

@@ -27,10 +27,10 @@ const withVariable = (value: string): ClusterSpec => {
 const told = ({ nodes }: Pick<ClusterPlan, 'nodes'>): readonly boolean[] =>
   nodes.map((node) => storeDropIn(node).includes('Environment="ETCD_ENABLE_V3=true"\n'));
 
-describe('a plan', () => {
+describe('the v3 API of a new cluster', () => {
   const { plan } = makePlan(plain, given);
 
-  it('has the v3 API on every node, also on one that is added; the option changes nothing', () => {
+  it('is enabled on all nodes by default, including added ones', () => {
     const added = planAddedNode(plan, 'central');
 
     expect(told(plan)).toEqual([true, true]);
@@ -38,7 +38,7 @@ describe('a plan', () => {
     expect(makePlan(asked, given)).toEqual(makePlan(plain, given));
   });
 
-  it('has no v3 API where a cloud-config turns it off, and does not differ from what was asked for', () => {
+  it('can be disabled by a cloud-config unless enableV3 is set', () => {
     const own = makePlan(withVariable('false'), given).plan;
 
     expect(servesV3(own)).toBe(false);
@@ -46,7 +46,7 @@ describe('a plan', () => {
     expect(servesV3(makePlan({ ...withVariable('false'), enableV3: true }, given).plan)).toBe(true);
   });
 
-  it('tells a real etcd nothing, which serves it in any case', () => {
+  it('needs no setting on a real etcd', () => {
     const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
     const real = makePlan({ ...asked, store: 'etcd' }, { ...given, etcd }).plan;
 
@@ -58,14 +58,14 @@ describe('a plan', () => {
 describe('a cluster that was booted without the v3 API', () => {
   const { plan } = makePlan(old, given);
 
-  it('stays so, also its new nodes', () => {
+  it('keeps it disabled, including on added nodes', () => {
     expect(told(plan)).toEqual([false, false]);
     expect(told({ nodes: [planAddedNode(plan, 'central')] })).toEqual([false]);
     expect(differences(plain, plan)).toEqual([]);
     expect(told(withCloudConfigs(plan, plain).plan)).toEqual([false, false]);
   });
 
-  it('differs while it runs, and takes it when it starts', () => {
+  it('requires a restart to enable it', () => {
     const next = withCloudConfigs(plan, asked).plan;
 
     expect(differences(asked, plan)).toEqual(['v3 API: off -> on']);
@@ -77,13 +77,13 @@ describe('a cluster that was booted without the v3 API', () => {
     expect(differences(asked, next)).toEqual([]);
   });
 
-  it('has no client of it, and says what it lacks', () => {
+  it('explains how to enable it when a v3 client is requested', () => {
     const refused = (): unknown => connectV3(plan, stoppedStatus(plan), {});
 
     expect(refused).toThrow(/^"x" has no v3 API: boot it with enableV3: true, or with --enable-v3/);
   });
 
-  it('does not differ where its cloud-config has it', () => {
+  it('reports no difference if its cloud-config enables it', () => {
     const own = makePlan(withVariable('1'), given).plan;
 
     expect(servesV3(own)).toBe(true);
@@ -91,12 +91,10 @@ describe('a cluster that was booted without the v3 API', () => {
   });
 });
 
-describe('a member', () => {
+describe('a running cluster', () => {
   test.override('spec', { central: 1 });
 
-  test('serves clients of the v3 API, also after a stop, and so does one that is added', async ({
-    cluster,
-  }) => {
+  test('serves v3 clients after adding a member and restarting', async ({ cluster }) => {
     const { clientUrls } = await cluster.resolve('n1');
     await requireApi(cluster.plan, clientUrls[0] ?? '', 'v3');
     const before = await cluster.etcd3();

@@ -30,8 +30,8 @@ export type AccessUnderTest = {
 const here = filesBelow('/', '');
 
 export function describeAccess(name: string, get: () => AccessUnderTest): void {
-  describe(`a program on a node of the ${name} runtime`, () => {
-    it('has its exit code, and its two outputs apart', async () => {
+  describe(`running a command on a ${name} node`, () => {
+    it('returns the exit code and keeps stdout and stderr separate', async () => {
       const ends = keptEnds();
 
       const code = await get().access.run(['sh', '-c', 'echo out; echo err >&2; exit 7'], ends);
@@ -39,11 +39,11 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect([code, ends.out(), ends.err()]).toEqual([7, 'out\n', 'err\n']);
     });
 
-    it('that a signal ends has 128 and its number', async () => {
+    it('returns 128 plus the signal number if the command is killed', async () => {
       expect(await get().access.run(['sh', '-c', 'kill -KILL $$'], keptEnds())).toBe(137);
     });
 
-    it('reads what it is given to its end, and the end of it', async () => {
+    it('passes stdin to the command, including EOF', async () => {
       const ends = keptEnds('one\ntwo');
 
       const code = await get().access.run(['sh', '-c', 'cat; echo "; end"'], ends);
@@ -51,13 +51,13 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect([code, ends.out()]).toEqual([0, 'one\ntwo; end\n']);
     });
 
-    it('may end before it has read everything', async () => {
+    it('allows the command to exit before reading all its input', async () => {
       const ends = keptEnds(Readable.from(Array.from({ length: 200 }, () => Buffer.alloc(65_536))));
 
       expect(await get().access.run(['sh', '-c', 'exit 3'], ends)).toBe(3);
     });
 
-    it('gives back bytes as they were, however many', async () => {
+    it('passes large binary input and output through unchanged', async () => {
       const sum = (text: string): string => createHash('sha256').update(text).digest('hex');
       const text = 'äb\0c\n'.repeat(500_000);
       const ends = keptEnds(text);
@@ -67,7 +67,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect(sum(ends.out())).toBe(sum(text));
     });
 
-    it('gets its words as they are', async () => {
+    it('passes arguments without shell expansion', async () => {
       const ends = keptEnds();
 
       await get().access.run(['printf', '<%s>', 'a b', '$HOME', '"', "'", '', '-x'], ends);
@@ -75,7 +75,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect(ends.out()).toBe(`<a b><$HOME><"><'><><-x>`);
     });
 
-    it('knows the store of its node', async () => {
+    it('sets ETCDCTL_ENDPOINTS and CORRAL_NODE_NAME', async () => {
       const ends = keptEnds();
 
       await get().access.run(['sh', '-c', 'echo $ETCDCTL_ENDPOINTS $CORRAL_NODE_NAME'], ends);
@@ -83,7 +83,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect(ends.out()).toMatch(/^http:\/\/\S+ \S+\n$/);
     });
 
-    it('that is not there is E_PROGRAM_MISSING; what cannot be run is E_PROGRAM_UNFIT', async () => {
+    it('rejects a missing or non-executable program with distinct error codes', async () => {
       const { access } = get();
       const ends = keptEnds();
 
@@ -101,11 +101,11 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect([ends.out(), ends.err()]).toEqual(['', '']);
     });
 
-    it('that ends with 127 by itself is no error', async () => {
+    it('does not mistake exit code 127 for a missing program', async () => {
       expect(await get().access.run(['sh', '-c', 'exit 127'], keptEnds())).toBe(127);
     });
 
-    it('is sent the signals of the caller', async () => {
+    it('forwards signals from the caller to the command', async () => {
       const ends = keptEnds();
 
       const running = get().access.run(['sh', '-c', 'echo ready; exec sleep 60'], ends);
@@ -115,7 +115,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect(await running).toBe(143);
     });
 
-    it('is refused when the node does not run', async () => {
+    it('rejects the command if the node is not running', async () => {
       await expect(get().stopped.run(['true'], keptEnds())).rejects.toMatchObject({
         code: 'E_FAILED',
         message: expect.stringMatching(/is killed: cannot run commands on it$/) as string,
@@ -124,7 +124,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
     });
   });
 
-  describe(`files on a node of the ${name} runtime`, () => {
+  describe(`copying files on a ${name} node`, () => {
     /** Creates a directory with file modes and a symlink that copying must preserve. */
     const sample = (): string => {
       const folder = join(temporaryFolder(), 'sample');
@@ -144,7 +144,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
     const there = (path: string) => ({ side: get().access.files, path });
     const local = (path: string) => ({ side: here, path });
 
-    it('a folder goes there and comes back with modes and links', async () => {
+    it('preserves modes and symlinks when copying a directory in and out', async () => {
       const [source, node, back] = [sample(), await fresh(), temporaryFolder()];
 
       await copyFiles(local(source), there(node));
@@ -157,7 +157,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect(readlinkSync(join(copy, 'sub', 'link'))).toBe('../plain');
     });
 
-    it('a target that is not there is the new name, of a folder and of a file', async () => {
+    it('uses a target that does not exist as the name of the copy', async () => {
       const [source, node, back] = [sample(), await fresh(), temporaryFolder()];
 
       await copyFiles(local(source), there(`${node}/renamed`));
@@ -169,7 +169,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect(readlinkSync(join(back, 'link'))).toBe('../plain');
     });
 
-    it('the content of a folder goes into one that is there, whose mode stays', async () => {
+    it('copies the contents of SRC/. into a directory without changing its mode', async () => {
       const [source, node] = [sample(), await fresh()];
       const ends = keptEnds();
 
@@ -186,7 +186,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect(ends.out()).toBe('700\n');
     });
 
-    it('an archive is packed and unpacked as it is', async () => {
+    it('packs and unpacks a tar archive in both directions', async () => {
       const [source, node, back] = [sample(), await fresh(), temporaryFolder()];
 
       await unpackFiles(await packFiles(local(source)), there(node));
@@ -195,7 +195,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect(readFileSync(join(back, 'sample', 'plain'), 'utf8')).toBe('text\n');
     });
 
-    it('files of a node that does not run can be had all the same', async () => {
+    it('copies files from a node that is not running', async () => {
       const { stopped } = get();
       const back = temporaryFolder();
 
@@ -204,7 +204,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect(readFileSync(join(back, 'profile'), 'utf8')).not.toBe('');
     });
 
-    it('files can be put on a node that does not run, into a folder or as one', async () => {
+    it('copies files and directories to a node that is not running', async () => {
       const { stopped } = get();
       const [source, back] = [sample(), temporaryFolder()];
       const rest = (path: string) => ({ side: stopped.files, path });
@@ -224,7 +224,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect(await stopped.files.kindOf('/put/none', { follow: false })).toBeUndefined();
     });
 
-    it('what cannot be copied says which name is wrong', async () => {
+    it('names the offending path when a copy fails', async () => {
       const { access } = get();
       const [source, node] = [sample(), await fresh()];
       const plain = join(source, 'plain');
@@ -255,7 +255,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
     });
   });
 
-  describe(`the log of a node of the ${name} runtime`, () => {
+  describe(`reading logs on a ${name} node`, () => {
     const texts = (lines: readonly LogLine[]): string[] => lines.map(({ text }) => text);
     const at = (ms: number): string => new Date(ms).toISOString();
     const line = (msg: string): string =>
@@ -271,7 +271,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       );
     };
 
-    it('is whole lines with their times, those of our programs as they are', async () => {
+    it('returns JSON lines unchanged, with their node and timestamp', async () => {
       const { access, say } = get();
       const [one, two] = [line('one'), line('two')];
       await say('whole.service', [one, two]);
@@ -287,7 +287,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect(source.seen).toBe(true);
     });
 
-    it('goes on as it grows when it is followed, and each line comes once', async () => {
+    it('returns each new line once when following a log', async () => {
       const { access, say } = get();
       await say('grows.service', [line('first')]);
       const source = access.log({ unit: 'grows.service', follow: true });
@@ -304,7 +304,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       ]);
     });
 
-    it('begins with its last lines where only these are wanted, and goes on', async () => {
+    it('starts with the requested number of lines and then follows', async () => {
       const { access, say } = get();
       await say(
         'long.service',
@@ -322,7 +322,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect(texts(after).filter((text) => text.includes('line '))).toEqual([]);
     });
 
-    it('of a unit that never ran is none; those that ran are named', async () => {
+    it('lists units that have a log, and returns nothing for others', async () => {
       const { access, say } = get();
       await say('named.service', [line('x')]);
       const source = access.log({ unit: 'none.service', follow: false });
@@ -332,7 +332,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
       expect(await access.lastLines('none.service', 3)).toEqual([]);
     });
 
-    it('has its last lines at hand', async () => {
+    it('returns the last lines of a log, oldest first', async () => {
       const { access, say } = get();
       await say('last.service', [line('one'), line('two'), line('three')]);
 

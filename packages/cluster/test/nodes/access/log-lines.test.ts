@@ -10,7 +10,7 @@ const path = (): string => join(temporaryFolder(), 'a.log');
 const at = (second: number, msg: string): string =>
   `{"time":"2026-01-01T00:00:0${second}.000Z","msg":"${msg}"}`;
 
-it('lines of etcd have their time, whatever its zone is', () => {
+it('parses the timestamps of etcd log lines and converts them to UTC', () => {
   const texts = [
     '{"level":"info","ts":"2026-01-01T01:00:01.000+0100","msg":"a"}',
     '{"level":"warn","ts":1767225601.0000001,"msg":"b"}',
@@ -22,7 +22,7 @@ it('lines of etcd have their time, whatever its zone is', () => {
   expect(texts.map(timeOf)).toEqual([time, time, time, undefined]);
 });
 
-it('logs are merged by time; a line without one stays behind the line before it', async () => {
+it('merges logs by time and keeps an untimed line with its predecessor', async () => {
   const [one, two] = [path(), path()];
   writeFileSync(one, `${at(1, 'a')}\n  stack of a\n${at(4, 'd')}\n`);
   writeFileSync(two, `banner\n${at(2, 'b')}\n${at(3, 'c')}\n`);

@@ -25,8 +25,7 @@ import { containersHere } from './engine-here.js';
 const here = await containersHere();
 const home = mkdtempSync(join(tmpdir(), 'corral-access-'));
 const own = ensureSshKey(join(home, 'own'));
-const central =
-  alone(`  # A port that a socket unit opens is published; nobody needs to listen there for that.
+const central = alone(`  # The port of a socket unit is published even if nothing listens on it.
   units:
     - name: opens.socket
       content: |
@@ -87,7 +86,7 @@ if (here !== undefined) {
   }));
 }
 
-describe.runIf(here !== undefined)('a program in a container', () => {
+describe.runIf(here !== undefined)('running a command in a container', () => {
   /** Creates a fake terminal of 100 columns that captures its output. */
   const terminal = () => {
     const raw: boolean[] = [];
@@ -101,7 +100,7 @@ describe.runIf(here !== undefined)('a program in a container', () => {
     return { ends, stdin, stdout, raw, kept };
   };
 
-  it('has a terminal where the caller has one, raw while it runs, of the same size', async () => {
+  it('allocates a terminal, enables raw mode and forwards size changes', async () => {
     const { ends, stdin, stdout, raw, kept } = terminal();
     const script =
       'tty; echo $TERM; while :; do stty size; read line || exit 3; ' +
@@ -133,7 +132,7 @@ describe.runIf(here !== undefined)('a program in a container', () => {
     expect(stdout.listenerCount('resize')).toBe(0);
   });
 
-  it('gets Ctrl-C as a key, and the end of a shell is its exit code', async () => {
+  it('forwards Ctrl-C to the shell and returns the shell exit code', async () => {
     const { ends, stdin, kept } = terminal();
 
     const shell = open('n1', 'running').shell(ends);
@@ -149,7 +148,7 @@ describe.runIf(here !== undefined)('a program in a container', () => {
     expect(kept.out()).toContain('130\r\n');
   });
 
-  it('is root, and in the environment of logins', async () => {
+  it('runs as root with the login environment', async () => {
     const ends = keptEnds();
 
     await open('n1', 'running').run(['sh', '-c', 'id -u; pwd; etcdctl cluster-health'], ends);
@@ -157,7 +156,7 @@ describe.runIf(here !== undefined)('a program in a container', () => {
     expect(ends.out(), ends.err()).toMatch(/^0\n\/\nmember .*cluster is healthy\n$/s);
   });
 
-  it('sees what is mounted in memory, and files go there', async () => {
+  it('copies files into a tmpfs mount', async () => {
     const access = open('n1', 'running');
     const file = join(home, 'file');
     writeFileSync(file, 'text\n');
@@ -172,7 +171,7 @@ describe.runIf(here !== undefined)('a program in a container', () => {
 });
 
 describe.runIf(here !== undefined)('the journal of a container', () => {
-  it('says of lines of others when they came and from whom', async () => {
+  it('prefixes plain-text messages with their time and source', async () => {
     await run('systemd-run', '-q', '--wait', '--unit=plain.service', 'echo', 'hello there');
     await run('journalctl', '--sync');
 
@@ -183,7 +182,7 @@ describe.runIf(here !== undefined)('the journal of a container', () => {
     ]);
   });
 
-  it('of a node that ended since it was looked at is read all the same', async () => {
+  it('can be read if the node stopped after its status was taken', async () => {
     const [late, known] = await Promise.all(
       (['running', 'killed'] as const).map((seen) => open('w1', seen).loggedUnits()),
     );
@@ -194,7 +193,7 @@ describe.runIf(here !== undefined)('the journal of a container', () => {
   it.each([
     ['n1', 'running'],
     ['w1', 'killed'],
-  ] as const)('that cannot be read is no empty one: %s, %s', async (name, nodeState) => {
+  ] as const)('throws if journalctl fails (%s, %s)', async (name, nodeState) => {
     await expect(open(name, nodeState).lastLines('etcd2.service', NaN)).rejects.toMatchObject({
       code: 'E_FAILED',
       message: expect.stringMatching(
@@ -203,7 +202,7 @@ describe.runIf(here !== undefined)('the journal of a container', () => {
     });
   });
 
-  it('leaves nothing running inside when it is followed no more', async () => {
+  it('stops journalctl in the node when the follower is closed', async () => {
     const source = open('n1', 'running').log({ unit: 'etcd2.service', follow: true });
     await source.more();
     const during = await poll(
@@ -211,21 +210,21 @@ describe.runIf(here !== undefined)('the journal of a container', () => {
         const { stdout } = await run('pgrep', '-c', 'journalctl');
         return stdout.trim() === '0' ? undefined : stdout.trim();
       },
-      { clock: systemClock, what: 'journalctl inside', timeoutMs: 10_000 },
+      { clock: systemClock, what: 'journalctl to start', timeoutMs: 10_000 },
     );
 
     source.close();
     const after = await poll(
       async () => ((await run('pgrep', '-c', 'journalctl')).stdout.trim() === '0' ? 0 : undefined),
-      { clock: systemClock, what: 'its end', timeoutMs: 10_000 },
+      { clock: systemClock, what: 'journalctl to exit', timeoutMs: 10_000 },
     );
 
     expect([during, after]).toEqual(['1', 0]);
   });
 });
 
-describe.runIf(here !== undefined)('from outside', () => {
-  it('ssh logs in as core with the key of the cluster, and keeps the key of the node', async () => {
+describe.runIf(here !== undefined)('ssh and Docker access from the host', () => {
+  it('logs in as core with the cluster key and a per-node host key alias', async () => {
     const target = await open('n1', 'running', 'abc').ssh();
     const ends = keptEnds();
     const words = ['ssh', '-F', 'none', '-i', target.identityFile ?? '', '-o', 'BatchMode=yes'];
@@ -243,7 +242,7 @@ describe.runIf(here !== undefined)('from outside', () => {
     });
   });
 
-  it('ssh logs in with a key that the cloud-config names, and with no other', async () => {
+  it('accepts an ssh key from the cloud-config and rejects an unknown key', async () => {
     const { host, port, user } = await open('n1', 'running').ssh();
     const stranger = ensureSshKey(join(home, 'stranger'));
     const settings = ['BatchMode=yes', 'IdentitiesOnly=yes', 'StrictHostKeyChecking=no'];
@@ -259,18 +258,18 @@ describe.runIf(here !== undefined)('from outside', () => {
     expect([await login('own'), await login('stranger')]).toEqual([9, 255]);
   });
 
-  it('a node that is down has neither ssh nor an engine', async () => {
+  it('rejects ssh and Docker access to a paused or killed node', async () => {
     await expect(open('n1', 'paused').ssh()).rejects.toMatchObject({ code: 'E_FAILED' });
     await expect(open('n1', 'killed').dockerHost()).rejects.toMatchObject({ code: 'E_FAILED' });
   });
 
-  it('an engine is reached at the port that 2375 is published as', async () => {
+  it('returns the published port of 2375 as DOCKER_HOST', async () => {
     const port = world.plan.nodes[0]!.published?.['2375'];
 
     expect(await open('n1', 'running').dockerHost()).toBe(`tcp://127.0.0.1:${port}`);
   });
 
-  it('a node whose port 2375 is not published says so', async () => {
+  it('explains how to publish port 2375 if it is not published', async () => {
     await expect(open('w1', 'running').dockerHost()).rejects.toMatchObject({
       code: 'E_NODE_LACKS',
       message: 'port 2375 of w1 is not published: the node has no Docker daemon listening on it',
@@ -284,7 +283,7 @@ describe.runIf(here !== undefined)('from outside', () => {
 
 // This test must run last, because it kills the node.
 it.runIf(here !== undefined)(
-  'a log outlives its node, and goes on with its next life',
+  'reads the log of a killed node and resumes following after a restart',
   async () => {
     const source = open('n1', 'running').log({ unit: 'etcd2.service', follow: true });
     const first = await source.more();
@@ -300,7 +299,7 @@ it.runIf(here !== undefined)(
         const lines = await source.more();
         return lines.length > 0 ? lines : undefined;
       },
-      { clock: systemClock, what: 'its next life', timeoutMs: 20_000 },
+      { clock: systemClock, what: 'log lines after the restart', timeoutMs: 20_000 },
     );
     source.close();
 

@@ -116,8 +116,8 @@ async function asUser(user: keyof typeof keys, command: string): Promise<string>
   return (await promisify(execFile)('ssh', [...options, ...place, command])).stdout;
 }
 
-describe.runIf(here !== undefined)('a cloud-config in a node', () => {
-  it('makes users, who log in with their keys', async () => {
+describe.runIf(here !== undefined)('a cloud-config on a container node', () => {
+  it('creates users who can log in with their ssh keys', async () => {
     const tables = await node.ask('sh', '-c', 'getent passwd core ada batch; id -nG ada; ls /home');
     const shadow = await node.ask('getent', 'shadow', 'core', 'ada', 'batch');
 
@@ -139,7 +139,7 @@ core
     ]);
   });
 
-  it('starts, enables, masks and changes units', async () => {
+  it('starts, enables and masks units, and applies drop-ins', async () => {
     const properties = ['Id', 'LoadState', 'UnitFileState', 'ActiveState'];
     const stateOf = async (unit: string): Promise<string> => {
       const shown = await node.ask('systemctl', 'show', `--property=${properties.join()}`, unit);
@@ -158,7 +158,7 @@ core
     expect(limit).toBe('4321\n');
   });
 
-  it('makes a network, and leaves the address of the node alone', async () => {
+  it('configures a network interface without changing the node address', async () => {
     const { NetworkSettings: network } = await node.container.inspect();
     // Accept no-carrier, because a bridge without ports never has a carrier.
     await node.ask('/lib/systemd/systemd-networkd-wait-online', '-i', 'lan0:no-carrier');
@@ -174,7 +174,7 @@ core
     expect(route).toMatch(/^203\.0\.113\.5 via 198\.51\.100\.1 dev lan0 src 198\.51\.100\.7 /);
   });
 
-  it('may take the address of the node away: it comes back with the network', async () => {
+  it('restores the flushed node address when systemd-networkd restarts', async () => {
     const look = 'ip -brief -4 address show eth0; ip route show default';
     const before = await node.ask('sh', '-c', look);
 
@@ -187,7 +187,7 @@ core
     expect(await asUser('core', 'id -un')).toBe('core\n');
   });
 
-  it('takes the network of a config drive, too', async () => {
+  it('applies the network configuration of a config drive', async () => {
     const network = 'iface lan1 inet static\n  address 192.0.2.7\n  netmask 255.255.255.0\n';
     const metadata = '{"network_config": {"content_path": "network"}}';
     const script = `mkdir -p /run/drive/openstack/latest && cd /run/drive/openstack
@@ -206,7 +206,7 @@ core
     expect(said).toContain('Taking down interface "lan1"\n');
   });
 
-  it('meets a system that has one name, also at a login', async () => {
+  it('shows CoreOS in the login banners and no distribution in the ssh greeting', async () => {
     const banners = ['/etc/issue', '/etc/issue.net', '/etc/motd'];
     const name = (await node.ask('sh', '-c', '. /etc/os-release; echo "$PRETTY_NAME"')).trim();
     const texts = await Promise.all(banners.map((file) => node.ask('cat', file)));
@@ -219,7 +219,7 @@ core
     expect(String(greeting)).toMatch(/^SSH-2\.0-OpenSSH_[\w.]+\r\n$/);
   });
 
-  it('names the node in /etc/hosts', async () => {
+  it('writes the host name to /etc/hosts', async () => {
     expect(await node.ask('cat', '/etc/hosts')).toBe('127.0.0.1 core-07\n');
     expect(await node.ask('hostname')).toBe('core-07\n');
     expect(await node.ask('getent', 'ahostsv4', 'localhost')).toMatch(/^127\.0\.0\.1 /);

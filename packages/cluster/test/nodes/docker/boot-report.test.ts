@@ -38,7 +38,7 @@ function frameHead(text: string): Buffer {
   return head;
 }
 
-it('the units are what stands before the last line, however it comes', async () => {
+it('parses the unit list and exit code from output split across chunks', async () => {
   const { told } = await hear('a.service\tactive\nb.serv', 'ice\tfailed\nready\t1', '0\n');
 
   expect(await told).toEqual({
@@ -48,7 +48,7 @@ it('the units are what stands before the last line, however it comes', async () 
   });
 });
 
-it('a container that ends before has told nothing', async () => {
+it('returns undefined if the container exits before it is ready', async () => {
   const { told } = await hear('a.service\tactive\n');
 
   expect(await told).toBeUndefined();

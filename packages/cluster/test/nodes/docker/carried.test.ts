@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { carriedOf } from '../../../src/nodes/docker/archive/carried.js';
 import { archiveOf, pickEntries } from '../../../src/nodes/docker/archive/tar.js';
 
-it('is what the node changed, in archives without a volume', () => {
+it('groups the changed files into archives that contain no volume', () => {
   const changed = ['/etc', '/etc/own', '/etc/hosts', '/etc/resolv.conf', '/usr/bin/own', '/run/x'];
   const inVar = ['/var', '/var/lib', '/var/lib/docker', '/var/lib/own', '/var/lib/own/a', '/var/x'];
   const changes = [
@@ -37,7 +37,7 @@ it('is what the node changed, in archives without a volume', () => {
   });
 });
 
-it('takes some entries of an archive as they are, however it is cut into pieces', async () => {
+it('copies the selected entries unchanged from an archive that arrives in chunks', async () => {
   const long = `${'folder/'.repeat(40)}ü`;
   const large = randomBytes(70_000);
   const archive = pack();
@@ -84,7 +84,7 @@ it('takes some entries of an archive as they are, however it is cut into pieces'
   expect(read).toBeLessThan(bytes.length - 1024);
 });
 
-it('does not take an archive that breaks off for a whole one', async () => {
+it('rejects a truncated archive', async () => {
   const cut = async (): Promise<void> => {
     const nothing = (async function* (): AsyncGenerator<Buffer, void> {
       yield await Promise.resolve(Buffer.alloc(100, 1));

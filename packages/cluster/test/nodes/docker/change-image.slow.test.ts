@@ -39,7 +39,7 @@ b"
 // Provide placeholders, because vitest runs the body of `describe` even if it is skipped.
 const { engine, image } = here ?? { engine: undefined!, image: '' };
 
-describe.runIf(here !== undefined)('another image', () => {
+describe.runIf(here !== undefined)('changing the image of a node', () => {
   let world: StartedDockerRuntime;
   let node: DockerNode;
 
@@ -71,7 +71,7 @@ describe.runIf(here !== undefined)('another image', () => {
     return stdout;
   };
 
-  it('keeps all that the node holds, there and back', async () => {
+  it('keeps all files of the node when switching to another image and back', async () => {
     const [store] = node.clientUrls;
     await fetch(`${store}/v2/keys/kept`, { method: 'PUT', body: new URLSearchParams('value=1') });
     await run(change);

@@ -46,7 +46,7 @@ async function start(
     container,
     ask: async (...asked) => {
       const { code, stdout, stderr } = await execIn(engine!, container.id, asked);
-      if (code !== 0) throw new Error(`${asked.join(' ')} ended with ${code}: ${stdout}${stderr}`);
+      if (code !== 0) throw new Error(`${asked.join(' ')} exited with ${code}: ${stdout}${stderr}`);
       return stdout;
     },
     [Symbol.asyncDispose]: () => container.remove({ force: true, v: true }),
@@ -76,7 +76,7 @@ async function stopped(container: Docker.Container): Promise<number> {
   return (await container.inspect()).State.ExitCode;
 }
 
-describe.runIf(engine !== undefined)('a component image', () => {
+describe.runIf(engine !== undefined)('component images', () => {
   let built: readonly BuiltImage[] = [];
   const image = (target: string): string =>
     built.find((one) => one.target === target)?.reference ?? 'not built';
@@ -92,7 +92,7 @@ describe.runIf(engine !== undefined)('a component image', () => {
   });
 
   it(
-    'etcd2 is started, asked and stopped as the official one',
+    'starts, serves and stops etcd2 like the official image',
     { timeout: 3 * minutes },
     async () => {
       const urls = ['-listen-client-urls', 'http://0.0.0.0:2379'];
@@ -117,7 +117,7 @@ describe.runIf(engine !== undefined)('a component image', () => {
   );
 
   it.runIf(hasOpenssl)(
-    'etcd2 is healthy where clients need certificates',
+    'passes the etcd2 health check when client certificates are required',
     { timeout: minutes },
     async () => {
       const authority = createTestAuthority(temporaryFolder());
@@ -139,7 +139,7 @@ describe.runIf(engine !== undefined)('a component image', () => {
   );
 
   it.runIf(compose !== undefined)(
-    'etcd2 keeps its data in an exported file for Docker Compose, when a member is killed and all are made anew',
+    'keeps the data of an exported Compose cluster when its containers are recreated',
     { timeout: 5 * minutes },
     async () => {
       const name = `corral-test-${process.pid}`;
@@ -156,7 +156,7 @@ describe.runIf(engine !== undefined)('a component image', () => {
         return asked.stdout.trim();
       };
       const etcdctl = (node: string, ...words: readonly string[]): Promise<string> =>
-        eventually(`${node} to answer`, () => run('exec', '-T', node, '/etcdctl', ...words));
+        eventually(`${node} to respond`, () => run('exec', '-T', node, '/etcdctl', ...words));
       onTestFinished(async () => {
         await run('down', '-v', '-t', '0');
       });
@@ -173,7 +173,7 @@ describe.runIf(engine !== undefined)('a component image', () => {
     },
   );
 
-  it('discovery-service issues tokens', { timeout: 3 * minutes }, async () => {
+  it('issues tokens from the discovery-service image', { timeout: 3 * minutes }, async () => {
     await using service = await start(image('discovery-service'), []);
     const script =
       "fetch('http://127.0.0.1:8087/new?size=3').then((a) => a.text()).then(console.log)";
@@ -186,7 +186,7 @@ describe.runIf(engine !== undefined)('a component image', () => {
   });
 
   it(
-    'coreos-cloudinit does not take its own image for a machine',
+    'refuses to apply a cloud-config to the coreos-cloudinit container itself',
     async () => {
       await using run = await start(image('coreos-cloudinit'), ['-from-file=/etc/passwd']);
 
@@ -198,18 +198,22 @@ describe.runIf(engine !== undefined)('a component image', () => {
     minutes,
   );
 
-  it('coreos-cloudinit brings the page that checks', { timeout: minutes }, async () => {
-    const Entrypoint = ['/cloud-config-validator'];
-    await using page = await start(image('coreos-cloudinit'), [], { Entrypoint });
-    const script = "fetch('http://127.0.0.1:8088/').then((a) => a.text()).then(console.log)";
+  it(
+    'serves the validator page from the coreos-cloudinit image',
+    { timeout: minutes },
+    async () => {
+      const Entrypoint = ['/cloud-config-validator'];
+      await using page = await start(image('coreos-cloudinit'), [], { Entrypoint });
+      const script = "fetch('http://127.0.0.1:8088/').then((a) => a.text()).then(console.log)";
 
-    const text = await eventually('the page', () => page.ask('/usr/bin/node', '-e', script));
+      const text = await eventually('the page', () => page.ask('/usr/bin/node', '-e', script));
 
-    expect(text).toContain('<title>Cloud-config validator</title>');
-    expect(await stopped(page.container)).toBe(0);
-  });
+      expect(text).toContain('<title>Cloud-config validator</title>');
+      expect(await stopped(page.container)).toBe(0);
+    },
+  );
 
-  it('etcd2 with -proxy on is the proxy', { timeout: 3 * minutes }, async () => {
+  it('runs etcd2 as a proxy with -proxy on', { timeout: 3 * minutes }, async () => {
     await using etcd = await start(image('etcd2'), ['-name', 'x']);
     const cluster = ['-initial-cluster', 'x=http://localhost:2380'];
     const words = ['-proxy', 'on', ...cluster, '-listen-client-urls', 'http://127.0.0.1:2400'];
@@ -222,24 +226,28 @@ describe.runIf(engine !== undefined)('a component image', () => {
     expect(await etcd.ask('/etcdctl', 'get', '/a')).toBe('by proxy\n');
   });
 
-  it('coreos-cloudinit applies a file below a folder', { timeout: minutes }, async () => {
-    const text =
-      '#cloud-config\nwrite_files:\n  - path: /etc/me\n    content: I am $private_ipv4\n';
-    const words = ['-from-file=/data/n1.yaml', '-root=/data/root'];
-    const Env = ['COREOS_PRIVATE_IPV4=10.0.0.1'];
-    const files = [{ path: '/data/n1.yaml', text }];
-    await using run = await start(image('coreos-cloudinit'), words, { Env }, files);
+  it(
+    'applies a cloud-config under the directory given with -root',
+    { timeout: minutes },
+    async () => {
+      const text =
+        '#cloud-config\nwrite_files:\n  - path: /etc/me\n    content: I am $private_ipv4\n';
+      const words = ['-from-file=/data/n1.yaml', '-root=/data/root'];
+      const Env = ['COREOS_PRIVATE_IPV4=10.0.0.1'];
+      const files = [{ path: '/data/n1.yaml', text }];
+      await using run = await start(image('coreos-cloudinit'), words, { Env }, files);
 
-    const { code, log } = await ended(run);
+      const { code, log } = await ended(run);
 
-    expect(code, log).toBe(0);
-    const written = await run.container.getArchive({ path: '/data/root/etc/me' });
-    let tar = '';
-    for await (const piece of written) tar += String(piece);
-    expect(tar).toContain('I am 10.0.0.1');
-  });
+      expect(code, log).toBe(0);
+      const written = await run.container.getArchive({ path: '/data/root/etc/me' });
+      let tar = '';
+      for await (const piece of written) tar += String(piece);
+      expect(tar).toContain('I am 10.0.0.1');
+    },
+  );
 
-  it('is not built again while its content is the same', async () => {
+  it('does not rebuild an image whose content is unchanged', async () => {
     const again = await buildImages(engine!, { targets: ['etcd2'], environment: process.env });
 
     expect(again).toMatchObject([{ reference: image('etcd2'), cached: true }]);

@@ -69,16 +69,22 @@ async function isStarted(
 const halted = { policy: 'on-failure', status: 'exited', code: 143 };
 
 it.each([
-  ['halted by the engine', true, halted],
-  ['lost in its crash', true, { ...halted, code: 255 }],
-  ['started by the engine', false, { ...halted, status: 'running' }],
+  ['halted by Docker', true, halted],
+  ['lost in a Docker crash', true, { ...halted, code: 255 }],
+  ['restarted by Docker', false, { ...halted, status: 'running' }],
   ['stopped or killed on purpose', false, { ...halted, policy: 'no' }],
-  ['turned off from inside', false, { ...halted, code: 0 }],
+  ['powered off from inside', false, { ...halted, code: 0 }],
   ['never started', false, { ...halted, status: 'created', code: 128 }],
-])('a node that was %s is started when the engine is back: %s', async (_, expected, found) => {
-  expect(await isStarted(found)).toBe(expected);
-});
+])(
+  'decides whether to start a node that was %s after Docker restarts: %s',
+  async (_, expected, found) => {
+    expect(await isStarted(found)).toBe(expected);
+  },
+);
 
-it.each(['stop', 'kill', 'giveUp'] as const)('a %s at that moment wins', async (end) => {
-  expect(await isStarted(halted, (node) => node[end]())).toBe(false);
-});
+it.each(['stop', 'kill', 'abortStart'] as const)(
+  'does not start the node if %s is called during the check',
+  async (end) => {
+    expect(await isStarted(halted, (node) => node[end]())).toBe(false);
+  },
+);

@@ -9,20 +9,20 @@ import { DockerProvider } from '../../../src/nodes/docker/provider.js';
 import { nodeError } from '../../../src/nodes/docker/engine/removal.js';
 import { planOf } from '../../support/plan.js';
 
-describe('what an engine refuses', () => {
+describe('Docker error messages', () => {
   it.each([
     ['driver failed: Bind for 127.0.0.1:1 failed: port is already allocated', 'E_PORT_TAKEN'],
     ['write /x: no space left on device', 'E_DISK_LOW'],
     ['No such image: corral/node:x', 'E_IMAGE_MISSING'],
     ['something else', 'E_FAILED'],
-  ])('%s', (message, code) => {
+  ])('classifies the message "%s"', (message, code) => {
     const error = nodeError('n1', 'started', { statusCode: 500, json: { message } });
 
     expect(error).toMatchObject({ code, message: `n1 cannot be started: ${message}` });
   });
 });
 
-it('an engine that may be on another machine is not asked to make a cluster', async () => {
+it('rejects a Docker daemon that may be on another machine', async () => {
   // 0.0.0.0 is not a loopback address, but still reaches this test's server.
   const version = JSON.stringify({ Version: '20.10.24', ApiVersion: '1.41' });
   const server = createServer((_request, response) => void response.end(version));
@@ -41,7 +41,7 @@ it('an engine that may be on another machine is not asked to make a cluster', as
   });
 });
 
-it('an engine without control groups is refused before anything is made, with the way out', async () => {
+it('fails the preflight with a remedy if Docker has no cgroups', async () => {
   const info = { DockerRootDir: '/', CgroupDriver: 'none', CgroupVersion: '1' };
   const docker = { info: () => Promise.resolve(info) };
   const plan = planOf({ name: 'rootless', runtime: 'docker' });
@@ -59,7 +59,7 @@ it('an engine without control groups is refused before anything is made, with th
   });
 });
 
-it('an engine whose disk is full is E_DISK_LOW before anything is made', async () => {
+it('fails the preflight with E_DISK_LOW if the Docker disk is full', async () => {
   // /proc always reports zero free bytes.
   const info = { DockerRootDir: '/proc', CgroupVersion: '1' };
   const docker = { info: () => Promise.resolve(info) };
@@ -73,7 +73,7 @@ it('an engine whose disk is full is E_DISK_LOW before anything is made', async (
   });
 });
 
-it('an engine that went away is named, with what to do', () => {
+it('reports an unreachable Docker daemon as E_NO_DOCKER with a remedy', () => {
   const refused = Object.assign(new Error('connect ECONNREFUSED /var/run/docker.sock'), {
     code: 'ECONNREFUSED',
   });

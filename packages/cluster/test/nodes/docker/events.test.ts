@@ -6,7 +6,7 @@ import { readEvents } from '../../../src/nodes/docker/engine/events.js';
 const line = (attributes: Record<string, string>, action = 'start'): string =>
   `${JSON.stringify({ Type: 'container', Action: action, Actor: { Attributes: attributes } })}\n`;
 
-it('names the nodes that start, and those that reboot by themselves, however the stream is cut', async () => {
+it('reports node starts, exits and reboots from a stream split mid-line', async () => {
   const text =
     line({ 'io.corral.node': 'n1' }) +
     line({ name: 'discovery' }) +

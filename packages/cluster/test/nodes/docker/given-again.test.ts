@@ -57,7 +57,7 @@ function takingFiles(given: string[]): Readonly<Record<string, unknown>> {
   };
 }
 
-it('is its cloud-config, also when that is again the one that the container was made with', async () => {
+it('uploads the cloud-config before a restart even if it is unchanged', async () => {
   const given: string[] = [];
   const options = optionsOn({ Status: 'exited' }, takingFiles(given));
 
@@ -66,7 +66,7 @@ it('is its cloud-config, also when that is again the one that the container was 
   expect(given).toEqual([expect.stringContaining(options.node.cloudConfig.text)]);
 });
 
-it('is the list of members that the cluster has by then, to a worker of real etcds', async () => {
+it('gives a restarting worker of a real etcd cluster the current member list', async () => {
   const given: string[] = [];
   const options = optionsOn({ Status: 'exited' }, takingFiles(given));
   const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
@@ -80,7 +80,7 @@ it('is the list of members that the cluster has by then, to a worker of real etc
   expect(given.join('')).toContain(`,${added.address}:2379`);
 });
 
-it('after a restart of a unit that is its new process, however slow the engine is then', async () => {
+it('reports the new PID after a unit restart even if Docker is slow', async () => {
   const clock = new ManualClock();
   const store = (pid: number): ExecResult => ({
     code: 0,

@@ -41,9 +41,9 @@ class Changing {
 const whole = [{ name: 'n1', hasRun: true, files: { '/sbin/init': 'init', ...own } }];
 
 it.each([
-  ['before the engine has done it', false],
-  ['before it has the answer', true],
-])('is completed or taken back by the next program, killed %s', async (_, isDone) => {
+  ['before Docker performs a call', false],
+  ['before the response arrives', true],
+])('completes or rolls back an image change that crashed %s', async (_, isDone) => {
   const images: (string | undefined)[] = [];
   for (let at = 1, isKilled = true; isKilled; at += 1) {
     const changing = new Changing();
@@ -67,7 +67,7 @@ it.each([
   expect(images.join(' ')).toMatch(/^(old )+(new ?)+$/);
 });
 
-it('is taken back when somebody starts the node meanwhile', async () => {
+it('rolls back an image change if the node is started in the meantime', async () => {
   const changing = new Changing();
   const { containers } = changing;
   const [node] = containers.all;

@@ -40,19 +40,19 @@ const journalOf = (container: Docker.Container): Journal =>
   });
 
 it.each([126, 137])(
-  'is read at rest when its container dies, which the engine learns later (%i)',
+  'falls back to the journal on disk if the container dies (exit code %i)',
   async (code) => {
     expect(await journalOf(containerWith(code, 2)).lastLines('web.service', 5)).toEqual([]);
   },
 );
 
-it('cannot be read where journalctl fails in a container that runs on', async () => {
+it('throws if journalctl fails in a running container', async () => {
   const journal = journalOf(containerWith(1, Infinity));
 
   await expect(journal.lastLines('web.service', 5)).rejects.toThrow('journalctl exited with 1');
 });
 
-it('is followed while its container is removed, and other faults of the engine are told', async () => {
+it('tolerates a removed container while following, but reports other Docker errors', async () => {
   const container = containerWith(0, Infinity);
   const query = { unit: 'web.service', follow: true };
 
@@ -64,7 +64,7 @@ it('is followed while its container is removed, and other faults of the engine a
   );
 });
 
-it('waits with what nobody reads, and loses nothing', async () => {
+it('applies backpressure while lines are unread, without losing lines', async () => {
   const container = containerWith(0, Infinity);
   const entry = JSON.stringify({ MESSAGE: 'x', __REALTIME_TIMESTAMP: '1', __CURSOR: 'c' });
   const lines = Buffer.from(`${entry}\n`.repeat(1_000));

@@ -17,35 +17,35 @@ const plan = planOf(
 );
 const key = { home: '/home/ada/.local/state/corral', name: 'x' };
 
-describe('labels', () => {
-  it('are the plan, in whatever order the engine lists them', () => {
+describe('cluster labels', () => {
+  it('rebuild the plan regardless of the order of the nodes', () => {
     const nodes = plan.nodes.map((node) => nodeLabels(key, node)).reverse();
 
     expect(planFromLabels(networkLabels(key, plan), nodes)).toEqual(plan);
   });
 
-  it('of a thing that is no node do not make it one', () => {
+  it('do not turn the discovery container into a node', () => {
     const discovery = { 'io.corral.cluster': 'x', 'io.corral.home': key.home };
 
     expect(planFromLabels(networkLabels(key, plan), [discovery]).nodes).toEqual([]);
   });
 
-  it('that cannot be read are an error with the way out', () => {
+  it('cause a ClusterError if they cannot be parsed', () => {
     const read = (): unknown => planFromLabels({ 'io.corral.cluster': 'x' }, []);
 
     expect(read).toThrow(ClusterError);
     expect(read).toThrow(/the labels of cluster "x" cannot be read/);
   });
 
-  it('find what is of this cluster and this home only', () => {
+  it('filter by both the cluster name and its home', () => {
     expect(clusterFilter(key)).toEqual({
       label: ['io.corral.cluster=x', 'io.corral.home=/home/ada/.local/state/corral'],
     });
   });
 });
 
-describe('names on the engine', () => {
-  it('do not meet those of another home', () => {
+describe('Docker resource names', () => {
+  it('differ for clusters with the same name in different homes', () => {
     const other = { ...key, home: '/home/bob/.local/state/corral' };
 
     expect(engineName(key, 'n1')).toMatch(/^corral-x-[0-9a-f]{6}-n1$/);

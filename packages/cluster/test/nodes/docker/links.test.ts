@@ -12,7 +12,7 @@ import { planOf } from '../../support/plan.js';
 
 const plan = planOf({ name: 'plain', central: 2, runtime: 'docker' });
 
-it('a delay on a kernel without netem is refused with the reason, and no link is touched', async () => {
+it('rejects a delay without changing links if the kernel lacks netem', async () => {
   const scripts: string[] = [];
   const links = new DockerLinks({
     plan,
@@ -61,7 +61,7 @@ fi
   });
 }
 
-it('a reset on a kernel that cannot end connections says so', async () => {
+it('rejects a reset if the kernel cannot close connections', async () => {
   const links = nodeWhoseKernel('0 0 10.0.0.1:2380 10.0.0.2:4000');
 
   await expect(links.reset({ from: 'n1', to: 'n2' })).rejects.toMatchObject({
@@ -70,7 +70,7 @@ it('a reset on a kernel that cannot end connections says so', async () => {
   });
 });
 
-it('a reset is done where only new connections are left', async () => {
+it('accepts a reset if only new connections remain', async () => {
   const links = nodeWhoseKernel('0 0 10.0.0.1:2380 10.0.0.2:4001');
 
   await expect(links.reset({ from: 'n1', to: 'n2' })).resolves.toBeUndefined();
@@ -97,7 +97,7 @@ function withoutHardwareAddresses(routes: string): { readonly run: LinksOptions[
   };
 }
 
-it('a kernel without hardware addresses cuts a link, unless nodes route over it for containers', async () => {
+it('cuts a link without MAC matching unless the nodes route container traffic', async () => {
   const cut = { ...passRule, cut: true };
   const link = { from: 'n1', to: 'n2' };
   const plain = new DockerLinks({ plan, ...withoutHardwareAddresses('') });

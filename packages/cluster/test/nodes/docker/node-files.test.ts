@@ -11,8 +11,8 @@ function filesOf(change: Partial<NodePlan> = {}): Map<string, string> {
   return new Map(nodeFiles(options).map(({ path, text }) => [path, text]));
 }
 
-describe('the files of a node', () => {
-  it('have the cloud-config as it was written, with its variables', () => {
+describe('nodeFiles', () => {
+  it('includes the cloud-config verbatim and its address variables', () => {
     const text = '#cloud-config\ncoreos: {etcd2: {name: $private_ipv4}}\n';
 
     const files = filesOf({ cloudConfig: { file: 'x.yaml', text } });
@@ -23,7 +23,7 @@ describe('the files of a node', () => {
     );
   });
 
-  it('tell units and logins where the store is, and which bundle to trust', () => {
+  it('sets the store URL and CA bundle for units and login shells', () => {
     const files = filesOf();
 
     expect(files.get('/etc/systemd/system.conf.d/50-corral.conf')).toBe(
@@ -40,7 +40,7 @@ describe('the files of a node', () => {
     expect(files.get('/etc/corral/authorized_keys')).toBe('ssh-ed25519 A\n');
   });
 
-  it('tell locksmithctl what the cloud-config tells locksmithd, without the password', () => {
+  it('passes the locksmithd settings to locksmithctl, except for the password', () => {
     const options =
       '{endpoint: "https://lock:2379", group: web, etcd-cafile: /ca.pem, etcd-password: secret}';
     const text = `#cloud-config\ncoreos: {locksmith: ${options}}\n`;
@@ -56,7 +56,7 @@ describe('the files of a node', () => {
     expect(login).not.toContain('secret');
   });
 
-  it('tell fleet where the store is, and what the node is for', () => {
+  it('configures fleet with the store URL and the node role', () => {
     const path = '/etc/fleet/fleet.conf';
 
     expect(filesOf().get(path)).toBe(
@@ -65,7 +65,7 @@ describe('the files of a node', () => {
     expect(filesOf({ role: 'worker' }).get(path)).toContain('\ndefault_metadata=role=worker\n');
   });
 
-  it('name the units of the cloud-config, of templates their instances, and keep them known', () => {
+  it('lists the cloud-config units and keeps them loaded in systemd', () => {
     const units = '[{name: a.service}, {name: web@.service}, {name: web@1.service}, {name: "b c"}]';
     const text = `#cloud-config\ncoreos: {units: ${units}}\n`;
 
@@ -82,7 +82,7 @@ describe('the files of a node', () => {
     ['[{name: flanneld.service, enable: true}]', '[Unit]\nWants=flanneld.service\n'],
     ['[{name: flanneld.service, mask: true, command: start}]', '[Unit]\n'],
     ['[{name: flanneld.service, command: stop}, {name: a.service, command: start}]', '[Unit]\n'],
-  ])('let the engine start behind flanneld only where the units %s start that', (units, text) => {
+  ])('makes Docker want flanneld only if the units start or enable it: %s', (units, text) => {
     const cloudConfig = { file: 'x.yaml', text: `#cloud-config\ncoreos: {units: ${units}}\n` };
 
     const files = filesOf({ cloudConfig });
@@ -90,7 +90,7 @@ describe('the files of a node', () => {
     expect(files.get('/etc/systemd/system/docker.service.d/20-flannel.conf')).toBe(text);
   });
 
-  it('override the settings of the store, with what a unit file gives a meaning escaped', () => {
+  it('writes store overrides with unit file escaping', () => {
     const path = '/etc/systemd/system/etcd2.service.d/99-corral.conf';
 
     const joining = filesOf({ environment: { ETCD_INITIAL_CLUSTER: 'a%m="b"\\c' } });
@@ -101,7 +101,7 @@ describe('the files of a node', () => {
     );
   });
 
-  it('have the unit files of the cloud-config, without what it cannot have', () => {
+  it('includes the valid unit files of the cloud-config and skips invalid ones', () => {
     const units = '[{name: a.service, content: "[Service]"}, {name: b/c.service, content: x}]';
     const text = `#cloud-config\ncoreos: {etcd2: {name: $private_ipv4}, units: ${units}}\n`;
 

@@ -61,7 +61,7 @@ export async function startNode(
     ask: async (...words) => {
       const { code, stdout, stderr } = await execIn(engine, name, [...words]);
       const output = `${stdout}${stderr}`;
-      if (code !== 0) throw new Error(`${words.join(' ')} ended with ${code}: ${output}`);
+      if (code !== 0) throw new Error(`${words.join(' ')} exited with ${code}: ${output}`);
       return output;
     },
     async [Symbol.asyncDispose]() {

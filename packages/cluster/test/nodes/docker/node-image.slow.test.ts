@@ -43,7 +43,7 @@ describe.runIf(here !== undefined)('the node image', () => {
     return () => container.remove({ force: true });
   });
 
-  it('holds nothing that is of one machine', { timeout: 2 * minutes }, async () => {
+  it('contains no ssh host keys or machine ID', { timeout: 2 * minutes }, async () => {
     const found = await shell('ls /etc/ssh; cat /etc/machine-id; ls -A /run /tmp');
 
     expect(found).toContain('sshd_config');
@@ -57,27 +57,23 @@ describe.runIf(here !== undefined)('the node image', () => {
     expect(found.split('\n').slice(1)).toEqual(['232', 'etcd:700', expect.stringMatching(/^core/)]);
   });
 
-  it(
-    'starts no login by itself, and an engine when it is asked',
-    { timeout: 2 * minutes },
-    async () => {
-      const units = 'docker.service docker.socket containerd.service ssh.service sshd.socket';
+  it('activates Docker and sshd by socket, and masks getty', { timeout: 2 * minutes }, async () => {
+    const units = 'docker.service docker.socket containerd.service ssh.service sshd.socket';
 
-      const found = await shell(`systemctl is-enabled ${units} getty.target corral-node.service`);
+    const found = await shell(`systemctl is-enabled ${units} getty.target corral-node.service`);
 
-      expect(found.split('\n')).toEqual([
-        'disabled',
-        'enabled',
-        'disabled',
-        'disabled',
-        'enabled',
-        'masked',
-        'enabled',
-      ]);
-    },
-  );
+    expect(found.split('\n')).toEqual([
+      'disabled',
+      'enabled',
+      'disabled',
+      'disabled',
+      'enabled',
+      'masked',
+      'enabled',
+    ]);
+  });
 
-  it('trusts certificates that lie beside its own, also without an end of their last line', async () => {
+  it('adds extra certificates to the bundle even without a trailing newline', async () => {
     const found = await shell(`cd /etc/ssl/certs; bundle=ca-certificates.crt
       printf %s "$(sed '/END/q' $bundle)" | tee a.pem >b.pem
       /etc/ca-certificates/update.d/corral
@@ -89,7 +85,7 @@ describe.runIf(here !== undefined)('the node image', () => {
   });
 
   it(
-    'runs what is laid into its dev folder instead of its own',
+    'runs code from the dev directory instead of the installed program',
     { timeout: 2 * minutes },
     async () => {
       const own = await shell('etcd2 --version; etcdctl --version; coreos-cloudinit -version');
@@ -106,63 +102,74 @@ describe.runIf(here !== undefined)('the node image', () => {
   );
 });
 
-describe.runIf(here !== undefined)('a node', () => {
-  it('boots what it asks for, and comes back from a reboot', { timeout: 5 * minutes }, async () => {
-    const units = '[{name: etcd2.service, command: start}, {name: fleet.service, command: start}]';
-    await using node = await startNode(here!, `#cloud-config\ncoreos: {units: ${units}}\n`);
+describe.runIf(here !== undefined)('a container of the node image', () => {
+  it(
+    'starts the requested units and keeps its data across a reboot',
+    { timeout: 5 * minutes },
+    async () => {
+      const units =
+        '[{name: etcd2.service, command: start}, {name: fleet.service, command: start}]';
+      await using node = await startNode(here!, `#cloud-config\ncoreos: {units: ${units}}\n`);
 
-    const report = await node.ask('/usr/lib/corral/wait-ready');
+      const report = await node.ask('/usr/lib/corral/wait-ready');
 
-    const state = new Map(
-      report.split('\n').map((line) => [line.split('\t')[0], line.split('\t')]),
-    );
-    const runs = ['active', 'running', 'success', 'yes'];
-    expect(state.get('etcd2.service')?.slice(1, 5)).toEqual(runs);
-    expect(state.get('fleet.service')?.slice(1, 5)).toEqual(runs);
-    expect(await node.ask('curl', '-s', 'http://127.0.0.1:4001/health')).toBe('{"health":"true"}');
+      const state = new Map(
+        report.split('\n').map((line) => [line.split('\t')[0], line.split('\t')]),
+      );
+      const runs = ['active', 'running', 'success', 'yes'];
+      expect(state.get('etcd2.service')?.slice(1, 5)).toEqual(runs);
+      expect(state.get('fleet.service')?.slice(1, 5)).toEqual(runs);
+      expect(await node.ask('curl', '-s', 'http://127.0.0.1:4001/health')).toBe(
+        '{"health":"true"}',
+      );
 
-    await node.ask('etcdctl', 'set', '/kept', 'yes');
-    const { State: before } = await node.container.inspect();
-    // Ignore errors, because Docker may drop this exec's connection as the node goes down.
-    await node.ask('systemctl', 'reboot').catch(() => undefined);
-    await poll(
-      async () => {
-        const { State: now } = await node.container.inspect();
-        return (now.Running && now.StartedAt !== before.StartedAt) || undefined;
-      },
-      { clock: systemClock, what: 'the node to come back', timeoutMs: 2 * minutes },
-    );
-    await node.ask('/usr/lib/corral/wait-ready');
+      await node.ask('etcdctl', 'set', '/kept', 'yes');
+      const { State: before } = await node.container.inspect();
+      // Ignore errors, because Docker may drop this exec's connection as the node goes down.
+      await node.ask('systemctl', 'reboot').catch(() => undefined);
+      await poll(
+        async () => {
+          const { State: now } = await node.container.inspect();
+          return (now.Running && now.StartedAt !== before.StartedAt) || undefined;
+        },
+        { clock: systemClock, what: 'the node to come back', timeoutMs: 2 * minutes },
+      );
+      await node.ask('/usr/lib/corral/wait-ready');
 
-    expect(await node.ask('etcdctl', 'get', '/kept')).toBe('yes\n');
-    const boots = await node.ask('journalctl', '--no-pager', '--list-boots');
-    expect(boots.match(/^ *-?\d+ [0-9a-f]{32}/gm)?.length).toBe(2);
+      expect(await node.ask('etcdctl', 'get', '/kept')).toBe('yes\n');
+      const boots = await node.ask('journalctl', '--no-pager', '--list-boots');
+      expect(boots.match(/^ *-?\d+ [0-9a-f]{32}/gm)?.length).toBe(2);
 
-    await node.container.stop();
-    const { State: stopped } = await node.container.inspect();
-    expect([stopped.Running, stopped.ExitCode]).toEqual([false, 143]);
-  });
+      await node.container.stop();
+      const { State: stopped } = await node.container.inspect();
+      expect([stopped.Running, stopped.ExitCode]).toEqual([false, 143]);
+    },
+  );
 
-  it('without anything to start is up at once', { timeout: 5 * minutes }, async () => {
-    await using node = await startNode(here!, '#cloud-config\nmanage_etc_hosts: localhost\n');
+  it(
+    'finishes booting with a cloud-config that starts no units',
+    { timeout: 5 * minutes },
+    async () => {
+      await using node = await startNode(here!, '#cloud-config\nmanage_etc_hosts: localhost\n');
 
-    const units = await node.ask('/usr/lib/corral/wait-ready');
+      const units = await node.ask('/usr/lib/corral/wait-ready');
 
-    expect(units).toMatch(/^etcd2\.service\tinactive\tdead\tsuccess\t-\t0\tnotify\t.*$/m);
-    expect(await node.ask('cat', '/etc/hosts')).toBe('127.0.0.1 core-01\n');
-    expect(await node.ask('getent', 'hosts', 'localhost')).toMatch(
-      /^::1 +localhost|^127\.0\.0\.1 /,
-    );
-    await node.ask('hostnamectl', 'set-hostname', 'other');
-    expect(await node.ask('cat', '/etc/hostname')).toBe('other\n');
-    expect(await node.ask('systemctl', 'is-system-running', '--wait')).toBe('running\n');
-    // x32 system calls must not kill the program. Exit code 126 means that the host is not x86-64
-    // and cannot run it.
-    const ended = `echo ${otherCalls} | base64 -d >/tmp/other; chmod +x /tmp/other; /tmp/other; echo $?`;
-    expect(['7', '126']).toContain((await node.ask('sh', '-c', ended)).split('\n').at(-2));
-  });
+      expect(units).toMatch(/^etcd2\.service\tinactive\tdead\tsuccess\t-\t0\tnotify\t.*$/m);
+      expect(await node.ask('cat', '/etc/hosts')).toBe('127.0.0.1 core-01\n');
+      expect(await node.ask('getent', 'hosts', 'localhost')).toMatch(
+        /^::1 +localhost|^127\.0\.0\.1 /,
+      );
+      await node.ask('hostnamectl', 'set-hostname', 'other');
+      expect(await node.ask('cat', '/etc/hostname')).toBe('other\n');
+      expect(await node.ask('systemctl', 'is-system-running', '--wait')).toBe('running\n');
+      // x32 system calls must not kill the program. Exit code 126 means that the host is not x86-64
+      // and cannot run it.
+      const ended = `echo ${otherCalls} | base64 -d >/tmp/other; chmod +x /tmp/other; /tmp/other; echo $?`;
+      expect(['7', '126']).toContain((await node.ask('sh', '-c', ended)).split('\n').at(-2));
+    },
+  );
 
-  it('boots on cgroup v2, and what is run inside leaves its root free', async () => {
+  it('boots on cgroup v2 and keeps commands out of the root cgroup', async () => {
     await using node = await startNode(here!, '#cloud-config\n', { first: onCgroupV2 });
 
     await node.ask('/usr/lib/corral/wait-ready');
@@ -173,7 +180,7 @@ describe.runIf(here !== undefined)('a node', () => {
     expect(await node.ask('/usr/lib/corral/leaf', ...place)).toBe('0::/corral.exec\n');
   });
 
-  it('whose store cannot start says so', { timeout: 5 * minutes }, async () => {
+  it('reports a store that fails to start', { timeout: 5 * minutes }, async () => {
     const broken = '#cloud-config\ncoreos:\n  etcd2:\n    initial-cluster: x=nonsense\n';
     await using node = await startNode(here!, broken);
 

@@ -7,12 +7,12 @@ import type { LinkRule } from '../../../src/model/runtime/runtime.js';
 const rule = (change: Partial<LinkRule>): LinkRule => ({ ...passRule, ...change });
 const [own, peer] = ['10.213.0.1', '10.213.0.2'];
 
-describe('the chains of a node', () => {
-  it('are empty without rules, so that setting them heals all', () => {
+describe('filterTable', () => {
+  it('returns empty chains if there are no rules', () => {
     expect(filterTable([], own)).toBe('*filter\n:CORRAL - [0:0]\n:CORRAL-IN - [0:0]\nCOMMIT\n');
   });
 
-  it('drops a cut link where it is sent and where it arrives, one way only', () => {
+  it('drops one direction of a cut link at both sender and receiver', () => {
     const sender = filterTable([{ peer, out: rule({ cut: true }), in: undefined }], own);
     const receiver = filterTable([{ peer, out: undefined, in: rule({ cut: true }) }], own);
 
@@ -22,7 +22,7 @@ describe('the chains of a node', () => {
     expect(receiver).not.toContain('-d 10.213.0.2');
   });
 
-  it('refuses with a reset, at the node that is dialled alone, and only dials', () => {
+  it('refuses new connections with a reset at the receiver only', () => {
     const dialled = filterTable([{ peer, out: undefined, in: rule({ refuse: true }) }], own);
     const dialler = filterTable([{ peer, out: rule({ refuse: true }), in: undefined }], own);
 
@@ -30,7 +30,7 @@ describe('the chains of a node', () => {
     expect(dialler).not.toContain('REJECT');
   });
 
-  it('loses the wanted part of what is sent', () => {
+  it('drops the configured share of outgoing packets', () => {
     const table = filterTable([{ peer, out: rule({ lossRatio: 0.25 }), in: undefined }], own);
 
     expect(table).toContain(
@@ -38,7 +38,7 @@ describe('the chains of a node', () => {
     );
   });
 
-  it('lose what comes from this machine as well, which loses nothing itself', () => {
+  it('drops a share of incoming packets if the peer is the host', () => {
     const loss = rule({ lossRatio: 0.25 });
     const table = filterTable([{ peer, out: undefined, in: loss, isMachine: true }], own);
 
@@ -47,7 +47,7 @@ describe('the chains of a node', () => {
     ]);
   });
 
-  it('know what a peer passes on for its containers by the hardware address of the peer', () => {
+  it('matches packets that a peer forwards by its MAC address', () => {
     const all = rule({ cut: true, refuse: true, lossRatio: 0.25 });
 
     const table = filterTable([{ peer, out: undefined, in: all }], own);
@@ -64,14 +64,14 @@ describe('the chains of a node', () => {
   });
 });
 
-describe('the classes of a node', () => {
-  it('are taken away when nothing is slowed', () => {
+describe('trafficScript', () => {
+  it('removes traffic shaping if no outgoing link is slowed', () => {
     const cut = [{ peer, out: rule({ cut: true }), in: rule({ bytesPerSecond: 1 }) }];
 
     expect(trafficScript(cut)).toBe('tc qdisc del dev eth0 root 2>/dev/null; true');
   });
 
-  it('limit each peer alone, in bits, and let the rest pass', () => {
+  it('limits the rate to each peer separately, in bits per second', () => {
     const script = trafficScript([
       { peer, out: rule({ bytesPerSecond: 125_000 }), in: undefined },
       { peer: '10.213.0.3', out: rule({ bytesPerSecond: 1_000 }), in: undefined },
@@ -86,7 +86,7 @@ describe('the classes of a node', () => {
     expect(script).not.toContain('netem');
   });
 
-  it('delay by netem: from the delay to the delay and the jitter', () => {
+  it('configures netem for latencies from the delay to the delay plus jitter', () => {
     const out = rule({ delayMs: 80, jitterMs: 20 });
 
     const script = trafficScript([{ peer, out, in: undefined }]);

@@ -9,7 +9,7 @@ import { forPodman } from '../../../src/nodes/docker/container/podman.js';
 import { temporaryFolder } from '../../support/folder.js';
 import { planOf } from '../../support/plan.js';
 
-it('Podman reads rules from a file, and is told volumes and the address of the discovery service', async () => {
+it('passes Podman a seccomp file, labeled volumes and the discovery address', async () => {
   const folder = temporaryFolder();
   const plan = planOf({ runtime: 'docker' });
   const [node] = plan.nodes;

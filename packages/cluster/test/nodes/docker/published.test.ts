@@ -23,8 +23,8 @@ function nodesOf(file: string | undefined, central = 1): readonly NodePlan[] {
   return planOf({ central, cloudConfigs, ignoreUnknown: true, runtime: 'docker' }).nodes;
 }
 
-describe('ports to publish', () => {
-  it("are the store's client ports, sshd's, and those that socket units open", () => {
+describe('portsToPublish', () => {
+  it('returns the client ports, the socket unit ports and the ssh port', () => {
     const [plain, legacy, core] = [undefined, 'central.yaml', 'core-01.yaml'].map((file) =>
       portsToPublish(nodesOf(file)[0]!),
     );
@@ -34,7 +34,7 @@ describe('ports to publish', () => {
     expect(core).toEqual([2379, 4001, 2375, 22]);
   });
 
-  it('have that of sshd where the cloud-config puts it', () => {
+  it('uses the ssh port of a custom sshd.socket', () => {
     const [node] = nodesOf(undefined);
     const withSocket = (text: string): NodePlan => ({
       ...node!,
@@ -49,7 +49,7 @@ describe('ports to publish', () => {
     expect(sshPort(withSocket(`    - {name: sshd.socket, ${dropIn}}\n`))).toBe(2222);
   });
 
-  it('have that of the settings of an sshd that is started without its socket', () => {
+  it('uses the port in sshd_config if sshd runs without its socket', () => {
     const [node] = nodesOf(undefined);
     const settings = 'UseDNS no\\nport 2022\\n';
     const withUnits = (units: string): NodePlan => {
@@ -67,7 +67,7 @@ describe('ports to publish', () => {
 });
 
 describe('published ports', () => {
-  it('are in the URLs for this machine, with the scheme that the store speaks', () => {
+  it('appear in the host URLs with the scheme of the store', () => {
     const text = `#cloud-config
 coreos:
   etcd2:
@@ -82,7 +82,7 @@ coreos:
     ]);
   });
 
-  it('are the same ones each time, below the range of outgoing connections, none twice', async () => {
+  it('are stable, unique and below the ephemeral port range', async () => {
     const nodes = nodesOf(undefined, 3);
 
     const first = await publishPorts(nodes, new Set());
@@ -94,7 +94,7 @@ coreos:
     for (const port of ports) expect([port >= 20_000, port < 32_000]).toEqual([true, true]);
   });
 
-  it('pass over what another cluster has, and what somebody listens on', async () => {
+  it('skip ports that are reserved or already in use', async () => {
     const [node] = nodesOf(undefined);
     const [before] = await publishPorts([node!], new Set());
     const { '2379': taken = 0, '22': held = 0 } = before?.published ?? {};
@@ -107,7 +107,7 @@ coreos:
     expect(after?.published?.['22']).not.toBe(held);
   });
 
-  it('of a plan are kept for it, with that of its discovery service', async () => {
+  it('are reserved by the plan, along with the discovery port', async () => {
     const plan = planOf({ runtime: 'docker' }, { discoveryPort: 20_000 });
     const nodes = await publishPorts(plan.nodes, new Set());
 

@@ -18,7 +18,7 @@ const units = [
   '',
 ].join('\n');
 
-it('units are told as systemd has them; what nobody asked for is none of them', () => {
+it('parses unit states and omits units that were never started', () => {
   expect(readUnits(units)).toEqual([
     { name: 'etcd2.service', state: 'active' },
     { name: 'skipped.service', state: 'skipped', reason: 'a condition of the unit is not met' },
@@ -42,17 +42,17 @@ it('units are told as systemd has them; what nobody asked for is none of them', 
   ]);
 });
 
-it('what could not be applied of a cloud-config is no unit', () => {
+it('parses cloud-config failures separately from the units', () => {
   expect(readUnapplied(units)).toEqual(["line 4: creating user 'x' failed: no such group"]);
 });
 
-it('a unit has the main process that systemd has, or none', () => {
+it('returns the main PID of a unit, or null if it has none', () => {
   expect(mainPid(units, 'etcd2.service')).toBe(102);
   expect(mainPid(units, 'skipped.service')).toBeNull();
   expect(mainPid(units, 'nosuch.service')).toBeNull();
 });
 
-it('for people it has all lines: ours as they are, others with their time and who said them', () => {
+it('keeps JSON journal messages unchanged and prefixes others with time and source', () => {
   const at = { __REALTIME_TIMESTAMP: '1700000000123456', SYSLOG_IDENTIFIER: 'app' };
   const entries = [
     { ...at, __CURSOR: 'a', MESSAGE: '{"time":"x","msg":"ours"}', _PID: '7' },

@@ -137,13 +137,13 @@ const recipes: Readonly<Record<string, Recipe>> = {
   },
 };
 
-it('every recipe is tried', () => {
+it('has a test for every recipe', () => {
   expect(Object.keys(recipes)).toEqual(readdirSync(folder).sort());
 });
 
-describe.runIf(here !== undefined)('a node', () => {
+describe.runIf(here !== undefined)('example recipes', () => {
   it.concurrent.each(Object.entries(recipes))(
-    'with %s',
+    'applies %s',
     async (file, { units = [], look }) => {
       await using node = await startNode(here!, readFileSync(join(folder, file), 'utf8'), {
         units,

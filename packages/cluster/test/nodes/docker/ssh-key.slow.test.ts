@@ -13,10 +13,11 @@ function folder(): string {
 }
 
 const hasKeygen = spawnSync('ssh-keygen', ['-?']).error === undefined;
-if (!hasKeygen) reportNotTested('keys are not read back: there is no ssh-keygen');
+if (!hasKeygen)
+  reportNotTested('ssh keys are not checked with OpenSSH: ssh-keygen is not installed');
 
-describe('the key of a cluster', () => {
-  it('is made once, for its owner only', () => {
+describe('the cluster ssh key', () => {
+  it('is generated once and is readable only by its owner', () => {
     const cluster = folder();
 
     const first = ensureSshKey(cluster);
@@ -27,14 +28,14 @@ describe('the key of a cluster', () => {
     expect(statSync(join(cluster, 'ssh/id_ed25519')).mode & 0o777).toBe(0o600);
   });
 
-  it('is another one each time, in the form of authorized_keys', () => {
+  it('is random and in authorized_keys format', () => {
     const [one, two] = [generateSshKey('a'), generateSshKey('a')];
 
     expect(one.publicKey).toMatch(/^ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI\S{43} a$/);
     expect(one.publicKey).not.toBe(two.publicKey);
   });
 
-  it.runIf(hasKeygen)('is read by OpenSSH, which finds the same public half', () => {
+  it.runIf(hasKeygen)('yields the same public key when ssh-keygen reads it', () => {
     const cluster = folder();
     const { publicKey } = ensureSshKey(cluster);
 

@@ -26,7 +26,7 @@ describe.runIf(here !== undefined)('systemd', () => {
 
   it.each(managerContractTests)('$name', ({ check }) => check(systemctlUnitManager(run)));
 
-  it('enables a unit with [Install], and leaves no file of one that it cannot read', async () => {
+  it('enables a unit with [Install] and leaves no file for an invalid unit', async () => {
     const units = systemctlUnitManager(run);
     const wants = '/run/systemd/system/multi-user.target.wants';
     const text = '[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target\n';

@@ -14,7 +14,7 @@ shift
 PATH=$INSIDE exec "$@"
 `;
 
-it.each(['bash', 'sh'])('opens a shell that says what is wrong where there is %s', (shell) => {
+it.each(['bash', 'sh'])('opens %s and passes its stderr and exit code through', (shell) => {
   const folder = temporaryFolder();
   const inside = join(folder, 'inside');
   mkdirSync(inside);

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { execForUser } from '../../../src/nodes/docker/inside/user-exec.js';
 import { keptEnds } from '../../support/ends.js';
 
-it('tells a program how large the terminal is, also where the engine refuses it at first', async () => {
+it('retries setting the terminal size until Docker accepts it', async () => {
   const asked: unknown[] = [];
   const stream = new PassThrough();
   const exec = {

@@ -32,9 +32,9 @@ const throughWitness: DoorSeams['watch'] = (member, url) =>
   }).before(member, url);
 
 describe.each([
-  ['without a witness', noWitness],
-  ['with a witness', throughWitness],
-])('%s a door', (_, watch) => {
+  ['without a fault proxy', noWitness],
+  ['with a fault proxy', throughWitness],
+])('a client proxy %s', (_, watch) => {
   /** Starts an echo server and an open client proxy in front of it. */
   async function echoBehindDoor(): Promise<World> {
     const sockets: Socket[] = [];
@@ -76,7 +76,7 @@ describe.each([
       socket.on('end', () => resolve('end'));
     });
 
-  it('passes bytes and the end of a connection', async () => {
+  it('relays data and the close of a connection', async () => {
     const { dial } = await echoBehindDoor();
     const socket = dial();
 
@@ -87,11 +87,11 @@ describe.each([
   });
 
   it.each([
-    ['both ways', { ...open, there: cut, back: cut }],
-    ['for what clients send', { ...open, there: cut }],
-    ['for what they get', { ...open, back: cut }],
+    ['in both directions', { ...open, there: cut, back: cut }],
+    ['toward the node', { ...open, there: cut }],
+    ['toward clients', { ...open, back: cut }],
     ['while the node is down', { isUp: false, there: cut, back: cut }],
-  ])('cut %s lets dials hang, and they succeed once it is healed', async (_, state) => {
+  ])('lets connection attempts hang until healed when cut %s', async (_, state) => {
     const { door, dial, arrived } = await echoBehindDoor();
 
     await door.set(state);
@@ -104,7 +104,7 @@ describe.each([
     expect([probed, connecting, arrived()]).toEqual(['silent', true, 1]);
   });
 
-  it('is cut and healed while programs dial all the time', async () => {
+  it('can be cut and healed while clients keep connecting', async () => {
     const { door, dial } = await echoBehindDoor();
     let dialsLeft = 100;
     const dialOn = (): void => {
@@ -124,7 +124,7 @@ describe.each([
     expect(probed).toBe('silent');
   });
 
-  it('opens again after it could not be cut', async () => {
+  it('can be opened again after applying a cut has failed', async () => {
     const { door, dial } = await echoBehindDoor();
     vi.stubEnv('PATH', '/nowhere');
     onTestFinished(() => void vi.unstubAllEnvs());
@@ -135,7 +135,7 @@ describe.each([
     await echoed(dial(), 'open');
   });
 
-  it('cut keeps connections, and what was sent on them arrives once it is healed', async () => {
+  it('keeps connections during a cut and delivers their data after healing', async () => {
     const { door, dial } = await echoBehindDoor();
     const socket = dial();
     await echoed(socket, 'before');
@@ -152,7 +152,7 @@ describe.each([
     expect([during, String((await heard)[0])]).toEqual([false, 'during']);
   });
 
-  it('refuses dials while it is told to or the node is down, and keeps connections', async () => {
+  it('refuses new connections if told to or if the node is down, keeping existing ones', async () => {
     const { door, dial } = await echoBehindDoor();
     const socket = dial();
     await echoed(socket, 'before');
@@ -169,7 +169,7 @@ describe.each([
     expect(fates).toEqual(['ECONNREFUSED', 'refused', 'ECONNREFUSED', 'refused']);
   });
 
-  it('resets connections, and takes new ones', async () => {
+  it('resets existing connections and accepts new ones', async () => {
     const { door, dial } = await echoBehindDoor();
     const socket = dial();
     await echoed(socket, 'before');
@@ -181,7 +181,7 @@ describe.each([
     await echoed(dial(), 'again');
   });
 
-  it('is as the last of many orders says', async () => {
+  it('ends in the last of several concurrently requested states', async () => {
     const { door, dial } = await echoBehindDoor();
 
     await Promise.all(
@@ -193,7 +193,7 @@ describe.each([
     await echoed(dial(), 'open');
   });
 
-  it('is free for another one after it was closed, also while it was cut', async () => {
+  it('frees its port when it is closed during a cut', async () => {
     const { door } = await echoBehindDoor();
     await door.set({ ...open, there: cut });
 

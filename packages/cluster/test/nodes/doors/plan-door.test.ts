@@ -6,7 +6,7 @@ import { planOf } from '../../support/plan.js';
 const { nodes } = planOf({ central: 1, name: 'doors' });
 const [node] = nodes;
 
-it('of a process leads to the same ports of the node', () => {
+it('forwards to the same ports on a process node', () => {
   const cluster = { runtime: 'process', number: 7 } as const;
 
   expect(planDoor(cluster, node!)).toEqual({
@@ -16,7 +16,7 @@ it('of a process leads to the same ports of the node', () => {
   expect(doorUrls(cluster, node!)).toEqual(['http://127.7.250.1:2379']);
 });
 
-it('of a container leads to its published ports, and there is none without', () => {
+it('forwards to the published ports of a container node, if it has some', () => {
   const cluster = { runtime: 'docker', number: 7 } as const;
   const published = { ...node!, published: { 2379: 20_001, 22: 20_002 } };
 
@@ -28,11 +28,11 @@ it('of a container leads to its published ports, and there is none without', () 
   expect(doorUrls(cluster, node!)).toEqual([]);
 });
 
-it('is not there where the machine has one loopback address', () => {
+it('plans no proxy on a host with a single loopback address', () => {
   expect(planDoor({ runtime: 'process', number: 7 }, node!, 'darwin')).toBeUndefined();
 });
 
-it('stands at all addresses where others ask the machine, which knows it by a name', () => {
+it('listens on all addresses if clients reach the host by name', () => {
   const openDoors = [{ host: 'etcd.test', port: 22_379 }];
   const { nodes } = planOf({ central: 1, openDoors });
   const cluster = { runtime: 'process', number: 7 } as const;

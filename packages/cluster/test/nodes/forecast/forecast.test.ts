@@ -17,8 +17,8 @@ function stepsOf(body: string): readonly Step[] {
   return data.kind === 'cloud-config' ? planCloudConfig(data.config, {}) : [];
 }
 
-describe('the units of a node of processes', () => {
-  it('start, or are skipped with the reason, by what the file makes', async () => {
+describe('dryRunUnits', () => {
+  it('predicts which units start, given the files that the cloud-config writes', async () => {
     const units = await forecastUnits(
       stepsOf(`write_files: [{path: /etc/there, content: secret, permissions: "0600"}]
 coreos:
@@ -48,12 +48,12 @@ coreos:
   });
 });
 
-describe('a cluster', () => {
+describe('dryRunRole', () => {
   const ask = (body: string, role: 'central' | 'worker' = 'central'): RoleForecast =>
     forecastRole(config(body), role, 'process');
   const store = 'coreos:\n  etcd2:\n    listen-client-urls: http://0.0.0.0:2379\n';
 
-  it('says how the store of a node finds the others, and nothing of the other role', () => {
+  it('reports discovery warnings and settings for the given role only', () => {
     expect(ask(`${store}    discovery: https://discovery.etcd.io/<token>\n`)).toEqual({
       warnings: [
         "mine.yaml:5 <token> was never filled in: the nodes use this cluster's own discovery token instead",
@@ -63,7 +63,7 @@ describe('a cluster', () => {
     expect(ask('hostname: a\n', 'worker')).toEqual({ warnings: [], settings: [] });
   });
 
-  it('refuses what up refuses, with the same words', () => {
+  it('rejects the same files as corral up, with the same messages', () => {
     expect(ask('hostname: a\n').refusal?.message).toBe(
       'mine.yaml has no settings under coreos.etcd2, but a central node must be an etcd member',
     );
@@ -73,7 +73,7 @@ describe('a cluster', () => {
     expect(ask(`${store}    prox: on\n`).refusal?.message).toContain('mine.yaml:5:5');
   });
 
-  it('takes a file with a host name for one central node', () => {
+  it('accepts a file with a host name by assuming one central node', () => {
     const alone =
       'hostname: a\ncoreos: {etcd2: {name: a, initial-cluster: "a=http://$private_ipv4:2380"}}\n';
 

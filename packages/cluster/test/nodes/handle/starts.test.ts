@@ -23,7 +23,7 @@ function starting(): {
   return { starts, begin, letGo: () => letGo(), begun: () => count };
 }
 
-it('is started once for all who ask', async () => {
+it('runs one start for concurrent callers', async () => {
   const { begin, letGo, begun } = starting();
 
   const both = Promise.all([begin(), begin()]);
@@ -33,7 +33,7 @@ it('is started once for all who ask', async () => {
   expect(begun()).toBe(1);
 });
 
-it('gives its start up when it is ended, and has another one when it is rebooted', async () => {
+it('fails a canceled start, and resolves a start that a reboot replaces', async () => {
   const ended = starting();
   const rebooted = starting();
   const first = ended.begin();

@@ -21,7 +21,7 @@ function folderWith(text: string): string {
 const says = (version: string, by = 'go1.19.8'): string =>
   folderWith(`echo 'etcd Version: ${version}'; echo 'Git SHA: 1'; echo 'Go Version: ${by}'`);
 
-it('is the first one on PATH that is new enough, and none of ours', async () => {
+it('picks the first real etcd on PATH that is recent enough', async () => {
   const [own, old, fit] = [says('3.6.14', 'none (Node v20)'), says('3.3.25'), says('3.4.23')];
 
   const found = await findEtcd(asked, { PATH: [own, old, fit, says('3.5.1')].join(':') });
@@ -29,7 +29,7 @@ it('is the first one on PATH that is new enough, and none of ours', async () => 
   expect(found).toEqual({ file: join(fit, 'etcd'), version: '3.4.23' });
 });
 
-it('that is none is refused with what each of them is, and what to do', async () => {
+it('explains why each candidate is unsuitable and suggests remedies', async () => {
   const folders = [says('3.6.14', 'none (Node v20)'), says('3.3.25'), folderWith('echo hello')];
   const [own = '', old = '', other = ''] = folders;
 
@@ -46,17 +46,20 @@ it('that is none is refused with what each of them is, and what to do', async ()
   });
 });
 
-it.each(['etcd2', 'etcd'])('is never our own %s, by what that says of itself', async (name) => {
-  const own = findInstallation().programs['etcd2'] ?? '';
-  const program = join(dirname(own), `${name}.js`);
-  const folder = folderWith(`exec '${process.execPath}' '${program}' "$@"`);
+it.each(['etcd2', 'etcd'])(
+  'recognizes the Corral %s program by its version output',
+  async (name) => {
+    const own = findInstallation().programs['etcd2'] ?? '';
+    const program = join(dirname(own), `${name}.js`);
+    const folder = folderWith(`exec '${process.execPath}' '${program}' "$@"`);
 
-  await expect(findEtcd(asked, { PATH: folder })).rejects.toThrow(
-    `${folder}/etcd is Corral's etcd`,
-  );
-});
+    await expect(findEtcd(asked, { PATH: folder })).rejects.toThrow(
+      `${folder}/etcd is Corral's etcd`,
+    );
+  },
+);
 
-it('has to be there when its cluster starts again', () => {
+it('requires the etcd binary to exist when the cluster starts again', () => {
   const there = { file: join(says('3.4.23'), 'etcd'), version: '3.4.23' };
   const gone = { ...there, file: `${there.file}-gone` };
 
@@ -70,7 +73,7 @@ it('has to be there when its cluster starts again', () => {
   );
 });
 
-it('says which settings it has', async () => {
+it('validates --set against the flags that the etcd binary lists', async () => {
   const versions = "echo 'etcd Version: 3.6.1'; echo 'Go Version: go1.23'";
   const help = "echo '  --max-txn-ops'; echo '  --feature-gates'";
   const PATH = folderWith(`[ "$1" = --help ] && { ${help}; exit; }; ${versions}`);

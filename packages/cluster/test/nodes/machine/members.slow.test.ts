@@ -13,7 +13,7 @@ const missing = await findEtcd({ ...spec, store }, process.env).then(
   () => undefined,
   (error: unknown) => String(error),
 );
-if (missing !== undefined) reportNotTested(`real etcds are no members here: ${missing}`);
+if (missing !== undefined) reportNotTested(`clusters of real etcd are not tested here: ${missing}`);
 
 /** Sends a v3 API request to a node's store, and returns the response body. */
 async function ask(cluster: Cluster, node: string, path: string, message: object): Promise<string> {
@@ -27,86 +27,90 @@ async function ask(cluster: Cluster, node: string, path: string, message: object
 
 const key = Buffer.from('/kept').toString('base64');
 
-describe.skipIf(missing !== undefined)('a cluster of real etcds', { timeout: 120_000 }, () => {
-  test.override('spec', { store, workers: 1 });
+describe.skipIf(missing !== undefined)(
+  'a cluster of real etcd members',
+  { timeout: 120_000 },
+  () => {
+    test.override('spec', { store, workers: 1 });
 
-  test('loses its leader, a link and a member, and keeps its word', async ({ cluster }) => {
-    const load = cluster.workload();
-    await load.start();
-    const first = await cluster.waitFor.leader();
+    test('stays linearizable when members are isolated, killed and paused', async ({ cluster }) => {
+      const load = cluster.workload();
+      await load.start();
+      const first = await cluster.waitFor.leader();
 
-    await cluster.isolate(first.name);
-    const second = await cluster.waitFor.leader({ not: first });
-    await load.progress(10);
-    await cluster.heal();
-    await cluster.waitFor.healthy();
-    await cluster.kill(second.name);
-    await cluster.waitFor.leader({ not: second });
-    await cluster.heal();
-    await cluster.waitFor.healthy();
-    await cluster.pause('follower');
-    await load.progress(10);
-    await cluster.heal();
+      await cluster.isolate(first.name);
+      const second = await cluster.waitFor.leader({ not: first });
+      await load.progress(10);
+      await cluster.heal();
+      await cluster.waitFor.healthy();
+      await cluster.kill(second.name);
+      await cluster.waitFor.leader({ not: second });
+      await cluster.heal();
+      await cluster.waitFor.healthy();
+      await cluster.pause('follower');
+      await load.progress(10);
+      await cluster.heal();
 
-    const history = await load.stop();
-    await cluster.waitFor.converged();
-    expect(history).toHaveLostNoAcknowledgedWrite();
-    expect(history).toBeLinearizable();
-  });
+      const history = await load.stop();
+      await cluster.waitFor.converged();
+      expect(history).toHaveLostNoAcknowledgedWrite();
+      expect(history).toBeLinearizable();
+    });
 
-  test('takes members in and lets them go, and has its data after a stop', async ({ cluster }) => {
-    await using etcd = await cluster.etcd3({ role: 'worker' });
-    await etcd.put('/kept', 'yes');
+    test('adds and removes members, and keeps its data across a restart', async ({ cluster }) => {
+      await using etcd = await cluster.etcd3({ role: 'worker' });
+      await etcd.put('/kept', 'yes');
 
-    const added = await cluster.addNode('central');
-    const members = await ask(cluster, added, 'cluster/member/list', {});
-    await cluster.removeNode('n1');
-    const left = await ask(cluster, added, 'cluster/member/list', {});
-    await cluster.stop();
-    await cluster.start();
+      const added = await cluster.addNode('central');
+      const members = await ask(cluster, added, 'cluster/member/list', {});
+      await cluster.removeNode('n1');
+      const left = await ask(cluster, added, 'cluster/member/list', {});
+      await cluster.stop();
+      await cluster.start();
 
-    expect(members).toContain(`"peerURLs":["http://${added}.corral:2380"]`);
-    expect([members, left].map((text) => text.includes('"name":"n1"'))).toEqual([true, false]);
-    expect(await etcd.get('/kept')).toMatchObject({ value: 'yes' });
-  });
+      expect(members).toContain(`"peerURLs":["http://${added}.corral:2380"]`);
+      expect([members, left].map((text) => text.includes('"name":"n1"'))).toEqual([true, false]);
+      expect(await etcd.get('/kept')).toMatchObject({ value: 'yes' });
+    });
 
-  test('names an alarm, and lets a member go only for root while authentication is on', async ({
-    cluster,
-  }) => {
-    const { memberId } = await cluster.resolve('n1');
-    const alarm = { memberID: String(BigInt(`0x${memberId!}`)), alarm: 'NOSPACE' };
-    await ask(cluster, 'n1', 'maintenance/alarm', { action: 'ACTIVATE', ...alarm });
-    await expect
-      .poll(() => cluster.status({ units: false }))
-      .toMatchObject({ state: 'degraded', alarms: [{ alarm: 'NOSPACE', memberId, node: 'n1' }] });
-    await ask(cluster, 'n1', 'maintenance/alarm', { action: 'DEACTIVATE', ...alarm });
+    test('reports an alarm, and requires root to remove a member with auth enabled', async ({
+      cluster,
+    }) => {
+      const { memberId } = await cluster.resolve('n1');
+      const alarm = { memberID: String(BigInt(`0x${memberId!}`)), alarm: 'NOSPACE' };
+      await ask(cluster, 'n1', 'maintenance/alarm', { action: 'ACTIVATE', ...alarm });
+      await expect
+        .poll(() => cluster.status({ units: false }))
+        .toMatchObject({ state: 'degraded', alarms: [{ alarm: 'NOSPACE', memberId, node: 'n1' }] });
+      await ask(cluster, 'n1', 'maintenance/alarm', { action: 'DEACTIVATE', ...alarm });
 
-    await ask(cluster, 'n1', 'auth/user/add', { name: 'root', password: 'p:w' });
-    await ask(cluster, 'n1', 'auth/role/add', { name: 'root' });
-    await ask(cluster, 'n1', 'auth/user/grant', { user: 'root', role: 'root' });
-    await ask(cluster, 'n1', 'auth/enable', {});
+      await ask(cluster, 'n1', 'auth/user/add', { name: 'root', password: 'p:w' });
+      await ask(cluster, 'n1', 'auth/role/add', { name: 'root' });
+      await ask(cluster, 'n1', 'auth/user/grant', { user: 'root', role: 'root' });
+      await ask(cluster, 'n1', 'auth/enable', {});
 
-    await expect(cluster.removeNode('n3')).rejects.toThrow('user name is empty');
-    await cluster.removeNode('n3', undefined, { user: 'root:p:w' });
-    expect(cluster.plan.nodes.map(({ name }) => name)).toEqual(['n1', 'n2', 'w1']);
-  });
+      await expect(cluster.removeNode('n3')).rejects.toThrow('user name is empty');
+      await cluster.removeNode('n3', undefined, { user: 'root:p:w' });
+      expect(cluster.plan.nodes.map(({ name }) => name)).toEqual(['n1', 'n2', 'w1']);
+    });
 
-  test('a worker that is cut off reaches no member', async ({ cluster }) => {
-    await cluster.isolate('w1');
+    test('blocks requests through an isolated worker until it is healed', async ({ cluster }) => {
+      await cluster.isolate('w1');
 
-    const [url = ''] = (await cluster.resolve('w1')).clientUrls;
-    const { hostname, port } = new URL(url);
-    const socket = connect({ host: hostname, port: Number(port) });
-    await once(socket, 'connect');
-    socket.end('GET /version HTTP/1.0\r\n\r\n');
-    const silent = await Promise.race([
-      once(socket, 'data').then(() => 'an answer'),
-      cluster.waitFor.until('a second', () => undefined, { within: '1s' }).catch(() => 'silence'),
-    ]);
-    socket.destroy();
+      const [url = ''] = (await cluster.resolve('w1')).clientUrls;
+      const { hostname, port } = new URL(url);
+      const socket = connect({ host: hostname, port: Number(port) });
+      await once(socket, 'connect');
+      socket.end('GET /version HTTP/1.0\r\n\r\n');
+      const silent = await Promise.race([
+        once(socket, 'data').then(() => 'a response'),
+        cluster.waitFor.until('a second', () => undefined, { within: '1s' }).catch(() => 'silence'),
+      ]);
+      socket.destroy();
 
-    expect(silent).toBe('silence');
-    await cluster.heal();
-    expect(await ask(cluster, 'w1', 'kv/range', { key })).toContain('"header"');
-  });
-});
+      expect(silent).toBe('silence');
+      await cluster.heal();
+      expect(await ask(cluster, 'w1', 'kv/range', { key })).toContain('"header"');
+    });
+  },
+);

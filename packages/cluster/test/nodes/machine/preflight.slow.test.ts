@@ -15,17 +15,17 @@ function plan(number: number): ClusterPlan {
 const failure = (work: Promise<unknown>): Promise<ClusterError> =>
   work.then(
     () => {
-      throw new Error('nothing was refused');
+      throw new Error('expected the preflight to fail');
     },
     (error: unknown) => error as ClusterError,
   );
 
-describe('the preflight', () => {
-  it('says what it found', async () => {
+describe('preflight', () => {
+  it('summarizes the Node.js version, free space and free ports', async () => {
     expect(await preflight(plan(249), tmpdir())).toMatch(/^node .* GiB free · 4 ports free$/);
   });
 
-  it('names the program that holds a port', async () => {
+  it('names the process that is using a required port', async () => {
     const server = createServer();
     server.listen({ host: '127.248.0.1', port: 2380 });
     await once(server, 'listening');
@@ -44,13 +44,13 @@ describe('the preflight', () => {
     expect(error.remedies[0]).toBe(`stop pid ${process.pid}`);
   });
 
-  it('is not disturbed by others that look at the same ports', async () => {
+  it('passes when several preflights check the same ports concurrently', async () => {
     const looks = Array.from({ length: 3 }, () => preflight(plan(247), tmpdir()));
 
     expect(await Promise.all(looks)).toHaveLength(3);
   });
 
-  it('does not name a program that holds the port on another address', async () => {
+  it('does not blame a process that has the port on another address', async () => {
     const child = spawn(process.execPath, [
       '-e',
       "require('net').createServer().listen(2380, '127.248.0.9', () => console.log('up'))",
@@ -67,7 +67,7 @@ describe('the preflight', () => {
     expect(findHolder('127.248.0.3', 2380)).toBeUndefined();
   });
 
-  it('refuses an address of another machine', async () => {
+  it('rejects a listen address that belongs to another machine', async () => {
     const text = '#cloud-config\ncoreos:\n  etcd2:\n    listen-peer-urls: http://192.0.2.1:2380\n';
     const elsewhere = planOf(
       { name: 'pre', cloudConfigs: { central: { file: 'x.yaml', text } } },
@@ -80,7 +80,7 @@ describe('the preflight', () => {
     expect(error.message).toContain('192.0.2.1 is not an address of this machine');
   });
 
-  it('refuses a disk that is nearly full', async () => {
+  it('rejects a disk that is nearly full', async () => {
     const system = { ...thisSystem, freeBytes: () => 10 * 1024 * 1024 };
 
     const error = await failure(preflight(plan(247), tmpdir(), system));
@@ -91,7 +91,7 @@ describe('the preflight', () => {
     expect(error.remedies.join()).toContain('corral gc');
   });
 
-  it('refuses a system where 127.0.0.0/8 is not whole', async () => {
+  it('rejects macOS, which lacks the full loopback range', async () => {
     const error = await failure(
       preflight(plan(246), tmpdir(), { ...thisSystem, platform: 'darwin' }),
     );

@@ -55,8 +55,8 @@ describeAccess('process', () => ({
   },
 }));
 
-describe('a node that is a folder', () => {
-  it('is where its programs run, with the addresses of its links', async () => {
+describe('access to a process node', () => {
+  it('runs commands in the node root with the link address in the environment', async () => {
     const ends = keptEnds();
 
     await open().run(['sh', '-c', 'pwd; echo $CORRAL_DIAL $CORRAL_NAME'], ends);
@@ -64,7 +64,7 @@ describe('a node that is a folder', () => {
     expect(ends.out()).toBe(`${root}\n7.1 a\n`);
   });
 
-  it("shows its own files in place of the machine's, and what is the person's in between", async () => {
+  it('shows the node files but keeps the user home and working directory', async () => {
     const ends = keptEnds();
     const folder = temporaryFolder();
     writeFileSync(join(folder, 'mine'), 'mine\n');
@@ -80,7 +80,7 @@ describe('a node that is a folder', () => {
     expect(existsSync('/etc/written')).toBe(false);
   });
 
-  it('has its own systemctl and journalctl, which leave those of the machine alone', async () => {
+  it('uses the node systemctl and journalctl instead of those of the host', async () => {
     const ends = keptEnds();
 
     await open().run(['systemctl', 'is-active', 'a'], ends);
@@ -91,7 +91,7 @@ describe('a node that is a folder', () => {
     expect(ends.err().match(answer)).toHaveLength(2);
   });
 
-  it('leaves the programs alone that its units use, also with Corral installed elsewhere', async () => {
+  it('does not overwrite the programs that the units use', async () => {
     const used = join(root, '..', 'inside', 'usr', 'bin', 'etcdctl');
     mkdirSync(join(used, '..'), { recursive: true });
     writeFileSync(used, 'of the units\n');
@@ -101,7 +101,7 @@ describe('a node that is a folder', () => {
     expect(readFileSync(used, 'utf8')).toBe('of the units\n');
   });
 
-  it('runs a program that only this machine has as if there was no node', async () => {
+  it('runs a host-only program outside the sandbox', async () => {
     const ends = keptEnds();
     const folder = temporaryFolder();
     writeFileSync(join(folder, 'tool'), '#!/bin/sh\npwd; cat "$0"\n', { mode: 0o755 });
@@ -111,7 +111,7 @@ describe('a node that is a folder', () => {
     expect(ends.out()).toBe(`${root}\n#!/bin/sh\npwd; cat "$0"\n`);
   });
 
-  it('leads fleetctl to its own fleetd, seen as a node or not, whatever cluster the person uses', async () => {
+  it('points fleetctl at the node fleetd, ignoring the user settings', async () => {
     const ends = keptEnds();
     const folder = temporaryFolder();
     const script = 'env | sed -n "s/^FLEETCTL_//p"';
@@ -130,7 +130,7 @@ describe('a node that is a folder', () => {
     expect(ends.out()).toBe(endpoints.map((one) => `ENDPOINT=${one}\n`).join(''));
   });
 
-  it('has no sshd and no engine, and says what there is instead', async () => {
+  it('rejects ssh and Docker access with E_NODE_LACKS', async () => {
     await expect(open().ssh()).rejects.toMatchObject({
       code: 'E_NODE_LACKS',
       message: 'process nodes have no sshd',
@@ -139,7 +139,7 @@ describe('a node that is a folder', () => {
     await expect(open().dockerHost()).rejects.toMatchObject({ code: 'E_NODE_LACKS' });
   });
 
-  it('has the shell of whoever asks, whose own start file comes first', async () => {
+  it('runs the user bash and sets the prompt after loading .bashrc', async () => {
     writeFileSync(join(home, '.bashrc'), 'PS1="mine> "; echo started\n');
     const ends = keptEnds('echo "$0 $CORRAL_NODE_NAME"\nexit 4\n');
     const interactive = keptEnds();
@@ -153,7 +153,7 @@ describe('a node that is a folder', () => {
     expect(interactive.out()).toBe('started\n[n1] mine> ');
   });
 
-  it('with another shell sets the prompt that sh knows', async () => {
+  it('sets PS1 for a shell other than bash', async () => {
     const ends = keptEnds('echo "$PS1"');
 
     await open({ SHELL: '/bin/sh' }).shell(ends);
@@ -161,7 +161,7 @@ describe('a node that is a folder', () => {
     expect(ends.out()).toBe('[n1] \\$ \n');
   });
 
-  it('without one uses /bin/sh', async () => {
+  it('falls back to /bin/sh if SHELL is empty', async () => {
     const ends = keptEnds('echo $0');
 
     await open({ SHELL: '' }).shell(ends);
@@ -169,14 +169,14 @@ describe('a node that is a folder', () => {
     expect(ends.out()).toBe('/bin/sh\n');
   });
 
-  it('its paths do not lead out of its root', async () => {
+  it('does not resolve paths outside the node root', async () => {
     const { files } = open();
 
     expect(await files.kindOf('/../../../../etc/passwd', { follow: true })).toBeUndefined();
     expect(await files.kindOf('/../etc/hostname', { follow: true })).toBe('file');
   });
 
-  it('an archive without its folders is not unpacked through a link that leads out', async () => {
+  it('rejects an archive entry that would be written through an escaping symlink', async () => {
     const { files } = open();
     const folder = temporaryFolder();
     mkdirSync(join(folder, 'from', 'data'), { recursive: true });
@@ -199,7 +199,7 @@ describe('a node that is a folder', () => {
     expect(readdirSync(join(root, 'in', 'real'))).toEqual(['a']);
   });
 
-  it('an archive is unpacked as tar reads it, and what is none is refused', async () => {
+  it('extracts sparse files and non-UTF-8 names, and rejects non-tar input', async () => {
     const { files } = open();
     const folder = temporaryFolder();
     const name = Buffer.from('gr\xfcn', 'latin1');

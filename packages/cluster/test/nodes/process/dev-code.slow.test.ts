@@ -24,7 +24,7 @@ async function world(): Promise<{
   return { runtime, plan };
 }
 
-describe('the discovery service', () => {
+describe('development code for the discovery service', () => {
   const replaced = stampCode(
     `export const startDiscoveryService = () =>
       Promise.resolve({ url: 'http://replaced', handle() {}, close: () => Promise.resolve() });\n`,
@@ -43,7 +43,7 @@ describe('the discovery service', () => {
     });
   }
 
-  it('is started anew with the code, and with the installed code when that is taken away', async () => {
+  it('restarts the service with the new code, and again when it is removed', async () => {
     const { runtime } = await world();
     const before = runtime.discovery.url;
     const told: RollEvent[] = [];
@@ -62,7 +62,7 @@ describe('the discovery service', () => {
     expect(runtime.discovery.url).toBe(before);
   });
 
-  it('is left alone by the code that it has', async () => {
+  it('does not restart the service if the code is unchanged', async () => {
     const { runtime } = await world();
     await roll(runtime, replaced.text);
     const told: RollEvent[] = [];
@@ -73,7 +73,7 @@ describe('the discovery service', () => {
     expect(told).toEqual([]);
   });
 
-  it('has what it had again when the code does not start', async () => {
+  it('restores the previous code if the new code fails to start', async () => {
     const { runtime } = await world();
     const before = runtime.discovery.url;
 
@@ -89,7 +89,7 @@ describe('the discovery service', () => {
     expect(listCode(runtime.discovery.devFolder ?? '')).toEqual({});
   });
 
-  it('keeps its code where a runtime has no place for another', async () => {
+  it('rejects new code if the runtime has no dev directory', async () => {
     const { runtime } = await world();
     const { discovery } = runtime;
     const fixed = {
@@ -110,8 +110,8 @@ describe('the discovery service', () => {
   });
 });
 
-describe('a node that boots', () => {
-  it('has its cloud-config applied by the code that lies there', async () => {
+describe('development code for coreos-cloudinit', () => {
+  it('applies the cloud-config when a node boots', async () => {
     const { runtime, plan } = await world();
     const node = runtime.create(plan.nodes[0]!);
     const code = `export const parseUserData = () => { throw new Error('other code'); };\n`;
@@ -121,8 +121,8 @@ describe('a node that boots', () => {
   });
 });
 
-describe('code that a cloud-config lays where containers have that of a working tree', () => {
-  it('is not run on this machine, and that is told', async () => {
+describe('code that a cloud-config writes to /usr/lib/corral/dev', () => {
+  it('is ignored with a warning instead of running on the host', async () => {
     const folder = temporaryFolder();
     const files = ['etcd2', 'coreos-cloudinit'].map(
       (name) =>

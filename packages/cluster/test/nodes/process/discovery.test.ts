@@ -7,7 +7,7 @@ import { ClusterDiscovery } from '../../../src/nodes/process/discovery/discovery
 import { temporaryFolder } from '../../support/folder.js';
 import { planOf } from '../../support/plan.js';
 
-it('has ended after a stop that came while it started', async () => {
+it('stays stopped and writes nothing if it is stopped while starting', async () => {
   const folder = temporaryFolder();
   const discovery = new ClusterDiscovery({
     plan: planOf({}, { number: 0, discoveryPort: await freePort() }),

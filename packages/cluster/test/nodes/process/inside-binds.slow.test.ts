@@ -10,15 +10,15 @@ const startWithout: StartNode = (units, more, before) =>
   startNode(units, more, { ...before, overlays: false });
 
 describe('without overlay file systems', () => {
-  it('there is none in a node', async () => {
+  it('mounts /usr without an overlay', async () => {
     const { log } = await startWithout({ a: oneshot('/bin/cat /proc/self/mountinfo') });
 
     expect(log('a')).toMatch(/ \/usr /);
     expect(log('a')).not.toMatch(/ \/usr .* - overlay overlay /);
   });
 
-  describeInside('whoever runs the tests', startWithout);
+  describeInside('the current user', startWithout);
   // A bind mount needs an existing file, and the host may lack /usr/bin/etcdctl. So the script
   // finds etcdctl through PATH.
-  describeLife('whoever runs the tests', startWithout, 'etcdctl');
+  describeLife('the current user', startWithout, 'etcdctl');
 });

@@ -12,8 +12,8 @@ export function describeLife(
   startNode: StartNode,
   etcdctl = '/usr/bin/etcdctl',
 ): void {
-  describe(`the life of a unit, run by ${who}`, () => {
-    it('ends with the code or the signal of its program', async () => {
+  describe(`the lifecycle of a sandboxed unit, run by ${who}`, () => {
+    it('reports the exit code or signal of the program', async () => {
       const { unit } = await startNode({
         code: oneshot('/bin/sh -c "exit 7"'),
         signal: oneshot('/bin/sh -c "kill -USR1 $$$$"'),
@@ -21,7 +21,10 @@ export function describeLife(
         none: 'ExecStart=/opt/bin/none --word',
       });
 
-      await until('the simple one to end', async () => (await unit('simple'))?.state === 'failed');
+      await until(
+        'the simple unit to fail',
+        async () => (await unit('simple'))?.state === 'failed',
+      );
       expect((await unit('code'))?.reason).toBe('/bin/sh exited with 7');
       expect((await unit('signal'))?.reason).toBe('/bin/sh killed by SIGUSR1');
       expect((await unit('simple'))?.reason).toBe('exited with 143');
@@ -29,7 +32,7 @@ export function describeLife(
       expect((await unit('none'))?.state).toBe('failed');
     });
 
-    it('gets its words, environment and folder as they are, and no others', async () => {
+    it('passes exactly the configured arguments, environment and working directory', async () => {
       const { log } = await startNode({
         a: [
           'Type=oneshot',
@@ -49,7 +52,7 @@ export function describeLife(
       expect(log('a')).toMatch(/^\/var\/log\n0027$/m);
     });
 
-    it('ends in its own time: SIGTERM is for the program and what it started', async () => {
+    it('sends SIGTERM according to KillMode and waits for the program to exit', async () => {
       const script =
         'trap "sleep 0.3; echo bye; exit 3" TERM; echo up; while :; do sleep 0.05; done';
       const { node, said } = await startNode({
@@ -65,7 +68,7 @@ export function describeLife(
       expect(await said('main', 'bye')).toBe('up\nbye\n');
     });
 
-    it('knows its main process by the number that it has inside', async () => {
+    it('sets MAINPID to the PID inside the sandbox', async () => {
       const { log } = await startNode({
         a: `ExecStart=/bin/sleep 1000\nExecStartPost=/bin/sh -c 'tr "\\\\0" " " </proc/$MAINPID/cmdline'`,
       });
@@ -73,35 +76,38 @@ export function describeLife(
       expect(log('a')).toBe('/bin/sleep 1000 \n');
     });
 
-    it('is paused and goes on with its node, and goes with it, also what left its session', async () => {
+    it('pauses and resumes with the node, and kills detached processes with it', async () => {
       const [main, away] = [longSleep(), longSleep()];
       const { node, said } = await startNode({
         a: `ExecStart=/bin/sh -c 'setsid ${away} & echo up; exec ${main}'`,
       });
       await said('a', 'up');
-      await until('both to run', () => running(main).length + running(away).length === 2);
+      await until(
+        'both processes to start',
+        () => running(main).length + running(away).length === 2,
+      );
       const [pid = 0] = running(main);
       const state = (): string => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]![0]!;
 
       await node.pause();
-      await until('it to stop', () => state() === 'T');
+      await until('the process to pause', () => state() === 'T');
       await node.start();
-      await until('it to go on', () => state() !== 'T');
+      await until('the process to resume', () => state() !== 'T');
       await node.kill();
 
       expect([...running(main), ...running(away)].filter(isAlive)).toEqual([]);
     });
 
-    it('comes back when the node starts again, and when its name spaces were ended', async () => {
+    it('restarts after the node restarts and after its process is killed', async () => {
       const main = longSleep();
       const { node } = await startNode({
         a: `Restart=always\nRestartSec=100ms\nExecStart=/bin/${main}`,
       });
       const isUp = (): boolean => running(`/bin/${main}`).length === 1;
-      await until('it to run', isUp);
+      await until('the process to start', isUp);
       await node.kill();
       await node.start();
-      await until('it to run again', isUp);
+      await until('the process to restart', isUp);
       const [pid = 0] = running(`/bin/${main}`);
       const first = Number(
         /^PPid:\s+(\d+)$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1],
@@ -111,10 +117,10 @@ export function describeLife(
 
       process.kill(pid, 'SIGKILL');
 
-      await until('another one to run', () => isUp() && running(`/bin/${main}`)[0] !== pid);
+      await until('a new process to start', () => isUp() && running(`/bin/${main}`)[0] !== pid);
     });
 
-    it('keeps the name spaces of its node when it ends itself and all others in them', async () => {
+    it('keeps the sandbox alive when a unit signals all its processes', async () => {
       const { log } = await startNode({
         a: oneshot(
           '/bin/readlink /proc/self/ns/pid',
@@ -126,7 +132,7 @@ export function describeLife(
       expect(log('a')).toMatch(/^(pid:\S+)\n\1\n$/);
     });
 
-    it('leaves nothing behind: no mount, no process, and a folder that can be removed', async () => {
+    it('leaves no process or mount behind after the node stops', async () => {
       const main = longSleep();
       const { node, home, root } = await startNode({
         files: oneshot(
@@ -148,7 +154,7 @@ export function describeLife(
   describe(`the user of a unit, run by ${who}`, () => {
     const tell = 'echo $(id -u) $(id -un) $(id -g) $HOME $USER $LOGNAME; pwd; touch /tmp/$(id -un)';
 
-    it("is the one that it names, with the node's numbers", async () => {
+    it('follows User= and Group=, with the IDs from the node', async () => {
       const { log, unit } = await startNode({
         none: oneshot(`/bin/sh -c '${tell}'`),
         core: `User=core\nWorkingDirectory=~\n${oneshot(`/bin/sh -c '${tell}'`)}`,
@@ -170,8 +176,8 @@ export function describeLife(
     });
   });
 
-  describe(`programs that a unit finds, run by ${who}`, () => {
-    it('are ours at their CoreOS paths, and those that its cloud-config brings', async () => {
+  describe(`the programs available to a unit, run by ${who}`, () => {
+    it('include Corral programs, host tools and scripts from the cloud-config', async () => {
       const files = `write_files:
   - path: /opt/bin/announce
     permissions: '0755'

@@ -36,11 +36,11 @@ function becomeOrdinary(): string | undefined {
   return undefined;
 }
 
-const missing = isRoot ? becomeOrdinary() : 'the tests run as one already';
+const missing = isRoot ? becomeOrdinary() : 'the tests already run as an ordinary user';
 if (missing !== undefined && isRoot) {
   reportNotTested(`units of an ordinary user's nodes, while root runs the tests: ${missing}`);
 }
-describe.runIf(missing === undefined)('after root has become nobody in particular', () => {
+describe.runIf(missing === undefined)('after dropping root privileges', () => {
   describeInside('an ordinary user', startNode);
   describeLife('an ordinary user', startNode);
   describeServices('an ordinary user', startNode);

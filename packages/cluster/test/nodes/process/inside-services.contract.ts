@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest';
 import type { StartNode } from '../../support/process-node.js';
 
 export function describeServices(who: string, startNode: StartNode): void {
-  describe(`a service, run by ${who}`, () => {
-    it('forks, says that it is ready, and has limits and folders, as with systemd', async () => {
+  describe(`a sandboxed service, run by ${who}`, () => {
+    it('supports forking, readiness notifications, limits and runtime directories', async () => {
       const daemon = `setsid sh -c 'echo $$$$ >/run/forking.pid; exec sleep 600' >/dev/null 2>&1 &`;
       const { unit, log, root } = await startNode({
         forking: `Type=forking\nPIDFile=/run/forking.pid\nExecStart=/bin/sh -c "${daemon}"`,

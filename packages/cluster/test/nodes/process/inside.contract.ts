@@ -18,8 +18,8 @@ import { oneshot, until } from '../../support/process-node.js';
 import type { StartNode } from '../../support/process-node.js';
 
 export function describeInside(who: string, startNode: StartNode): void {
-  describe(`a unit, run by ${who}`, () => {
-    it("writes to the node alone: /tmp /etc /opt are its own, /usr is nobody's", async () => {
+  describe(`the isolation of a unit, run by ${who}`, () => {
+    it('confines writes to the node and makes /usr read-only', async () => {
       const mark = `corral-mark-${process.pid}`;
       const folder = temporaryFolder();
       const places = ['/tmp', '/etc', '/opt', '/var/lib', '/home', '/root', '/run', '/srv'];
@@ -41,10 +41,10 @@ export function describeInside(who: string, startNode: StartNode): void {
       expect(log('usr')).toMatch(/Read-only file system[^]*No such file or directory/);
     });
 
-    it('sees and ends no process outside', async () => {
+    it('cannot see or kill host processes', async () => {
       const victim = spawn('sleep', ['1234.5'], { stdio: 'ignore' });
       onTestFinished(() => void victim.kill('SIGKILL'));
-      await until('it to run', () => victim.pid !== undefined);
+      await until('the host process to start', () => victim.pid !== undefined);
 
       const { log } = await startNode({
         a: oneshot(`-/bin/kill -KILL ${victim.pid}`, '-/usr/bin/pkill -KILL -f "sleep 1234.5"'),
@@ -57,7 +57,7 @@ export function describeInside(who: string, startNode: StartNode): void {
       expect(Number(log('b'))).toBeLessThan(12);
     });
 
-    it('reaches no program that changes a machine, on whatever PATH it lies', async () => {
+    it('cannot run host administration tools, even if they are on PATH', async () => {
       const folder = temporaryFolder();
       const names = ['systemctl', 'mount', 'docker', 'timedatectl', 'kexec', 'hostname'];
       for (const name of names) {
@@ -94,7 +94,7 @@ export function describeInside(who: string, startNode: StartNode): void {
       );
     });
 
-    it('that fails has for a reason what a program said that only stands in for another', async () => {
+    it('includes the message of a shim in the failure reason', async () => {
       const own = 'docker: process nodes have no engine; use --runtime docker';
       const { unit } = await startNode({
         direct: oneshot('/usr/bin/timedatectl set-ntp true'),
@@ -105,7 +105,10 @@ export function describeInside(who: string, startNode: StartNode): void {
         other: oneshot('-/usr/bin/loginctl', `/bin/sh -c "echo '${own}' >&2; exit 5"`),
       });
 
-      await until('the simple one to end', async () => (await unit('simple'))?.state === 'failed');
+      await until(
+        'the simple unit to fail',
+        async () => (await unit('simple'))?.state === 'failed',
+      );
       const reasons = ['direct', 'script', 'core', 'simple', 'other'].map(
         async (name) => (await unit(name))?.reason,
       );
@@ -119,7 +122,7 @@ export function describeInside(who: string, startNode: StartNode): void {
       ]);
     });
 
-    it('makes our own servers write to the node alone, and run nothing else', async () => {
+    it('cannot make Corral servers write outside the node or load other code', async () => {
       const folder = temporaryFolder();
       writeFileSync(join(folder, 'x.cjs'), `fs.writeFileSync('${folder}/called', '')`);
       const options = `Environment=NODE_OPTIONS=--require=${folder}/x.cjs`;
@@ -136,7 +139,7 @@ ExecStart=/usr/bin/etcd2 $MODE --data-dir /none --backup-dir ${folder}/backup`,
       expect(readdirSync(folder)).toEqual(['x.cjs']);
     });
 
-    it('uses devices, and changes none', async () => {
+    it('can write to devices but not change their mode', async () => {
       const { unit, log } = await startNode({
         a: oneshot('/bin/sh -c "echo text >/dev/null"', '-/bin/chmod a+r /dev/null /dev/zero'),
       });
@@ -145,7 +148,7 @@ ExecStart=/usr/bin/etcd2 $MODE --data-dir /none --backup-dir ${folder}/backup`,
       expect(log('a').match(/Read-only file system/g)).toHaveLength(2);
     });
 
-    it('connects to no socket outside', async () => {
+    it('cannot connect to a Unix socket on the host', async () => {
       const folder = temporaryFolder();
       let calls = 0;
       const server = createServer(() => (calls += 1)).listen(join(folder, 'engine.sock'));

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { startNode } from '../../support/process-node.js';
 
-it('locksmithd asks for the lock in the store of its node, with the settings of the cloud-config', async () => {
+it('requests the reboot lock from the node store with the cloud-config settings', async () => {
   // Take the lock for another machine first, so that this node does not reboot.
   const ask = `[Unit]
 After=etcd2.service

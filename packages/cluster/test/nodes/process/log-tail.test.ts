@@ -10,8 +10,8 @@ import { temporaryFolder } from '../../support/folder.js';
 
 const texts = (lines: readonly LogLine[]): string[] => lines.map(({ text }) => text);
 const path = (): string => join(temporaryFolder(), 'a.log');
-describe('a tail', () => {
-  it('gives whole lines only: half a line, and half a character, wait for their rest', async () => {
+describe('LogTail', () => {
+  it('holds back a partial line, even in the middle of a character', async () => {
     const file = path();
     const tail = new LogTail('n1', file);
     const bytes = Buffer.from('né\n');
@@ -24,7 +24,7 @@ describe('a tail', () => {
     expect([texts(first), texts(second), texts(await tail.more())]).toEqual([['one'], ['né'], []]);
   });
 
-  it('waits for a file that is not there yet', async () => {
+  it('waits for a file that does not exist yet', async () => {
     const file = path();
     const tail = new LogTail('n1', file);
 
@@ -37,7 +37,7 @@ describe('a tail', () => {
     expect(tail.seen).toBe(true);
   });
 
-  it('starts over when the file is cut short or replaced by another', async () => {
+  it('starts over if the file is truncated or replaced', async () => {
     const file = path();
     const tail = new LogTail('n1', file);
     writeFileSync(file, 'a long first line\n');
@@ -51,7 +51,7 @@ describe('a tail', () => {
     expect([texts(cut), texts(await tail.more())]).toEqual([['cut'], ['replaced by more']]);
   });
 
-  it('gives a last line without an end when asked for it', async () => {
+  it('returns an unterminated last line from remainder()', async () => {
     const file = path();
     const tail = new LogTail('n1', file);
     writeFileSync(file, 'whole\nhalf');
@@ -63,7 +63,7 @@ describe('a tail', () => {
   });
 });
 
-describe('a tail of a large file', () => {
+describe('LogTail on a large file', () => {
   const line = (second: number): string => {
     const time = new Date(Date.UTC(2026, 0, 1, 0, 0, second)).toISOString();
     return `${JSON.stringify({ time, msg: second })}\n`;
@@ -96,7 +96,7 @@ describe('a tail of a large file', () => {
     return { counted, openFile };
   };
 
-  it('gives the last lines at the same cost in each, and then what comes', async () => {
+  it('reads the last lines at the same cost regardless of file size', async () => {
     const files = [fileAfter(0), fileAfter(2 ** 36)];
     const costs = files.map(async (file) => {
       const { counted, openFile } = counting();
@@ -114,7 +114,7 @@ describe('a tail of a large file', () => {
     expect(small?.cost).toBeLessThan(70_000);
   });
 
-  it('goes back as far as it takes to find lines that fit', async () => {
+  it('searches backward until enough lines match the filter', async () => {
     const last = { count: 2, fits: ({ text }: { text: string }) => /00}$/.test(text) };
 
     const lines = await new LogTail('n1', fileAfter(0), { last }).more();
@@ -122,7 +122,7 @@ describe('a tail of a large file', () => {
     expect(lines.filter(last.fits).map(secondOf)).toEqual([69_800, 69_900]);
   });
 
-  it('finds the lines since a time without those before them', async () => {
+  it('finds the lines since a time without reading the whole file', async () => {
     const { counted, openFile } = counting();
     const since = new Date(Date.UTC(2026, 0, 1, 0, 0, 69_000)).toISOString();
     const tail = new LogTail('n1', fileAfter(0), { since }, openFile);
@@ -137,7 +137,7 @@ describe('a tail of a large file', () => {
     expect(counted.read).toBeLessThan(1024 * 1024);
   });
 
-  it('comes in pieces, each of some 256 KiB', async () => {
+  it('returns batches of at most about 256 KiB', async () => {
     const tail = new LogTail('n1', fileAfter(0));
     const sizes: number[] = [];
     for (;;) {
@@ -150,7 +150,7 @@ describe('a tail of a large file', () => {
     expect(Math.max(...sizes)).toBeLessThan(257 * 1024);
   });
 
-  it('gives lines without a time that of the line before them', async () => {
+  it('gives a line without a timestamp the time of the previous line', async () => {
     const file = fileAfter(0);
     appendFileSync(file, 'a stack\n  at once\n');
     const since = new Date(Date.UTC(2026, 0, 1, 0, 0, 69_000)).toISOString();
@@ -163,7 +163,7 @@ describe('a tail of a large file', () => {
     expect(await Promise.all(told)).toEqual([lines, lines]);
   });
 
-  it('gives none without a time that stand before the time that is asked for', async () => {
+  it('does not treat old lines without a timestamp as recent', async () => {
     const file = path();
     const stack = '  at a place\n'.repeat(100);
     writeFileSync(file, Array.from({ length: 1_000 }, (_, i) => line(i) + stack).join(''));
@@ -174,7 +174,7 @@ describe('a tail of a large file', () => {
     expect(lines.filter(({ time }) => time === '' || time >= since)).toHaveLength(101);
   });
 
-  it('comes to an end while the file grows', async () => {
+  it('finishes a read while the file keeps growing', async () => {
     const file = path();
     writeFileSync(file, 'one\n');
     const openFile = async (name: string): Promise<LogFile> => {
@@ -190,7 +190,7 @@ describe('a tail of a large file', () => {
     ]);
   });
 
-  it('is empty where none of the past is wanted, and half a line is not past', async () => {
+  it('skips existing lines with a count of 0, but keeps a partial line', async () => {
     const file = path();
     writeFileSync(file, 'one\nha');
     const tail = new LogTail('n1', file, { last: { count: 0 } });
@@ -201,7 +201,7 @@ describe('a tail of a large file', () => {
     expect([texts(before), texts(await tail.more())]).toEqual([[], ['half']]);
   });
 
-  it('is whole when it appears after the first look', async () => {
+  it('returns all lines of a file that appears after the first read', async () => {
     const file = path();
     const tail = new LogTail('n1', file, { last: { count: 1 } });
     await tail.more();

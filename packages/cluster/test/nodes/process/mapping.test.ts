@@ -10,7 +10,7 @@ import { temporaryFolder } from '../../support/folder.js';
 
 const node = { address: '127.9.0.1', root: '/state/n1/root' };
 
-describe('what a node says means on this machine', () => {
+describe('mapping node settings to the host', () => {
   it.each([
     ['http://0.0.0.0:2379', 'http://127.9.0.1:2379'],
     ['http://0.0.0.0:2379,http://0.0.0.0:4001', 'http://127.9.0.1:2379,http://127.9.0.1:4001'],
@@ -19,11 +19,11 @@ describe('what a node says means on this machine', () => {
     ['http://[::]:2379', 'http://127.9.0.1:2379'],
     ['http://127.0.0.10:2379', 'http://127.0.0.10:2379'],
     ['http://localhost.example:1', 'http://localhost.example:1'],
-  ])('%s is %s', (value, mapped) => {
+  ])('maps %s to %s', (value, mapped) => {
     expect(mapUrls(value, node.address)).toBe(mapped);
   });
 
-  it('addresses and absolute paths of etcd are mapped, the rest is left alone', () => {
+  it('maps only the URLs and absolute paths of etcd settings', () => {
     const mapped = mapEnvironment(
       {
         ETCD_DATA_DIR: '/var/lib/etcd2',
@@ -47,13 +47,13 @@ describe('what a node says means on this machine', () => {
   });
 });
 
-describe('a member with a door', () => {
+describe('a member with a client proxy', () => {
   const atDoor = { ...node, door: '127.9.250.1' };
   const told = (environment: Record<string, string>): unknown =>
     mapEnvironment(environment, atDoor)['ETCD_ADVERTISE_CLIENT_URLS'];
   const listens = { ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379,http://0.0.0.0:4001' };
 
-  it('tells it to its clients, and listens where it did', () => {
+  it('advertises the proxy and keeps listening on the node address', () => {
     const mapped = mapEnvironment(
       { ...listens, ETCD_ADVERTISE_CLIENT_URLS: 'http://127.9.0.1:2379' },
       atDoor,
@@ -65,22 +65,22 @@ describe('a member with a door', () => {
     });
   });
 
-  it('tells it also where a file leaves that to the store, which only discovery allows', () => {
+  it('advertises the proxy by default only if discovery is used', () => {
     const doors = 'http://127.9.250.1:2379,http://127.9.250.1:4001';
 
     expect(told({ ...listens, ETCD_DISCOVERY: 'http://127.0.0.1:1/token' })).toBe(doors);
     expect(told(listens)).toBeUndefined();
   });
 
-  it('tells the address in its certificate, and others that it was given', () => {
+  it('leaves https URLs and other addresses unchanged', () => {
     const urls = 'https://127.9.0.1:2379,http://10.0.0.1:2379';
 
     expect(told({ ETCD_ADVERTISE_CLIENT_URLS: urls })).toBe(urls);
   });
 });
 
-describe('a path of a node', () => {
-  it('never leads out of its root, by dots or by links', () => {
+describe('a path in the node environment', () => {
+  it('cannot escape the node root through .. or symlinks', () => {
     const root = temporaryFolder();
     symlinkSync('/', join(root, 'link'));
     symlinkSync('../../../..', join(root, 'up'));
@@ -95,8 +95,8 @@ describe('a path of a node', () => {
   });
 });
 
-describe('a program of a unit', () => {
-  it("is the node's own file, else ours, else the host's, else none", () => {
+describe('resolveExecutable', () => {
+  it('prefers the node file, then the Corral program, then the host file', () => {
     const root = temporaryFolder();
     mkdirSync(join(root, 'opt/bin'), { recursive: true });
     writeFileSync(join(root, 'opt/bin/tool'), '');
@@ -109,7 +109,7 @@ describe('a program of a unit', () => {
     expect(find('/nowhere/at/all')).toBeUndefined();
   });
 
-  it('code from a working tree goes before the program of its name, and before no other', () => {
+  it('uses development code only for the Corral program of the same name', () => {
     const folder = temporaryFolder();
     const [root, dev] = [join(folder, 'root'), join(folder, 'dev')];
     mkdirSync(dev, { recursive: true });

@@ -24,7 +24,7 @@ async function isTaken(number: number): Promise<boolean> {
   return claims.includes(undefined);
 }
 
-it('two clusters that are made at a time get different numbers', async () => {
+it('gives different numbers to clusters that are created concurrently', async () => {
   const home = temporaryFolder();
 
   const [first, second] = await Promise.all([choose(home), choose(home)]);
@@ -32,7 +32,7 @@ it('two clusters that are made at a time get different numbers', async () => {
   expect(first.number).not.toBe(second.number);
 });
 
-it('a number is free again when its command has ended, and not while a keeper has it', async () => {
+it('reuses a released number, but not one that a daemon has locked', async () => {
   const home = temporaryFolder();
   const first = await choose(home);
   first.end();
@@ -47,7 +47,7 @@ it('a number is free again when its command has ended, and not while a keeper ha
   expect(other.number).not.toBe(first.number);
 });
 
-it('on another system than Linux there is a number, too, for those who only look at a plan', async () => {
+it('chooses a number on other platforms too, so that a plan can be shown', async () => {
   const home = temporaryFolder();
   const { number } = await choose(home);
   const { platform } = process;

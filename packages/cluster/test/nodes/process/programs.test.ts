@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { writePrograms } from '../../../src/nodes/process/inside/programs.js';
 import { temporaryFolder } from '../../support/folder.js';
 
-it('a program that is written anew stays whole for who runs the old one', () => {
+it('replaces a program atomically, so a running copy stays intact', () => {
   const folder = temporaryFolder();
   const path = join(folder, 'a');
   writePrograms(folder, { a: 'old' });

@@ -22,7 +22,7 @@ async function tunnel(port: number, host: string): Promise<Socket> {
 }
 
 describe('the certificates of a cluster', () => {
-  it('chain, name the host and hold for ten years', () => {
+  it('form a valid chain, name the hosts and last ten years', () => {
     const { authority, server } = issueCertificates({
       authorityName: 'Corral demo',
       hosts: [publicHost, 'other.example'],
@@ -42,8 +42,8 @@ describe('the certificates of a cluster', () => {
   });
 });
 
-describe('the public discovery service, played locally', () => {
-  it('answers for its host over TLS that the cluster trusts', async () => {
+describe('the discovery proxy', () => {
+  it('serves the public host name with a certificate from the cluster CA', async () => {
     const { authority, server } = issueCertificates({
       authorityName: 'Corral demo',
       hosts: [publicHost],
@@ -68,7 +68,7 @@ describe('the public discovery service, played locally', () => {
     expect(text).toContain('asked for /token');
   });
 
-  it('is a different one for a different cluster: its CA is not trusted elsewhere', async () => {
+  it('fails verification against the CA of another cluster', async () => {
     const mine = issueCertificates({ authorityName: 'a', hosts: [publicHost], now: Date.now() });
     const other = issueCertificates({ authorityName: 'b', hosts: [publicHost], now: Date.now() });
     const service = await startPublicDiscovery({
@@ -91,7 +91,7 @@ describe('the public discovery service, played locally', () => {
     ['CONNECT 127.0.0.1:none HTTP/1.1', '400'],
     ['CONNECT [::1]:1 HTTP/1.1', '502'],
     ['CONNECT 127.0.0.1:1 HTTP/1.1', '502'],
-  ])('answers %s with %s, and goes on', async (line, status) => {
+  ])('responds to %s with %s', async (line, status) => {
     const { server } = issueCertificates({ authorityName: 'a', hosts: [publicHost], now });
     const service = await startPublicDiscovery({
       certificate: server,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { oneshot, startNode, until } from '../../support/process-node.js';
 
-it('has another boot id after a reboot, and an empty /run, and is off until it is started', async () => {
+it('gets a new boot ID and an empty /run on reboot, and can be powered off', async () => {
   const { node, root } = await startNode({
     noted: oneshot(
       '/bin/sh -c "{ echo %b; cat /proc/sys/kernel/random/boot_id; ls /run/left; } >>/var/boots 2>&1"',

@@ -22,7 +22,7 @@ const readFrom =
     files[path];
 const appArmor = '/proc/sys/kernel/apparmor_restrict_unprivileged_userns';
 
-describe('the reason why there are no name spaces', () => {
+describe('explainNamespaceError', () => {
   it.each([
     [
       { [appArmor]: '1' },
@@ -50,11 +50,11 @@ describe('the reason why there are no name spaces', () => {
         '--security-opt systempaths=unconfined',
     ],
     [{}, true, 'this machine does not allow namespaces (unshare: no)'],
-  ])('%j, root: %s', (files, isRoot, reason) => {
+  ])('explains the settings %j (root: %s)', (files, isRoot, reason) => {
     expect(whyRefused('unshare: no\nmore', readFrom(files), isRoot)).toBe(reason);
   });
 
-  it('is a missing program where one is missing', () => {
+  it('names a missing util-linux program', () => {
     const missing = 'unshare was not found on this machine: install util-linux';
 
     expect(whyRefused('spawn unshare ENOENT', readFrom({}))).toBe(missing);
@@ -63,7 +63,7 @@ describe('the reason why there are no name spaces', () => {
     );
   });
 
-  it('is found where a kernel really refuses them', () => {
+  it('names the sysctl when a real kernel denies namespaces', () => {
     const script =
       'echo 0 >/proc/sys/user/max_user_namespaces; cat /proc/sys/user/max_user_namespaces; ' +
       'unshare --user true';
@@ -80,10 +80,10 @@ describe('the reason why there are no name spaces', () => {
   });
 });
 
-describe('a node without name spaces', () => {
+describe('a node without namespaces', () => {
   const reason = 'they are refused: allow them';
 
-  it('runs our client and its own programs, and skips every unit that needs the machine', async () => {
+  it('runs safe clients and node binaries, and skips all other units', async () => {
     const { unit, log } = await startNode(
       {
         client: oneshot('/usr/bin/etcdctl --version'),
@@ -132,7 +132,7 @@ describe('a node without name spaces', () => {
     }
   });
 
-  it('has what it needs beside its own files only', async () => {
+  it('does not create sandbox mount points in the node root', async () => {
     const { root } = await startNode({ a: oneshot('/bin/true') }, '', { refused: reason });
 
     expect(existsSync(join(root, 'proc'))).toBe(false);
@@ -153,8 +153,8 @@ function firstIn(pid: number): number {
   return Number(found);
 }
 
-describe('a node whose root cannot be made', () => {
-  it('names the cause, and costs no other node anything', async () => {
+describe('a node whose root file system cannot be created', () => {
+  it('reports the cause without disabling namespaces for other nodes', async () => {
     const file = 'write_files:\n  - path: /srv\n    content: text';
     const { refusals, unit } = await startNode({ a: oneshot('/bin/true') }, file);
 
@@ -166,8 +166,8 @@ describe('a node whose root cannot be made', () => {
   });
 });
 
-describe('a unit that runs when name spaces are refused', () => {
-  it.each(['stop', 'restart'])('does nothing on this machine at its %s', async (how) => {
+describe('a running unit after namespaces become unavailable', () => {
+  it.each(['stop', 'restart'])('runs nothing on the host on %s', async (how) => {
     const folder = temporaryFolder();
     const touch = `/bin/sh -c 'touch ${folder}/mark'`;
     const main = longSleep();
@@ -175,13 +175,13 @@ describe('a unit that runs when name spaces are refused', () => {
       a: `Restart=always\nExecStart=/bin/sh -c 'touch ${folder}/mark; exec ${main}'
 ExecStop=${touch}\nExecStopPost=${touch}`,
     });
-    await until('it to run', () => running(main).length === 1);
+    await until('the unit to start', () => running(main).length === 1);
     const [pid = 0] = running(main);
     refusals.reason = 'they are refused: allow them';
 
     if (how === 'restart') {
       process.kill(firstIn(pid), 'SIGKILL');
-      await until('it to be refused', async () =>
+      await until('the restart to be rejected', async () =>
         /needs an isolated root file system: they are refused/.test(
           (await unit('a'))?.reason ?? '',
         ),

@@ -35,7 +35,7 @@ async function echoBehindRelay({
     targets.push(socket);
     socket.on('error', () => undefined);
     if (!isMute) socket.pipe(socket);
-    else socket.once('data', () => heard.emit('question'));
+    else socket.once('data', () => heard.emit('request'));
   });
   server.listen({ host: '127.0.0.1', port: 0 });
   await once(server, 'listening');
@@ -58,7 +58,7 @@ async function echoBehindRelay({
   const asked = (count: number): Promise<void> =>
     new Promise((resolve) => {
       let left = count;
-      heard.on('question', () => {
+      heard.on('request', () => {
         left -= 1;
         if (left === 0) resolve();
       });
@@ -107,8 +107,8 @@ async function settle(dial: () => Promise<Client>): Promise<void> {
   }
 }
 
-describe('a link', () => {
-  it('passes bytes and ends both ways', async () => {
+describe('LinkRelay', () => {
+  it('relays data and closes in both directions', async () => {
     const { dial } = await echoBehindRelay();
     const client = await dial();
 
@@ -120,7 +120,7 @@ describe('a link', () => {
     expect(client.closed).toBe('end');
   });
 
-  it('cut holds the bytes back and gives all of them after healing', async () => {
+  it('holds data during a cut and delivers all of it after healing', async () => {
     const { relay, dial } = await echoBehindRelay();
     const free = await echoBehindRelay();
     const client = await dial();
@@ -138,7 +138,7 @@ describe('a link', () => {
     expect(client.closed).toBe('no');
   });
 
-  it('cut one way still passes the other way', async () => {
+  it('still relays the other direction during a one-way cut', async () => {
     const { relay, targets, dial } = await echoBehindRelay();
     const free = await echoBehindRelay();
     const client = await dial();
@@ -156,7 +156,7 @@ describe('a link', () => {
     await client.hears('afrom the targetlost?');
   });
 
-  it('cut holds the end of a connection back', async () => {
+  it('delays the close of a connection until the cut heals', async () => {
     const { relay, targets, dial } = await echoBehindRelay();
     const free = await echoBehindRelay();
     const client = await dial();
@@ -173,7 +173,7 @@ describe('a link', () => {
     expect(during).toBe('no');
   });
 
-  it('dialled during a cut is silent, and reset when the cut ends', async () => {
+  it('stalls a connection opened during a cut and resets it after healing', async () => {
     const { relay, targets, dial } = await echoBehindRelay();
     const free = await echoBehindRelay();
     await relay.setRules(cutRule, cutRule);
@@ -190,7 +190,7 @@ describe('a link', () => {
     expect(targets.length).toBe(0);
   });
 
-  it('slow keeps the order with jitter, and takes at least the delay', async () => {
+  it('applies the delay and preserves order despite jitter', async () => {
     const { relay, dial } = await echoBehindRelay();
     const slow = { ...passRule, delayMs: 20, jitterMs: 20 };
     await relay.setRules(slow, slow);
@@ -204,14 +204,14 @@ describe('a link', () => {
     expect(systemClock.now() - begun).toBeGreaterThanOrEqual(39);
   });
 
-  it('slow in one direction does not slow the other', async () => {
+  it('does not delay the opposite direction of a slow link', async () => {
     const { relay, targets, dial } = await echoBehindRelay();
     await relay.setRules({ ...passRule, delayMs: 60_000 }, passRule);
     const client = await dial();
     client.socket.write('takes a minute');
     await poll(() => Promise.resolve(targets[0]), {
       clock: systemClock,
-      what: 'the dial',
+      what: 'the connection to reach the server',
       timeoutMs: 5_000,
     });
 
@@ -219,7 +219,7 @@ describe('a link', () => {
     await client.hears('at once');
   });
 
-  it('a rate spreads the bytes over the time they take', async () => {
+  it('throttles data to the configured rate', async () => {
     const { relay, dial } = await echoBehindRelay();
     await relay.setRules({ ...passRule, bytesPerSecond: 100_000 }, passRule);
     const client = await dial();
@@ -232,7 +232,7 @@ describe('a link', () => {
     expect(systemClock.now() - begun).toBeGreaterThanOrEqual(49);
   });
 
-  it('a reader that stops is felt by the writer: what waits in between is bounded', async () => {
+  it('applies backpressure to the writer once its queue is full', async () => {
     const { relay, targets, dial } = await echoBehindRelay();
     await relay.setRules({ ...passRule, delayMs: 3_600_000 }, passRule);
     const client = await dial();
@@ -253,7 +253,7 @@ describe('a link', () => {
     expect(targets[0]?.bytesRead ?? 0).toBe(0);
   });
 
-  it('is not called silent while the store itself is slow to answer', async () => {
+  it('passes a probe even if the store responds slowly', async () => {
     const clock = new ManualClock();
     const { relay, targets, asked } = await echoBehindRelay({ clock, isMute: true });
 
@@ -266,7 +266,7 @@ describe('a link', () => {
     expect(await probing).toBe('passes');
   });
 
-  it('is not called silent while this process stands still', async () => {
+  it('passes a probe even if this process is blocked for a while', async () => {
     const { relay, targets, asked } = await echoBehindRelay({ isMute: true });
 
     const both = asked(2);
@@ -283,7 +283,7 @@ describe('a link', () => {
     expect(await probing).toBe('passes');
   });
 
-  it('refuses dials while the rule says so, and takes them again', async () => {
+  it('refuses connections while the refuse rule is set', async () => {
     const { relay, dial } = await echoBehindRelay();
     const refuse = { ...passRule, refuse: true };
 
@@ -296,7 +296,7 @@ describe('a link', () => {
     await client.hears('a');
   });
 
-  it('a link that is refused stays shut when its target comes up', async () => {
+  it('keeps refusing connections when the target comes up', async () => {
     const { relay, dial } = await echoBehindRelay();
     relay.shut();
     await relay.setRules({ ...passRule, refuse: true }, passRule);
@@ -306,7 +306,7 @@ describe('a link', () => {
     await expect(dial()).rejects.toThrow('ECONNREFUSED');
   });
 
-  it('reset ends what is open at both ends, and new dials are taken', async () => {
+  it('resets both ends of open connections and accepts new ones', async () => {
     const { relay, targets, dial } = await echoBehindRelay();
     const client = await dial();
     client.socket.write('a');
@@ -322,7 +322,7 @@ describe('a link', () => {
     expect(targets[0]?.destroyed).toBe(true);
   });
 
-  it('shut refuses dials; what is open goes on', async () => {
+  it('refuses new connections but keeps open ones when the target is down', async () => {
     const { relay, dial } = await echoBehindRelay();
     const client = await dial();
     client.socket.write('a');
@@ -334,7 +334,7 @@ describe('a link', () => {
     await client.hears('ab');
   });
 
-  it('a reset at one end is a reset at the other', async () => {
+  it('propagates a reset from the target to the client', async () => {
     const { targets, dial } = await echoBehindRelay();
     const client = await dial();
     client.socket.write('a');

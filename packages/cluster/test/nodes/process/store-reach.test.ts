@@ -40,14 +40,14 @@ function reachOf(...urls: string[]): {
 
 /** Waits until a check has failed and the timer for the next one is pending. */
 function hasLooked(clock: ManualClock): Promise<true> {
-  return poll(() => (clock.pendingTimers === 1 ? true : undefined), waiting('a look'));
+  return poll(() => (clock.pendingTimers === 1 ? true : undefined), waiting('a failed check'));
 }
 
 function waiting(what: string): Parameters<typeof poll>[1] {
   return { clock: systemClock, what, timeoutMs: 5_000 };
 }
 
-it('lets others reach a store that starts once it listens on all addresses, before it is ready', async () => {
+it('reports a starting store as reachable once it listens on all its URLs', async () => {
   const [client, peer] = [await freeUrl(), await freeUrl()];
   const { reach, clock, told } = reachOf(client.url, peer.url);
 
@@ -60,11 +60,11 @@ it('lets others reach a store that starts once it listens on all addresses, befo
 
   await peer.listen();
   await clock.advance(100);
-  await poll(() => told[1], waiting('the store can be reached'));
+  await poll(() => told[1], waiting('the store to become reachable'));
   expect(told).toEqual([false, true]);
 });
 
-it('does not open what has ended while it was waited for', async () => {
+it('stops checking if the store fails before it listens', async () => {
   const client = await freeUrl();
   const { reach, clock, told } = reachOf(client.url);
 

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { alone } from '../../support/plan.js';
 import { startProcessRuntime } from '../../support/process-runtime.js';
 
-it('a start names the port of the store and who holds it, and works when it is free again', async () => {
+it('names the process on a taken port, and starts once the port is free', async () => {
   const cloudConfigs = { central: alone() };
   const spec = { central: 1, workers: 0, ignoreUnknown: false, cloudConfigs };
   const { runtime, plan, close } = await startProcessRuntime('taken', spec);

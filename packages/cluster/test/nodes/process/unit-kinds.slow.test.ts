@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { unitStatus } from '../../../src/model/status/unit-status.js';
 import { oneshot, startNode } from '../../support/process-node.js';
 
-it('the units of one cloud-config start others by time, by path and by traffic', async () => {
+it('activates services through timer, path and socket units', async () => {
   const services = {
     tidy: oneshot('/bin/sh -c "echo tidied"'),
     import: oneshot('/bin/sh -c "cat /srv/in/*; rm /srv/in/*"'),

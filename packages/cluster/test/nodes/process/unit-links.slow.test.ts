@@ -7,7 +7,7 @@ import { showNode } from '../../../src/nodes/process/inside/person-view.js';
 import { temporaryFolder } from '../../support/folder.js';
 import { oneshot, startNode } from '../../support/process-node.js';
 
-it('stay in the root: a boot and a program of a person write nothing where they lead', async () => {
+it('does not follow symlinks out of the node during a boot or a user command', async () => {
   const folder = temporaryFolder();
   const { root } = await startNode({ a: oneshot('/bin/true') }, '', {
     files: (place) => {
@@ -41,14 +41,14 @@ it('stay in the root: a boot and a program of a person write nothing where they 
   expect(existsSync(join(root, folder, 'mark'))).toBe(true);
 });
 
-describe('a store, which runs on this machine,', () => {
+describe('a store that runs on the host', () => {
   const store = (words: string): string =>
     `WorkingDirectory=/srv\nExecStart=/usr/bin/etcd2 ${words}`;
 
   it.each([
-    ['a link stands for its folder', '-data-dir data', 'data'],
-    ['its unit leaves the folder to the default, and that is a link', '-name mine', 'mine.etcd'],
-  ])('has its data in the node where %s', async (_, words, link) => {
+    ['the data directory is a symlink', '-data-dir data', 'data'],
+    ['the default data directory is a symlink', '-name mine', 'mine.etcd'],
+  ])('keeps its data inside the node if %s', async (_, words, link) => {
     const folder = temporaryFolder();
     const { unit, root } = await startNode({ a: store(words) }, '', {
       files: (place) => {
@@ -62,7 +62,7 @@ describe('a store, which runs on this machine,', () => {
     expect(existsSync(join(root, folder, 'member'))).toBe(true);
   });
 
-  it('has its data in the node where its name is a path', async () => {
+  it('keeps its data inside the node if its name is a path', async () => {
     const folder = temporaryFolder();
     const { unit, root } = await startNode({
       a: `ExecStart=/usr/bin/etcd2 -name=${folder}/mine`,
@@ -73,7 +73,7 @@ describe('a store, which runs on this machine,', () => {
     expect(existsSync(join(root, folder, 'mine.etcd', 'member'))).toBe(true);
   });
 
-  it('does not start with a link in its data that leads out of the node', async () => {
+  it('fails to start if a symlink in its data leaves the node', async () => {
     const folder = temporaryFolder();
     const { unit } = await startNode({ a: store('-data-dir /srv/data') }, '', {
       files: (place) => {

@@ -27,7 +27,7 @@ async function boot(units: Readonly<Record<string, string>>): Promise<NodeHandle
   return node;
 }
 
-it('commands of a cloud-config are carried out one after another', async () => {
+it('runs the unit commands of a cloud-config sequentially', async () => {
   const oneshot = (script: string): string =>
     `[Service]\nType=oneshot\nExecStart=/bin/sh -c "${script}"`;
   const node = await boot({
@@ -39,7 +39,7 @@ it('commands of a cloud-config are carried out one after another', async () => {
   expect(readFileSync(join(root!, 'var/order'), 'utf8')).toBe('slow\nquick\n');
 });
 
-it('a unit with After=etcd2.service starts when the store answers', async () => {
+it('starts a unit with After=etcd2.service once the store responds', async () => {
   const node = await boot({
     announce: `[Unit]
 After=etcd2.service

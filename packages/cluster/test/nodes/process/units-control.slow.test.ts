@@ -7,8 +7,8 @@ import { describe, expect, it } from 'vitest';
 import { controlSocketOf } from '../../../src/nodes/process/environment/node-environment.js';
 import { oneshot, startNode, until } from '../../support/process-node.js';
 
-describe('the socket of a node', () => {
-  it('is there for its units and for programs of this machine, until the node is down', async () => {
+describe('the control socket of a node', () => {
+  it('is available to units and host programs while the node is running', async () => {
     const { node, root, log } = await startNode({
       a: oneshot('/bin/sh -c "test -S $$CORRAL_UNITS && echo $$CORRAL_UNITS"'),
     });
@@ -26,8 +26,8 @@ describe('the socket of a node', () => {
   });
 });
 
-describe('a socket that cannot be opened', () => {
-  it('costs the node nothing else, and is there after a start that can open it', async () => {
+describe('a control socket that cannot be opened', () => {
+  it('does not stop the node from booting, and is retried at the next start', async () => {
     let folder = '';
     const { node, root, log } = await startNode({ a: oneshot('/bin/echo hello') }, '', {
       files: (root) => {
@@ -48,7 +48,7 @@ describe('a socket that cannot be opened', () => {
 describe('systemctl and journalctl', () => {
   const sleeper = 'ExecStart=/bin/sh -c "echo hello; exec sleep 1000"';
 
-  it('act on the node where a unit calls them, also for a unit whose turn comes later', async () => {
+  it('let a unit manage another unit that has not started yet', async () => {
     const { log, unit } = await startNode({
       a: oneshot(
         '/usr/bin/systemctl start b.service',
@@ -62,19 +62,22 @@ describe('systemctl and journalctl', () => {
     expect((await unit('a'))?.detail).toBe('done');
   });
 
-  it('do so where the machine refuses name spaces', async () => {
+  it('work on a host that does not allow namespaces', async () => {
     const refused = 'they are refused: allow them';
     const { log } = await startNode({ a: oneshot('/usr/bin/systemctl is-failed a') }, '', {
       refused,
     });
 
-    await until('an answer', () => log('a') !== '');
+    await until('output from systemctl', () => log('a') !== '');
     expect(log('a')).toBe('activating\n');
   });
 
-  it.runIf(process.getuid?.() === 0)('serve only the user that runs the cluster', async () => {
-    const { log } = await startNode({ a: `User=core\n${oneshot('-/usr/bin/systemctl stop a')}` });
+  it.runIf(process.getuid?.() === 0)(
+    'reject users other than the one who runs the cluster',
+    async () => {
+      const { log } = await startNode({ a: `User=core\n${oneshot('-/usr/bin/systemctl stop a')}` });
 
-    expect(log('a')).toMatch(/^Access denied: only the user that runs the cluster/);
-  });
+      expect(log('a')).toMatch(/^Access denied: only the user that runs the cluster/);
+    },
+  );
 });

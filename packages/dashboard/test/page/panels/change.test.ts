@@ -10,8 +10,8 @@ function read(words: string): readonly string[] {
   return execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1);
 }
 
-describe('a change of the store', () => {
-  it('never replaces what the person has not seen', () => {
+describe('key changes', () => {
+  it('adds a condition so that concurrent writes are not overwritten', () => {
     const edit: Change = { kind: 'edit', path: '/a', value: 'x', index: 7, ttl: 9 };
     expect(requestOf(edit).fields).toEqual({ value: 'x', prevIndex: '7', ttl: '9' });
     expect(requestOf({ kind: 'create', path: '/a', value: '' }).fields).toEqual({
@@ -35,11 +35,11 @@ describe('a change of the store', () => {
     ],
     [{ kind: 'delete', path: '/a', index: 7 }, ['rm', '--with-index', '7', '/a']],
     [{ kind: 'delete-folder', path: '/*' }, ['rm', '--recursive', '/*']],
-  ])('is the same on a command line: %j', (change, words) => {
+  ])('formats the etcdctl arguments for %j', (change, words) => {
     expect(read(wordsOf(change))).toEqual(words);
   });
 
-  it('takes a long value from a file', () => {
+  it('redirects a long value from a file instead of inlining it', () => {
     const long = { kind: 'create', path: '/a', value: 'x'.repeat(5_000) } as const;
     expect(wordsOf(long)).toBe('mk /a <FILE');
   });

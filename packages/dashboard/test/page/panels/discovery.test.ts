@@ -5,8 +5,8 @@ import { missingFrom, seatsOf } from '../../../src/page/panels/discovery.js';
 const seat = (name: string) => ({ id: name, name, url: `http://${name}:2380` });
 const central = (name: string) => ({ name, role: 'central' }) as const;
 
-describe('the seats of a token', () => {
-  it('are taken in order, and the rest is free', () => {
+describe('discovery slots', () => {
+  it('lists members in registration order, followed by the free slots', () => {
     const found = { size: 3, seats: [seat('n2'), seat('n1')] };
 
     expect(seatsOf(found).map(({ name }) => name)).toEqual(['n2', 'n1', undefined]);
@@ -14,7 +14,7 @@ describe('the seats of a token', () => {
     expect(missingFrom(found, nodes)).toEqual(['n3']);
   });
 
-  it('are too few for one that comes late', () => {
+  it('marks a member that registered after the cluster was full', () => {
     const found = { size: 1, seats: [seat('n1'), seat('n2')] };
 
     expect(seatsOf(found).map(({ isLate }) => isLate)).toEqual([false, true]);

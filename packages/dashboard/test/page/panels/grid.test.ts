@@ -36,7 +36,7 @@ const fleet: FleetStatus = {
   ],
 };
 
-describe('the grid of units', () => {
+describe('unit grid', () => {
   const rows = gridOf(fleet);
   const row = (name: string) => rows.find((one) => one.name.startsWith(name));
 
@@ -44,7 +44,7 @@ describe('the grid of units', () => {
     expect(row('web')?.cells).toEqual([undefined, { words: 'active (running)', look: 'good' }]);
   });
 
-  it('shows what does not do as it is asked', () => {
+  it('classifies each unit by comparing its actual and desired state', () => {
     const looks = rows.map(({ name, look }) => [name.split('.')[0], look]);
     expect(Object.fromEntries(looks)).toEqual({
       web: 'good',
@@ -58,7 +58,7 @@ describe('the grid of units', () => {
     expect(row('db')?.why).toBe('no machine can take it');
   });
 
-  it('is told in one line', () => {
+  it('summarizes the number of units in each state', () => {
     expect(summaryOf(rows)).toBe(
       '7 units: 3 not in the desired state, 1 changing, 1 in the desired state, 2 not started',
     );

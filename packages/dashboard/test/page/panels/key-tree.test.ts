@@ -13,7 +13,7 @@ function folder(path: string, index: number, nodes: readonly StoreNode[] = []): 
   return { key: path, dir: true, nodes, createdIndex: index, modifiedIndex: index };
 }
 
-describe('the keys that the page has read', () => {
+describe('KeyTree', () => {
   let tree: KeyTree;
 
   beforeEach(() => {
@@ -26,7 +26,7 @@ describe('the keys that the page has read', () => {
   const remove = (path: string, index: number, action = 'delete'): string =>
     tree.apply({ action, node: { key: path, modifiedIndex: index } }, now);
 
-  it('are listed by name, and those of a folder when it was read', () => {
+  it('lists the sorted children of loaded directories only', () => {
     expect(tree.namesIn('/')).toEqual(['a', 'b']);
     expect(tree.namesIn('/a')).toBeUndefined();
 
@@ -34,7 +34,7 @@ describe('the keys that the page has read', () => {
     expect(tree.namesIn('/a')).toEqual(['x']);
   });
 
-  it('come, change and go with the events', () => {
+  it('creates, updates and removes keys from watch events', () => {
     expect(set('/c', 11, { ttl: 5 })).toBe('/c');
     expect(tree.keyAt('/c')).toMatchObject({ value: 'v11', created: 11, endsAt: now + 5_000 });
     set('/b', 12);
@@ -45,7 +45,7 @@ describe('the keys that the page has read', () => {
     expect(tree.namesIn('/')).toEqual(['a']);
   });
 
-  it('show a change that is deeper than what was read at its folder', () => {
+  it('reports a change inside an unloaded directory at that directory', () => {
     expect(set('/a/x/y', 11)).toBe('/a');
     expect(set('/new/x/y', 12)).toBe('/new');
 
@@ -53,14 +53,14 @@ describe('the keys that the page has read', () => {
     expect(tree.namesIn('/new')).toBeUndefined();
   });
 
-  it('take no event that is older than what was read', () => {
+  it('ignores events that are older than the listing', () => {
     set('/b', 9);
     remove('/b', 10);
 
     expect(tree.keyAt('/b')?.modified).toBe(3);
   });
 
-  it('take events that came while their folder was read', () => {
+  it('replays events that arrived while a directory was loading', () => {
     set('/a/new', 12);
     remove('/a/old', 13);
     tree.read(folder('/a', 2, [key('/a/old', 4)]), 11, now);
@@ -68,14 +68,14 @@ describe('the keys that the page has read', () => {
     expect(tree.namesIn('/a')).toEqual(['new']);
   });
 
-  it('do not come back with a folder that was deleted while it was read', () => {
+  it('discards the listing of a directory that was deleted while loading', () => {
     remove('/a', 12);
 
     expect(tree.read(folder('/a', 2, [key('/a/x', 4)]), 11, now)).toBe(false);
     expect(tree.keyAt('/a/x')).toBeUndefined();
   });
 
-  it('go with their folder, and stay when it only gets another time to live', () => {
+  it("keeps a directory's keys on a TTL update, and drops them on delete", () => {
     tree.read(folder('/a', 2, [key('/a/x', 4)]), 10, now);
     const node = { key: '/a', dir: true, modifiedIndex: 11, ttl: 9 };
     tree.apply({ action: 'update', node }, now);
@@ -85,14 +85,14 @@ describe('the keys that the page has read', () => {
     expect([tree.keyAt('/a/x'), tree.namesIn('/a')]).toEqual([undefined, undefined]);
   });
 
-  it('stay when they are hidden, since no folder lists them', () => {
+  it('keeps hidden keys that a new listing omits', () => {
     tree.read(folder('/_coreos.com', 5), 10, now);
     tree.read({ dir: true, nodes: [key('/b', 3)] }, 12, now);
 
     expect(tree.namesIn('/')).toEqual(['_coreos.com', 'b']);
   });
 
-  it('tell of folders to read again when the time of a key is over, and nobody says that it has gone', () => {
+  it('reports directories with a key whose TTL ran out without an event', () => {
     set('/c', 11, { ttl: 5 });
 
     expect(tree.overdue(now + 5_000)).toEqual([]);

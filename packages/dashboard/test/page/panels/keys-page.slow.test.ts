@@ -11,7 +11,7 @@ import type { RunningDashboard } from '../../../src/index.js';
 import { FakeSource } from '../../support/fake-source.js';
 import { addStore } from '../../support/fake-store.js';
 
-describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () => {
+describe.skipIf(!hasBrowserFor('the dashboard'))('keys panel in a browser', () => {
   let store: Awaited<ReturnType<typeof addStore>>;
   let storeUrl: string;
   let source: FakeSource;
@@ -67,7 +67,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
     await page.keyboard.press('Enter');
   }
 
-  it('shows changes as they happen, wherever they are', async () => {
+  it('shows updated, created and deleted keys live', async () => {
     await item('app').click();
     await item('port').click();
     await put('/app/port', '81');
@@ -78,7 +78,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
     await item('new').waitFor({ state: 'detached' });
   });
 
-  it('shows keys of the v3 API by their beginning, as they change, and bytes that are no text', async () => {
+  it('lists v3 keys by prefix and shows their changes live', async () => {
     const ask = async (what: string, body: object): Promise<void> => {
       const init = { method: 'POST', body: JSON.stringify(body) };
       expect((await fetch(`${storeUrl}/v3/kv/${what}`, init)).ok).toBe(true);
@@ -108,7 +108,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
     expect(await names()).toEqual(['shop/<b>new</b>']);
   });
 
-  it('overwrites nothing that its user has not seen', async () => {
+  it('does not overwrite a concurrent change until the user confirms', async () => {
     await goTo('/app/name');
     await button('Edit').click();
     await field().fill('mine');
@@ -126,7 +126,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
       .waitFor();
   });
 
-  it('needs no mouse to make a key, and to delete it', async () => {
+  it('creates and deletes a key with the keyboard alone', async () => {
     await item('app').waitFor();
     await page.getByRole('tree').focus();
     for (const key of ['ArrowDown', 'ArrowRight']) await page.keyboard.press(key);
@@ -149,7 +149,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
     expect(await valueOf('/app/color')).toBeUndefined();
   });
 
-  it('shows what looks like a part of a page as text', async () => {
+  it('escapes HTML in keys and values', async () => {
     const bad = '<img src=x onerror="document.title=1">';
     await put(`/odd/${bad}\n`, `<script>document.title=2</script>\u0000`);
     await goTo(`/odd`);
@@ -161,7 +161,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
     expect(await page.locator('main img, main script').count()).toBe(0);
   });
 
-  it('cuts a long value, and formats JSON on wish', async () => {
+  it('truncates a long value, and formats JSON on request', async () => {
     await put('/odd/long', 'x'.repeat(1024 * 1024));
     await goTo('/odd/long');
     await page.getByText('Showing the first 64 KiB').waitFor();
@@ -173,7 +173,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
     expect(await value().textContent()).toBe('{\n  "port": 80\n}');
   });
 
-  it('shows hidden keys that it knows of', async () => {
+  it("shows and watches fleet's hidden keys", async () => {
     await put('/_coreos.com/fleet/job', 'a');
     await page.getByRole('checkbox', { name: 'Hidden keys' }).check();
     await item('_coreos.com').click();
@@ -183,7 +183,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
     await value().getByText('b', { exact: true }).waitFor();
   });
 
-  it('says so where the store has no v2 API', async () => {
+  it('shows an error if the store has no v2 API', async () => {
     const other = createServer((_request, response) => {
       response.writeHead(404).end('404 page not found\n');
     }).listen(0, '127.0.0.1');
@@ -197,7 +197,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
     other.close();
   });
 
-  it('reads anew what it missed, and stays quick with thousands of keys', async () => {
+  it('reloads after missing too many events, and renders only visible rows', async () => {
     await item('app').click();
     await item('port').click();
     await page.context().setOffline(true);

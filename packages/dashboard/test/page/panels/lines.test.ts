@@ -7,8 +7,8 @@ const time = '2026-01-01T10:20:30.456Z';
 const plain = (text: string) => ({ node: 'n1', text, time });
 const all = ({ blocks }: Lines) => blocks.flat();
 
-describe('the lines of the logs', () => {
-  it('have parts where a program of ours wrote them, and are text otherwise', () => {
+describe('log buffer', () => {
+  it('parses structured log lines and escapes other lines as text', () => {
     const text = JSON.stringify({ time, level: 'warn', msg: 'slow disk', ms: 120 });
     const [own, other] = all(withLines(noLines, [plain(text), plain('<b>bold</b>\u001b')]));
 
@@ -17,7 +17,7 @@ describe('the lines of the logs', () => {
     expect(other).toMatchObject({ clock, level: 'info', message: '<b>bold</b>\\u001b' });
   });
 
-  it('leave blocks alone that are full, and forget the oldest', () => {
+  it('reuses full blocks and drops the oldest lines', () => {
     const many = Array.from({ length: 250 }, (_, index) => plain(`line ${index}`));
     const first = withLines(noLines, many);
     const second = withLines(first, many);
@@ -30,7 +30,7 @@ describe('the lines of the logs', () => {
     expect(all(lines).at(-1)?.message).toBe('line 249');
   });
 
-  it('are found by all words of a filter', () => {
+  it('matches a line that contains all filter terms, ignoring case', () => {
     const [line] = all(withLines(noLines, [plain('Lost the Leader')]));
     const isFound = (filter: string) => line !== undefined && fits(line, wordsOf(filter));
 

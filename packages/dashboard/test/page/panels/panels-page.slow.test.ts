@@ -11,7 +11,7 @@ import { addStore } from '../../support/fake-store.js';
 
 const running = { active: 'active', sub: 'running' };
 
-describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panels', () => {
+describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
   let store: Awaited<ReturnType<typeof addStore>>;
   let storeUrl: string;
   let source: FakeSource;
@@ -66,7 +66,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panels', () => {
   const button = (name: string | RegExp) => page.getByRole('button', { name, exact: true });
   const line = (text: string) => page.getByRole('log').getByText(text);
 
-  it('follow the logs of all nodes or of some, with a filter and a pause', async () => {
+  it('follows the logs with a text filter, a pause and a node filter', async () => {
     log('n1', 'lost leader', 'warn');
     log('n2', 'stood for election');
     await look('Logs');
@@ -89,7 +89,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panels', () => {
     await line('lost leader').waitFor();
   });
 
-  it('show units by machines, and say how to get fleet where there is none', async () => {
+  it('shows units by machine, or a hint if no node runs fleet', async () => {
     await look('Units');
     await page.getByText('No node runs fleet').waitFor();
     source.fleetStatus = {
@@ -112,7 +112,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panels', () => {
     await page.getByText('no machine has disk=ssd').waitFor();
   });
 
-  it('say that they load until an answer is there', async () => {
+  it('shows a loading message until the response arrives', async () => {
     let answer = (): void => undefined;
     const asked = new Promise<void>((resolve) => (answer = resolve));
     await page.route('**/api/v1/*', async (route) => {
@@ -127,7 +127,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panels', () => {
     await page.getByText('Loading …').waitFor({ state: 'detached' });
   });
 
-  it('show who holds the reboot lock, and the command that releases it', async () => {
+  it('shows the holder of the reboot lock and the unlock command', async () => {
     await look('Locks');
     await page.getByText('No machine holds the lock').waitFor();
     const id = source.plan.nodes[3]!.machineId;
@@ -138,7 +138,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panels', () => {
     await page.getByText(`corral exec n1 -n fake -- locksmithctl unlock ${id}`).waitFor();
   });
 
-  it('show the seats of the discovery token', async () => {
+  it('shows the registered and free slots of the discovery token', async () => {
     await look('Discovery');
     await page.getByText('This cluster has no discovery token').waitFor();
     const seat = (name: string) => put(`/token/${name}`, `${name}=http://${name}:2380`);
@@ -152,7 +152,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panels', () => {
     await page.getByText('All 3 members have registered').waitFor();
   });
 
-  it('have no serious fault of access, light or dark, and fit a narrow screen', async () => {
+  it('has no serious accessibility violations and fits a narrow screen', async () => {
     log('n1', 'the disk is slow', 'warn');
     log('n2', 'the disk is full', 'error');
     await put('/app', 'shop');

@@ -15,14 +15,14 @@ tree.read(folder('/_hidden', []), 1, 0);
 const rows = rowsOf(tree, new Set(['/app']), false);
 const paths = rows.map(({ key }) => key.path);
 
-describe('the rows of the tree', () => {
-  it('have open folders with what is in them', () => {
+describe('key tree rows', () => {
+  it('lists the keys of an expanded directory below it', () => {
     expect(paths).toEqual(['/app', '/app/port', '/beta', '/bread']);
     expect(rows[1]).toMatchObject({ level: 2, position: 1, count: 1 });
     expect(rows[2]).toMatchObject({ level: 1, position: 2, count: 3 });
   });
 
-  it('have hidden keys on wish', () => {
+  it('includes hidden keys on request', () => {
     expect(rowsOf(tree, new Set(), true)[0]?.key.path).toBe('/_hidden');
   });
 
@@ -40,23 +40,23 @@ describe('the rows of the tree', () => {
     ['ArrowLeft', '/app/port', { go: '/app' }],
     ['ArrowLeft', '/beta', undefined],
     ['x', '/beta', undefined],
-  ])('%s at %s', (pressed, selected, step) => {
+  ])('handles %s when %s is selected', (pressed, selected, step) => {
     expect(stepFor(pressed, rows, selected, 2)).toEqual(step);
   });
 
-  it('open with the arrow to the right', () => {
+  it('expands a collapsed directory on ArrowRight', () => {
     const closed = rowsOf(tree, new Set(), false);
     expect(stepFor('ArrowRight', closed, '/app', 2)).toEqual({ open: '/app' });
   });
 
-  it('stay where they are when an open folder is empty', () => {
+  it('ignores ArrowRight on an expanded directory that is empty', () => {
     const empty = new KeyTree();
     empty.read(folder('/', [folder('/a', []), { key: '/b' }]), 1, 0);
     empty.read(folder('/a', []), 1, 0);
     expect(stepFor('ArrowRight', rowsOf(empty, new Set(['/a']), false), '/a', 2)).toBeUndefined();
   });
 
-  it('are found by the letters that their names begin with', () => {
+  it('finds the next row that starts with the typed letters', () => {
     expect(findTyped('b', rows, '/app')).toBe('/beta');
     expect(findTyped('b', rows, '/beta')).toBe('/bread');
     expect(findTyped('b', rows, '/bread')).toBe('/beta');

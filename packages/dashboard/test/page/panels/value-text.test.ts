@@ -11,15 +11,15 @@ import {
   withLineEndsOf,
 } from '../../../src/page/panels/keys/value-text.js';
 
-describe('a value', () => {
-  it('is one line in the tree, and keeps its lines beside it', () => {
+describe('value formatting', () => {
+  it('previews one line, escapes control characters and truncates long values', () => {
     expect(previewOf('one\ntwo')).toBe('one …');
     expect(previewOf('a\u0000b')).toBe('a\\u0000b');
     expect(shownValue('one\n\ttwo\u001b[2J\u202e')).toBe('one\n\ttwo\\u001b[2J\\u202e');
     expect(shownValue('x'.repeat(2 * shownMax))).toHaveLength(shownMax);
   });
 
-  it('is formatted where it is JSON, and only where nothing is lost', () => {
+  it('pretty-prints JSON objects unless a number would lose precision', () => {
     expect(formattedJson('{"a":[1]}')).toBe('{\n  "a": [\n    1\n  ]\n}');
     for (const other of ['12', 'true', '{a: 1}', '', '{"id":12345678901234567}']) {
       expect(formattedJson(other), other).toBeUndefined();
@@ -27,7 +27,7 @@ describe('a value', () => {
     expect(formattedJson('{"id":"12345678901234567"}')).toContain('12345678901234567');
   });
 
-  it('is edited where a text field keeps it', () => {
+  it('allows editing only if a text field would preserve the value', () => {
     expect(whyNotEdited('a\r\nb\n\tc')).toBeUndefined();
     expect(whyNotEdited('a\uFFFDb')).toMatch('binary data');
     expect(whyNotEdited('a\u0000')).toMatch('control');
@@ -35,7 +35,7 @@ describe('a value', () => {
     expect(whyNotEdited('x'.repeat(editedMax + 1))).toMatch('too large');
   });
 
-  it('keeps the line ends of Windows', () => {
+  it('restores CRLF line endings after an edit', () => {
     expect(withLineEndsOf('a\r\nb', 'a\nc')).toBe('a\r\nc');
     expect(withLineEndsOf('a\nb', 'a\nc')).toBe('a\nc');
   });
@@ -45,5 +45,7 @@ describe('a value', () => {
     ['ä', '2 bytes'],
     ['x'.repeat(1_536), '1.5 KiB'],
     ['x'.repeat(1024 * 1024), '1.0 MiB'],
-  ])('has a size in bytes (%#)', (value, size) => expect(sizeOf(value)).toBe(size));
+  ])("formats a value's size in bytes, KiB or MiB (%#)", (value, size) =>
+    expect(sizeOf(value)).toBe(size),
+  );
 });

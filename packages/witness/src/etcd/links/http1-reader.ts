@@ -55,7 +55,7 @@ export class Http1Reader {
     const bytes = this.#begun.length === 0 ? more : Buffer.concat([this.#begun, more]);
     const end = bytes.indexOf(headEnd);
     if (end < 0) {
-      if (bytes.length > headBytesMax) throw new Error('the head of a message does not end');
+      if (bytes.length > headBytesMax) throw new Error('the HTTP message head is too large');
       this.#begun = bytes;
       return undefined;
     }
@@ -140,7 +140,7 @@ class Chunks {
       return false;
     }
     const size = Number.parseInt(line, 16);
-    if (Number.isNaN(size)) throw new Error('a chunk has no size');
+    if (Number.isNaN(size)) throw new Error('invalid chunk size');
     this.#left = size;
     this.#next = size === 0 ? 'trailer' : 'bytes';
     return false;

@@ -64,7 +64,7 @@ export class Exchange {
 
   /** Aborts the response stream. With HTTP/1.1, this closes the connection. */
   cut(): void {
-    this.#response.destroy(Object.assign(new Error('cut'), { code: 'ECONNRESET' }));
+    this.#response.destroy(Object.assign(new Error('aborted'), { code: 'ECONNRESET' }));
   }
 
   #questionOf(asked: Asked, body: Buffer): Question {
