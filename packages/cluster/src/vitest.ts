@@ -16,9 +16,9 @@ import type { ClusterSpec } from './model/plan/cluster-plan.js';
  */
 export type TestSpec = Partial<Omit<ClusterSpec, 'name'>>;
 
-const usual: TestSpec = {};
+const defaultSpec: TestSpec = {};
 /** Every test boots a cluster with the same warnings, so each warning is printed only once. */
-const warned = new Set<string>();
+const printedWarnings = new Set<string>();
 /** The CORRAL_HOME of test clusters. All test runs of the current user share it. */
 export const testHome = join(tmpdir(), `corral-tests-${currentUserId()}`);
 
@@ -28,38 +28,40 @@ export const testHome = join(tmpdir(), `corral-tests-${currentUserId()}`);
  * `seed` fixture seeds workloads; set CORRAL_SEED to repeat a run.
  */
 export const test = base
-  .extend('spec', usual)
-  .extend('cluster', async ({ spec }, { onCleanup }) => boot(spec, onCleanup));
+  .extend('spec', defaultSpec)
+  .extend('cluster', async ({ spec }, { onCleanup }) => bootTestCluster(spec, onCleanup));
 
 /**
  * Like `test`, but all tests of a file share one cluster, which is reset before each test. The
  * tests must not run concurrently.
  */
 export const sharedTest = base
-  .extend('spec', { scope: 'file' }, usual)
-  .extend('booted', { scope: 'file' }, async ({ spec }, { onCleanup }) => boot(spec, onCleanup))
+  .extend('spec', { scope: 'file' }, defaultSpec)
+  .extend('booted', { scope: 'file' }, async ({ spec }, { onCleanup }) =>
+    bootTestCluster(spec, onCleanup),
+  )
   .extend('cluster', async ({ booted }) => {
     await booted.reset();
     return booted;
   });
 
-async function boot(
+async function bootTestCluster(
   spec: TestSpec,
-  onCleanup: (end: () => Promise<void>) => void,
+  onCleanup: (cleanup: () => Promise<void>) => void,
 ): Promise<Cluster> {
   const { central, runtime } = architectures[spec.preset ?? 'plain'];
-  const usualRuntime = process.env['CORRAL_RUNTIME'] === 'docker' ? 'docker' : 'process';
+  const defaultRuntime = process.env['CORRAL_RUNTIME'] === 'docker' ? 'docker' : 'process';
   await endAbandoned(testHome);
   const cluster = await Cluster.up({
     home: testHome,
     environment: process.env,
     onProgress(progress) {
-      if (progress.kind !== 'warning' || warned.has(progress.text)) return;
-      warned.add(progress.text);
+      if (progress.kind !== 'warning' || printedWarnings.has(progress.text)) return;
+      printedWarnings.add(progress.text);
       process.stderr.write(`corral: warning: ${progress.text}\n`);
     },
     spec: {
-      runtime: runtime ?? usualRuntime,
+      runtime: runtime ?? defaultRuntime,
       central,
       workers: 0,
       cloudConfigs: {},

@@ -11,20 +11,20 @@ test('kills the member that receives the request as leader, and restores it on r
 }) => {
   const urls = await cluster.witnessed();
   const { nodes, leader } = await cluster.status();
-  const follower = nodes.findIndex(({ name }) => name !== leader);
-  const [url = '', other = ''] = [urls[follower], urls[(follower + 1) % urls.length]];
+  const followerIndex = nodes.findIndex(({ name }) => name !== leader);
+  const [url = '', otherUrl = ''] = [urls[followerIndex], urls[(followerIndex + 1) % urls.length]];
   await cluster.failNext('Put jobs/*', 'leader-killed');
 
   await expect(put(url)).rejects.toThrow('fetch failed');
-  const next = await cluster.waitFor.leader({ not: nodes[follower]! });
+  const newLeader = await cluster.waitFor.leader({ not: nodes[followerIndex]! });
   await expect(put(url)).rejects.toThrow('fetch failed');
-  const isTaken = (await put(other)).ok;
-  const { nodes: left } = await cluster.status();
+  const isAccepted = (await put(otherUrl)).ok;
+  const { nodes: nodesAfterKill } = await cluster.status();
   await cluster.reset();
 
   // The term advanced at least twice, because the follower became the leader before it was killed.
-  expect(next.raft?.term).toBeGreaterThan((nodes[follower]?.raft?.term ?? 0) + 1);
-  expect(isTaken).toBe(true);
-  expect(left[follower]?.state).toBe('killed');
+  expect(newLeader.raft?.term).toBeGreaterThan((nodes[followerIndex]?.raft?.term ?? 0) + 1);
+  expect(isAccepted).toBe(true);
+  expect(nodesAfterKill[followerIndex]?.state).toBe('killed');
   expect((await put(url)).ok).toBe(true);
 });

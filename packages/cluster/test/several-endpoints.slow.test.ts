@@ -9,7 +9,7 @@ import { describe } from 'vitest';
 import { expect, sharedTest } from '../src/vitest.js';
 import type { Cluster } from '../src/client/cluster.js';
 
-type Program = (urls: readonly string[]) => Promise<void>;
+type Application = (urls: readonly string[]) => Promise<void>;
 
 async function withEtcd3(options: IOptions, use: (etcd: Etcd3) => Promise<void>): Promise<void> {
   const etcd = new Etcd3(options);
@@ -17,7 +17,7 @@ async function withEtcd3(options: IOptions, use: (etcd: Etcd3) => Promise<void>)
 }
 
 /** Retries `request` until it succeeds. */
-async function patiently<T>(request: () => PromiseLike<T>): Promise<T> {
+async function retry<T>(request: () => PromiseLike<T>): Promise<T> {
   for (;;) {
     try {
       return await request();
@@ -28,71 +28,78 @@ async function patiently<T>(request: () => PromiseLike<T>): Promise<T> {
 }
 
 async function writeAndRead(etcd: Etcd3): Promise<void> {
-  for (const i of [1, 2, 3, 4, 5, 6]) await patiently(() => etcd.put(`jobs/${i}`).value('x'));
-  await patiently(() => etcd.getAll().prefix('jobs/').count());
+  for (const i of [1, 2, 3, 4, 5, 6]) await retry(() => etcd.put(`jobs/${i}`).value('x'));
+  await retry(() => etcd.getAll().prefix('jobs/').count());
 }
 
-const programs: Readonly<Record<string, Program>> = {
+const applications: Readonly<Record<string, Application>> = {
   'is configured with all members': (urls) => withEtcd3({ hosts: [...urls] }, writeAndRead),
-  'discovers the other members through one': async ([first = '']) => {
-    const answer = await patiently(() =>
-      fetch(`${first}/v3/cluster/member/list`, { method: 'POST', body: '{}' }),
+  'discovers the other members through one': async ([firstUrl = '']) => {
+    const response = await retry(() =>
+      fetch(`${firstUrl}/v3/cluster/member/list`, { method: 'POST', body: '{}' }),
     );
-    const { members } = (await answer.json()) as { members: { clientURLs: string[] }[] };
+    const { members } = (await response.json()) as { members: { clientURLs: string[] }[] };
     await withEtcd3({ hosts: members.flatMap(({ clientURLs }) => clientURLs) }, writeAndRead);
   },
   'fails over to the next member': async (urls) => {
-    let failed = 0;
+    let failedCount = 0;
     const post = (path: string, body: object) => async (): Promise<void> => {
-      const url = urls[failed % urls.length] ?? '';
-      failed += 1;
+      const url = urls[failedCount % urls.length] ?? '';
+      failedCount += 1;
       await fetch(`${url}/v3/kv/${path}`, { method: 'POST', body: JSON.stringify(body) });
-      failed -= 1;
+      failedCount -= 1;
     };
-    for (const i of [1, 2, 3, 4, 5, 6]) await patiently(post('put', { key: btoa(`jobs/${i}`) }));
-    await patiently(post('range', { key: btoa('jobs/'), range_end: btoa('jobs0') }));
+    for (const i of [1, 2, 3, 4, 5, 6]) await retry(post('put', { key: btoa(`jobs/${i}`) }));
+    await retry(post('range', { key: btoa('jobs/'), range_end: btoa('jobs0') }));
   },
 };
 
-async function witnessOf(cluster: Cluster): Promise<Witness> {
+async function openFaultProxy(cluster: Cluster): Promise<Witness> {
   const { nodes } = await cluster.status();
   const members = nodes.flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
   return Witness.open({ members, clock: systemClock });
 }
 
-const requestsOf = (seen: readonly Seen[]): readonly string[] =>
-  seen.filter(({ sort }) => sort !== 'watch').map(({ name, count }) => `${name}#${count}`);
+const formatRequests = (requests: readonly Seen[]): readonly string[] =>
+  requests.filter(({ sort }) => sort !== 'watch').map(({ name, count }) => `${name}#${count}`);
 
 describe('fault injection with several endpoints', () => {
-  for (const [what, program] of Object.entries(programs)) {
-    sharedTest(`hits the intended request of an application that ${what}`, async ({ cluster }) => {
-      await using witness = await witnessOf(cluster);
-      const plain: (readonly Seen[])[] = [];
-      for (let run = 0; run < 3; run += 1) {
-        witness.begin();
-        await program(witness.urls);
-        plain.push([...witness.seen]);
-      }
-      const vocabulary = learn(plain);
-      const cases = casesOf(plain[2]!, vocabulary).filter(({ kind }) => kind === 'answer-lost');
-      const hits: (readonly Partial<Failure>[])[] = [];
-      for (const failure of cases) {
-        witness.begin({ failure, vocabulary });
-        await program(witness.urls);
-        const hit = witness.seen.filter((seen) => seen.failure !== undefined);
-        hits.push(hit.map(({ name, count }) => ({ name, count, kind: 'answer-lost' })));
-      }
+  for (const [description, application] of Object.entries(applications)) {
+    sharedTest(
+      `hits the intended request of an application that ${description}`,
+      async ({ cluster }) => {
+        await using proxy = await openFaultProxy(cluster);
+        const baselineRuns: (readonly Seen[])[] = [];
+        for (let run = 0; run < 3; run += 1) {
+          proxy.begin();
+          await application(proxy.urls);
+          baselineRuns.push([...proxy.seen]);
+        }
+        const vocabulary = learn(baselineRuns);
+        const cases = casesOf(baselineRuns[2]!, vocabulary).filter(
+          ({ kind }) => kind === 'answer-lost',
+        );
+        const hits: (readonly Partial<Failure>[])[] = [];
+        for (const fault of cases) {
+          proxy.begin({ failure: fault, vocabulary });
+          await application(proxy.urls);
+          const faultedRequests = proxy.seen.filter((request) => request.failure !== undefined);
+          hits.push(
+            faultedRequests.map(({ name, count }) => ({ name, count, kind: 'answer-lost' })),
+          );
+        }
 
-      expect(plain.map(requestsOf)).toEqual([
-        requestsOf(plain[0]!),
-        requestsOf(plain[0]!),
-        requestsOf(plain[0]!),
-      ]);
-      expect(requestsOf(plain[0]!).filter((name) => name.startsWith('Put'))).toEqual(
-        [1, 2, 3, 4, 5, 6].map((i) => `Put jobs/${i}#1`),
-      );
-      expect(cases.length).toBeGreaterThan(1);
-      expect(hits).toEqual(cases.map((one) => [one]));
-    });
+        expect(baselineRuns.map(formatRequests)).toEqual([
+          formatRequests(baselineRuns[0]!),
+          formatRequests(baselineRuns[0]!),
+          formatRequests(baselineRuns[0]!),
+        ]);
+        expect(formatRequests(baselineRuns[0]!).filter((name) => name.startsWith('Put'))).toEqual(
+          [1, 2, 3, 4, 5, 6].map((i) => `Put jobs/${i}#1`),
+        );
+        expect(cases.length).toBeGreaterThan(1);
+        expect(hits).toEqual(cases.map((fault) => [fault]));
+      },
+    );
   }
 });

@@ -18,23 +18,23 @@ describe('the per-test cluster fixture', () => {
   test('boots the spec, removes stale clusters and stops workloads on down', async ({
     cluster,
   }) => {
-    const load = cluster.workload();
-    await load.start();
+    const workload = cluster.workload();
+    await workload.start();
     const { nodes, state } = await cluster.status();
     await cluster.down();
 
     expect([nodes.length, state]).toEqual([1, 'healthy']);
-    expect(load.isHalted).toBe(true);
+    expect(workload.isHalted).toBe(true);
     expect(Cluster.list(testHome)).not.toContain('left');
     expect(Cluster.list(testHome)).not.toContain(cluster.name);
   });
 });
 
 describe('the shared cluster fixture', () => {
-  const seen: string[] = [];
+  const clusterNames: string[] = [];
 
   sharedTest('lets a test write keys and pause a node', async ({ cluster }) => {
-    seen.push(cluster.name);
+    clusterNames.push(cluster.name);
     await (await cluster.client()).keys.set('/left', 'behind');
     await cluster.pause('n1');
   });
@@ -42,10 +42,10 @@ describe('the shared cluster fixture', () => {
   sharedTest(
     'gives the next test the same cluster, reset to its initial state',
     async ({ cluster }) => {
-      seen.push(cluster.name);
+      clusterNames.push(cluster.name);
 
-      expect(new Set(seen).size).toBe(1);
-      expect(seen).toHaveLength(2);
+      expect(new Set(clusterNames).size).toBe(1);
+      expect(clusterNames).toHaveLength(2);
       expect(await cluster.contents()).toEqual({ v3Keys: 0, v2Keys: [] });
       expect((await cluster.status()).state).toBe('healthy');
     },

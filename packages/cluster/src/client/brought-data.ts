@@ -46,31 +46,39 @@ export class Brought {
     onProgress: (progress: Progress) => void = () => undefined,
   ): Promise<Brought | undefined> {
     if (from === undefined) return undefined;
-    const begun = systemClock.now();
+    const startedAt = systemClock.now();
     onProgress({ kind: 'step', name: 'data', state: 'started' });
     const { EtcdDataError, importData } = await import('@corral/kv-raft/data');
-    const tools = { clock: systemClock, logger: silentLogger, pid: process.pid };
-    const data = await importData(from, tools).catch((error: unknown) => {
+    const dependencies = { clock: systemClock, logger: silentLogger, pid: process.pid };
+    const data = await importData(from, dependencies).catch((error: unknown) => {
       if (!(error instanceof EtcdDataError)) throw error;
-      const { found } = error.details;
-      const names = Array.isArray(found) ? found.map((one): Remedy => `--from ${String(one)}`) : [];
+      const { found: candidates } = error.details;
+      const suggestions = Array.isArray(candidates)
+        ? candidates.map((candidate): Remedy => `--from ${String(candidate)}`)
+        : [];
       throw new ClusterError('E_CONFIG', `--from: ${error.message}`, {
         cause: error,
-        remedies: names.length > 0 ? names.slice(0, 3) : remedies[error.code],
+        remedies: suggestions.length > 0 ? suggestions.slice(0, 3) : remedies[error.code],
       });
     });
-    const ms = Math.round(systemClock.now() - begun);
-    const { v2, ...facts } = data.facts;
-    const isLost = store === 'etcd' && v2 !== undefined;
-    const kept = isLost ? facts : data.facts;
-    onProgress({ kind: 'step', name: 'data', state: 'done', ms, text: describeData(kept) });
-    if (isLost) {
+    const ms = Math.round(systemClock.now() - startedAt);
+    const { v2, ...summaryWithoutV2 } = data.facts;
+    const dropsV2Data = store === 'etcd' && v2 !== undefined;
+    const importedSummary = dropsV2Data ? summaryWithoutV2 : data.facts;
+    onProgress({
+      kind: 'step',
+      name: 'data',
+      state: 'done',
+      ms,
+      text: describeData(importedSummary),
+    });
+    if (dropsV2Data) {
       const text =
         `--from: skipping the v2 API data (keys: ${v2.keys}), because ` +
         'a real etcd can only be started from v3 data';
       onProgress({ kind: 'warning', text });
     }
-    return new Brought(resolve(from), { ...data, facts: kept });
+    return new Brought(resolve(from), { ...data, facts: importedSummary });
   }
 
   /**
@@ -79,33 +87,33 @@ export class Brought {
    */
   plan(plan: ClusterPlan, state: ClusterState): ClusterPlan {
     const data = { path: this.#path, ...this.#data.facts };
-    if (plan.etcd !== undefined) requireOneFolder(plan);
+    if (plan.etcd !== undefined) rejectSeparateWalDir(plan);
     return withInitialData(plan, data, join(state.folder, initialDataName));
   }
 
   /** Copies the data into the cluster's directory. Throws ClusterError E_FAILED. */
   async copyTo(state: ClusterState): Promise<void> {
-    const folder = join(state.folder, initialDataName);
+    const dir = join(state.folder, initialDataName);
     const plan = state.readPlan();
     try {
-      if (plan.etcd === undefined) await this.#data.writeTo(folder);
-      else await this.#writeForEtcds(folder, plan);
+      if (plan.etcd === undefined) await this.#data.writeTo(dir);
+      else await this.#writeEtcdDataDirs(dir, plan);
       // In a container, the member runs as another user and must be able to read the copy. Other
       // users of the host still cannot enter the `clusters` directory.
-      for (const path of [folder, ...below(folder)]) chmodSync(path, 0o755);
+      for (const path of [dir, ...listDescendants(dir)]) chmodSync(path, 0o755);
       layFolders(state);
     } catch (error) {
-      const message = `cannot copy the data into ${folder}: ${errorMessage(error)}`;
+      const message = `cannot copy the data into ${dir}: ${errorMessage(error)}`;
       throw new ClusterError('E_FAILED', message, { cause: error });
     }
   }
 
   /** Writes one data directory for each member of a real etcd cluster. */
-  async #writeForEtcds(folder: string, { nodes, token }: ClusterPlan): Promise<void> {
+  async #writeEtcdDataDirs(dir: string, { nodes, token }: ClusterPlan): Promise<void> {
     const central = nodes.filter(({ role }) => role === 'central');
     const members = central.map((node) => ({ name: node.name, peerUrls: [peerUrlOf(node)] }));
-    for (const { name: own } of central) {
-      await this.#data.writeForEtcd(join(folder, own), { own, members, token });
+    for (const { name: memberName } of central) {
+      await this.#data.writeForEtcd(join(dir, memberName), { own: memberName, members, token });
     }
   }
 }
@@ -119,7 +127,7 @@ export function layFolders(state: ClusterState): void {
   if (data === undefined || etcd === undefined || runtime === 'docker') return;
   for (const node of nodes.filter(({ role }) => role === 'central')) {
     const from = join(state.folder, initialDataName, node.name);
-    cpSync(from, join(state.nodeRoot(node.name), dataFolderOf(node)), { recursive: true });
+    cpSync(from, join(state.nodeRoot(node.name), findDataDir(node)), { recursive: true });
   }
 }
 
@@ -130,10 +138,10 @@ export function layFolders(state: ClusterState): void {
 export function requireFirstMembers(plan: ClusterPlan): void {
   const { name, size, nodes } = plan;
   const central = nodes.filter(({ role }) => role === 'central');
-  const isFirst = central.every(
+  const areOriginal = central.every(
     ({ environment }) => environment['ETCD_INITIAL_CLUSTER_STATE'] !== 'existing',
   );
-  if (isFirst && central.length === size) return;
+  if (areOriginal && central.length === size) return;
   throw new ClusterError(
     'E_CONFIG',
     `cannot reset "${name}" to its initial data: members were added or removed after it booted`,
@@ -141,21 +149,19 @@ export function requireFirstMembers(plan: ClusterPlan): void {
   );
 }
 
-function dataFolderOf(node: NodePlan): string {
+function findDataDir(node: NodePlan): string {
   return storeVariables(node)?.get('ETCD_DATA_DIR') ?? '/var/lib/etcd2';
 }
 
-function requireOneFolder({ nodes }: ClusterPlan): void {
-  const other = nodes.find((node) => storeVariables(node)?.has('ETCD_WAL_DIR'));
-  if (other === undefined) return;
+function rejectSeparateWalDir({ nodes }: ClusterPlan): void {
+  const nodeWithWalDir = nodes.find((node) => storeVariables(node)?.has('ETCD_WAL_DIR'));
+  if (nodeWithWalDir === undefined) return;
   const text =
-    `--from is not supported with wal-dir: etcd on ${other.name} ` +
+    `--from is not supported with wal-dir: etcd on ${nodeWithWalDir.name} ` +
     'keeps its write-ahead log in a separate directory';
   throw new ClusterError('E_CONFIG', text, { remedies: ['remove the wal-dir setting'] });
 }
 
-function below(folder: string): readonly string[] {
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) =>
-    join(folder, name),
-  );
+function listDescendants(dir: string): readonly string[] {
+  return readdirSync(dir, { recursive: true, encoding: 'utf8' }).map((name) => join(dir, name));
 }

@@ -62,8 +62,8 @@ import { upCommand } from '../model/make-plan/up-command.js';
 import type { Progress, UpOptions } from '../model/make-plan/up-options.js';
 
 // An outdated Node version cannot run a daemon, and would mistake a running daemon for a stopped one.
-const lack = checkNodeVersion();
-if (lack !== undefined) throw new ClusterError('E_UNSUPPORTED_SYSTEM', lack);
+const versionProblem = checkNodeVersion();
+if (versionProblem !== undefined) throw new ClusterError('E_UNSUPPORTED_SYSTEM', versionProblem);
 
 export class Cluster extends FaultShorthands {
   readonly name: string;
@@ -72,7 +72,7 @@ export class Cluster extends FaultShorthands {
    * object, and when a workload ends.
    */
   readonly timeline = new Timeline();
-  readonly #past: PastReader;
+  readonly #eventReader: PastReader;
   /** Waits for conditions. Each wait resolves only after its condition has actually been observed. */
   readonly waitFor = new Waits<ClusterStatus>(
     () => this.status({ units: false }),
@@ -81,19 +81,19 @@ export class Cluster extends FaultShorthands {
   );
   /** The workloads that may still be running. */
   #workloads: readonly Workload[] = [];
-  readonly #witnessed = new Witnessed((url) => killAsLeader(this, url));
+  readonly #faultProxy = new Witnessed((url) => killAsLeader(this, url));
   /** Injects request faults into applications that connect through `endpoints`, as the HTTP API does. */
   readonly requests: NextRequests;
   readonly #state: ClusterState;
-  readonly #keeper: KeeperLink;
+  readonly #daemon: KeeperLink;
 
   constructor(home: string, name: string) {
     super();
     this.name = name;
     this.#state = new ClusterState(home, name);
-    this.#keeper = new KeeperLink(this.#state, () => this.#provider);
-    this.#past = new PastReader(this.#keeper, this.timeline);
-    this.requests = new NextRequests(this.#keeper);
+    this.#daemon = new KeeperLink(this.#state, () => this.#provider);
+    this.#eventReader = new PastReader(this.#daemon, this.timeline);
+    this.requests = new NextRequests(this.#daemon);
   }
 
   /** Boots a new cluster, and resolves after a test write has succeeded. Throws ClusterError. */
@@ -122,12 +122,12 @@ export class Cluster extends FaultShorthands {
       provider.release?.();
     }
     try {
-      await cluster.#keeper.boot(onProgress, signal, options.keepOnFailure === true);
+      await cluster.#daemon.boot(onProgress, signal, options.keepOnFailure === true);
     } catch (error) {
       // The daemon exits after a failed boot. Wait for that, or the next `up` of the same name
       // would mistake it for its own daemon. The boot error takes precedence over an error from
       // waiting.
-      await cluster.#keeper.gone().catch(() => undefined);
+      await cluster.#daemon.gone().catch(() => undefined);
       throw options.keepOnFailure === true
         ? error
         : undoneError(error, upCommand(spec, '--keep-on-failure'));
@@ -145,13 +145,13 @@ export class Cluster extends FaultShorthands {
   ): Promise<{ readonly cluster: Cluster; readonly was: 'absent' | 'stopped' | 'running' }> {
     const { home, spec, signal, onProgress = () => undefined } = options;
     const cluster = new Cluster(home, spec.name);
-    const isThere = (): boolean => cluster.#state.exists;
-    if (!isThere()) {
+    const clusterExists = (): boolean => cluster.#state.exists;
+    if (!clusterExists()) {
       try {
         return { cluster: await Cluster.up(options), was: 'absent' };
       } catch (error) {
         // Another command may have created the cluster in the meantime.
-        if (!hasErrorCode(error, 'E_CLUSTER_EXISTS') || !isThere()) throw error;
+        if (!hasErrorCode(error, 'E_CLUSTER_EXISTS') || !clusterExists()) throw error;
       }
     }
     const running = await cluster.isRunning();
@@ -189,8 +189,8 @@ export class Cluster extends FaultShorthands {
   async #checkPorts(spec: ClusterSpec): Promise<void> {
     if (spec.ports === undefined) return;
     checkSpec(spec);
-    const own = this.#state.exists && (await this.isRunning()) ? (this.plan.ports ?? []) : [];
-    await requireLocalPorts(spec.ports.filter((port) => !own.includes(port)));
+    const ownPorts = this.#state.exists && (await this.isRunning()) ? (this.plan.ports ?? []) : [];
+    await requireLocalPorts(spec.ports.filter((port) => !ownPorts.includes(port)));
   }
 
   /**
@@ -251,22 +251,22 @@ export class Cluster extends FaultShorthands {
     onProgress: (progress: Progress) => void = () => undefined,
     signal?: AbortSignal,
   ): Promise<void> {
-    if (await this.#keeper.holds()) {
+    if (await this.#daemon.holds()) {
       signal?.throwIfAborted();
       try {
         // Returns at once if the cluster is up, and waits if a boot is in progress.
-        await this.#keeper.boot(onProgress, signal, true);
+        await this.#daemon.boot(onProgress, signal, true);
         return;
       } catch (error) {
         if (!hasErrorCode(error, 'E_KEEPER_GONE')) throw error;
-        await this.#keeper.gone();
+        await this.#daemon.gone();
       }
     }
     requireEtcd(this.plan);
     await this.#provider.sweep(this.#state, { remove: false });
     await requireLocalPorts(this.plan.ports);
     await startKeeper(this.#state, 'start');
-    await this.#keeper.boot(onProgress, signal, true);
+    await this.#daemon.boot(onProgress, signal, true);
   }
 
   /**
@@ -274,9 +274,9 @@ export class Cluster extends FaultShorthands {
    * `onProgress` is told which units are slow to stop and which had to be killed.
    */
   async stop(onProgress?: (progress: Progress) => void): Promise<void> {
-    const words = { remove: false, orderly: true };
-    const asked = await this.#keeper.callIfHeld('shutdown', words, { onEvent: onProgress });
-    if (asked !== undefined) await this.#keeper.gone();
+    const params = { remove: false, orderly: true };
+    const response = await this.#daemon.callIfHeld('shutdown', params, { onEvent: onProgress });
+    if (response !== undefined) await this.#daemon.gone();
   }
 
   /**
@@ -285,13 +285,13 @@ export class Cluster extends FaultShorthands {
    */
   async down(): Promise<void> {
     checkRemovable(this.folder);
-    const halted = Promise.all(this.#workloads.map((load) => load.halt()));
+    const workloadsHalted = Promise.all(this.#workloads.map((workload) => workload.halt()));
     // A daemon that is exiting at this moment may leave something behind, which `sweep` removes.
-    await this.#keeper.undo();
+    await this.#daemon.undo();
     await this.#provider.sweep(this.#state, { remove: true });
     this.#state.remove();
-    await halted;
-    await this.#witnessed.close();
+    await workloadsHalted;
+    await this.#faultProxy.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -300,7 +300,7 @@ export class Cluster extends FaultShorthands {
 
   /** Whether the daemon is running, or the nodes are running without one. */
   async isRunning(): Promise<boolean> {
-    return (await this.#keeper.isThere()) || this.#provider.outlives(this.#state);
+    return (await this.#daemon.isThere()) || this.#provider.outlives(this.#state);
   }
 
   /**
@@ -308,7 +308,7 @@ export class Cluster extends FaultShorthands {
    * `units: false` when polling frequently.
    */
   async status(options: Partial<InspectOptions> = {}): Promise<ClusterStatus> {
-    const status = await this.#keeper.callIfHeld('status', { ...options, caller: process.pid });
+    const status = await this.#daemon.callIfHeld('status', { ...options, caller: process.pid });
     if (status !== undefined) return status;
     const { plan } = this;
     return { ...stoppedStatus(plan), ...storeFacts(plan) };
@@ -316,12 +316,12 @@ export class Cluster extends FaultShorthands {
 
   /** Streams the cluster's status whenever it changes, and its events, each with an ID. */
   watch(options: WatchOptions = {}): AsyncIterable<ClusterNews> {
-    return watchKeeper(this.#keeper, options);
+    return watchKeeper(this.#daemon, options);
   }
 
   /** Returns all events since the cluster started, or only those after the event with the ID `after`. */
   events(after = 0): Promise<Past> {
-    return this.#past.read(after);
+    return this.#eventReader.read(after);
   }
 
   /** Finds a node by its name, a unique prefix of its name, or its role. Throws ClusterError E_UNKNOWN_NODE. */
@@ -349,8 +349,8 @@ export class Cluster extends FaultShorthands {
     onProgress?: (progress: Progress) => void,
   ): Promise<ClusterStatus> {
     const node = await this.nameOf(target);
-    const status = await this.#keeper.call('act', { node, action }, { onEvent: onProgress });
-    await this.#past.learn(false);
+    const status = await this.#daemon.call('act', { node, action }, { onEvent: onProgress });
+    await this.#eventReader.learn(false);
     return status;
   }
 
@@ -362,14 +362,17 @@ export class Cluster extends FaultShorthands {
   async inject(spec: FaultSpec, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
     // An older daemon would ignore this fault and report success. It does not support the `events`
     // call either, so use that call to get an error.
-    if (spec.kind === 'no-leader') await this.#keeper.call('events', {});
-    const named = await this.#withNames(spec);
-    const record = await this.#keeper.call('inject', { spec: named, forMs: options.forMs ?? 0 });
-    await this.#past.learn(false);
+    if (spec.kind === 'no-leader') await this.#daemon.call('events', {});
+    const resolvedSpec = await this.#resolveNodeNames(spec);
+    const record = await this.#daemon.call('inject', {
+      spec: resolvedSpec,
+      forMs: options.forMs ?? 0,
+    });
+    await this.#eventReader.learn(false);
     return record;
   }
 
-  async #withNames(spec: FaultSpec): Promise<FaultSpec> {
+  async #resolveNodeNames(spec: FaultSpec): Promise<FaultSpec> {
     if ('node' in spec) return { ...spec, node: await this.nameOf(spec.node) };
     if (!('links' in spec)) return spec;
     const links = spec.links.map(async ({ from, to }) => ({
@@ -381,15 +384,16 @@ export class Cluster extends FaultShorthands {
 
   /** Returns the active faults, oldest first. */
   async faults(): Promise<readonly FaultRecord[]> {
-    return (await this.#keeper.callIfHeld('faults', {})) ?? [];
+    return (await this.#daemon.callIfHeld('faults', {})) ?? [];
   }
 
   /** Heals one fault, the faults of one node, or all faults. Killed nodes are restarted and paused nodes resume. */
-  async heal(what: HealTarget = {}): Promise<ClusterStatus> {
-    const { node } = what;
-    const named = node === undefined ? what : { ...what, node: await this.linkEnd(node) };
-    const status = await this.#keeper.call('heal', named);
-    await this.#past.learn(false);
+  async heal(target: HealTarget = {}): Promise<ClusterStatus> {
+    const { node } = target;
+    const resolvedTarget =
+      node === undefined ? target : { ...target, node: await this.linkEnd(node) };
+    const status = await this.#daemon.call('heal', resolvedTarget);
+    await this.#eventReader.learn(false);
     return status;
   }
 
@@ -400,24 +404,26 @@ export class Cluster extends FaultShorthands {
    * pass `user` as `root:PASSWORD`; the reset disables authentication. Throws ClusterError.
    */
   async reset({ user }: { readonly user?: string | undefined } = {}): Promise<ClusterStatus> {
-    await Promise.all(this.#workloads.map((load) => load.halt()));
-    await this.#witnessed.begin();
-    const status = await (this.plan.data === undefined ? this.#empty(user) : this.#beginAnew());
-    await this.#witnessed.ready();
-    await this.#past.learn(false);
+    await Promise.all(this.#workloads.map((workload) => workload.halt()));
+    await this.#faultProxy.begin();
+    const status = await (this.plan.data === undefined
+      ? this.#resetToEmpty(user)
+      : this.#resetToInitialData());
+    await this.#faultProxy.ready();
+    await this.#eventReader.learn(false);
     return status;
   }
 
-  async #empty(user: string | undefined): Promise<ClusterStatus> {
-    if (!(await this.#keeper.holds())) await this.start();
-    return this.#keeper.call('reset', { user });
+  async #resetToEmpty(user: string | undefined): Promise<ClusterStatus> {
+    if (!(await this.#daemon.holds())) await this.start();
+    return this.#daemon.call('reset', { user });
   }
 
   /** Deletes the nodes' state and restarts them, so that the members load the imported data again. */
-  async #beginAnew(): Promise<ClusterStatus> {
+  async #resetToInitialData(): Promise<ClusterStatus> {
     requireFirstMembers(this.plan);
-    await this.#keeper.callIfHeld('shutdown', { remove: false, orderly: false });
-    await this.#keeper.gone();
+    await this.#daemon.callIfHeld('shutdown', { remove: false, orderly: false });
+    await this.#daemon.gone();
     await this.#provider.sweep(this.#state, { remove: true });
     this.#state.removeNodes();
     layFolders(this.#state);
@@ -442,7 +448,7 @@ export class Cluster extends FaultShorthands {
    * elected. Returns the status at that moment, or after `withinMs`.
    */
   settle(options: { readonly lost?: string; readonly withinMs: number }): Promise<ClusterStatus> {
-    return settled(() => this.status({ units: false }), options);
+    return waitUntilSettled(() => this.status({ units: false }), options);
   }
 
   /**
@@ -454,13 +460,13 @@ export class Cluster extends FaultShorthands {
     role: Role,
     { signal, user }: { readonly signal?: AbortSignal; readonly user?: string | undefined } = {},
   ): Promise<string> {
-    const before = this.plan.nodes.length;
+    const nodeCountBefore = this.plan.nodes.length;
     try {
-      return await this.#keeper.call('addNode', { role, user }, { signal });
+      return await this.#daemon.call('addNode', { role, user }, { signal });
     } catch (error) {
       if (signal?.aborted === true) {
         await undone('the new node to be removed', () =>
-          Promise.resolve(this.plan.nodes.length <= before),
+          Promise.resolve(this.plan.nodes.length <= nodeCountBefore),
         );
       }
       throw error;
@@ -469,17 +475,17 @@ export class Cluster extends FaultShorthands {
 
   /** Rolls out code from a working tree to the running nodes, one node at a time. See `deployCode`. */
   dev(options: DevOptions): Promise<RollReport> {
-    return putCode(this.#keeper, options);
+    return putCode(this.#daemon, options);
   }
 
   /** Reboots the running nodes into a new system, one node at a time. See `runUpgrade`. */
   upgrade(options: UpgradeOptions = {}): Promise<UpgradeReport> {
-    return runUpgrade(this.#state, this.#keeper, this.#provider, options);
+    return runUpgrade(this.#state, this.#daemon, this.#provider, options);
   }
 
   /** Returns what `upgrade` would do, or the progress of a running upgrade. Changes nothing. */
   upgradePlan(options: UpgradeOptions = {}): Promise<UpgradePlan> {
-    return askUpgradePlan(this.#state, this.#keeper, this.#provider, options);
+    return askUpgradePlan(this.#state, this.#daemon, this.#provider, options);
   }
 
   async removeNode(
@@ -488,7 +494,7 @@ export class Cluster extends FaultShorthands {
     { user }: { readonly user?: string | undefined } = {},
   ): Promise<ClusterStatus> {
     checkRemovable(this.#state.nodeFolder(node));
-    return this.#keeper.call('removeNode', { node, user }, { onEvent: onProgress });
+    return this.#daemon.call('removeNode', { node, user }, { onEvent: onProgress });
   }
 
   /**
@@ -505,7 +511,7 @@ export class Cluster extends FaultShorthands {
    * application's requests. They are valid until `down`.
    */
   witnessed(): Promise<readonly string[]> {
-    return this.#witnessed.urls(async () => {
+    return this.#faultProxy.urls(async () => {
       const { nodes } = await this.status({ units: false });
       return connectionTo({ nodes }, { role: 'central' }).endpoints;
     });
@@ -518,7 +524,7 @@ export class Cluster extends FaultShorthands {
    * ClusterError E_CONFIG if `witnessed` has not been called.
    */
   failNext(request: string, kind: FailureKind, count = 1): Promise<ComingRequest> {
-    return this.#witnessed.failNext(request, kind, count);
+    return this.#faultProxy.failNext(request, kind, count);
   }
 
   /** Returns a v2 client that is configured with the endpoints of all running nodes, or of those with one role. */
@@ -533,15 +539,15 @@ export class Cluster extends FaultShorthands {
 
   /** Creates a workload: clients that send requests to the cluster and record the responses as a history. */
   workload(options: WorkloadOptions = {}): Workload {
-    const load = new Workload(options, {
+    const workload = new Workload(options, {
       stores: async () => storesOf(await this.status(), options.through),
       marks: () => this.timeline.marks,
-      catchUp: () => this.#past.learn(true),
+      catchUp: () => this.#eventReader.learn(true),
       api: adapterOf(this.plan).api,
       couldBeQuicker: couldBeQuicker(this.plan),
     });
-    this.#workloads = [...this.#workloads.filter(({ isHalted }) => !isHalted), load];
-    return load;
+    this.#workloads = [...this.#workloads.filter(({ isHalted }) => !isHalted), workload];
+    return workload;
   }
 
   /**
@@ -558,8 +564,8 @@ export class Cluster extends FaultShorthands {
   }
 
   /** Like `NodeAccess.run`, but runs the command on the host. Corral's own programs come first in its PATH. */
-  runHere(words: readonly string[], ends: Ends, environment: Environment): Promise<number> {
-    return runOnMachine(words, ends, environment);
+  runHere(args: readonly string[], stdio: Ends, environment: Environment): Promise<number> {
+    return runOnMachine(args, stdio, environment);
   }
 
   /** Describes the cluster for the exporters, which write deployment files for other machines. */
@@ -594,21 +600,21 @@ export class Cluster extends FaultShorthands {
  * An election takes 1 to 2 s. Polling every member without a backoff for that long would take CPU
  * time away from them.
  */
-const pauseMs = { firstMs: 10, maxMs: 50 };
+const settleBackoff = { firstMs: 10, maxMs: 50 };
 
 /**
  * Polls until the cluster is settled and has applied everything that was committed by then, or
  * until `withinMs` has passed. Returns the last status.
  */
-async function settled(
-  look: () => Promise<ClusterStatus>,
+async function waitUntilSettled(
+  getStatus: () => Promise<ClusterStatus>,
   options: { readonly lost?: string; readonly withinMs: number },
 ): Promise<ClusterStatus> {
   const deadline = systemClock.now() + options.withinMs;
-  const pauses = backoff(pauseMs);
+  const pauses = backoff(settleBackoff);
   let committed: number | undefined;
   for (;;) {
-    const status = await look();
+    const status = await getStatus();
     if (systemClock.now() >= deadline) return status;
     if (isSettled(status, options.lost)) {
       // Clients may still be writing, so only wait for the entries that were committed when the

@@ -8,7 +8,7 @@ export type FaultOptions = {
   readonly forMs?: number;
 };
 
-type Slowness = {
+type SlowLinkOptions = {
   readonly delayMs: number;
   /** The upper bound of a random delay that is added to `delayMs`. */
   readonly jitterMs: number;
@@ -43,18 +43,18 @@ export abstract class FaultShorthands {
     b: string | readonly string[],
     options: FaultOptions & { readonly oneWay?: boolean } = {},
   ): Promise<FaultRecord | undefined> {
-    const [left, right] = await Promise.all([this.#ends(a), this.#ends(b)]);
-    return this.inject({ kind: 'cut', links: linksBetween(left, right, options) }, options);
+    const [sideA, sideB] = await Promise.all([this.#resolveLinkEnds(a), this.#resolveLinkEnds(b)]);
+    return this.inject({ kind: 'cut', links: linksBetween(sideA, sideB, options) }, options);
   }
 
   /** Delays or throttles the traffic from `from` to `to`. */
   async slow(
     from: string | readonly string[],
     to: string | readonly string[],
-    options: FaultOptions & Partial<Slowness>,
+    options: FaultOptions & Partial<SlowLinkOptions>,
   ): Promise<FaultRecord | undefined> {
     const { delayMs = 0, jitterMs = 0, bytesPerSecond } = options;
-    const links = await this.#links(from, to);
+    const links = await this.#resolveLinks(from, to);
     return this.inject({ kind: 'slow', links, delayMs, jitterMs, bytesPerSecond }, options);
   }
 
@@ -64,7 +64,7 @@ export abstract class FaultShorthands {
     to: string | readonly string[],
     options: FaultOptions = {},
   ): Promise<FaultRecord | undefined> {
-    return this.inject({ kind: 'refuse', links: await this.#links(from, to) }, options);
+    return this.inject({ kind: 'refuse', links: await this.#resolveLinks(from, to) }, options);
   }
 
   /** Resets the connections between two nodes or groups, once. */
@@ -72,7 +72,7 @@ export abstract class FaultShorthands {
     from: string | readonly string[],
     to: string | readonly string[],
   ): Promise<void> {
-    await this.inject({ kind: 'reset', links: await this.#links(from, to) });
+    await this.inject({ kind: 'reset', links: await this.#resolveLinks(from, to) });
   }
 
   /**
@@ -85,7 +85,10 @@ export abstract class FaultShorthands {
     options: FaultOptions & { readonly lossRatio: number },
   ): Promise<FaultRecord | undefined> {
     const { lossRatio } = options;
-    return this.inject({ kind: 'drop', links: await this.#links(from, to), lossRatio }, options);
+    return this.inject(
+      { kind: 'drop', links: await this.#resolveLinks(from, to), lossRatio },
+      options,
+    );
   }
 
   /** Keeps the cluster leaderless while all members keep running, so that no write succeeds. */
@@ -97,18 +100,20 @@ export abstract class FaultShorthands {
   async isolate(target: string, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
     const node = await this.linkEnd(target);
     const { nodes } = await this.status();
-    const others = nodes.map((one) => one.name).filter((name) => name !== node);
-    return this.partition([node], others, options);
+    const peers = nodes.map((peer) => peer.name).filter((name) => name !== node);
+    return this.partition([node], peers, options);
   }
 
-  async #links(
+  async #resolveLinks(
     from: string | readonly string[],
     to: string | readonly string[],
   ): Promise<readonly LinkName[]> {
-    return linksBetween(await this.#ends(from), await this.#ends(to), { oneWay: true });
+    return linksBetween(await this.#resolveLinkEnds(from), await this.#resolveLinkEnds(to), {
+      oneWay: true,
+    });
   }
 
-  #ends(targets: string | readonly string[]): Promise<readonly string[]> {
+  #resolveLinkEnds(targets: string | readonly string[]): Promise<readonly string[]> {
     return Promise.all([targets].flat().map((target) => this.linkEnd(target)));
   }
 }

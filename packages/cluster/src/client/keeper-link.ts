@@ -24,10 +24,10 @@ export class KeeperLink {
 
   call<C extends CallName>(
     call: C,
-    words: Calls[C]['words'],
+    params: Calls[C]['words'],
     options?: AskOptions<C>,
   ): Promise<Calls[C]['answer']> {
-    return askKeeper(this.#state, call, words, options);
+    return askKeeper(this.#state, call, params, options);
   }
 
   /**
@@ -36,16 +36,16 @@ export class KeeperLink {
    */
   async callIfHeld<C extends CallName>(
     call: C,
-    words: Calls[C]['words'],
+    params: Calls[C]['words'],
     options?: AskOptions<C>,
   ): Promise<Calls[C]['answer'] | undefined> {
     if (!(await this.holds())) return undefined;
     try {
-      return await this.call(call, words, options);
+      return await this.call(call, params, options);
     } catch (error) {
       if (!hasErrorCode(error, 'E_KEEPER_GONE') || !this.#state.exists) throw error;
       await this.gone();
-      return (await this.holds()) ? this.call(call, words, options) : undefined;
+      return (await this.holds()) ? this.call(call, params, options) : undefined;
     }
   }
 
@@ -141,11 +141,11 @@ export async function notEnding(home: string, name: string): Promise<void> {
 export async function formerKeeperGone(state: ClusterState): Promise<void> {
   const isGone = async (): Promise<true | undefined> =>
     (await hasKeeper(state)) ? undefined : true;
-  const limits = { timeoutMs: 5_000, intervalMs: 20 };
+  const pollOptions = { timeoutMs: 5_000, intervalMs: 20 };
   await poll(isGone, {
     clock: systemClock,
     what: 'the previous cluster daemon to exit',
-    ...limits,
+    ...pollOptions,
   }).catch(() => {
     throw otherProgram(state);
   });
@@ -155,10 +155,10 @@ export async function formerKeeperGone(state: ClusterState): Promise<void> {
  * Polls until `isDone` returns true. The timeout is long, because a graceful shutdown waits for the
  * stop timeouts of all units.
  */
-export async function undone(what: string, isSo: () => Promise<boolean>): Promise<void> {
-  await poll(async () => ((await isSo()) ? true : undefined), {
+export async function undone(description: string, isDone: () => Promise<boolean>): Promise<void> {
+  await poll(async () => ((await isDone()) ? true : undefined), {
     clock: systemClock,
-    what,
+    what: description,
     timeoutMs: endLimitMs,
     intervalMs: 5,
     intervalMaxMs: 20,

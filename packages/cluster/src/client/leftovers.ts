@@ -40,47 +40,50 @@ export async function collectGarbage(
   options: { readonly dryRun: boolean; readonly environment?: Environment },
 ): Promise<Garbage> {
   const { dryRun, environment = {} } = options;
-  const kept = new Set<string>();
-  const unproven: ClusterState[] = [];
+  const managedDirs = new Set<string>();
+  const unbooted: ClusterState[] = [];
   const undoing: string[] = [];
   for (const name of listClusters(home)) {
     const state = new ClusterState(home, name);
     if (await hasKeeper(state)) {
-      kept.add(state.folder);
+      managedDirs.add(state.folder);
       // If another program holds this cluster's socket, the call fails. That blocks this cluster
       // from starting, but must not block the cleanup of the others.
       if (await isEnding(state).catch(() => false)) undoing.push(name);
-    } else if (!wasBooted(state) && !isAlive(state.maker)) unproven.push(state);
+    } else if (!wasBooted(state) && !isAlive(state.maker)) unbooted.push(state);
   }
-  const all = findLeftovers(join(canonicalPath(home), 'clusters'));
-  const leftovers = all.filter(({ clusterFolder }) => !kept.has(clusterFolder));
+  const allLeftovers = findLeftovers(join(canonicalPath(home), 'clusters'));
+  const leftovers = allLeftovers.filter(({ clusterFolder }) => !managedDirs.has(clusterFolder));
   let onEngine = 0;
   const removed: ClusterState[] = [];
-  for (const state of unproven) {
-    const found = isDocker(state) ? await sweepUnproven(state, dryRun) : 0;
+  for (const state of unbooted) {
+    const resourceCount = isDocker(state) ? await sweepUnbooted(state, dryRun) : 0;
     // The Docker daemon is not responding. Keep the cluster's directory, which is needed to find
     // its resources later.
-    if (found === undefined) continue;
-    onEngine += found;
+    if (resourceCount === undefined) continue;
+    onEngine += resourceCount;
     removed.push(state);
   }
-  onEngine += await sweepNobodys(home, environment, dryRun);
-  const folders = listAbandonedTempDirs(environment);
-  const others = folders.reduce((sum, folder) => sum + runningIn(folder).length, 0);
+  onEngine += await sweepOrphans(home, environment, dryRun);
+  const tempDirs = listAbandonedTempDirs(environment);
+  const tempDirProcessCount = tempDirs.reduce(
+    (sum, dir) => sum + findProcessesUsing(dir).length,
+    0,
+  );
   if (!dryRun) {
     killLeftovers(leftovers);
     for (const state of removed) state.remove();
     for (const { path, maker } of listStaged(home)) {
       if (!isAlive(maker)) rmSync(path, { recursive: true, force: true });
     }
-    for (const path of folders) await endWork(path);
+    for (const path of tempDirs) await removeAbandonedTempDir(path);
   }
   return {
-    processes: leftovers.length + others,
+    processes: leftovers.length + tempDirProcessCount,
     onEngine,
     clusters: removed.map(({ name }) => name),
     undoing,
-    folders,
+    folders: tempDirs,
   };
 }
 
@@ -88,22 +91,22 @@ export async function collectGarbage(
  * Finds the processes that belong to a cluster in `dir` or that use `dir`. A process may match
  * both, so the list is deduplicated.
  */
-function runningIn(folder: string): readonly { readonly pid: number }[] {
-  const found = [...findLeftovers(canonicalPath(folder)), ...findUsers(folder)];
-  return [...new Map(found.map((one) => [one.pid, one])).values()];
+function findProcessesUsing(dir: string): readonly { readonly pid: number }[] {
+  const processes = [...findLeftovers(canonicalPath(dir)), ...findUsers(dir)];
+  return [...new Map(processes.map((entry) => [entry.pid, entry])).values()];
 }
 
 /** Removes a killed test's temporary directory, after stopping the clusters in it and the programs that use it. */
-async function endWork(folder: string): Promise<void> {
-  const homes = [folder, ...readdirSync(folder).map((name) => join(folder, name))];
+async function removeAbandonedTempDir(dir: string): Promise<void> {
+  const homes = [dir, ...readdirSync(dir).map((name) => join(dir, name))];
   for (const home of homes) {
     for (const name of Cluster.list(home)) {
       // If `down` fails, the cluster's processes are killed below.
       await new Cluster(home, name).down().catch(() => undefined);
     }
   }
-  killLeftovers(runningIn(folder));
-  await removeTempDir(folder);
+  killLeftovers(findProcessesUsing(dir));
+  await removeTempDir(dir);
 }
 
 /**
@@ -128,16 +131,16 @@ function isDocker(state: ClusterState): boolean {
  * Returns the number of Docker resources that the cluster had, or undefined if its Docker daemon
  * does not respond.
  */
-async function sweepUnproven(state: ClusterState, dryRun: boolean): Promise<number | undefined> {
+async function sweepUnbooted(state: ClusterState, dryRun: boolean): Promise<number | undefined> {
   const { engine } = await findEngine(engineVariables(state.readPlan()) ?? {});
-  return engine === undefined ? undefined : sweepKey(engine, keyOf(state), dryRun);
+  return engine === undefined ? undefined : sweepDockerResources(engine, keyOf(state), dryRun);
 }
 
 /**
  * Sweeps the Docker resources of clusters that have no directory and are too incomplete to be
  * recovered. Returns their number.
  */
-async function sweepNobodys(
+async function sweepOrphans(
   home: string,
   environment: Environment,
   dryRun: boolean,
@@ -145,22 +148,28 @@ async function sweepNobodys(
   const { engine } = await findEngine(environment);
   if (engine === undefined) return 0;
   const { namesOnEngine } = await import('../nodes/docker/engine/clusters.js');
-  const place = canonicalPath(home);
-  const known = new Set(listClusters(home));
-  const { whole, all } = await namesOnEngine(engine, place);
+  const canonicalHome = canonicalPath(home);
+  const knownNames = new Set(listClusters(home));
+  const { whole, all } = await namesOnEngine(engine, canonicalHome);
   let count = 0;
-  for (const name of all.filter((one) => !known.has(one) && !whole.includes(one))) {
-    count += await sweepKey(engine, { home: place, name }, dryRun);
+  for (const name of all.filter(
+    (candidate) => !knownNames.has(candidate) && !whole.includes(candidate),
+  )) {
+    count += await sweepDockerResources(engine, { home: canonicalHome, name }, dryRun);
   }
   return count;
 }
 
-async function sweepKey(engine: Engine, key: ClusterKey, dryRun: boolean): Promise<number> {
+async function sweepDockerResources(
+  engine: Engine,
+  key: ClusterKey,
+  dryRun: boolean,
+): Promise<number> {
   const { belongings, destroyCluster } = await import('../nodes/docker/engine/clusters.js');
-  const found = dryRun
+  const resources = dryRun
     ? await belongings(engine, clusterFilter(key))
     : await destroyCluster(engine, key);
-  return Object.values(found).flat().length;
+  return Object.values(resources).flat().length;
 }
 
 /**
@@ -176,19 +185,19 @@ export async function recoverClusters(
   if (engine === undefined) return [];
   const { plansOnEngine } = await import('../nodes/docker/engine/clusters.js');
   const { placeOf } = await import('../nodes/docker/choose-plan.js');
-  const known = new Set(listClusters(home));
-  const lost = (await plansOnEngine(engine, canonicalPath(home))).filter(
-    (plan) => !known.has(plan.name),
+  const knownNames = new Set(listClusters(home));
+  const lostPlans = (await plansOnEngine(engine, canonicalPath(home))).filter(
+    (plan) => !knownNames.has(plan.name),
   );
-  const found: string[] = [];
-  for (const plan of lost) {
+  const recovered: string[] = [];
+  for (const plan of lostPlans) {
     const state = new ClusterState(home, plan.name);
     if (!state.createPlan({ ...plan, ...placeOf(engine) }, 0)) continue;
     state.markProven();
     await formerKeeperGone(state);
-    found.push(plan.name);
+    recovered.push(plan.name);
   }
-  return found;
+  return recovered;
 }
 
 /**

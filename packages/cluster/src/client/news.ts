@@ -19,58 +19,61 @@ export type WatchOptions = {
 
 /** Streams updates until `signal` aborts. Throws ClusterError E_KEEPER_GONE when the cluster stops. */
 export async function* watchKeeper(
-  keeper: KeeperLink,
+  daemon: KeeperLink,
   { after, signal }: WatchOptions,
 ): AsyncGenerator<ClusterNews, void, undefined> {
-  const waiting: ClusterNews[] = [];
-  const left = new AbortController();
+  const queue: ClusterNews[] = [];
+  const watchAbort = new AbortController();
   let wake: () => void = () => undefined;
-  let end: { readonly error: unknown } | undefined;
-  const onEvent = (news: ClusterNews): void => {
+  let failure: { readonly error: unknown } | undefined;
+  const onEvent = (update: ClusterNews): void => {
     // A slow reader needs only the latest update of each kind. Events are never dropped.
-    const old = news.kind === 'event' ? -1 : waiting.findIndex(({ kind }) => kind === news.kind);
-    if (old >= 0) waiting.splice(old, 1);
-    waiting.push(news);
+    const staleIndex =
+      update.kind === 'event' ? -1 : queue.findIndex(({ kind }) => kind === update.kind);
+    if (staleIndex >= 0) queue.splice(staleIndex, 1);
+    queue.push(update);
     wake();
   };
-  const leave = (): void => left.abort();
-  signal?.addEventListener('abort', leave, { once: true });
+  const stopWatching = (): void => watchAbort.abort();
+  signal?.addEventListener('abort', stopWatching, { once: true });
   if (signal?.aborted === true) return;
-  keeper.call('watch', { after }, { onEvent, signal: left.signal }).catch((error: unknown) => {
-    end = { error };
-    wake();
-  });
+  daemon
+    .call('watch', { after }, { onEvent, signal: watchAbort.signal })
+    .catch((error: unknown) => {
+      failure = { error };
+      wake();
+    });
   try {
     for (;;) {
-      const news = waiting.shift();
-      if (news !== undefined) yield news;
-      else if (left.signal.aborted) return;
-      else if (end !== undefined) throw end.error;
+      const update = queue.shift();
+      if (update !== undefined) yield update;
+      else if (watchAbort.signal.aborted) return;
+      else if (failure !== undefined) throw failure.error;
       else await new Promise<void>((resolve) => (wake = resolve));
     }
   } finally {
-    signal?.removeEventListener('abort', leave);
-    leave();
+    signal?.removeEventListener('abort', stopWatching);
+    stopWatching();
   }
 }
 
-type Asked = Pick<KeeperLink, 'callIfHeld'>;
+type DaemonCaller = Pick<KeeperLink, 'callIfHeld'>;
 
 export class PastReader {
-  readonly #keeper: Asked;
+  readonly #daemon: DaemonCaller;
   readonly #timeline: Timeline;
-  readonly #begun = systemClock.now();
+  readonly #createdAt = systemClock.now();
   readonly #events: ClusterEvent[] = [];
 
-  constructor(keeper: Asked, timeline: Timeline) {
-    this.#keeper = keeper;
+  constructor(daemon: DaemonCaller, timeline: Timeline) {
+    this.#daemon = daemon;
     this.#timeline = timeline;
   }
 
   /** Returns the events after the ID `after`. A stopped cluster has none. */
   async read(after: number): Promise<Past> {
-    const past = await this.#keeper.callIfHeld('events', { after, elections: true });
-    return past ?? { events: [], isWhole: after === 0 };
+    const history = await this.#daemon.callIfHeld('events', { after, elections: true });
+    return history ?? { events: [], isWhole: after === 0 };
   }
 
   /**
@@ -79,13 +82,13 @@ export class PastReader {
    */
   async learn(elections: boolean): Promise<void> {
     // A daemon that an older version started does not support the `events` call.
-    const words = { after: lastIdOf(this.#events), elections };
-    const past = await this.#keeper.callIfHeld('events', words).catch(() => undefined);
+    const params = { after: lastIdOf(this.#events), elections };
+    const history = await this.#daemon.callIfHeld('events', params).catch(() => undefined);
     // A concurrent call may already have added some of these events.
-    const last = lastIdOf(this.#events);
-    this.#events.push(...(past?.events ?? []).filter(({ id }) => id > last));
-    const marks = marksOf(this.#events, systemClock);
-    this.#timeline.learn(marks.filter(({ at, until = at }) => until >= this.#begun));
+    const lastId = lastIdOf(this.#events);
+    this.#events.push(...(history?.events ?? []).filter(({ id }) => id > lastId));
+    const marks = toTimelineEvents(this.#events, systemClock);
+    this.#timeline.learn(marks.filter(({ at, until = at }) => until >= this.#createdAt));
   }
 }
 
@@ -93,32 +96,32 @@ export class PastReader {
  * Converts the daemon's events to timeline events. Their wall times are converted to the monotonic
  * clock that a history's operations use.
  */
-function marksOf(
+function toTimelineEvents(
   events: readonly ClusterEvent[],
   clock: Pick<Clock, 'now' | 'wallTime'>,
 ): readonly TimelineEvent[] {
-  const ahead = clock.now() - clock.wallTime();
+  const clockOffset = clock.now() - clock.wallTime();
   /**
    * When each fault was healed, by fault ID. The events are processed newest first, because a
    * restarted cluster reuses fault IDs.
    */
-  const ends = new Map<number | null, number>();
+  const healTimes = new Map<number | null, number>();
   const marks = events.toReversed().flatMap((event): TimelineEvent[] => {
-    const at = event.at + ahead;
+    const at = event.at + clockOffset;
     switch (event.kind) {
       case 'fault': {
-        const until = ends.get(event.fault);
-        ends.delete(event.fault);
-        const end = until === undefined ? {} : { until };
-        return [{ at, ...end, kind: 'fault', text: describeFault(event.spec) }];
+        const until = healTimes.get(event.fault);
+        healTimes.delete(event.fault);
+        const untilField = until === undefined ? {} : { until };
+        return [{ at, ...untilField, kind: 'fault', text: describeFault(event.spec) }];
       }
       case 'healed':
-        ends.set(event.fault, at);
+        healTimes.set(event.fault, at);
         return [];
       case 'order':
         return [{ at, kind: 'note', text: `${event.action} ${event.node}` }];
       case 'member': {
-        const until = doneAt(event) + ahead;
+        const until = doneAt(event) + clockOffset;
         return [{ at, until, kind: 'membership', text: `${event.node} ${event.change}` }];
       }
       case 'node':

@@ -8,10 +8,10 @@ import type { FailsNext } from '../nodes/doors/waiting-failures.js';
 import type { KeeperLink } from './keeper-link.js';
 
 export class NextRequests {
-  readonly #keeper: KeeperLink;
+  readonly #daemon: KeeperLink;
 
-  constructor(keeper: KeeperLink) {
-    this.#keeper = keeper;
+  constructor(daemon: KeeperLink) {
+    this.#daemon = daemon;
   }
 
   /**
@@ -20,7 +20,7 @@ export class NextRequests {
    */
   async watch(): Promise<void> {
     try {
-      await this.#keeper.call('watchRequests', {});
+      await this.#daemon.call('watchRequests', {});
     } catch (error) {
       if (!hasErrorCode(error, 'E_FAULT_UNAVAILABLE')) throw error;
     }
@@ -30,8 +30,8 @@ export class NextRequests {
    * Registers a request fault, and resolves once arriving requests count toward it. Throws
    * ClusterError E_FAULT_UNAVAILABLE.
    */
-  fail(order: FailureOrder): Promise<NextFailure> {
-    return this.#keeper.call('failNext', order);
+  fail(spec: FailureOrder): Promise<NextFailure> {
+    return this.#daemon.call('failNext', spec);
   }
 
   /**
@@ -42,7 +42,7 @@ export class NextRequests {
     id: number,
     { waitMs = 0, signal }: { readonly waitMs?: number; readonly signal?: AbortSignal } = {},
   ): Promise<NextFailure | undefined> {
-    return this.#keeper.call('nextFailure', { id, waitMs }, { signal });
+    return this.#daemon.call('nextFailure', { id, waitMs }, { signal });
   }
 
   /**
@@ -50,12 +50,12 @@ export class NextRequests {
    * process has queried its addresses. Also true if that cannot be determined.
    */
   hasClients(): Promise<boolean> {
-    return this.#keeper.call('hasClients', { caller: process.pid });
+    return this.#daemon.call('hasClients', { caller: process.pid });
   }
 
   /** Cancels all request faults that are still waiting for their request. */
   async forget(): Promise<void> {
-    await this.#keeper.call('forgetFailures', {});
+    await this.#daemon.call('forgetFailures', {});
   }
 }
 
@@ -63,9 +63,11 @@ export class NextRequests {
  * Provides `fail`, `look` and `forget` for a fault proxy in this process. No `watch` is needed,
  * because that proxy sees all its connections from the start.
  */
-export function nextRequestsAt(witness: FailsNext): Pick<NextRequests, 'fail' | 'look' | 'forget'> {
-  const waiting = new WaitingFailures();
-  const failures = new NextFailures({
+export function nextRequestsAt(
+  faultProxy: FailsNext,
+): Pick<NextRequests, 'fail' | 'look' | 'forget'> {
+  const pendingFaults = new WaitingFailures();
+  const tracker = new NextFailures({
     clock: systemClock,
     killLeader: () =>
       Promise.reject(
@@ -75,18 +77,18 @@ export function nextRequestsAt(witness: FailsNext): Pick<NextRequests, 'fail' | 
       ),
     requests: {
       watch: () => Promise.resolve(),
-      failNext: (order) => waiting.ask(witness, order),
+      failNext: (spec) => pendingFaults.ask(faultProxy, spec),
       forget() {
-        waiting.forget();
+        pendingFaults.forget();
         return Promise.resolve();
       },
       unwatched: () => Promise.resolve(0),
     },
   });
   return {
-    fail: (order) => failures.ask(order),
+    fail: (spec) => tracker.ask(spec),
     look: (id, { waitMs = 0, signal = new AbortController().signal } = {}) =>
-      failures.look(id, waitMs, signal),
-    forget: () => failures.forget(),
+      tracker.look(id, waitMs, signal),
+    forget: () => tracker.forget(),
   };
 }

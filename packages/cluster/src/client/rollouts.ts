@@ -36,25 +36,25 @@ export type DevOptions = {
  * aborted, it waits for the current node to get there. Throws ClusterError E_FAILED or E_NO_QUORUM
  * if no node was changed, and E_DEV_WORSE if a step degraded the cluster and was rolled back.
  */
-export function putCode(keeper: KeeperLink, options: DevOptions): Promise<RollReport> {
+export function putCode(daemon: KeeperLink, options: DevOptions): Promise<RollReport> {
   const { component, text, nodes, bootLater = [], onProgress: onEvent, signal } = options;
-  const words = { component, text, nodes, bootLater };
-  return finished(keeper, keeper.call('dev', words, { onEvent, signal }), signal);
+  const params = { component, text, nodes, bootLater };
+  return awaitRollout(daemon, daemon.call('dev', params, { onEvent, signal }), signal);
 }
 
 /**
  * Awaits a rollout. After an abort, also waits for the daemon to finish the current node, which is
  * only then in its final state.
  */
-async function finished<T>(
-  keeper: KeeperLink,
+async function awaitRollout<T>(
+  daemon: KeeperLink,
   rollout: Promise<T>,
   signal: AbortSignal | undefined,
 ): Promise<T> {
   try {
     return await rollout;
   } catch (error) {
-    if (signal?.aborted === true) await keeper.call('idle', {});
+    if (signal?.aborted === true) await daemon.call('idle', {});
     throw error;
   }
 }
@@ -77,32 +77,32 @@ export type UpgradeOptions = {
  */
 export async function runUpgrade(
   state: ClusterState,
-  keeper: KeeperLink,
+  daemon: KeeperLink,
   provider: ClusterProvider,
   options: UpgradeOptions,
 ): Promise<UpgradeReport> {
   const { onProgress, signal } = options;
-  await keeper.holds();
+  await daemon.holds();
   const system = await findSystem(state, provider, options, true);
   const isNamed = options.to !== undefined || options.from !== undefined;
   // The daemon deletes the system's directory, because the upgrade may outlive this process.
-  const upgrade = keeper.call('upgrade', { system, isNamed }, { onEvent: onProgress, signal });
-  return finished(keeper, upgrade, signal);
+  const upgrade = daemon.call('upgrade', { system, isNamed }, { onEvent: onProgress, signal });
+  return awaitRollout(daemon, upgrade, signal);
 }
 
 /** Returns what an upgrade would do, or the progress of the upgrade that is running. Changes nothing. */
 export async function askUpgradePlan(
   state: ClusterState,
-  keeper: KeeperLink,
+  daemon: KeeperLink,
   provider: ClusterProvider,
   options: UpgradeOptions,
 ): Promise<UpgradePlan> {
-  await keeper.holds();
-  const running = await keeper.call('upgradeProgress', {});
-  if (running !== undefined) return running;
+  await daemon.holds();
+  const runningUpgrade = await daemon.call('upgradeProgress', {});
+  if (runningUpgrade !== undefined) return runningUpgrade;
   const system = await findSystem(state, provider, options, false);
   try {
-    return await keeper.call('upgradePlan', { system });
+    return await daemon.call('upgradePlan', { system });
   } finally {
     if (system.folder !== undefined) rmSync(system.folder, { recursive: true, force: true });
   }
@@ -123,9 +123,9 @@ async function findSystem(
   }
   if (from !== undefined) return buildSystem(state, from, onProgress, signal);
   if (provider.systemImage !== undefined) {
-    const how = { signal, pull, mayBuild: mayBuildImage };
+    const imageOptions = { signal, pull, mayBuild: mayBuildImage };
     return {
-      image: await provider.systemImage(to, onProgress, how),
+      image: await provider.systemImage(to, onProgress, imageOptions),
       code: null,
       folder: undefined,
     };
@@ -143,22 +143,22 @@ async function buildSystem(
   signal: AbortSignal | undefined,
 ): Promise<NewSystem> {
   const tree = findTree(from);
-  const begun = systemClock.now();
+  const startedAt = systemClock.now();
   onProgress({ kind: 'step', name: 'build', state: 'started' });
-  const folder = mkdtempSync(join(state.folder, 'system-'));
+  const dir = mkdtempSync(join(state.folder, 'system-'));
   try {
-    const onNodes = components.filter(({ renewal }) => renewal.by !== 'cluster');
-    for (const component of onNodes) {
+    const nodeComponents = components.filter(({ renewal }) => renewal.by !== 'cluster');
+    for (const component of nodeComponents) {
       signal?.throwIfAborted();
-      writeCode(folder, component.program, (await buildComponent(component, tree)).text);
+      writeCode(dir, component.program, (await buildComponent(component, tree)).text);
     }
-    const code = codeIn(folder);
-    const ms = Math.round(systemClock.now() - begun);
-    const text = `${code ?? ''} · ${onNodes.length} programs from ${tree}`;
+    const code = codeIn(dir);
+    const ms = Math.round(systemClock.now() - startedAt);
+    const text = `${code ?? ''} · ${nodeComponents.length} programs from ${tree}`;
     onProgress({ kind: 'step', name: 'build', state: 'done', ms, text });
-    return { code, folder };
+    return { code, folder: dir };
   } catch (error) {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
     throw error;
   }
 }

@@ -25,24 +25,25 @@ export type Etcd3ClientOptions = ClientOptions & {
   readonly password?: string;
 };
 
-type Look = Pick<ClusterStatus, 'nodes' | 'leader'>;
+type StatusSummary = Pick<ClusterStatus, 'nodes' | 'leader'>;
 
-type Connection = { readonly endpoints: readonly string[]; readonly timeoutMs?: number };
+type ConnectionOptions = { readonly endpoints: readonly string[]; readonly timeoutMs?: number };
 
 export function connectionTo(
   { nodes }: Pick<ClusterStatus, 'nodes'>,
-  { role, node: wanted, timeoutMs }: ClientOptions,
-): Connection {
-  const chosen = nodes.filter(
+  { role, node: nodeName, timeoutMs }: ClientOptions,
+): ConnectionOptions {
+  const selected = nodes.filter(
     (node) =>
-      (role === undefined || node.role === role) && (wanted === undefined || node.name === wanted),
+      (role === undefined || node.role === role) &&
+      (nodeName === undefined || node.name === nodeName),
   );
-  const endpoints = chosen.flatMap((node) => node.clientUrls.slice(0, 1));
+  const endpoints = selected.flatMap((node) => node.clientUrls.slice(0, 1));
   return { endpoints, ...(timeoutMs === undefined ? {} : { timeoutMs }) };
 }
 
 /** Returns one URL of each node with the given role, for applications on the host. The leader's URL comes first. */
-export function endpointsOf({ nodes, leader }: Look, role: Role): readonly string[] {
+export function endpointsOf({ nodes, leader }: StatusSummary, role: Role): readonly string[] {
   return nodes
     .filter((node) => node.role === role)
     .sort((a, b) => Number(b.name === leader) - Number(a.name === leader))
@@ -60,7 +61,7 @@ export function connectV3(
   return new Etcd3Client({ ...connectionTo(status, options), username, password });
 }
 
-const answerLimitMs = 2_000;
+const requestTimeoutMs = 2_000;
 
 /**
  * Whether the key exists in the v2 or the v3 keyspace, which are separate. `path` starts with a
@@ -76,13 +77,13 @@ export async function hasKey(
     ['v2', path] as const,
     ...(servesV3(plan) ? [path, path.slice(1)].map((key) => ['v3', key] as const) : []),
   ];
-  const found = await Promise.all(
+  const results = await Promise.all(
     keys.map(async ([api, key]) => {
-      const client = storeApis[api].connect({ endpoints, timeoutMs: answerLimitMs });
+      const client = storeApis[api].connect({ endpoints, timeoutMs: requestTimeoutMs });
       const { outcome } = await client.perform(key, { kind: 'get', quorum: false });
       client.close();
       return outcome.kind === 'ok';
     }),
   );
-  return found.includes(true);
+  return results.includes(true);
 }

@@ -44,7 +44,7 @@ export class UnitLogs {
   readonly #options: UnitLogsOptions;
   readonly #accesses = new Map<string, NodeAccess>();
   readonly #logs = new Map<string, OpenLog>();
-  #isBegun = false;
+  #hasOpened = false;
 
   constructor(cluster: LoggedCluster, options: UnitLogsOptions) {
     this.#cluster = cluster;
@@ -67,16 +67,16 @@ export class UnitLogs {
   async next(): Promise<readonly LogLine[]> {
     await this.#open();
     const logs = [...this.#logs.values()];
-    const pieces = await Promise.all(
+    const batches = await Promise.all(
       logs.map(async ({ source, waiting, isOver }) =>
         waiting.length > 0 || isOver ? waiting : source.next(),
       ),
     );
-    const { merged, taken } = mergeToFirstEnd(pieces);
+    const { merged, taken } = mergeToFirstEnd(batches);
     for (const [i, log] of logs.entries()) {
-      const piece = pieces[i] ?? [];
-      log.waiting = piece.slice(taken[i]);
-      log.isOver = piece.length === 0 && merged.length > 0;
+      const batch = batches[i] ?? [];
+      log.waiting = batch.slice(taken[i]);
+      log.isOver = batch.length === 0 && merged.length > 0;
     }
     return merged;
   }
@@ -106,22 +106,22 @@ export class UnitLogs {
       }
     }
     // `last` applies only to the first call. A log that is opened later is new, and is read in full.
-    const last = this.#isBegun ? undefined : this.#options.last;
-    this.#isBegun = true;
+    const last = this.#hasOpened ? undefined : this.#options.last;
+    this.#hasOpened = true;
     for (const [name, access] of this.#accesses) {
       // Reopen `etcd` until it has a log, because it is only clear whether it means etcd or etcd2
       // once one of them has run.
       const source = this.#logs.get(name)?.source;
       if (source !== undefined && (source.seen || !/^etcd(\.service)?$/.test(unit))) continue;
       source?.close();
-      const query = { unit: await unitOf(access, unit), since, last, follow };
+      const query = { unit: await resolveUnitName(access, unit), since, last, follow };
       this.#logs.set(name, { source: access.log(query), waiting: [], isOver: false });
     }
   }
 }
 
-async function unitOf(access: NodeAccess, given: string): Promise<string> {
-  const unit = given.includes('.') ? given : `${given}.service`;
+async function resolveUnitName(access: NodeAccess, name: string): Promise<string> {
+  const unit = name.includes('.') ? name : `${name}.service`;
   if (unit !== 'etcd.service') return unit;
   return (await access.loggedUnits()).includes(unit) ? unit : storeUnit;
 }

@@ -20,14 +20,14 @@ export function unknownCluster(home: string, name: string): ClusterError {
   const nodeOf = readPlans(home)
     .filter(({ nodes }) => roles.includes(name) || nodes.some((node) => node.name === name))
     .map((plan) => plan.name);
-  const near = nodeOf.length > 0 ? [] : known.filter((one) => isMistyped(name, one));
-  const meant: MeantCluster = { name, known, nodeOf, near };
-  const list =
+  const near = nodeOf.length > 0 ? [] : known.filter((candidate) => isMistyped(name, candidate));
+  const details: MeantCluster = { name, known, nodeOf, near };
+  const existingText =
     known.length === 0 ? 'there are no clusters' : `existing clusters: ${known.join(' ')}`;
-  const node = nodeOf.length === 0 ? '' : `. ${name} is a node of ${nodeOf.join(', ')}`;
+  const nodeHint = nodeOf.length === 0 ? '' : `. ${name} is a node of ${nodeOf.join(', ')}`;
   const isNew = nodeOf.length === 0 && near.length === 0 && namePattern.test(name);
-  return new ClusterError('E_UNKNOWN_CLUSTER', `no cluster "${name}"; ${list}${node}`, {
-    details: meant,
+  return new ClusterError('E_UNKNOWN_CLUSTER', `no cluster "${name}"; ${existingText}${nodeHint}`, {
+    details,
     remedies: [
       ...(known.length === 0 ? [] : (['corral ls'] as const)),
       ...(isNew ? ([`corral up ${name}`] as const) : []),
@@ -39,7 +39,9 @@ export function unknownCluster(home: string, name: string): ClusterError {
  * Whether `name` looks like a typo of `existing`. Names of up to two characters, and names that
  * differ only in their digits, are taken to mean a different cluster.
  */
-function isMistyped(name: string, known: string): boolean {
-  const [wrong, right] = [name, known].map((one) => one.replaceAll(/\d/g, ''));
-  return name.length > 2 && wrong !== right && editDistance(name, known) === 1;
+function isMistyped(name: string, existing: string): boolean {
+  const [typedLetters, existingLetters] = [name, existing].map((candidate) =>
+    candidate.replaceAll(/\d/g, ''),
+  );
+  return name.length > 2 && typedLetters !== existingLetters && editDistance(name, existing) === 1;
 }

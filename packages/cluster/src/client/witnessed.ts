@@ -21,27 +21,27 @@ export type ComingRequest = {
 
 export class Witnessed {
   readonly #killLeader: (url: string) => Promise<unknown>;
-  #witness: Promise<Witness> | undefined;
+  #proxy: Promise<Witness> | undefined;
   /** The latest attempt to kill the leader. It is pending while the kill is in progress. */
-  #death: Promise<unknown> = Promise.resolve();
+  #leaderKill: Promise<unknown> = Promise.resolve();
 
   /** `killLeader` receives the URL of the member that the application is connected to. */
   constructor(killLeader: (url: string) => Promise<unknown>) {
-    this.#killLeader = (url) => (this.#death = killLeader(url));
+    this.#killLeader = (url) => (this.#leaderKill = killLeader(url));
   }
 
   /** Starts the proxy on first use, and returns its URLs. `getMemberUrls` is only called to start it. */
-  async urls(members: () => Promise<readonly string[]>): Promise<readonly string[]> {
-    this.#witness ??= members().then(async (urls) => {
+  async urls(getMemberUrls: () => Promise<readonly string[]>): Promise<readonly string[]> {
+    this.#proxy ??= getMemberUrls().then(async (urls) => {
       const { Witness } = await import('@corral/witness');
       const killLeader = this.#killLeader;
       return Witness.open({ members: urls, clock: systemClock, killLeader });
     });
     try {
-      return (await this.#witness).urls;
+      return (await this.#proxy).urls;
     } catch (error) {
       // Allow a retry, since the members may be reachable next time.
-      this.#witness = undefined;
+      this.#proxy = undefined;
       throw error;
     }
   }
@@ -51,14 +51,14 @@ export class Witnessed {
    * that is in progress.
    */
   async begin(): Promise<void> {
-    (await this.#witness)?.begin();
+    (await this.#proxy)?.begin();
     // A failed kill is already reported on the request that triggered it.
-    await this.#death.catch(() => undefined);
+    await this.#leaderKill.catch(() => undefined);
   }
 
   /** Resolves when applications can reach all members through the proxy again. */
   async ready(): Promise<void> {
-    await (await this.#witness)?.ready();
+    await (await this.#proxy)?.ready();
   }
 
   /**
@@ -66,7 +66,7 @@ export class Witnessed {
    * using it then.
    */
   async failNext(request: string, kind: FailureKind, count = 1): Promise<ComingRequest> {
-    if (this.#witness === undefined) {
+    if (this.#proxy === undefined) {
       throw new ClusterError(
         'E_CONFIG',
         'cannot inject a request fault: the fault-injection proxy has not been started',
@@ -75,39 +75,41 @@ export class Witnessed {
         },
       );
     }
-    const { came } = (await this.#witness).failNext(request, kind, count);
+    const { came } = (await this.#proxy).failNext(request, kind, count);
     return {
       async hit({ within = 15_000 } = {}) {
         const timeoutMs = toMilliseconds(within);
-        const over = new AbortController();
-        const isLate = systemClock.sleep(timeoutMs, { signal: over.signal }).then(() => undefined);
-        const seen = await Promise.race([came, isLate]).finally(() => over.abort());
-        return asHit(seen, `${request}=${kind}`, timeoutMs);
+        const timeoutAbort = new AbortController();
+        const timeout = systemClock
+          .sleep(timeoutMs, { signal: timeoutAbort.signal })
+          .then(() => undefined);
+        const recorded = await Promise.race([came, timeout]).finally(() => timeoutAbort.abort());
+        return toHitResult(recorded, `${request}=${kind}`, timeoutMs);
       },
     };
   }
 
   async close(): Promise<void> {
-    const witness = await this.#witness?.catch(() => undefined);
-    this.#witness = undefined;
-    await witness?.close();
+    const proxy = await this.#proxy?.catch(() => undefined);
+    this.#proxy = undefined;
+    await proxy?.close();
   }
 }
 
 /** Throws ClusterError if no matching request arrived, or if the fault could not be injected. */
-function asHit(
-  seen: Seen | undefined,
-  what: string,
+function toHitResult(
+  recorded: Seen | undefined,
+  faultText: string,
   timeoutMs: number,
 ): { readonly request: string; readonly answer: string | null } {
-  if (seen === undefined) {
-    const message = `no matching request arrived within ${timeoutMs / 1_000} s: ${what}`;
+  if (recorded === undefined) {
+    const message = `no matching request arrived within ${timeoutMs / 1_000} s: ${faultText}`;
     throw new ClusterError('E_TIMEOUT', message);
   }
-  const { text: request, answer, failure, problem } = seen;
+  const { text: request, answer, failure, problem } = recorded;
   if (failure !== undefined) return { request, answer: answer ?? null };
   throw new ClusterError(
     'E_FAILED',
-    `${request} arrived, but the fault ${what} could not be injected: ${problem}`,
+    `${request} arrived, but the fault ${faultText} could not be injected: ${problem}`,
   );
 }

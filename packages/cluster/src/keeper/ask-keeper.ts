@@ -13,13 +13,13 @@ export type AskOptions<C extends CallName> = {
 export async function askKeeper<C extends CallName>(
   state: ClusterState,
   call: C,
-  words: Calls[C]['words'],
+  params: Calls[C]['words'],
   { onEvent, signal }: AskOptions<C> = {},
 ): Promise<Calls[C]['answer']> {
-  const answer = await callKeeper(state, call, words, {
+  const result = await callKeeper(state, call, params, {
     onEvent: (event) => onEvent?.(event as Calls[C]['event']),
     signal,
   });
   // JSON has no `undefined`, so convert `null` back.
-  return (answer ?? undefined) as Calls[C]['answer'];
+  return (result ?? undefined) as Calls[C]['answer'];
 }

@@ -20,20 +20,20 @@ import { unknownCall } from './control.js';
 import type { JoinedEvent } from './shared-boot.js';
 
 /** The types of one call: its parameters (`words`), its result (`answer`) and its progress events. */
-type Call<Given, Answer, Event = never> = {
-  readonly words: Given;
-  readonly answer: Answer;
+type CallSignature<Params, Result, Event = never> = {
+  readonly words: Params;
+  readonly answer: Result;
   readonly event: Event;
 };
 
-type None = Readonly<Record<string, never>>;
+type NoParams = Readonly<Record<string, never>>;
 
 export type Calls = {
   /** Whether the daemon is shutting the cluster down on its own. */
-  readonly undoing: Call<None, boolean>;
+  readonly undoing: CallSignature<NoParams, boolean>;
   /** With `keep`, a failed boot leaves the cluster's files on disk. */
-  readonly boot: Call<{ readonly keep: boolean }, boolean, Progress | JoinedEvent>;
-  readonly status: Call<
+  readonly boot: CallSignature<{ readonly keep: boolean }, boolean, Progress | JoinedEvent>;
+  readonly status: CallSignature<
     {
       readonly units?: boolean | undefined;
       readonly asTold?: boolean | undefined;
@@ -44,42 +44,45 @@ export type Calls = {
     ClusterStatus
   >;
   /** Streams updates until the caller disconnects. */
-  readonly watch: Call<{ readonly after?: number | undefined }, undefined, ClusterNews>;
+  readonly watch: CallSignature<{ readonly after?: number | undefined }, undefined, ClusterNews>;
   /** With `elections`, the daemon first reads the members' logs to find elections that it has not recorded yet. */
-  readonly events: Call<
+  readonly events: CallSignature<
     { readonly after?: number | undefined; readonly elections?: boolean | undefined },
     Past
   >;
-  readonly act: Call<
+  readonly act: CallSignature<
     { readonly node: string; readonly action: NodeAction },
     ClusterStatus,
     Progress
   >;
-  readonly inject: Call<
+  readonly inject: CallSignature<
     { readonly spec: FaultSpec; readonly forMs: number },
     FaultRecord | undefined
   >;
-  readonly faults: Call<None, readonly FaultRecord[]>;
-  readonly heal: Call<HealTarget, ClusterStatus>;
-  readonly reset: Call<{ readonly user?: string | undefined }, ClusterStatus>;
+  readonly faults: CallSignature<NoParams, readonly FaultRecord[]>;
+  readonly heal: CallSignature<HealTarget, ClusterStatus>;
+  readonly reset: CallSignature<{ readonly user?: string | undefined }, ClusterStatus>;
   /** Makes connections that are opened from now on eligible for request faults. */
-  readonly watchRequests: Call<None, undefined>;
+  readonly watchRequests: CallSignature<NoParams, undefined>;
   /** Whether a process other than `caller` may have used the store. */
-  readonly hasClients: Call<{ readonly caller: number }, boolean>;
-  readonly failNext: Call<FailureOrder, NextFailure>;
+  readonly hasClients: CallSignature<{ readonly caller: number }, boolean>;
+  readonly failNext: CallSignature<FailureOrder, NextFailure>;
   /** Returns the status of a request fault, or undefined if the ID is unknown. */
-  readonly nextFailure: Call<
+  readonly nextFailure: CallSignature<
     { readonly id: number; readonly waitMs: number },
     NextFailure | undefined
   >;
-  readonly forgetFailures: Call<None, undefined>;
-  readonly addNode: Call<{ readonly role: Role; readonly user?: string | undefined }, string>;
-  readonly removeNode: Call<
+  readonly forgetFailures: CallSignature<NoParams, undefined>;
+  readonly addNode: CallSignature<
+    { readonly role: Role; readonly user?: string | undefined },
+    string
+  >;
+  readonly removeNode: CallSignature<
     { readonly node: string; readonly user?: string | undefined },
     ClusterStatus,
     Progress
   >;
-  readonly dev: Call<
+  readonly dev: CallSignature<
     {
       readonly component: ComponentName;
       readonly text: string | undefined;
@@ -89,18 +92,18 @@ export type Calls = {
     RollReport,
     Progress
   >;
-  readonly upgrade: Call<
+  readonly upgrade: CallSignature<
     { readonly system: NewSystem; readonly isNamed: boolean },
     UpgradeReport,
     Progress
   >;
-  readonly upgradePlan: Call<{ readonly system: NewSystem }, UpgradePlan>;
+  readonly upgradePlan: CallSignature<{ readonly system: NewSystem }, UpgradePlan>;
   /** Returns undefined if no upgrade is running. */
-  readonly upgradeProgress: Call<None, UpgradePlan | undefined>;
+  readonly upgradeProgress: CallSignature<NoParams, UpgradePlan | undefined>;
   /** Returns once no change to the nodes or their code is in progress. */
-  readonly idle: Call<None, undefined>;
+  readonly idle: CallSignature<NoParams, undefined>;
   /** A shutdown that is not `orderly` also cuts short a graceful shutdown that is in progress. */
-  readonly shutdown: Call<
+  readonly shutdown: CallSignature<
     { readonly remove: boolean; readonly orderly: boolean },
     boolean,
     Progress
@@ -112,15 +115,15 @@ export type CallName = keyof Calls;
 /** The daemon's implementation of each call. */
 export type Answers = {
   readonly [C in CallName]: (
-    words: Calls[C]['words'],
+    params: Calls[C]['words'],
     context: CallContext,
   ) => Calls[C]['answer'] | Promise<Calls[C]['answer']>;
 };
 
-const none = (): None => ({});
+const noParams = (): NoParams => ({});
 
-const readers: { readonly [C in CallName]: (params: CallParams) => Calls[C]['words'] } = {
-  undoing: none,
+const paramParsers: { readonly [C in CallName]: (params: CallParams) => Calls[C]['words'] } = {
+  undoing: noParams,
   boot: (params) => ({ keep: params.flag('keep') }),
   status: (params) => ({
     units: params.optionalFlag('units'),
@@ -141,10 +144,10 @@ const readers: { readonly [C in CallName]: (params: CallParams) => Calls[C]['wor
     spec: readFault(params.any('spec')),
     forMs: params.optionalNumber('forMs') ?? 0,
   }),
-  faults: none,
+  faults: noParams,
   heal: (params) => ({ id: params.optionalNumber('id'), node: params.optionalText('node') }),
   reset: (params) => ({ user: params.optionalText('user') }),
-  watchRequests: none,
+  watchRequests: noParams,
   hasClients: (params) => ({ caller: params.wholeNumber('caller') }),
   failNext: (params) => ({
     name: params.text('name'),
@@ -152,7 +155,7 @@ const readers: { readonly [C in CallName]: (params: CallParams) => Calls[C]['wor
     count: params.wholeNumber('count'),
   }),
   nextFailure: (params) => ({ id: params.wholeNumber('id'), waitMs: params.wholeNumber('waitMs') }),
-  forgetFailures: none,
+  forgetFailures: noParams,
   addNode: (params) => ({
     role: params.oneOf('role', ['central', 'worker']),
     user: params.optionalText('user'),
@@ -164,14 +167,14 @@ const readers: { readonly [C in CallName]: (params: CallParams) => Calls[C]['wor
     nodes: params.optionalTexts('nodes'),
     bootLater: params.optionalTexts('bootLater') ?? [],
   }),
-  upgrade: (params) => ({ system: readSystem(params), isNamed: params.flag('isNamed') }),
-  upgradePlan: (params) => ({ system: readSystem(params) }),
-  upgradeProgress: none,
-  idle: none,
+  upgrade: (params) => ({ system: parseSystem(params), isNamed: params.flag('isNamed') }),
+  upgradePlan: (params) => ({ system: parseSystem(params) }),
+  upgradeProgress: noParams,
+  idle: noParams,
   shutdown: (params) => ({ remove: params.flag('remove'), orderly: params.flag('orderly') }),
 };
 
-function readSystem(params: CallParams): NewSystem {
+function parseSystem(params: CallParams): NewSystem {
   const system = params.inner('system');
   return {
     image: system.optionalText('image'),
@@ -182,7 +185,7 @@ function readSystem(params: CallParams): NewSystem {
 
 /** Throws ClusterError E_FAILED if there is no call with this name. */
 export function callOf(name: string): CallName {
-  if (Object.hasOwn(readers, name)) return name as CallName;
+  if (Object.hasOwn(paramParsers, name)) return name as CallName;
   throw unknownCall(name);
 }
 
@@ -191,12 +194,15 @@ export function callOf(name: string): CallName {
  * parameters are invalid.
  */
 export async function answerCall<C extends CallName>(
-  answers: Answers,
+  handlers: Answers,
   call: C,
-  given: Readonly<Record<string, unknown>>,
+  rawParams: Readonly<Record<string, unknown>>,
   context: CallContext,
 ): Promise<Calls[C]['answer']> {
-  const refusal = (problem: string): Error =>
+  const invalidParamsError = (problem: string): Error =>
     new ClusterError('E_CONFIG', `the cluster daemon ${problem}`);
-  return answers[call](readers[call](new CallParams(call, given, refusal)), context);
+  return handlers[call](
+    paramParsers[call](new CallParams(call, rawParams, invalidParamsError)),
+    context,
+  );
 }

@@ -20,13 +20,13 @@ import type { ClusterState } from '../model/home/state.js';
 import { knownKeeper } from './known-keeper.js';
 
 /** The time that the daemon has to authenticate itself. A healthy daemon responds at once, even on a busy host. */
-const proofWithinMs = 10_000;
+const proofTimeoutMs = 10_000;
 /** The space that the secret takes in a serialized call, including its field name. */
 const secretLengthMax = 64;
 
 /** Rejects with EADDRINUSE if another daemon already manages the cluster. */
 export async function serveControl(state: ClusterState, handler: CallHandler): Promise<CallServer> {
-  const answer: CallHandler = async (call, context) => {
+  const handleCall: CallHandler = async (call, context) => {
     try {
       return await handler(call, context);
     } catch (error) {
@@ -35,7 +35,7 @@ export async function serveControl(state: ClusterState, handler: CallHandler): P
     }
   };
   const secret = randomBytes(16).toString('hex');
-  const server = await serveCalls(state.socketPath(), answer, { secret });
+  const server = await serveCalls(state.socketPath(), handleCall, { secret });
   try {
     // Write the secret only after binding, or it could overwrite that of a running daemon. This
     // still happens before the first call is handled.
@@ -66,34 +66,34 @@ export async function callKeeper(
     const message = `the "${method}" request to the cluster daemon is larger than the limit of ${limit}`;
     throw new ClusterError('E_FAILED', message);
   }
-  const secret = (): string => {
+  const readSecret = (): string => {
     try {
       return state.secret();
     } catch {
       // The cluster's directory is being removed, so the daemon is about to exit.
-      throw keeperGone(state);
+      throw daemonGoneError(state);
     }
   };
   const path = state.socketPath();
-  const prepare = (): Call => ({ secret: secret(), method, params });
-  const proof = { secret, withinMs: proofWithinMs };
+  const prepare = (): Call => ({ secret: readSecret(), method, params });
+  const proof = { secret: readSecret, withinMs: proofTimeoutMs };
   try {
     try {
       return await sendCall(path, prepare, { ...options, proof });
     } catch (error) {
       if (!(error instanceof UnprovenError)) throw error;
     }
-    const keeper = knownKeeper(state);
+    const daemonSocket = knownKeeper(state);
     // If nothing listens any more, the daemon exited before it could authenticate itself.
-    if (keeper === undefined)
-      throw (await hasKeeper(state)) ? otherProgram(state) : keeperGone(state);
-    const prepareForKnown = (): Call => {
+    if (daemonSocket === undefined)
+      throw (await hasKeeper(state)) ? otherProgram(state) : daemonGoneError(state);
+    const prepareForVerifiedDaemon = (): Call => {
       // The listening socket must be the same as before connecting. Only then does the connection
       // lead to the verified daemon.
-      if (knownKeeper(state) !== keeper) throw keeperGone(state);
+      if (knownKeeper(state) !== daemonSocket) throw daemonGoneError(state);
       return prepare();
     };
-    return await sendCall(path, prepareForKnown, options);
+    return await sendCall(path, prepareForVerifiedDaemon, options);
   } catch (error) {
     if (error instanceof CallError) {
       const { code, message, remedies, details } = error;
@@ -101,8 +101,8 @@ export async function callKeeper(
       if (message === `the keeper knows no method ${method}`) throw unknownCall(method);
       throw new ClusterError(code as ClusterErrorCode, message, { remedies, details });
     }
-    const gone = ['ECONNREFUSED', 'ENOENT', 'ECONNRESET', 'EPIPE'];
-    throw gone.includes(systemErrorCode(error) ?? '') ? keeperGone(state) : error;
+    const disconnectCodes = ['ECONNREFUSED', 'ENOENT', 'ECONNRESET', 'EPIPE'];
+    throw disconnectCodes.includes(systemErrorCode(error) ?? '') ? daemonGoneError(state) : error;
   }
 }
 
@@ -144,7 +144,7 @@ export function otherProgram(state: ClusterState): ClusterError {
   );
 }
 
-function keeperGone(state: ClusterState): ClusterError {
+function daemonGoneError(state: ClusterState): ClusterError {
   return new ClusterError(
     'E_KEEPER_GONE',
     `the cluster daemon is not running for the cluster in ${state.folder}`,

@@ -28,22 +28,23 @@ import { listenForPage } from './page-listener.js';
 import { ask } from '../model/ask-stores/ask.js';
 import { SharedBoot } from './shared-boot.js';
 
-const [folder = '', mode = 'up', patienceMs = '10000'] = process.argv.slice(2);
-const state = new ClusterState(dirname(dirname(folder)), basename(folder));
+const [stateDir = '', mode = 'up', bootRequestTimeoutMs = '10000'] = process.argv.slice(2);
+const state = new ClusterState(dirname(dirname(stateDir)), basename(stateDir));
 const logger = jsonLogger({ clock: systemClock, write: (line) => process.stderr.write(line) });
 const prng = randomPrng();
 const plan = state.readPlan();
-const shared = { plan, clock: systemClock, prng, logger };
+const dependencies = { plan, clock: systemClock, prng, logger };
 /** Assigned in `main`, before any call is accepted. */
 let controller: Controller;
-const observer = new Observer({
+const monitor = new Observer({
   clock: systemClock,
   logger,
   since: mode === 'adopt' ? 0 : systemClock.wallTime(),
   sights: {
     status: (options) => controller.status(options),
     faults: () => controller.faults.list(),
-    isChanging: () => asker !== undefined || ending !== undefined || controller.isChanging,
+    isChanging: () =>
+      bootCallerSignal !== undefined || shutdownPromise !== undefined || controller.isChanging,
     isBreaking: (node) => controller.faults.isBreaking(node),
     logLines: (node, count) => controller.storeLog(node, count),
     metrics: async (url) => (await ask(`${url}/metrics`))?.body,
@@ -51,35 +52,35 @@ const observer = new Observer({
 });
 const isNew = mode !== 'start';
 /** Whether a failed boot leaves the cluster on disk, stopped, instead of removing it. */
-let keep = !isNew;
-let ending: Promise<void> | undefined;
+let keepOnFailure = !isNew;
+let shutdownPromise: Promise<void> | undefined;
 /** The abort signal of the command whose boot is in progress. */
-let asker: AbortSignal | undefined;
+let bootCallerSignal: AbortSignal | undefined;
 /**
  * Calls wait for `ready`, which resolves after the daemon has adopted any nodes that a previous
  * daemon left running.
  */
-let letIn: () => void = () => undefined;
-const adopted = new Promise<void>((resolve) => {
-  letIn = resolve;
+let markReady: () => void = () => undefined;
+const ready = new Promise<void>((resolve) => {
+  markReady = resolve;
 });
 const boot = new SharedBoot(async (context) => {
-  asker = context.signal;
+  bootCallerSignal = context.signal;
   try {
     await controller.boot((event) => context.emit(event), context.signal);
     context.signal.throwIfAborted();
     state.markProven();
-    asker = undefined;
+    bootCallerSignal = undefined;
   } catch (error) {
     // Adopted nodes were running before this daemon started, so it must not stop them.
     if (mode === 'adopt') throw error;
-    if (keep && isNew) state.markKept();
-    await end(!keep, false);
+    if (keepOnFailure && isNew) state.markKept();
+    await shutDown(!keepOnFailure, false);
     throw error;
   }
 });
 
-async function processRuntime(): Promise<NodeRuntime> {
+async function createProcessRuntime(): Promise<NodeRuntime> {
   const { ProcessRuntime } = await import('../nodes/process/runtime.js');
   const { claimNumber } = await import('../nodes/process/number-claim.js');
   // If another cluster has taken the number since the last start, the nodes fail to start and
@@ -89,7 +90,7 @@ async function processRuntime(): Promise<NodeRuntime> {
   const { commands, programs } = installation;
   const path = process.env['PATH'] ?? '/usr/local/bin:/usr/bin:/bin';
   return new ProcessRuntime({
-    ...shared,
+    ...dependencies,
     state,
     pid: process.pid,
     nodeBinary: process.execPath,
@@ -100,42 +101,42 @@ async function processRuntime(): Promise<NodeRuntime> {
   });
 }
 
-async function dockerRuntime(): Promise<NodeRuntime> {
+async function createDockerRuntime(): Promise<NodeRuntime> {
   const { DockerRuntime } = await import('../nodes/docker/runtime.js');
   const { connectEngine } = await import('@corral/images/engine');
   const engine = await connectEngine(engineVariables(plan) ?? process.env);
   const isNew = mode === 'up' || !state.isProven;
-  return new DockerRuntime({ ...shared, engine, key: keyOf(state), folder, isNew });
+  return new DockerRuntime({ ...dependencies, engine, key: keyOf(state), folder: stateDir, isNew });
 }
 
 /**
  * Shuts down the cluster and then this process. Concurrent calls share one shutdown. With `remove`,
  * the cluster is also deleted.
  */
-function end(remove: boolean, orderly: boolean, tell?: Tell): Promise<void> {
+function shutDown(remove: boolean, orderly: boolean, warn?: Tell): Promise<void> {
   // A forced shutdown does not wait for a graceful one in progress, since a cluster that is being
   // deleted has nothing to save.
-  if (ending !== undefined && !orderly) void controller.killAll().catch(() => undefined);
-  ending ??= (async () => {
-    await controller.shutdown({ orderly, remove }, tell);
+  if (shutdownPromise !== undefined && !orderly) void controller.killAll().catch(() => undefined);
+  shutdownPromise ??= (async () => {
+    await controller.shutdown({ orderly, remove }, warn);
     if (remove) state.remove();
     systemClock.setTimer(20, () => process.exit(0));
   })();
   // Allow a failed shutdown to be retried.
-  ending.catch(() => {
-    ending = undefined;
+  shutdownPromise.catch(() => {
+    shutdownPromise = undefined;
   });
-  return ending;
+  return shutdownPromise;
 }
 
 /** Whether the daemon is shutting down, or is about to because the command that started it was killed. */
-function isUndoing(): boolean {
-  if (ending !== undefined || asker?.aborted === true) return true;
+function isShuttingDown(): boolean {
+  if (shutdownPromise !== undefined || bootCallerSignal?.aborted === true) return true;
   return mode === 'up' && !boot.isAskedFor && !isAlive(state.maker);
 }
 
 /** Returns undefined if the state directory is gone. */
-function secretNow(): string | undefined {
+function tryReadSecret(): string | undefined {
   try {
     return state.secret();
   } catch {
@@ -147,36 +148,37 @@ function secretNow(): string | undefined {
  * The first two PIDs that requested the status. The status contains the members' direct URLs, so
  * these processes can bypass the client proxies.
  */
-const callers = new Set<number | undefined>();
+const statusCallers = new Set<number | undefined>();
 
-const answers: Answers = {
-  undoing: isUndoing,
-  async boot(words, context) {
-    const isBooted = boot.isAskedFor;
-    if (!isBooted) keep ||= words.keep;
+const handlers: Answers = {
+  undoing: isShuttingDown,
+  async boot(params, context) {
+    const wasRequested = boot.isAskedFor;
+    if (!wasRequested) keepOnFailure ||= params.keep;
     await boot.run(context);
-    if (isBooted) await controller.startThoseOff(context.emit, context.signal);
+    if (wasRequested) await controller.startThoseOff(context.emit, context.signal);
     return true;
   },
   status: ({ units = true, asTold = false, fresh = false, caller }) => {
-    if (callers.size < 2) callers.add(caller);
+    if (statusCallers.size < 2) statusCallers.add(caller);
     return controller.status({ units, asTold, fresh });
   },
-  hasClients: ({ caller }) => [...callers].some((pid) => pid !== caller) || controller.hasClients(),
-  async watch(words, context) {
-    await observer.watch(words, (news) => context.emit(news), context.signal);
+  hasClients: ({ caller }) =>
+    [...statusCallers].some((pid) => pid !== caller) || controller.hasClients(),
+  async watch(params, context) {
+    await monitor.watch(params, (update) => context.emit(update), context.signal);
     return undefined;
   },
-  events: ({ after = 0, elections = false }) => observer.past(after, elections),
+  events: ({ after = 0, elections = false }) => monitor.past(after, elections),
   async act({ node, action }, context) {
-    observer.tell({ kind: 'order', node, action });
-    await controller.act(node, action, warningOf(context));
+    monitor.tell({ kind: 'order', node, action });
+    await controller.act(node, action, warningEmitter(context));
     return controller.status();
   },
   inject: ({ spec, forMs }) => controller.inject(spec, forMs),
   faults: () => controller.faults.list(),
-  async heal(what) {
-    await controller.heal(what);
+  async heal(target) {
+    await controller.heal(target);
     return controller.status();
   },
   async reset({ user }, { signal }) {
@@ -187,7 +189,7 @@ const answers: Answers = {
     await controller.nextFailures.watch();
     return undefined;
   },
-  failNext: (order) => controller.nextFailures.ask(order),
+  failNext: (spec) => controller.nextFailures.ask(spec),
   nextFailure: ({ id, waitMs }, { signal }) => controller.nextFailures.look(id, waitMs, signal),
   async forgetFailures() {
     await controller.nextFailures.forget();
@@ -195,15 +197,15 @@ const answers: Answers = {
   },
   addNode: ({ role, user }, { signal }) => controller.addNode(role, signal, user),
   async removeNode({ node, user }, context) {
-    await controller.removeNode(node, warningOf(context), user);
+    await controller.removeNode(node, warningEmitter(context), user);
     return controller.status();
   },
   dev({ component, text, nodes, bootLater }, context) {
     const request = { component: findComponent(component), text, names: nodes, bootLater };
-    return controller.dev(request, tellingRollout(`new code for ${component}`, context));
+    return controller.dev(request, withRolloutEvent(`new code for ${component}`, context));
   },
   upgrade: (request, context) =>
-    controller.upgrade(request, tellingRollout('a system upgrade', context)),
+    controller.upgrade(request, withRolloutEvent('a system upgrade', context)),
   upgradePlan: ({ system }, context) => controller.planUpgrade(system, context),
   upgradeProgress: () => controller.upgrades.underWay,
   async idle() {
@@ -211,12 +213,12 @@ const answers: Answers = {
     return undefined;
   },
   async shutdown({ remove, orderly }, context) {
-    await end(remove, orderly, warningOf(context));
+    await shutDown(remove, orderly, warningEmitter(context));
     return true;
   },
 };
 
-function warningOf({ emit }: CallContext): Tell {
+function warningEmitter({ emit }: CallContext): Tell {
   return (text) => void emit({ kind: 'warning', text });
 }
 
@@ -224,76 +226,77 @@ function warningOf({ emit }: CallContext): Tell {
  * Records a rollout event when the rollout first reports progress. A rejected rollout reports none,
  * so it is not recorded.
  */
-function tellingRollout(text: string, context: CallContext): CallContext {
-  let isTold = false;
+function withRolloutEvent(text: string, context: CallContext): CallContext {
+  let isRecorded = false;
   return {
     ...context,
     emit(event) {
-      if (!isTold) observer.tell({ kind: 'rollout', text });
-      isTold = true;
+      if (!isRecorded) monitor.tell({ kind: 'rollout', text });
+      isRecorded = true;
       return context.emit(event);
     },
   };
 }
 
-async function handle({ method, params }: Call, context: CallContext): Promise<unknown> {
+async function handleCall({ method, params }: Call, context: CallContext): Promise<unknown> {
   const call = callOf(method);
   if (call !== 'undoing') {
-    if (ending !== undefined && !['status', 'faults', 'shutdown'].includes(call)) {
+    if (shutdownPromise !== undefined && !['status', 'faults', 'shutdown'].includes(call)) {
       throw new ClusterError('E_KEEPER_GONE', 'the cluster is shutting down', {
         remedies: [`corral start ${state.name}  # starts it again`],
       });
     }
-    await adopted;
+    await ready;
   }
-  return answerCall(answers, call, params, context);
+  return answerCall(handlers, call, params, context);
 }
 
 /** The cluster works without its dashboard, so an error is only logged. */
-async function openPage(): Promise<void> {
-  const home = dirname(dirname(folder));
+async function openDashboard(): Promise<void> {
+  const home = dirname(dirname(stateDir));
   const command = [process.execPath, findInstallation().page, home, state.name] as const;
-  const options = { folder, command, environment: process.env, logger };
+  const options = { folder: stateDir, command, environment: process.env, logger };
   await listenForPage(options).catch((error: unknown) => {
     logger.error('cannot serve the dashboard', { error: errorMessage(error) });
   });
 }
 
 /** Exits the daemon. Container nodes keep running without it, while process nodes are stopped. */
-function leave(orderly: boolean): void {
+function exitDaemon(orderly: boolean): void {
   if (plan.runtime === 'docker') process.exit(0);
-  void end(false, orderly);
+  void shutDown(false, orderly);
 }
 
 async function main(): Promise<void> {
   controller = new Controller({
-    ...shared,
-    writePlan: (changed) => state.writePlan(changed),
-    tell: (happening, at) => observer.tell(happening, at),
-    runtime: plan.runtime === 'docker' ? await dockerRuntime() : await processRuntime(),
+    ...dependencies,
+    writePlan: (newPlan) => state.writePlan(newPlan),
+    tell: (event, at) => monitor.tell(event, at),
+    runtime: plan.runtime === 'docker' ? await createDockerRuntime() : await createProcessRuntime(),
   });
-  process.on('SIGTERM', () => leave(true));
+  process.on('SIGTERM', () => exitDaemon(true));
   process.on('SIGINT', () => undefined);
   process.on('SIGHUP', () => undefined);
   try {
-    await serveControl(state, handle);
-    await openPage();
+    await serveControl(state, handleCall);
+    await openDashboard();
     if (mode === 'adopt') await controller.adopt();
-    letIn();
+    markReady();
   } catch (error) {
     process.stderr.write(`${errorMessage(error)}\n`);
     process.exit(1);
   }
   // Exit if the state directory was removed, was recreated, or now belongs to another cluster. This
   // daemon then has nothing left to manage.
-  const secret = secretNow();
+  const secret = tryReadSecret();
   systemClock.every(500, () => {
-    if (ending === undefined && !(state.holds(plan) && secretNow() === secret)) leave(false);
+    if (shutdownPromise === undefined && !(state.holds(plan) && tryReadSecret() === secret))
+      exitDaemon(false);
   });
   // Shut down if no boot is ever requested, which means that the command that started this daemon
   // was killed early.
-  systemClock.setTimer(Number(patienceMs), () => {
-    if (!boot.isAskedFor && mode !== 'adopt') void end(isNew, false);
+  systemClock.setTimer(Number(bootRequestTimeoutMs), () => {
+    if (!boot.isAskedFor && mode !== 'adopt') void shutDown(isNew, false);
   });
 }
 

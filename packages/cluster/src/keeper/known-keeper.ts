@@ -10,21 +10,21 @@ import type { ClusterState } from '../model/home/state.js';
  * listens there, or if /proc does not show the process.
  */
 export function knownKeeper(state: ClusterState): string | undefined {
-  const inode = listeningSocket(state.socketPath());
+  const inode = findListeningInode(state.socketPath());
   if (inode === undefined) return undefined;
   const { pid } = holderOf(new Set([inode])) ?? {};
   if (pid === undefined) return undefined;
   const command = safely(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')) ?? [];
   const user = safely(() => statSync(`/proc/${pid}`).uid);
-  const isOwners = user === 0 || user === safely(() => statSync(state.folder).uid);
-  return isOwners && command[2] === state.folder ? inode : undefined;
+  const isTrustedUser = user === 0 || user === safely(() => statSync(state.folder).uid);
+  return isTrustedUser && command[2] === state.folder ? inode : undefined;
 }
 
 /**
  * Accepted connections are listed under the server's name too, so the flags identify the listening
  * socket. See proc_net_unix(5).
  */
-function listeningSocket(name: string): string | undefined {
+function findListeningInode(name: string): string | undefined {
   const table = safely(() => readFileSync('/proc/net/unix', 'latin1').split('\n')) ?? [];
   for (const line of table) {
     const [, , , flags, , , inode, path] = line.split(/\s+/);

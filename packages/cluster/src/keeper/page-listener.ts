@@ -16,7 +16,7 @@ import {
 } from '../model/home/page-address.js';
 import type { Environment } from '../model/runtime/provider.js';
 
-export type PageListenerOptions = {
+export type DashboardListenerOptions = {
   /** The cluster's state directory. */
   readonly folder: string;
   /** The command that starts the dashboard server. */
@@ -31,48 +31,52 @@ export type PageListenerOptions = {
  */
 export type PageIdle = { readonly idleAfter: number };
 
-type Guest = { readonly process: ChildProcess; readonly onTheWay: Set<Socket>; sent: number };
+type DashboardServer = {
+  readonly process: ChildProcess;
+  readonly onTheWay: Set<Socket>;
+  sent: number;
+};
 
 /**
  * Starts listening, and returns a function that stops it. The previous port is reused unless it is
  * taken. The token is always new, because browsers and scripts may have sent the old one to another
  * process that used the port in the meantime.
  */
-export async function listenForPage(options: PageListenerOptions): Promise<() => void> {
+export async function listenForPage(options: DashboardListenerOptions): Promise<() => void> {
   const { folder, command, environment, logger } = options;
-  const known = readPageAddress(folder);
+  const previousAddress = readPageAddress(folder);
   const token = newPageToken();
-  let guest: Guest | undefined;
+  let current: DashboardServer | undefined;
 
-  const start = (): Guest => {
-    const [program, ...words] = command;
-    const child = spawn(program, words, {
+  const startServer = (): DashboardServer => {
+    const [program, ...args] = command;
+    const child = spawn(program, args, {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       env: { ...environment, [pageTokenVariable]: token },
     });
-    const started: Guest = { process: child, onTheWay: new Set(), sent: 0 };
-    const over = (): void => {
-      if (guest === started) guest = undefined;
+    const started: DashboardServer = { process: child, onTheWay: new Set(), sent: 0 };
+    const release = (): void => {
+      if (current === started) current = undefined;
       for (const socket of started.onTheWay) socket.destroy();
     };
     child.on('error', (error) => {
       logger.error('cannot serve the dashboard', { error: error.message });
-      over();
+      release();
     });
-    child.on('exit', over);
+    child.on('exit', release);
     // If the counts differ, a connection is still in transit to the server, so the server must keep
     // running.
     child.on('message', (message: PageIdle) => {
       if (message.idleAfter !== started.sent) return;
-      over();
+      release();
       child.disconnect();
     });
     return started;
   };
   const onConnection = (socket: Socket): void => {
-    if (guest?.process.connected !== true) guest = start();
-    const { process, onTheWay } = guest;
-    guest.sent += 1;
+    if (current?.process.connected !== true) current = startServer();
+    const { process, onTheWay } = current;
+    current.sent += 1;
     onTheWay.add(socket);
     // The spawn failed because the host is out of file descriptors. An `error` event follows.
     if (!process.connected) return;
@@ -84,12 +88,12 @@ export async function listenForPage(options: PageListenerOptions): Promise<() =>
     });
   };
 
-  const server = await listen(known?.port ?? 0, onConnection);
+  const server = await listen(previousAddress?.port ?? 0, onConnection);
   const { port } = server.address() as AddressInfo;
   writePageAddress(folder, { port, token });
   return () => {
     server.close();
-    if (guest?.process.connected === true) guest.process.disconnect();
+    if (current?.process.connected === true) current.process.disconnect();
   };
 }
 

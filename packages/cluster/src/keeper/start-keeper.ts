@@ -12,13 +12,13 @@ import { hasKeeper } from './control.js';
  * `up` creates a new cluster, `start` starts a stopped one, and `adopt` takes over nodes that are
  * running without a daemon.
  */
-type KeeperMode = 'up' | 'start' | 'adopt';
+type DaemonMode = 'up' | 'start' | 'adopt';
 
 /**
  * Resolves when a daemon is listening for the cluster. Throws ClusterError E_INSTALLATION, or
  * E_FAILED with the end of the daemon's log.
  */
-export async function startKeeper(state: ClusterState, mode: KeeperMode): Promise<void> {
+export async function startKeeper(state: ClusterState, mode: DaemonMode): Promise<void> {
   if (state.readPlan().runtime === 'process') requirePrograms();
   const log = openSync(state.keeperLog, 'a', 0o600);
   const child = spawn(process.execPath, [findInstallation().keeper, state.folder, mode], {
@@ -26,16 +26,16 @@ export async function startKeeper(state: ClusterState, mode: KeeperMode): Promis
     stdio: ['ignore', 'ignore', log],
   });
   closeSync(log);
-  let early: string | undefined;
+  let exitMessage: string | undefined;
   child.once('exit', (code) => {
-    const end = state.lastKeeperLines(3).join('\n');
-    early = `the cluster daemon exited with ${code ?? 'a signal'}: ${end}`;
+    const logTail = state.lastKeeperLines(3).join('\n');
+    exitMessage = `the cluster daemon exited with ${code ?? 'a signal'}: ${logTail}`;
   });
   await poll(
     async () => {
       // Another command's daemon may have won the race, which is just as good.
       if (await hasKeeper(state)) return true;
-      if (early !== undefined) throw new ClusterError('E_FAILED', early);
+      if (exitMessage !== undefined) throw new ClusterError('E_FAILED', exitMessage);
       return undefined;
     },
     {

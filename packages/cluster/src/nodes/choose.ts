@@ -23,13 +23,13 @@ export type ChosenRuntime = { readonly runtime: RuntimeKind; readonly why: strin
 export async function chooseRuntime(environment: Environment): Promise<ChosenRuntime> {
   const { engine, error } = await findEngine(environment);
   if (engine === undefined) {
-    const why = {
+    const reason = {
       E_DOCKER_PERMISSION: 'no permission to use the Docker socket',
       E_DOCKER_OLD: 'the Docker daemon is too old',
     }[error.code as string];
     return {
       runtime: 'process',
-      why: `${why ?? 'cannot connect to a Docker daemon'}; use --runtime docker for details`,
+      why: `${reason ?? 'cannot connect to a Docker daemon'}; use --runtime docker for details`,
     };
   }
   if (!engine.isLocal) {
@@ -41,8 +41,8 @@ export async function chooseRuntime(environment: Environment): Promise<ChosenRun
   const { findNodeImage } = await import('@corral/images');
   const image = await findNodeImage(engine);
   if (image === undefined) {
-    const why = 'container nodes need the node image: corral image build node' satisfies Hint;
-    return { runtime: 'process', why };
+    const reason = 'container nodes need the node image: corral image build node' satisfies Hint;
+    return { runtime: 'process', why: reason };
   }
   const { CgroupDriver: driver } = await readInfo(engine);
   return driver === 'none'
@@ -55,20 +55,21 @@ export async function chooseRuntime(environment: Environment): Promise<ChosenRun
  * cluster. An existing cluster uses the daemon that is recorded in its plan.
  */
 export function providerOf(
-  what: Pick<ClusterSpec | ClusterPlan, 'runtime'> & Pick<ClusterPlan, 'engine' | 'engineSettings'>,
+  cluster: Pick<ClusterSpec | ClusterPlan, 'runtime'> &
+    Pick<ClusterPlan, 'engine' | 'engineSettings'>,
   environment: Environment = {},
 ): ClusterProvider {
-  if (what.runtime !== 'docker') return new ProcessProvider(environment);
-  return new DockerProvider(engineVariables(what) ?? environment);
+  if (cluster.runtime !== 'docker') return new ProcessProvider(environment);
+  return new DockerProvider(engineVariables(cluster) ?? environment);
 }
 
 /** The provider for a cluster whose plan cannot be read. The runtime is unknown, so it cleans up after both. */
-class UnknownProvider extends ProcessProvider {
-  override async sweep(state: ClusterState, how?: { readonly remove: boolean }): Promise<void> {
+class FallbackProvider extends ProcessProvider {
+  override async sweep(state: ClusterState, options?: { readonly remove: boolean }): Promise<void> {
     await super.sweep(state);
-    if (how === undefined) return;
+    if (options === undefined) return;
     const { engine } = await findEngine({});
-    if (engine !== undefined) await new DockerProvider({}).sweep(state, how);
+    if (engine !== undefined) await new DockerProvider({}).sweep(state, options);
   }
 }
 
@@ -77,7 +78,7 @@ export function providerOfState(state: ClusterState): ClusterProvider {
   try {
     return providerOf(state.readPlan());
   } catch {
-    return new UnknownProvider();
+    return new FallbackProvider();
   }
 }
 

@@ -6,17 +6,17 @@ import { planOf } from '../support/plan.js';
 
 it('rejects a reset to imported data after members were added or removed', () => {
   const plan = planOf({ name: 'one', central: 2 });
-  const whole = withInitialData(
+  const planWithData = withInitialData(
     plan,
     { origin: 'etcd 3.5', alarmsLeftOut: [], path: '/old' },
     '/copy',
   );
-  const [first, second] = whole.nodes;
+  const [first, second] = planWithData.nodes;
 
-  expect(() => requireFirstMembers(whole)).not.toThrow();
-  const later = { ...second!, environment: { ETCD_INITIAL_CLUSTER_STATE: 'existing' } };
-  for (const nodes of [[first!], [first!, later]]) {
-    expect(() => requireFirstMembers({ ...whole, nodes })).toThrow(
+  expect(() => requireFirstMembers(planWithData)).not.toThrow();
+  const addedMember = { ...second!, environment: { ETCD_INITIAL_CLUSTER_STATE: 'existing' } };
+  for (const nodes of [[first!], [first!, addedMember]]) {
+    expect(() => requireFirstMembers({ ...planWithData, nodes })).toThrow(
       expect.objectContaining({
         remedies: [expect.stringMatching(/^corral up one --recreate .*--from \/old /)],
       }) as Error,

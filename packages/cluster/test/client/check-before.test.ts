@@ -25,8 +25,8 @@ it.each([
   ],
 ])('rejects a central cloud-config that %s', async (_, section, message) => {
   const home = temporaryFolder();
-  const given = { number: 251, discoveryPort: 4000, token: 't', createdAt: '' };
-  new ClusterState(home, 'old').createPlan(makePlan(spec, given).plan, process.pid);
+  const planInputs = { number: 251, discoveryPort: 4000, token: 't', createdAt: '' };
+  new ClusterState(home, 'old').createPlan(makePlan(spec, planInputs).plan, process.pid);
   const central = { file: 'c.yaml', text: `#cloud-config\ncoreos:\n  ${section}\n` };
 
   const check = Cluster.check(home, { ...spec, cloudConfigs: { central } });

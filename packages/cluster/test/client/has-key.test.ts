@@ -6,13 +6,13 @@ import { planOf } from '../support/plan.js';
 import { serve } from '../support/serve.js';
 
 /** Starts a fake etcd server that holds the single v3 key `name`, and returns its URL. */
-async function storeWith(name: string): Promise<string> {
+async function startFakeStore(name: string): Promise<string> {
   const key = Buffer.from(name).toString('base64');
   const { url } = await serve((request, response) => {
     if (request.url !== '/v3/kv/range') return void response.writeHead(404).end();
     request.setEncoding('utf8').on('data', (text: string) => {
-      const isAsked = (JSON.parse(text) as { readonly key: string }).key === key;
-      const kvs = isAsked ? [{ key, mod_revision: '2' }] : [];
+      const isMatch = (JSON.parse(text) as { readonly key: string }).key === key;
+      const kvs = isMatch ? [{ key, mod_revision: '2' }] : [];
       response.end(JSON.stringify({ header: { revision: '2' }, kvs }));
     });
   });
@@ -26,12 +26,12 @@ it.each([
   ['hello', false, false],
 ])(
   'looks up /hello with v3 key %s stored and enableV3=%s, and returns %s',
-  async (name, enableV3, found) => {
+  async (name, enableV3, expected) => {
     const plan = planOf({ name: 'k', enableV3 });
     const stopped = stoppedStatus(plan);
-    const clientUrls = [await storeWith(name)];
+    const clientUrls = [await startFakeStore(name)];
     const status = { ...stopped, nodes: stopped.nodes.map((node) => ({ ...node, clientUrls })) };
 
-    expect(await hasKey(plan, status, '/hello')).toBe(found);
+    expect(await hasKey(plan, status, '/hello')).toBe(expected);
   },
 );

@@ -12,36 +12,36 @@ import { stoppedStatus } from '../../src/model/status/status.js';
 import { temporaryFolder } from '../support/folder.js';
 import { planOf } from '../support/plan.js';
 
-let folder: string;
+let dir: string;
 let installation: Installation;
 
-const write = (path: string, text: string, seconds: number): void => {
-  const file = join(folder, path);
+const writeFile = (path: string, text: string, mtimeSeconds: number): void => {
+  const file = join(dir, path);
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, text);
-  utimesSync(file, seconds, seconds);
+  utimesSync(file, mtimeSeconds, mtimeSeconds);
 };
 
-function status(nodes: readonly Partial<NodeStatus>[]): Parameters<typeof judgedCode>[0] {
-  const { name, nodes: all } = stoppedStatus(planOf({ name: 'one' }));
-  const [first] = all;
-  if (first === undefined) throw new Error('the plan has no nodes');
-  return { name, nodes: nodes.map((node) => ({ ...first, state: 'running', ...node })) };
+function createStatus(nodes: readonly Partial<NodeStatus>[]): Parameters<typeof judgedCode>[0] {
+  const { name, nodes: plannedNodes } = stoppedStatus(planOf({ name: 'one' }));
+  const [firstNode] = plannedNodes;
+  if (firstNode === undefined) throw new Error('the plan has no nodes');
+  return { name, nodes: nodes.map((node) => ({ ...firstNode, state: 'running', ...node })) };
 }
 
 const installedCode = (): string => codeOfStore(installation) ?? 'none';
 
 /** Creates a fake working tree with the store (kv-raft), its dependency (raft) and an unrelated package (cli). */
 beforeEach(() => {
-  folder = temporaryFolder();
-  const needed = { 'kv-raft': { '@corral/raft': '1' }, raft: {}, cli: {} };
-  for (const [name, dependencies] of Object.entries(needed)) {
-    write(`packages/${name}/package.json`, JSON.stringify({ dependencies }), 1_000);
-    write(`packages/${name}/src/main.ts`, '', 1_000);
-    write(`packages/${name}/dist/.tsbuildinfo`, name, 1_001);
+  dir = temporaryFolder();
+  const dependenciesByPackage = { 'kv-raft': { '@corral/raft': '1' }, raft: {}, cli: {} };
+  for (const [name, dependencies] of Object.entries(dependenciesByPackage)) {
+    writeFile(`packages/${name}/package.json`, JSON.stringify({ dependencies }), 1_000);
+    writeFile(`packages/${name}/src/main.ts`, '', 1_000);
+    writeFile(`packages/${name}/dist/.tsbuildinfo`, name, 1_001);
   }
-  const programs = { etcd2: join(folder, 'packages/kv-raft/bin/etcd2.js') };
-  installation = { ...findInstallation(), folder, programs };
+  const programs = { etcd2: join(dir, 'packages/kv-raft/bin/etcd2.js') };
+  installation = { ...findInstallation(), folder: dir, programs };
 });
 
 describe('code under test in a working tree', () => {
@@ -50,76 +50,82 @@ describe('code under test in a working tree', () => {
 
     expect(() => requireNewBuild(installation)).not.toThrow();
     expect(code).toMatch(/^[0-9a-f]{12}$/);
-    expect(await judgedCode(status([{ code }, { code }]), installation)).toBe(`etcd2 ${code}`);
+    expect(await judgedCode(createStatus([{ code }, { code }]), installation)).toBe(
+      `etcd2 ${code}`,
+    );
   });
 
   it('accepts nodes that run the packaged bundle instead of the compiled files', async () => {
-    write('dist/programs/etcd2.mjs', 'package', 1_002);
-    const code = codeOfStore(findInstallation(join(folder, 'dist'))) ?? 'none';
+    writeFile('dist/programs/etcd2.mjs', 'package', 1_002);
+    const code = codeOfStore(findInstallation(join(dir, 'dist'))) ?? 'none';
 
     expect(code).not.toBe(installedCode());
-    expect(await judgedCode(status([{ code }]), installation)).toBe(`etcd2 ${code}`);
+    expect(await judgedCode(createStatus([{ code }]), installation)).toBe(`etcd2 ${code}`);
   });
 
   it('requires a rebuild only when a source file of the store has changed', async () => {
     const code = installedCode();
-    write('packages/cli/src/main.ts', '//', 1_002);
+    writeFile('packages/cli/src/main.ts', '//', 1_002);
     expect(() => requireNewBuild(installation)).not.toThrow();
 
-    write('packages/raft/src/main.ts', '//', 1_002);
+    writeFile('packages/raft/src/main.ts', '//', 1_002);
 
-    const why = 'packages/raft/src/main.ts has changed since the last build';
+    const reason = 'packages/raft/src/main.ts has changed since the last build';
     expect(() => requireNewBuild(installation)).toThrow(
       expect.objectContaining({
         code: 'E_INSTALLATION',
-        message: `nodes would run older code than the sources: ${why}`,
-        remedies: [`cd ${folder} && npm run package`],
+        message: `nodes would run older code than the sources: ${reason}`,
+        remedies: [`cd ${dir} && npm run package`],
       }),
     );
-    await expect(judgedCode(status([{ name: 'n1', code }]), installation)).rejects.toMatchObject({
+    await expect(
+      judgedCode(createStatus([{ name: 'n1', code }]), installation),
+    ).rejects.toMatchObject({
       code: 'E_INSTALLATION',
-      message: `n1 runs code that differs from the sources: ${why}`,
+      message: `n1 runs code that differs from the sources: ${reason}`,
       remedies: ['corral dev kv-raft -n one'],
     });
   });
 
   it('accepts a container only if its image matches the sources', async () => {
-    const nodes = status([{ name: 'n1', container: 'c', code: '0123456789ab' }]);
-    const judge = (code: string): Promise<string | undefined> =>
+    const nodes = createStatus([{ name: 'n1', container: 'c', code: '0123456789ab' }]);
+    const checkWithImageCode = (code: string): Promise<string | undefined> =>
       judgedCode(nodes, installation, () => Promise.resolve(code));
 
-    expect(await judge('0123456789ab')).toBe('etcd2 0123456789ab');
-    await expect(judge('ba9876543210')).rejects.toMatchObject({
+    expect(await checkWithImageCode('0123456789ab')).toBe('etcd2 0123456789ab');
+    await expect(checkWithImageCode('ba9876543210')).rejects.toMatchObject({
       message: 'n1 runs code that differs from the sources',
     });
-    write('packages/raft/src/main.ts', '//', 1_002);
-    await expect(judge('0123456789ab')).rejects.toThrow('has changed since the last build');
+    writeFile('packages/raft/src/main.ts', '//', 1_002);
+    await expect(checkWithImageCode('0123456789ab')).rejects.toThrow(
+      'has changed since the last build',
+    );
   });
 
   it('rejects a node that started before the last build', async () => {
-    const before = installedCode();
-    write('packages/raft/dist/.tsbuildinfo', 'new', 1_003);
+    const oldCode = installedCode();
+    writeFile('packages/raft/dist/.tsbuildinfo', 'new', 1_003);
     const code = installedCode();
 
-    const judged = judgedCode(
-      status([
+    const result = judgedCode(
+      createStatus([
         { name: 'n1', code },
-        { name: 'n2', code: before },
+        { name: 'n2', code: oldCode },
       ]),
       installation,
     );
 
-    await expect(judged).rejects.toMatchObject({
+    await expect(result).rejects.toMatchObject({
       message: 'n2 runs code that differs from the sources',
     });
   });
 });
 
 it('reports whatever code is running when the installation has no sources', async () => {
-  rmSync(join(folder, 'packages/kv-raft/src'), { recursive: true });
+  rmSync(join(dir, 'packages/kv-raft/src'), { recursive: true });
   const nodes = [{ code: 'a' }, { dev: { etcd2: 'b' } }, { state: 'killed', code: 'c' }] as const;
 
   expect(() => requireNewBuild(installation)).not.toThrow();
-  expect(await judgedCode(status(nodes), installation)).toBe('etcd2 a, b');
-  expect(await judgedCode(status([{}]), installation)).toBe(undefined);
+  expect(await judgedCode(createStatus(nodes), installation)).toBe('etcd2 a, b');
+  expect(await judgedCode(createStatus([{}]), installation)).toBe(undefined);
 });

@@ -12,11 +12,11 @@ import { ClusterState, listClusters } from '../../src/model/home/state.js';
 import { temporaryFolder } from '../support/folder.js';
 import { planOf } from '../support/plan.js';
 
-async function orphan(folder: string): Promise<ChildProcess> {
+async function spawnOrphan(dir: string): Promise<ChildProcess> {
   // The shell must not exec another program after it prints "up", because a process has no readable
   // environment for a moment during exec.
   const child = spawn('/bin/sh', ['-c', 'echo up; read end'], {
-    env: { CORRAL_NODE: `${folder}#n1` },
+    env: { CORRAL_NODE: `${dir}#n1` },
     stdio: ['pipe', 'pipe', 'ignore'],
   });
   onTestFinished(() => void child.kill('SIGKILL'));
@@ -27,26 +27,26 @@ async function orphan(folder: string): Promise<ChildProcess> {
 describe('leftover processes', () => {
   it('finds processes by cluster or parent directory, not by name prefix', async () => {
     const home = temporaryFolder();
-    const one = await orphan(join(home, 'clusters/a'));
-    const two = await orphan(join(home, 'clusters/ab'));
+    const orphanA = await spawnOrphan(join(home, 'clusters/a'));
+    const orphanAb = await spawnOrphan(join(home, 'clusters/ab'));
 
-    const pids = (folder: string): number[] =>
-      findLeftovers(folder)
+    const findPids = (dir: string): number[] =>
+      findLeftovers(dir)
         .map(({ pid }) => pid)
         .sort();
-    expect(pids(join(home, 'clusters/a'))).toEqual([one.pid]);
-    expect(pids(join(home, 'clusters'))).toEqual([one.pid, two.pid].sort());
-    expect(pids(join(home, 'elsewhere'))).toEqual([]);
+    expect(findPids(join(home, 'clusters/a'))).toEqual([orphanA.pid]);
+    expect(findPids(join(home, 'clusters'))).toEqual([orphanA.pid, orphanAb.pid].sort());
+    expect(findPids(join(home, 'elsewhere'))).toEqual([]);
   });
 
   it('kills them with SIGKILL', async () => {
     const home = temporaryFolder();
-    const child = await orphan(join(home, 'clusters/a'));
-    const ended = once(child, 'exit');
+    const child = await spawnOrphan(join(home, 'clusters/a'));
+    const exited = once(child, 'exit');
 
     killLeftovers(findLeftovers(home));
 
-    expect(await ended).toEqual([null, 'SIGKILL']);
+    expect(await exited).toEqual([null, 'SIGKILL']);
     expect(findLeftovers(home)).toEqual([]);
   });
 });
@@ -54,22 +54,22 @@ describe('leftover processes', () => {
 describe('garbage collection', () => {
   it('kills orphaned processes and removes never-started clusters, except in a dry run', async () => {
     const home = temporaryFolder();
-    const folder = join(home, 'clusters/unfinished');
-    mkdirSync(folder, { recursive: true });
-    writeFileSync(join(folder, 'plan.json'), '{}');
-    const withData = join(home, 'clusters/stopped');
-    mkdirSync(join(withData, 'nodes'), { recursive: true });
-    writeFileSync(join(withData, 'plan.json'), '{}');
-    const child = await orphan(join(home, 'clusters/gone-folder'));
+    const dir = join(home, 'clusters/unfinished');
+    mkdirSync(dir, { recursive: true });
+    writeFileSync(join(dir, 'plan.json'), '{}');
+    const stoppedDir = join(home, 'clusters/stopped');
+    mkdirSync(join(stoppedDir, 'nodes'), { recursive: true });
+    writeFileSync(join(stoppedDir, 'plan.json'), '{}');
+    const child = await spawnOrphan(join(home, 'clusters/gone-folder'));
 
     const environment = { TMPDIR: home };
-    const told = await collectGarbage(home, { dryRun: true, environment });
+    const dryRunResult = await collectGarbage(home, { dryRun: true, environment });
     const before = listClusters(home);
-    const ended = once(child, 'exit');
-    const done = await collectGarbage(home, { dryRun: false, environment });
-    await ended;
+    const exited = once(child, 'exit');
+    const result = await collectGarbage(home, { dryRun: false, environment });
+    await exited;
 
-    expect(told).toEqual({
+    expect(dryRunResult).toEqual({
       processes: 1,
       onEngine: 0,
       clusters: ['unfinished'],
@@ -77,7 +77,7 @@ describe('garbage collection', () => {
       folders: [],
     });
     expect(before).toEqual(['stopped', 'unfinished']);
-    expect(done).toEqual(told);
+    expect(result).toEqual(dryRunResult);
     expect(listClusters(home)).toEqual(['stopped']);
   });
 });
@@ -86,11 +86,11 @@ describe('garbage collection of unfinished work', () => {
   it('removes half-created clusters only if their creator is dead', async () => {
     const home = temporaryFolder();
     const plan = planOf({ name: 'new' });
-    const dead = spawnSync('true').pid;
+    const deadPid = spawnSync('true').pid;
     new ClusterState(home, 'living').createPlan(plan, process.pid);
-    new ClusterState(home, 'killed').createPlan(plan, dead);
-    for (const maker of [process.pid, dead]) {
-      mkdirSync(join(home, 'clusters', `.staged.${maker}.abc123`));
+    new ClusterState(home, 'killed').createPlan(plan, deadPid);
+    for (const creatorPid of [process.pid, deadPid]) {
+      mkdirSync(join(home, 'clusters', `.staged.${creatorPid}.abc123`));
     }
 
     const { clusters } = await collectGarbage(home, { dryRun: false });
@@ -104,8 +104,8 @@ describe('garbage collection of unfinished work', () => {
 
   it('removes only the temporary directories of killed commands', async () => {
     const home = temporaryFolder();
-    const [dead, living] = [spawnSync('true').pid, process.pid];
-    const names = [`corral-work.${dead}.a`, `corral-work.${living}.b`, `other.${dead}.c`];
+    const [deadPid, livePid] = [spawnSync('true').pid, process.pid];
+    const names = [`corral-work.${deadPid}.a`, `corral-work.${livePid}.b`, `other.${deadPid}.c`];
     for (const name of names) mkdirSync(join(home, name, 'root'), { recursive: true });
     const environment = { TMPDIR: home };
 
@@ -119,28 +119,30 @@ describe('garbage collection of unfinished work', () => {
 
   it('kills the processes of a killed test, but not others that read its directory', async () => {
     const home = temporaryFolder();
-    const [dead, living] = [spawnSync('true').pid, process.pid];
-    const [left, used] = [dead, living].map((pid) => join(home, `corral-work.${pid}.a`));
-    const starts = [
-      { folder: left, env: { TMPDIR: left }, words: [] },
-      { folder: left, env: {}, words: [`${left}/log`] },
-      { folder: used, env: { TMPDIR: used }, words: [] },
+    const [deadPid, livePid] = [spawnSync('true').pid, process.pid];
+    const [abandonedDir, activeDir] = [deadPid, livePid].map((pid) =>
+      join(home, `corral-work.${pid}.a`),
+    );
+    const spawnSpecs = [
+      { folder: abandonedDir, env: { TMPDIR: abandonedDir }, words: [] },
+      { folder: abandonedDir, env: {}, words: [`${abandonedDir}/log`] },
+      { folder: activeDir, env: { TMPDIR: activeDir }, words: [] },
     ];
-    const programs = starts.map(({ folder = '', env, words }) => {
-      mkdirSync(folder, { recursive: true });
-      const program = ['-c', 'echo up; read end', 'sh', ...words];
-      const child = spawn('/bin/sh', program, { env, stdio: ['pipe', 'pipe', 'ignore'] });
+    const children = spawnSpecs.map(({ folder: dir = '', env, words: args }) => {
+      mkdirSync(dir, { recursive: true });
+      const shellArgs = ['-c', 'echo up; read end', 'sh', ...args];
+      const child = spawn('/bin/sh', shellArgs, { env, stdio: ['pipe', 'pipe', 'ignore'] });
       onTestFinished(() => void child.kill('SIGKILL'));
       return child;
     });
-    await Promise.all(programs.map((child) => once(child.stdout, 'data')));
-    const ended = once(programs[0]!, 'exit');
+    await Promise.all(children.map((child) => once(child.stdout, 'data')));
+    const exited = once(children[0]!, 'exit');
 
     await collectGarbage(temporaryFolder(), { dryRun: false, environment: { TMPDIR: home } });
 
-    expect(await ended).toEqual([null, 'SIGKILL']);
-    for (const other of programs.slice(1)) expect(other.exitCode ?? other.signalCode).toBe(null);
-    expect(readdirSync(home)).toEqual([`corral-work.${living}.a`]);
+    expect(await exited).toEqual([null, 'SIGKILL']);
+    for (const child of children.slice(1)) expect(child.exitCode ?? child.signalCode).toBe(null);
+    expect(readdirSync(home)).toEqual([`corral-work.${livePid}.a`]);
   });
 
   it('skips and reports a cluster that its daemon is already tearing down', async () => {
@@ -148,16 +150,16 @@ describe('garbage collection of unfinished work', () => {
     for (const name of ['dying', 'living']) {
       const state = new ClusterState(home, name);
       mkdirSync(state.folder, { recursive: true });
-      const keeper = await serveControl(state, ({ method }) =>
+      const server = await serveControl(state, ({ method }) =>
         Promise.resolve(method === 'undoing' && name === 'dying'),
       );
-      onTestFinished(() => keeper.close());
+      onTestFinished(() => server.close());
     }
 
     const environment = { TMPDIR: home };
-    const found = await collectGarbage(home, { dryRun: false, environment });
+    const result = await collectGarbage(home, { dryRun: false, environment });
 
-    expect(found).toEqual({
+    expect(result).toEqual({
       processes: 0,
       onEngine: 0,
       clusters: [],
@@ -173,12 +175,12 @@ describe('garbage collection of unfinished work', () => {
     const engine = `unix://${join(home, 'none.sock')}`;
     new ClusterState(home, 'away').createPlan({ ...plan, engine }, spawnSync('true').pid);
 
-    const found = await collectGarbage(home, {
+    const result = await collectGarbage(home, {
       dryRun: false,
       environment: { DOCKER_HOST: engine, TMPDIR: home },
     });
 
-    expect(found).toEqual({ processes: 0, onEngine: 0, clusters: [], undoing: [], folders: [] });
+    expect(result).toEqual({ processes: 0, onEngine: 0, clusters: [], undoing: [], folders: [] });
     expect(listClusters(home)).toEqual(['away']);
   });
 });
@@ -188,8 +190,8 @@ describe('cluster state on disk', () => {
     const home = temporaryFolder();
     const state = new ClusterState(home, 'demo');
     mkdirSync(state.folder, { recursive: true });
-    const keeper = await serveControl(state, () => Promise.resolve('here'));
-    onTestFinished(() => keeper.close());
+    const server = await serveControl(state, () => Promise.resolve('here'));
+    onTestFinished(() => server.close());
     rmSync(home, { recursive: true });
 
     await expect(callKeeper(state, 'status')).rejects.toMatchObject({ code: 'E_KEEPER_GONE' });
@@ -201,11 +203,11 @@ describe('cluster state on disk', () => {
 
   it('gives each cluster a distinct abstract socket name of 108 bytes', () => {
     const home = temporaryFolder();
-    const a = new ClusterState(home, 'a').socketPath();
-    const b = new ClusterState(home, 'b').socketPath();
+    const socketA = new ClusterState(home, 'a').socketPath();
+    const socketB = new ClusterState(home, 'b').socketPath();
 
-    expect(a).not.toBe(b);
-    expect([a.length, b.length]).toEqual([108, 108]);
-    expect(a[0]).toBe('\0');
+    expect(socketA).not.toBe(socketB);
+    expect([socketA.length, socketB.length]).toEqual([108, 108]);
+    expect(socketA[0]).toBe('\0');
   });
 });

@@ -8,7 +8,9 @@ import { PastReader } from '../../src/client/news.js';
 const spec = { kind: 'kill', node: 'n1' } as const;
 
 /** Returns a fake daemon connection that serves `events`. */
-function keeperOf(events: readonly ClusterEvent[]): ConstructorParameters<typeof PastReader>[0] {
+function createFakeDaemon(
+  events: readonly ClusterEvent[],
+): ConstructorParameters<typeof PastReader>[0] {
   const callIfHeld = (_call: string, { after = 0 }: { readonly after?: number }) =>
     Promise.resolve({ events: events.filter(({ id }) => id > after), isWhole: true });
   return { callIfHeld } as ConstructorParameters<typeof PastReader>[0];
@@ -17,9 +19,9 @@ function keeperOf(events: readonly ClusterEvent[]): ConstructorParameters<typeof
 it('adds each event once when two reads run concurrently', async () => {
   const timeline = new Timeline();
   const events: ClusterEvent[] = [];
-  const reader = new PastReader(keeperOf(events), timeline);
-  const at = systemClock.wallTime() + 1_000;
-  events.push({ kind: 'fault', fault: 1, spec, id: 1, at });
+  const reader = new PastReader(createFakeDaemon(events), timeline);
+  const eventTime = systemClock.wallTime() + 1_000;
+  events.push({ kind: 'fault', fault: 1, spec, id: 1, at: eventTime });
 
   await Promise.all([reader.learn(false), reader.learn(false)]);
 
@@ -28,19 +30,19 @@ it('adds each event once when two reads run concurrently', async () => {
 
 it('matches each heal to its fault when fault IDs repeat after a restart', async () => {
   const timeline = new Timeline();
-  const begun = systemClock.wallTime() + 1_000;
+  const startTime = systemClock.wallTime() + 1_000;
   const healed = { kind: 'healed', fault: 1, spec } as const;
   const fault = { kind: 'fault', fault: 1, spec } as const;
   const events = [fault, healed, fault, fault, healed].map((event, i) => ({
     ...event,
     id: i + 1,
-    at: begun + i * 1_000,
+    at: startTime + i * 1_000,
   }));
 
-  await new PastReader(keeperOf(events), timeline).learn(false);
+  await new PastReader(createFakeDaemon(events), timeline).learn(false);
 
-  const lasted = timeline.marks.map(({ at, until }) => until && Math.round(until - at));
-  expect(lasted).toEqual([1_000, undefined, 1_000]);
+  const durationsMs = timeline.marks.map(({ at, until }) => until && Math.round(until - at));
+  expect(durationsMs).toEqual([1_000, undefined, 1_000]);
 });
 
 // The checkers must not treat any part of a membership change as a fault-free period.
@@ -49,7 +51,7 @@ it('marks the full duration of a membership change', async () => {
   const added = { kind: 'member', node: 'n2', role: 'central', change: 'added' } as const;
   const events = [{ ...added, id: 1, at: systemClock.wallTime() + 1_000, tookMs: 13_000 }];
 
-  await new PastReader(keeperOf(events), timeline).learn(false);
+  await new PastReader(createFakeDaemon(events), timeline).learn(false);
 
   expect(timeline.marks.map(({ at, until = at }) => Math.round(until - at))).toEqual([13_000]);
 });

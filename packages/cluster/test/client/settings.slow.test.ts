@@ -4,21 +4,21 @@ import type { Cluster } from '../../src/client/cluster.js';
 import { expect, test } from '../../src/vitest.js';
 
 /** Measures each member's `max-txn-ops` by sending ever larger transactions until one is rejected. */
-async function limitsOf(cluster: Cluster): Promise<readonly number[]> {
+async function measureTxnLimits(cluster: Cluster): Promise<readonly number[]> {
   const { nodes } = await cluster.status();
   const members = nodes.filter(({ role }) => role === 'central');
   return Promise.all(
     members.map(async ({ name }) => {
       await using etcd = await cluster.etcd3({ node: name });
-      const reads = (count: number) => Array.from({ length: count }, () => ({ get: 'a' }));
+      const getOps = (count: number) => Array.from({ length: count }, () => ({ get: 'a' }));
       for (let count = 1; ; count += 1) {
-        const answer = etcd.txn({ then: reads(count + 1) });
-        const refused = await answer.then(
+        const response = etcd.txn({ then: getOps(count + 1) });
+        const errorMessage = await response.then(
           () => '',
           (error: unknown) => String(error),
         );
-        if (refused.includes('too many operations in txn request')) return count;
-        expect([refused, count]).toEqual(['', expect.any(Number)]);
+        if (errorMessage.includes('too many operations in txn request')) return count;
+        expect([errorMessage, count]).toEqual(['', expect.any(Number)]);
       }
     }),
   );
@@ -45,11 +45,11 @@ describe('the set option', () => {
 
   test('applies to initial and added members, and survives a restart', async ({ cluster }) => {
     await cluster.addNode('central');
-    expect(await limitsOf(cluster)).toEqual([3, 3]);
+    expect(await measureTxnLimits(cluster)).toEqual([3, 3]);
 
     await cluster.stop();
     await cluster.start();
-    expect(await limitsOf(cluster)).toEqual([3, 3]);
+    expect(await measureTxnLimits(cluster)).toEqual([3, 3]);
   });
 });
 
@@ -60,7 +60,7 @@ describe.each(['Environment=ETCD_MAX_TXN_OPS=4', 'EnvironmentFile=/etc/etcd.env'
     test.override('spec', { central: 1, cloudConfigs: { central } });
 
     test('applies the setting to the members', async ({ cluster }) => {
-      expect(await limitsOf(cluster)).toEqual([4]);
+      expect(await measureTxnLimits(cluster)).toEqual([4]);
     });
   },
 );

@@ -35,13 +35,13 @@ it('prefers client proxy URLs when the daemon reports them', () => {
 });
 
 it('uses the node URL for https, because the certificate names only the node', () => {
-  const secure = node('n1', {
+  const tlsNode = node('n1', {
     clientUrls: ['https://127.7.0.1:2379', 'http://127.7.0.1:4001'],
     doorUrls: ['https://127.7.250.1:2379', 'http://127.7.250.1:4001'],
   });
 
-  expect(urlsForClients(secure)).toEqual(['https://127.7.0.1:2379', 'http://127.7.250.1:4001']);
-  expect(endpointsOf({ nodes: [secure], leader: 'n1' }, 'central')).toEqual([
+  expect(urlsForClients(tlsNode)).toEqual(['https://127.7.0.1:2379', 'http://127.7.250.1:4001']);
+  expect(endpointsOf({ nodes: [tlsNode], leader: 'n1' }, 'central')).toEqual([
     'https://127.7.0.1:2379',
   ]);
 });

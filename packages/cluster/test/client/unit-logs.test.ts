@@ -5,19 +5,23 @@ import type { LogQuery, LogSource, NodeAccess } from '../../src/nodes/access/acc
 import type { LogLine } from '../../src/nodes/access/log-lines.js';
 import type { NodeStatus } from '../../src/model/status/status.js';
 
-type Pieces = Readonly<Record<string, readonly (readonly number[])[]>>;
+type ChunksByNode = Readonly<Record<string, readonly (readonly number[])[]>>;
 
 /**
  * Creates `UnitLogs` over fake log sources. Each number in a chunk is both the text and the
  * timestamp of a line.
  */
-function logsOf(pieces: Pieces, queries: LogQuery[] = []): UnitLogs {
-  const names = Object.keys(pieces);
+function createUnitLogs(chunks: ChunksByNode, queries: LogQuery[] = []): UnitLogs {
+  const names = Object.keys(chunks);
   const access = ({ name }: Pick<NodeStatus, 'name'>): NodeAccess => {
-    const left = [...(pieces[name] ?? [])];
+    const remainingChunks = [...(chunks[name] ?? [])];
     const next = (): Promise<readonly LogLine[]> =>
       Promise.resolve(
-        (left.shift() ?? []).map((time) => ({ node: name, text: `${time}`, time: `${time}` })),
+        (remainingChunks.shift() ?? []).map((time) => ({
+          node: name,
+          text: `${time}`,
+          time: `${time}`,
+        })),
       );
     const source = { seen: true, next } as unknown as LogSource;
     const log = (query: LogQuery): LogSource => {
@@ -36,37 +40,37 @@ function logsOf(pieces: Pieces, queries: LogQuery[] = []): UnitLogs {
   });
 }
 
-const pieces = { n1: [[1, 4], [5], [9]], n2: [[2, 3, 6, 7, 8]] };
+const chunks = { n1: [[1, 4], [5], [9]], n2: [[2, 3, 6, 7, 8]] };
 
 it('returns lines only as far as their order is certain', async () => {
-  const logs = logsOf(pieces);
-  const told: string[][] = [];
+  const logs = createUnitLogs(chunks);
+  const batches: string[][] = [];
   for (;;) {
     const lines = await logs.next();
     if (lines.length === 0) break;
-    told.push(lines.map(({ text }) => text));
+    batches.push(lines.map(({ text }) => text));
   }
 
-  expect(told).toEqual([['1', '2', '3', '4'], ['5'], ['6', '7', '8'], ['9']]);
+  expect(batches).toEqual([['1', '2', '3', '4'], ['5'], ['6', '7', '8'], ['9']]);
 });
 
 it('returns all lines at once from more()', async () => {
-  const lines = await logsOf(pieces).more();
+  const lines = await createUnitLogs(chunks).more();
 
   expect(lines.map(({ text }) => text).join('')).toBe('123456789');
 });
 
 it('ends a read even while a log keeps growing', async () => {
-  const logs = logsOf({ n1: [[1], [], [5]], n2: [[2], [3], [4], []] });
+  const logs = createUnitLogs({ n1: [[1], [], [5]], n2: [[2], [3], [4], []] });
 
-  const told = [await logs.more(), await logs.more()];
+  const batches = [await logs.more(), await logs.more()];
 
-  expect(told.map((lines) => lines.map(({ text }) => text).join(''))).toEqual(['1234', '5']);
+  expect(batches.map((lines) => lines.map(({ text }) => text).join(''))).toEqual(['1234', '5']);
 });
 
 it('passes the last option to the log query of every node', async () => {
   const queries: LogQuery[] = [];
-  await logsOf(pieces, queries).next();
+  await createUnitLogs(chunks, queries).next();
 
   expect(queries.map(({ last }) => last)).toEqual([{ count: 3 }, { count: 3 }]);
 });

@@ -4,29 +4,29 @@ import { answerCall, callOf } from '../../src/keeper/calls.js';
 import type { Answers } from '../../src/keeper/calls.js';
 
 /** RPC handlers that each return their parameters. */
-const echo = new Proxy({} as Answers, { get: () => (words: unknown) => words });
+const echoHandlers = new Proxy({} as Answers, { get: () => (params: unknown) => params });
 const context = { signal: new AbortController().signal, emit: () => true, onRead: () => undefined };
 
-function ask(call: string, words: Readonly<Record<string, unknown>>): Promise<unknown> {
-  return answerCall(echo, callOf(call), words, context);
+function send(method: string, params: Readonly<Record<string, unknown>>): Promise<unknown> {
+  return answerCall(echoHandlers, callOf(method), params, context);
 }
 
 describe('daemon RPC dispatch', () => {
   it('passes only the declared parameters to the handler, with defaults', async () => {
     const fault = { kind: 'kill', node: 'n1' };
 
-    expect(await ask('act', { node: 'n1', action: 'stop', force: true })).toEqual({
+    expect(await send('act', { node: 'n1', action: 'stop', force: true })).toEqual({
       node: 'n1',
       action: 'stop',
     });
-    expect(await ask('inject', { spec: fault })).toEqual({ spec: fault, forMs: 0 });
-    expect(await ask('shutdown', { remove: true })).toEqual({ remove: true, orderly: false });
+    expect(await send('inject', { spec: fault })).toEqual({ spec: fault, forMs: 0 });
+    expect(await send('shutdown', { remove: true })).toEqual({ remove: true, orderly: false });
   });
 
   it('treats null as an omitted parameter, as older versions send it', async () => {
-    const words = { component: 'kv-raft', text: null, nodes: null };
+    const params = { component: 'kv-raft', text: null, nodes: null };
 
-    expect(await ask('dev', words)).toEqual({ component: 'kv-raft', bootLater: [] });
+    expect(await send('dev', params)).toEqual({ component: 'kv-raft', bootLater: [] });
   });
 
   it.each([
@@ -36,8 +36,8 @@ describe('daemon RPC dispatch', () => {
     ['inject', { spec: { kind: 'cut' } }, '"links" must be a list'],
     ['dev', { component: 'kv-raft', nodes: 'n1' }, 'a list of strings as "nodes"'],
     ['upgrade', {}, 'an object as "system"'],
-  ])('rejects %s with parameters %j', async (call, words, message) => {
-    await expect(ask(call, words)).rejects.toThrow(message);
+  ])('rejects %s with parameters %j', async (method, params, message) => {
+    await expect(send(method, params)).rejects.toThrow(message);
   });
 
   it('attributes an unknown method to a version mismatch', () => {

@@ -14,7 +14,7 @@ import { callKeeper, hasKeeper, serveControl } from '../../src/keeper/control.js
 import { ClusterState } from '../../src/model/home/state.js';
 import { temporaryFolder } from '../support/folder.js';
 
-function newState(): ClusterState {
+function createState(): ClusterState {
   const home = temporaryFolder();
   const state = new ClusterState(home, 'demo');
   mkdirSync(state.folder, { recursive: true });
@@ -22,13 +22,13 @@ function newState(): ClusterState {
 }
 
 async function serve(state: ClusterState, handler: CallHandler): Promise<void> {
-  const control = await serveControl(state, handler);
-  onTestFinished(() => control.close());
+  const server = await serveControl(state, handler);
+  onTestFinished(() => server.close());
 }
 
 describe('the control socket', () => {
   it('delivers events and then the result', async () => {
-    const state = newState();
+    const state = createState();
     await serve(state, (request, context) => {
       context.emit({ step: 1 });
       context.emit({ step: 2 });
@@ -48,7 +48,7 @@ describe('the control socket', () => {
   });
 
   it('preserves the code, remedies and details of an error', async () => {
-    const state = newState();
+    const state = createState();
     const options = { remedies: ['do this'], details: { node: 'n1' } };
     await serve(state, () =>
       Promise.reject(new ClusterError('E_UNKNOWN_NODE', 'no node "x"', options)),
@@ -61,7 +61,7 @@ describe('the control socket', () => {
   });
 
   it('rejects an oversized request and names the limit', async () => {
-    const state = newState();
+    const state = createState();
     await serve(state, () => Promise.resolve('accepted'));
     const send = (length: number) => callKeeper(state, 'dev', { text: 'x'.repeat(length) });
 
@@ -73,7 +73,7 @@ describe('the control socket', () => {
   });
 
   it('suggests a restart when an older daemon lacks a method', async () => {
-    const state = newState();
+    const state = createState();
     await serve(state, ({ method }) =>
       Promise.reject(new Error(`the keeper knows no method ${method}`)),
     );
@@ -85,8 +85,8 @@ describe('the control socket', () => {
   });
 
   it('disconnects a caller that does not read its events', async () => {
-    const state = newState();
-    const released = new Promise<void>((resolve) => {
+    const state = createState();
+    const aborted = new Promise<void>((resolve) => {
       void serve(state, async (_request, context) => {
         context.signal.addEventListener('abort', () => resolve());
         while (!context.signal.aborted) {
@@ -97,15 +97,15 @@ describe('the control socket', () => {
     });
     await expect.poll(() => hasKeeper(state)).toBe(true);
 
-    const stopped = connect({ path: state.socketPath() });
-    onTestFinished(() => void stopped.destroy());
-    stopped.write(`${JSON.stringify({ secret: state.secret(), method: 'watch' })}\n`);
+    const stalledClient = connect({ path: state.socketPath() });
+    onTestFinished(() => void stalledClient.destroy());
+    stalledClient.write(`${JSON.stringify({ secret: state.secret(), method: 'watch' })}\n`);
 
-    await released;
+    await aborted;
   });
 
   it('wraps an unexpected error as E_FAILED', async () => {
-    const state = newState();
+    const state = createState();
     await serve(state, () => Promise.reject(new Error('broken')));
 
     await expect(callKeeper(state, 'act')).rejects.toMatchObject({
@@ -115,11 +115,11 @@ describe('the control socket', () => {
   });
 
   it('aborts the handler when the caller disconnects', async () => {
-    const state = newState();
-    const caller = new AbortController();
-    const gone = new Promise<string>((resolve) => {
+    const state = createState();
+    const abortController = new AbortController();
+    const abortReason = new Promise<string>((resolve) => {
       void serve(state, (_request, { signal }) => {
-        caller.abort(new Error('Ctrl-C'));
+        abortController.abort(new Error('Ctrl-C'));
         return new Promise(() => {
           signal.addEventListener('abort', () => resolve((signal.reason as Error).message));
         });
@@ -127,17 +127,17 @@ describe('the control socket', () => {
     });
     await expect.poll(() => hasKeeper(state)).toBe(true);
 
-    const call = callKeeper(state, 'boot', {}, { signal: caller.signal });
+    const call = callKeeper(state, 'boot', {}, { signal: abortController.signal });
 
     await expect(call).rejects.toThrow('cancelled');
-    expect(await gone).toBe('the caller is gone');
+    expect(await abortReason).toBe('the caller is gone');
   });
 
   it('sends nothing if the signal is already aborted', async () => {
-    const state = newState();
-    const handled: string[] = [];
+    const state = createState();
+    const handledMethods: string[] = [];
     await serve(state, ({ method }) => {
-      handled.push(method);
+      handledMethods.push(method);
       return Promise.resolve(null);
     });
 
@@ -145,7 +145,7 @@ describe('the control socket', () => {
 
     await expect(call).rejects.toThrow('cancelled');
     await callKeeper(state, 'status');
-    expect(handled).toEqual(['status']);
+    expect(handledMethods).toEqual(['status']);
   });
 
   it.each([
@@ -153,53 +153,53 @@ describe('the control socket', () => {
     ['invalid JSON', 'shutdown now\n'],
     ['JSON that is not a request', '[1,2]\n'],
     ['an oversized line', 'x'.repeat(5 * 1024 * 1024)],
-  ])('closes the connection on %s and keeps serving', async (_what, line) => {
-    const state = newState();
-    const handled: string[] = [];
+  ])('closes the connection on %s and keeps serving', async (_label, line) => {
+    const state = createState();
+    const handledMethods: string[] = [];
     await serve(state, ({ method }) => {
-      handled.push(method);
+      handledMethods.push(method);
       return Promise.resolve(null);
     });
 
-    const stranger = connect({ path: state.socketPath() });
-    stranger.on('error', () => undefined);
-    const closed = new Promise((resolve) => stranger.on('close', resolve));
-    let heard = '';
-    stranger.on('data', (data: Buffer) => (heard += data.toString()));
-    stranger.write(line);
+    const client = connect({ path: state.socketPath() });
+    client.on('error', () => undefined);
+    const closed = new Promise((resolve) => client.on('close', resolve));
+    let received = '';
+    client.on('data', (data: Buffer) => (received += data.toString()));
+    client.write(line);
     await closed;
     await callKeeper(state, 'status');
 
-    expect(heard).toBe('');
-    expect(handled).toEqual(['status']);
+    expect(received).toBe('');
+    expect(handledMethods).toEqual(['status']);
   });
 
   it('writes a new secret on each start, readable only by its owner', async () => {
-    const state = newState();
-    const first = await serveControl(state, () => Promise.resolve(1));
-    const before = state.secret();
-    await first.close();
+    const state = createState();
+    const firstServer = await serveControl(state, () => Promise.resolve(1));
+    const oldSecret = state.secret();
+    await firstServer.close();
 
     await serve(state, () => Promise.resolve(2));
 
     expect(state.secret()).toMatch(/^[0-9a-f]{32}$/);
-    expect(state.secret()).not.toBe(before);
+    expect(state.secret()).not.toBe(oldSecret);
     expect(statSync(join(state.folder, 'secret')).mode & 0o777).toBe(0o600);
     expect(await callKeeper(state, 'status')).toBe(2);
   });
 
   it('accepts older clients that send the secret without a handshake', async () => {
-    const state = newState();
+    const state = createState();
     await serve(state, ({ method }) => Promise.resolve(method));
 
-    const command = connect({ path: state.socketPath() });
-    command.write(`${JSON.stringify({ secret: state.secret(), method: 'status', params: {} })}\n`);
+    const client = connect({ path: state.socketPath() });
+    client.write(`${JSON.stringify({ secret: state.secret(), method: 'status', params: {} })}\n`);
 
-    expect(JSON.parse(await text(command))).toEqual({ kind: 'result', result: 'status' });
+    expect(JSON.parse(await text(client))).toEqual({ kind: 'result', result: 'status' });
   });
 
   it('acts as a lock against a second daemon for the same cluster', async () => {
-    const state = newState();
+    const state = createState();
     await serve(state, () => Promise.resolve(null));
 
     const secret = state.secret();
@@ -210,7 +210,7 @@ describe('the control socket', () => {
   });
 
   it('reports E_KEEPER_GONE with remedies when no daemon is running', async () => {
-    const state = newState();
+    const state = createState();
 
     const error = await callKeeper(state, 'status').catch((thrown: unknown) => thrown);
 
@@ -229,20 +229,20 @@ describe('the control socket', () => {
 describe('an impostor listening on the control socket', () => {
   const secret = 'f00d'.repeat(8);
 
-  async function listen(onLine: (socket: Socket) => void) {
-    const state = newState();
+  async function startImpostor(onLine: (socket: Socket) => void) {
+    const state = createState();
     writeFileSync(join(state.folder, 'secret'), `${secret}\n`);
-    const heard: string[] = [];
-    const program = createServer((socket) => {
+    const received: string[] = [];
+    const impostor = createServer((socket) => {
       socket.on('error', () => undefined);
       socket.on('data', (data) => {
-        heard.push(data.toString());
+        received.push(data.toString());
         onLine(socket);
       });
     });
-    await new Promise<void>((resolve) => program.listen({ path: state.socketPath() }, resolve));
-    onTestFinished(() => void program.close());
-    return { state, heard };
+    await new Promise<void>((resolve) => impostor.listen({ path: state.socketPath() }, resolve));
+    onTestFinished(() => void impostor.close());
+    return { state, heard: received };
   }
 
   it.each<[string, (socket: Socket) => void]>([
@@ -253,17 +253,17 @@ describe('an impostor listening on the control socket', () => {
       (socket) => socket.write('{"kind":"result","result":1}\n'),
     ],
     ['sends invalid JSON', (socket) => socket.write('hello\n')],
-  ])('receives neither the secret nor the command when it %s', async (_what, onLine) => {
-    const { state, heard } = await listen(onLine);
+  ])('receives neither the secret nor the command when it %s', async (_label, onLine) => {
+    const { state, heard: received } = await startImpostor(onLine);
 
     await expect(callKeeper(state, 'status')).rejects.toMatchObject({
       code: 'E_FAILED',
       message: expect.stringContaining('no command was sent to it') as string,
     });
 
-    expect(heard).toHaveLength(1);
-    expect(heard.join('')).not.toContain(secret);
-    expect(heard.join('')).not.toContain('status');
+    expect(received).toHaveLength(1);
+    expect(received.join('')).not.toContain(secret);
+    expect(received.join('')).not.toContain('status');
   });
 });
 
@@ -271,7 +271,7 @@ describe('an impostor listening on the control socket', () => {
  * A script that imitates the daemon of the first releases, which expects the secret in the request
  * and has no handshake.
  */
-const releasedKeeper = `
+const legacyDaemonSource = `
 const { createServer } = require('node:net');
 const { readFileSync } = require('node:fs');
 const [folder, path] = process.argv.slice(2);
@@ -288,22 +288,22 @@ server.listen({ path: '\\0' + path }, () => console.log('here'));
 `;
 
 it('sends the secret to a legacy daemon only if its command line matches', async () => {
-  const state = newState();
+  const state = createState();
   writeFileSync(join(state.folder, 'secret'), `${'f00d'.repeat(8)}\n`);
-  const program = join(temporaryFolder(), 'keeper.cjs');
-  writeFileSync(program, releasedKeeper);
-  const start = async (folder: string) => {
-    const words = [program, folder, state.socketPath().slice(1)];
-    const keeper = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] });
-    onTestFinished(() => void keeper.kill('SIGKILL'));
-    await once(keeper.stdout, 'data');
-    return keeper;
+  const script = join(temporaryFolder(), 'keeper.cjs');
+  writeFileSync(script, legacyDaemonSource);
+  const startDaemon = async (dir: string) => {
+    const args = [script, dir, state.socketPath().slice(1)];
+    const daemon = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+    onTestFinished(() => void daemon.kill('SIGKILL'));
+    await once(daemon.stdout, 'data');
+    return daemon;
   };
 
-  const keeper = await start(state.folder);
+  const daemon = await startDaemon(state.folder);
   expect(await callKeeper(state, 'status')).toBe('status');
-  keeper.kill();
-  await once(keeper, 'exit');
-  await start(`${state.folder}/.`);
+  daemon.kill();
+  await once(daemon, 'exit');
+  await startDaemon(`${state.folder}/.`);
   await expect(callKeeper(state, 'status')).rejects.toThrow('no command was sent to it');
 });

@@ -11,10 +11,10 @@ import { ClusterState } from '../../src/model/home/state.js';
 import { temporaryFolder } from '../support/folder.js';
 import { planOf } from '../support/plan.js';
 
-const keeperMain = join(import.meta.dirname, '../../dist/keeper/keeper-main.js');
+const daemonMain = join(import.meta.dirname, '../../dist/keeper/keeper-main.js');
 const plan = planOf({ name: 'k' }, { number: 244, discoveryPort: 0 });
 
-function newState(): ClusterState {
+function createState(): ClusterState {
   const home = temporaryFolder();
   return new ClusterState(home, 'k');
 }
@@ -23,45 +23,48 @@ describe('a daemon that receives no boot request', () => {
   it.each([
     ['up', false],
     ['start', true],
-  ])('exits in mode "%s" (keeps the cluster directory: %s)', async (mode, stays) => {
-    const state = newState();
+  ])('exits in mode "%s" (keeps the cluster directory: %s)', async (mode, keepsDir) => {
+    const state = createState();
     expect(state.createPlan(plan, process.pid)).toBe(true);
 
-    const keeper = spawn(process.execPath, [keeperMain, state.folder, mode, '100'], {
+    const daemon = spawn(process.execPath, [daemonMain, state.folder, mode, '100'], {
       stdio: 'ignore',
     });
-    onTestFinished(() => void keeper.kill('SIGKILL'));
+    onTestFinished(() => void daemon.kill('SIGKILL'));
 
-    expect(await once(keeper, 'exit')).toEqual([0, null]);
-    expect(existsSync(state.folder)).toBe(stays);
+    expect(await once(daemon, 'exit')).toEqual([0, null]);
+    expect(existsSync(state.folder)).toBe(keepsDir);
   });
 });
 
 describe('a daemon that exits during a request', () => {
-  async function dying(): Promise<{ readonly cluster: Cluster; readonly state: ClusterState }> {
-    const state = newState();
+  async function attachToExitingDaemon(): Promise<{
+    readonly cluster: Cluster;
+    readonly state: ClusterState;
+  }> {
+    const state = createState();
     state.createPlan(plan, process.pid);
     // The first connection only probes for a daemon. The second one carries the request.
-    let callers = 0;
-    const keeper = createServer((socket) => {
-      callers += 1;
-      if (callers === 2) keeper.close();
+    let connectionCount = 0;
+    const daemon = createServer((socket) => {
+      connectionCount += 1;
+      if (connectionCount === 2) daemon.close();
       socket.destroy();
     });
-    keeper.listen({ path: state.socketPath() });
-    await once(keeper, 'listening');
-    onTestFinished(() => void keeper.close());
+    daemon.listen({ path: state.socketPath() });
+    await once(daemon, 'listening');
+    onTestFinished(() => void daemon.close());
     return { state, cluster: Cluster.attach(join(state.folder, '../..'), 'k') };
   }
 
   it('reports the cluster as stopped instead of throwing', async () => {
-    const { cluster } = await dying();
+    const { cluster } = await attachToExitingDaemon();
 
     expect(await cluster.status()).toMatchObject({ name: 'k', state: 'stopped' });
   });
 
   it('does not prevent the cluster from being removed', async () => {
-    const { cluster, state } = await dying();
+    const { cluster, state } = await attachToExitingDaemon();
 
     await cluster.down();
 
@@ -71,19 +74,19 @@ describe('a daemon that exits during a request', () => {
 
 describe('creating the cluster state', () => {
   it('keeps the first plan when two commands create the same cluster', () => {
-    const state = newState();
-    const other = new ClusterState(join(state.folder, '../..'), 'k');
+    const state = createState();
+    const secondState = new ClusterState(join(state.folder, '../..'), 'k');
 
     expect(state.createPlan(plan, process.pid)).toBe(true);
-    expect(other.createPlan({ ...plan, token: 'other' }, process.pid)).toBe(false);
+    expect(secondState.createPlan({ ...plan, token: 'other' }, process.pid)).toBe(false);
 
-    expect(other.readPlan().token).toBe('t');
+    expect(secondState.readPlan().token).toBe('t');
     expect(readdirSync(state.folder).sort()).toEqual(['maker', 'plan.json']);
   });
 
   it('resolves a relative home to an absolute directory', () => {
-    const here = new ClusterState('home', 'k');
+    const state = new ClusterState('home', 'k');
 
-    expect(here.folder).toBe(join(process.cwd(), 'home/clusters/k'));
+    expect(state.folder).toBe(join(process.cwd(), 'home/clusters/k'));
   });
 });

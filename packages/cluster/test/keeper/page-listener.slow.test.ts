@@ -17,7 +17,7 @@ import { temporaryFolder } from '../support/folder.js';
  * A fake dashboard server. It responds to each connection with its PID and the token, then reports
  * that it is idle.
  */
-const server = `
+const fakeServerSource = `
 let got = 0;
 process.on('disconnect', () => process.exit());
 process.on('message', (_message, socket) => {
@@ -27,15 +27,18 @@ process.on('message', (_message, socket) => {
   socket.resume();
 });`;
 
-function home(source = server): { folder: string; options: Parameters<typeof listenForPage>[0] } {
-  const folder = temporaryFolder();
-  const program = join(folder, 'server.cjs');
-  writeFileSync(program, source);
+function createFixture(source = fakeServerSource): {
+  folder: string;
+  options: Parameters<typeof listenForPage>[0];
+} {
+  const dir = temporaryFolder();
+  const script = join(dir, 'server.cjs');
+  writeFileSync(script, source);
   return {
-    folder,
+    folder: dir,
     options: {
-      folder,
-      command: [process.execPath, program],
+      folder: dir,
+      command: [process.execPath, script],
       environment: {},
       logger: new RecordingLog(),
     },
@@ -45,48 +48,48 @@ function home(source = server): { folder: string; options: Parameters<typeof lis
 const visit = ({ port }: PageAddress): Promise<string> => text(connect(port, '127.0.0.1'));
 
 it('starts the server on demand, and again after it has gone idle', async () => {
-  const { folder, options } = home();
+  const { folder: dir, options } = createFixture();
   const close = await listenForPage(options);
   onTestFinished(close);
-  const address = readPageAddress(folder)!;
+  const address = readPageAddress(dir)!;
 
   const [pid = '', token] = (await visit(address)).split(' ');
   expect(token).toBe(address.token);
-  const next = await poll(
+  const nextPid = await poll(
     async () => {
-      const [other] = (await visit(address)).split(' ');
-      return other === pid ? undefined : other;
+      const [currentPid] = (await visit(address)).split(' ');
+      return currentPid === pid ? undefined : currentPid;
     },
     { clock: systemClock, what: 'a new server process', timeoutMs: 10_000 },
   );
-  expect(next).toMatch(/^\d+$/);
+  expect(nextPid).toMatch(/^\d+$/);
 });
 
 it('closes waiting connections when the server exits', async () => {
-  const { folder, options } = home('process.exit(1)');
+  const { folder: dir, options } = createFixture('process.exit(1)');
   onTestFinished(await listenForPage(options));
-  const address = readPageAddress(folder)!;
+  const address = readPageAddress(dir)!;
 
   const visits = [1, 2, 3].map(() => visit(address).catch(() => ''));
   expect(await Promise.all(visits)).toEqual(['', '', '']);
 });
 
 it('reuses its port after a restart if free, but generates a new token', async () => {
-  const { folder, options } = home();
+  const { folder: dir, options } = createFixture();
   const addresses: PageAddress[] = [];
   const restart = async (): Promise<void> => {
     (await listenForPage(options))();
-    addresses.push(readPageAddress(folder)!);
+    addresses.push(readPageAddress(dir)!);
   };
   await restart();
   await restart();
-  const other = createServer().listen(addresses[0]!.port, '127.0.0.1');
-  onTestFinished(() => void other.close());
-  await once(other, 'listening');
+  const portBlocker = createServer().listen(addresses[0]!.port, '127.0.0.1');
+  onTestFinished(() => void portBlocker.close());
+  await once(portBlocker, 'listening');
   await restart();
 
-  const [first, second, moved] = addresses;
+  const [first, second, third] = addresses;
   expect(second!.port).toBe(first!.port);
-  expect(moved!.port).not.toBe(first!.port);
+  expect(third!.port).not.toBe(first!.port);
   expect(new Set(addresses.map(({ token }) => token)).size).toBe(3);
 });

@@ -18,49 +18,52 @@ export type RuntimeUnderTest = AsyncDisposable & {
   readonly down: 'refused' | 'silent';
 };
 
-const cut: LinkRule = { ...passRule, cut: true };
-const refuse: LinkRule = { ...passRule, refuse: true };
+const cutRule: LinkRule = { ...passRule, cut: true };
+const refuseRule: LinkRule = { ...passRule, refuse: true };
 const activeStore = expect.objectContaining({
   name: 'etcd2.service',
   state: 'active',
 }) as unknown;
 
-export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTest>): void {
+export function describeRuntime(
+  name: string,
+  createFixture: () => Promise<RuntimeUnderTest>,
+): void {
   describe(`the ${name} runtime`, () => {
     // Nodes boot slowly on some runtimes, so all tests share two nodes, and each test first puts
     // them in the state that it needs.
-    let world: RuntimeUnderTest;
+    let fixture: RuntimeUnderTest;
     beforeAll(async () => {
-      world = await make();
-      return () => world[Symbol.asyncDispose]();
+      fixture = await createFixture();
+      return () => fixture[Symbol.asyncDispose]();
     });
 
-    async function running(): Promise<readonly [NodeHandle, NodeHandle]> {
-      await Promise.all(world.nodes.map((node) => node.start()));
-      return world.nodes;
+    async function startBothNodes(): Promise<readonly [NodeHandle, NodeHandle]> {
+      await Promise.all(fixture.nodes.map((node) => node.start()));
+      return fixture.nodes;
     }
 
     /** Ensures that the first node is running and the second is not. */
-    async function halfRunning(): Promise<readonly [NodeHandle, NodeHandle]> {
-      const [one, two] = world.nodes;
-      if ((await two.inspect()).state === 'running') await two.kill();
-      await one.start();
-      return world.nodes;
+    async function startFirstNodeOnly(): Promise<readonly [NodeHandle, NodeHandle]> {
+      const [first, second] = fixture.nodes;
+      if ((await second.inspect()).state === 'running') await second.kill();
+      await first.start();
+      return fixture.nodes;
     }
 
     it('reports the node state after start, kill, reboot and stop', async () => {
-      const [node] = world.nodes;
-      const seen = [await node.inspect()];
+      const [node] = fixture.nodes;
+      const snapshots = [await node.inspect()];
 
-      for (const act of ['start', 'kill', 'reboot', 'stop', 'start'] as const) {
-        await node[act]();
-        seen.push(await node.inspect());
+      for (const action of ['start', 'kill', 'reboot', 'stop', 'start'] as const) {
+        await node[action]();
+        snapshots.push(await node.inspect());
       }
 
-      const states = seen.map(({ state }) => state);
+      const states = snapshots.map(({ state }) => state);
       expect(states).toEqual(['stopped', 'running', 'killed', 'running', 'stopped', 'running']);
       // A running node has an active store with a PID, and a node that is down has no PID.
-      for (const { state, pid, units } of seen) {
+      for (const { state, pid, units } of snapshots) {
         if (state !== 'running') expect(pid).toBeNull();
         else {
           expect(units).toContainEqual(activeStore);
@@ -70,7 +73,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
     });
 
     it('reboots a running node', async () => {
-      const [node] = world.nodes;
+      const [node] = fixture.nodes;
       await node.start();
       const before = await node.inspect();
 
@@ -83,7 +86,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
     });
 
     it('keeps a node down if it is killed while starting', async () => {
-      const [, node] = await halfRunning();
+      const [, node] = await startFirstNodeOnly();
 
       const starting = node.start().catch((error: unknown) => error);
       await node.kill();
@@ -96,7 +99,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
     });
 
     it('rejects pausing a node that is not running', async () => {
-      const [, node] = await halfRunning();
+      const [, node] = await startFirstNodeOnly();
       const before = await node.inspect();
 
       await expect(node.pause()).rejects.toMatchObject({ code: 'E_FAILED' });
@@ -104,7 +107,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
     });
 
     it('rejects restarting an unknown unit or a unit on a stopped node', async () => {
-      const [node, other] = await halfRunning();
+      const [node, other] = await startFirstNodeOnly();
       const before = await other.inspect();
 
       await expect(node.restartUnit('nosuch.service')).rejects.toMatchObject({ code: 'E_FAILED' });
@@ -113,7 +116,7 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
     });
 
     it('restarts a unit more often than its start limit allows', async () => {
-      const [node] = await halfRunning();
+      const [node] = await startFirstNodeOnly();
       const pids = new Set([(await node.inspect()).pid]);
 
       // Six restarts are one more than a unit's default start limit.
@@ -122,113 +125,124 @@ export function describeRuntime(name: string, make: () => Promise<RuntimeUnderTe
         pids.add((await node.inspect()).pid);
       }
 
-      const facts = await node.inspect();
+      const info = await node.inspect();
       expect(pids.size).toBe(7);
       expect(pids).not.toContain(null);
-      expect(facts.state).toBe('running');
-      expect(facts.units).toContainEqual(activeStore);
+      expect(info.state).toBe('running');
+      expect(info.units).toContainEqual(activeStore);
     });
 
     it('runs code from the dev directory until it is removed, and reports its failure', async () => {
-      const [node] = await halfRunning();
-      const dev = join(node.devFolder, 'etcd2.mjs');
+      const [node] = await startFirstNodeOnly();
+      const devFile = join(node.devFolder, 'etcd2.mjs');
       mkdirSync(node.devFolder, { recursive: true });
 
-      writeFileSync(dev, "console.error('broken on purpose'); process.exit(1);\n");
+      writeFileSync(devFile, "console.error('broken on purpose'); process.exit(1);\n");
       const failure = await node.restartUnit('etcd2.service').catch((error: unknown) => error);
       const broken = await node.inspect();
-      rmSync(dev);
+      rmSync(devFile);
       await node.restartUnit('etcd2.service');
-      const mended = await node.inspect();
+      const fixed = await node.inspect();
 
       expect(failure).toMatchObject({ code: 'E_FAILED' });
       // The last log line must come from the store, not from its supervisor.
       const { log } = (failure as ClusterError).details as { readonly log: readonly string[] };
       expect(log.at(-1)).toContain('broken on purpose');
       expect(broken).toMatchObject({ state: 'running', pid: null });
-      expect(mended.pid).toBeGreaterThan(0);
+      expect(fixed.pid).toBeGreaterThan(0);
     });
 
     it('freezes a paused node and resumes the same process on start', async () => {
-      const [one, two] = await running();
-      const link = { from: one.plan.name, to: two.plan.name };
-      const before = await two.inspect();
+      const [first, second] = await startBothNodes();
+      const link = { from: first.plan.name, to: second.plan.name };
+      const before = await second.inspect();
 
-      await two.pause();
-      const paused = await two.inspect();
-      const silent = await world.runtime.probeLink(link);
-      await two.start();
-      const after = await two.inspect();
+      await second.pause();
+      const paused = await second.inspect();
+      const probeWhilePaused = await fixture.runtime.probeLink(link);
+      await second.start();
+      const after = await second.inspect();
 
       expect([paused.state, after.state]).toEqual(['paused', 'running']);
       expect([paused.pid, after.pid]).toEqual([before.pid, before.pid]);
-      expect(silent).toBe('silent');
-      expect(await world.runtime.probeLink(link)).toBe('passes');
+      expect(probeWhilePaused).toBe('silent');
+      expect(await fixture.runtime.probeLink(link)).toBe('passes');
     });
 
     it('cuts, refuses and heals a link between two nodes', async () => {
-      const { runtime } = world;
-      const [one, two] = (await running()).map((node) => node.plan.name) as [string, string];
-      const there = { from: one, to: two };
-      const back = { from: two, to: one };
+      const { runtime } = fixture;
+      const [first, second] = (await startBothNodes()).map((node) => node.plan.name) as [
+        string,
+        string,
+      ];
+      const forward = { from: first, to: second };
+      const backward = { from: second, to: first };
 
-      expect(await probesOf(runtime, there, back)).toEqual(cutAndHealed);
+      expect(await probeAfterEachRule(runtime, forward, backward)).toEqual(expectedProbeResults);
     });
 
     it('cuts, refuses and heals the link between clients and a node', async () => {
-      const { runtime } = world;
-      const [one] = (await running()).map((node) => node.plan.name) as [string, string];
-      const there = { from: 'client', to: one };
-      const back = { from: one, to: 'client' };
+      const { runtime } = fixture;
+      const [first] = (await startBothNodes()).map((node) => node.plan.name) as [string, string];
+      const forward = { from: 'client', to: first };
+      const backward = { from: first, to: 'client' };
 
-      expect(await probesOf(runtime, there, back)).toEqual(cutAndHealed);
+      expect(await probeAfterEachRule(runtime, forward, backward)).toEqual(expectedProbeResults);
     });
 
     it('fails to probe a node that is down', async () => {
-      const [one, two] = await running();
+      const [first, second] = await startBothNodes();
 
-      await two.kill();
+      await second.kill();
 
-      const link = { from: one.plan.name, to: two.plan.name };
-      expect(await world.runtime.probeLink(link)).toBe(world.down);
+      const link = { from: first.plan.name, to: second.plan.name };
+      expect(await fixture.runtime.probeLink(link)).toBe(fixture.down);
     });
 
     it('exposes the discovery URL only while the service is running', async () => {
-      const { discovery } = world.runtime;
-      const first = discovery.url;
+      const { discovery } = fixture.runtime;
+      const initialUrl = discovery.url;
 
       await discovery.stop();
-      const gone = discovery.url;
+      const urlWhileStopped = discovery.url;
       await discovery.start();
       await discovery.start();
 
-      expect(first).toMatch(/^http/);
-      expect(gone).toBeUndefined();
-      expect(discovery.url).toBe(first);
+      expect(initialUrl).toMatch(/^http/);
+      expect(urlWhileStopped).toBeUndefined();
+      expect(discovery.url).toBe(initialUrl);
     });
   });
 }
 
 /** The results of `probeAfterEachRule`: initially, cut, healed, reverse direction cut, healed, refused, healed. */
-const cutAndHealed = ['passes', 'silent', 'passes', 'silent', 'passes', 'refused', 'passes'];
+const expectedProbeResults = [
+  'passes',
+  'silent',
+  'passes',
+  'silent',
+  'passes',
+  'refused',
+  'passes',
+];
 
 /** Probes `forward` initially, and again after each change to the rule of `forward` or `backward`. */
-async function probesOf(
+async function probeAfterEachRule(
   runtime: NodeRuntime,
-  there: LinkName,
-  back: LinkName,
+  forward: LinkName,
+  backward: LinkName,
 ): Promise<readonly string[]> {
-  const seen: string[] = [await runtime.probeLink(there)];
+  const results: string[] = [await runtime.probeLink(forward)];
   for (const [link, rule] of [
-    [there, cut],
-    [there, passRule],
-    [back, cut],
-    [back, passRule],
-    [there, refuse],
-    [there, passRule],
+    [forward, cutRule],
+    [forward, passRule],
+    [backward, cutRule],
+    [backward, passRule],
+    [forward, refuseRule],
+    [forward, passRule],
   ] as const) {
     await runtime.setLink(link, rule);
-    seen.push(await runtime.probeLink(there));
+    results.push(await runtime.probeLink(forward));
   }
-  return seen;
+  return results;
 }

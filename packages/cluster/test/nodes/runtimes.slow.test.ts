@@ -17,10 +17,10 @@ describeRuntime('memory', async (): Promise<RuntimeUnderTest> => {
   const runtime = new MemoryRuntime(home);
   const plan = planOf({ central: 2, name: 'memory' });
   await runtime.discovery.start();
-  const [one, two] = plan.nodes.map((node) => runtime.create(node));
+  const [first, second] = plan.nodes.map((node) => runtime.create(node));
   return {
     runtime,
-    nodes: [one!, two!],
+    nodes: [first!, second!],
     down: 'refused',
     [Symbol.asyncDispose]: async () => {
       await runtime.close();
@@ -29,41 +29,41 @@ describeRuntime('memory', async (): Promise<RuntimeUnderTest> => {
   };
 });
 
-let count = 0;
+let clusterCount = 0;
 
 describeRuntime('process', async (): Promise<RuntimeUnderTest> => {
   const cloudConfigs = { central: alone() };
   const { runtime, plan, close } = await startProcessRuntime('runtime', { ...spec, cloudConfigs });
   await runtime.setPlan(plan);
-  const [one, two] = plan.nodes.map((node) => runtime.create(node));
+  const [first, second] = plan.nodes.map((node) => runtime.create(node));
   return {
     runtime,
-    nodes: [one!, two!],
+    nodes: [first!, second!],
     down: 'refused',
     [Symbol.asyncDispose]: async () => {
-      await Promise.all([one!.kill(), two!.kill()]);
+      await Promise.all([first!.kill(), second!.kill()]);
       await close();
     },
   };
 });
 
-const here = await containersHere();
-if (here !== undefined) {
-  const { engine } = here;
+const containers = await containersHere();
+if (containers !== undefined) {
+  const { engine } = containers;
   describeRuntime('docker', async (): Promise<RuntimeUnderTest> => {
-    count += 1;
-    const name = `runtime-${process.pid}-${count}`;
-    const world = await startDockerRuntime(engine, {
+    clusterCount += 1;
+    const name = `runtime-${process.pid}-${clusterCount}`;
+    const fixture = await startDockerRuntime(engine, {
       ...spec,
       name,
       cloudConfigs: { central: alone() },
     });
-    const [one, two] = world.plan.nodes.map((node) => world.runtime.create(node));
+    const [first, second] = fixture.plan.nodes.map((node) => fixture.runtime.create(node));
     return {
-      runtime: world.runtime,
-      nodes: [one!, two!],
+      runtime: fixture.runtime,
+      nodes: [first!, second!],
       down: 'silent',
-      [Symbol.asyncDispose]: () => world[Symbol.asyncDispose](),
+      [Symbol.asyncDispose]: () => fixture[Symbol.asyncDispose](),
     };
   });
 }

@@ -24,16 +24,16 @@ const units = `  units:
 const spec = { central: 1, workers: 0, ignoreUnknown: false };
 const cloudConfigs = { central: alone(units) };
 
-async function endSlowly(node: NodeHandle): Promise<unknown> {
+async function stopAndRestart(node: NodeHandle): Promise<unknown> {
   await node.start();
-  const end = await node.stop();
+  const stopResult = await node.stop();
   const { state } = await node.inspect();
   await node.start();
-  const saved = await node.lastLogLines(20, 'slow.service');
-  return { end, state, isSaved: saved.includes('all is saved') };
+  const logLines = await node.lastLogLines(20, 'slow.service');
+  return { end: stopResult, state, isSaved: logLines.includes('all is saved') };
 }
 
-const endedInOrder = {
+const expectedResult = {
   end: { killedUnits: ['stuck.service'], isKilled: false },
   state: 'stopped',
   isSaved: true,
@@ -45,7 +45,7 @@ describe('stopping a node with a slow unit and a stuck unit', () => {
     await runtime.setPlan(plan);
     const node = runtime.create(plan.nodes[0]!);
     try {
-      expect(await endSlowly(node)).toEqual(endedInOrder);
+      expect(await stopAndRestart(node)).toEqual(expectedResult);
     } finally {
       await node.kill();
       await close();
@@ -55,12 +55,16 @@ describe('stopping a node with a slow unit and a stuck unit', () => {
   it.concurrent('waits for the slow unit and reports killing the stuck one, on a container node', async ({
     skip,
   }) => {
-    const here = await containersHere();
-    if (here === undefined) return skip('container nodes are not available');
+    const containers = await containersHere();
+    if (containers === undefined) return skip('container nodes are not available');
     const name = `slow-${process.pid}`;
-    await using world = await startDockerRuntime(here.engine, { ...spec, name, cloudConfigs });
-    const node = world.runtime.create(world.plan.nodes[0]!);
+    await using fixture = await startDockerRuntime(containers.engine, {
+      ...spec,
+      name,
+      cloudConfigs,
+    });
+    const node = fixture.runtime.create(fixture.plan.nodes[0]!);
 
-    expect(await endSlowly(node)).toEqual(endedInOrder);
+    expect(await stopAndRestart(node)).toEqual(expectedResult);
   });
 });

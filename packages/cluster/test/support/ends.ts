@@ -2,24 +2,24 @@
 import { Readable, Writable } from 'node:stream';
 import type { Ends } from '../../src/nodes/access/access.js';
 
-export type KeptEnds = Ends & {
+export type CapturedStdio = Ends & {
   readonly out: () => string;
   readonly err: () => string;
   /** Simulates a signal that is sent to the calling process. */
   readonly signal: (signal: NodeJS.Signals) => void;
   /** Resolves when stdout matches the pattern. */
-  readonly said: (what: RegExp) => Promise<void>;
+  readonly said: (pattern: RegExp) => Promise<void>;
 };
 
-export function keptEnds(stdin?: string | Readable): KeptEnds {
+export function keptEnds(stdin?: string | Readable): CapturedStdio {
   let [out, err] = ['', ''];
-  const waiting = new Set<() => void>();
+  const waiters = new Set<() => void>();
   const listeners = new Set<(signal: NodeJS.Signals) => void>();
-  const sink = (add: (text: string) => void): Writable =>
+  const sink = (append: (text: string) => void): Writable =>
     new Writable({
       write: (data: Buffer, _encoding, done) => {
-        add(data.toString());
-        for (const look of waiting) look();
+        append(data.toString());
+        for (const check of waiters) check();
         done();
       },
     });
@@ -36,13 +36,13 @@ export function keptEnds(stdin?: string | Readable): KeptEnds {
     signal: (signal) => {
       for (const listener of listeners) listener(signal);
     },
-    said: (what) =>
+    said: (pattern) =>
       new Promise((resolve) => {
-        const look = (): void => {
-          if (what.test(out)) resolve();
+        const check = (): void => {
+          if (pattern.test(out)) resolve();
         };
-        waiting.add(look);
-        look();
+        waiters.add(check);
+        check();
       }),
   };
 }

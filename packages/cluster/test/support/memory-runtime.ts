@@ -33,14 +33,14 @@ export class MemoryNode implements NodeHandle {
   startError: Error | undefined;
   /** Units that are slow to stop. If there are any, `stop` blocks until the test calls `finishStop`. */
   slowUnits: readonly string[] = [];
-  release: (end: NodeEnd) => void = () => undefined;
+  release: (result: NodeEnd) => void = () => undefined;
   isStopping = false;
   readonly devFolder: string;
   /** The code that the fake etcd last started with. Undefined means the installed code. */
   code: string | undefined;
   pid = 0;
   readonly written: { readonly path: string; readonly text: string }[] = [];
-  #store: 'active' | 'inactive' | 'failed' = 'inactive';
+  #storeState: 'active' | 'inactive' | 'failed' = 'inactive';
   readonly #log: string[] = [];
 
   constructor(plan: NodePlan, devRoot = '') {
@@ -51,35 +51,35 @@ export class MemoryNode implements NodeHandle {
   start(): Promise<void> {
     if (this.startError !== undefined) return Promise.reject(this.startError);
     if (this.state !== 'paused') this.#startStore();
-    return this.#become('running');
+    return this.#setState('running');
   }
 
   async stop(): Promise<NodeEnd> {
-    const slow = new Promise<NodeEnd>((resolve) => (this.release = resolve));
+    const slowStop = new Promise<NodeEnd>((resolve) => (this.release = resolve));
     this.isStopping = true;
-    const end = this.slowUnits.length === 0 ? endedWell : await slow;
+    const result = this.slowUnits.length === 0 ? endedWell : await slowStop;
     this.isStopping = false;
-    await this.#become('stopped');
-    return end;
+    await this.#setState('stopped');
+    return result;
   }
 
   stopping(): Promise<readonly string[]> {
     return Promise.resolve(this.slowUnits);
   }
 
-  async reboot(onEnd?: (end: NodeEnd) => void): Promise<void> {
-    const end = await this.stop();
-    onEnd?.(end);
+  async reboot(onStopped?: (result: NodeEnd) => void): Promise<void> {
+    const result = await this.stop();
+    onStopped?.(result);
     await this.start();
   }
 
   kill(): Promise<void> {
     this.release({ killedUnits: [], isKilled: true });
-    return this.#become('killed');
+    return this.#setState('killed');
   }
 
   pause(): Promise<void> {
-    if (this.state === 'running') return this.#become('paused');
+    if (this.state === 'running') return this.#setState('paused');
     return Promise.reject(new ClusterError('E_FAILED', `${this.plan.name} is ${this.state}`));
   }
 
@@ -103,13 +103,13 @@ export class MemoryNode implements NodeHandle {
   }
 
   inspect(): Promise<NodeFacts> {
-    const runs = this.state === 'running' || this.state === 'paused';
+    const isUp = this.state === 'running' || this.state === 'paused';
     return Promise.resolve({
       state: this.state,
-      pid: runs && this.#store === 'active' ? this.pid : null,
+      pid: isUp && this.#storeState === 'active' ? this.pid : null,
       container: null,
       root: null,
-      units: [{ name: 'etcd2.service', state: runs ? this.#store : 'inactive' }],
+      units: [{ name: 'etcd2.service', state: isUp ? this.#storeState : 'inactive' }],
     });
   }
 
@@ -117,7 +117,7 @@ export class MemoryNode implements NodeHandle {
     return Promise.resolve(this.#log.slice(-count));
   }
 
-  #become(state: NodeState): Promise<void> {
+  #setState(state: NodeState): Promise<void> {
     this.state = state;
     return Promise.resolve();
   }
@@ -127,13 +127,13 @@ export class MemoryNode implements NodeHandle {
    * are interpreted.
    */
   #startStore(): string | undefined {
-    const dev = join(this.devFolder, 'etcd2.mjs');
-    this.code = existsSync(dev) ? readFileSync(dev, 'utf8') : undefined;
+    const codePath = join(this.devFolder, 'etcd2.mjs');
+    this.code = existsSync(codePath) ? readFileSync(codePath, 'utf8') : undefined;
     this.pid += 1;
     const isBroken = this.code?.includes('process.exit(1)') === true;
-    const said = /console\.error\('(.*)'\)/.exec(this.code ?? '')?.[1];
-    if (said !== undefined) this.#log.push(said);
-    this.#store = isBroken ? 'failed' : 'active';
+    const message = /console\.error\('(.*)'\)/.exec(this.code ?? '')?.[1];
+    if (message !== undefined) this.#log.push(message);
+    this.#storeState = isBroken ? 'failed' : 'active';
     return isBroken ? 'does not come up' : undefined;
   }
 }
@@ -150,8 +150,8 @@ export class MemoryRequests implements RequestFailures {
     return Promise.resolve();
   }
 
-  failNext(order: FailureOrder): Promise<FailureOutcome> {
-    this.orders.push(order);
+  failNext(spec: FailureOrder): Promise<FailureOutcome> {
+    this.orders.push(spec);
     return new Promise((resolve) => (this.end = resolve));
   }
 
@@ -204,9 +204,9 @@ export class MemoryRuntime implements NodeRuntime {
   }
 
   create(node: NodePlan): MemoryNode {
-    const made = new MemoryNode(node, this.#devRoot);
-    this.nodes.set(node.name, made);
-    return made;
+    const created = new MemoryNode(node, this.#devRoot);
+    this.nodes.set(node.name, created);
+    return created;
   }
 
   async remove(node: NodeHandle): Promise<void> {
@@ -220,24 +220,24 @@ export class MemoryRuntime implements NodeRuntime {
   }
 
   setLink(link: LinkName, rule: LinkRule): Promise<void> {
-    this.rules.set(nameOf(link), rule);
+    this.rules.set(linkKey(link), rule);
     return Promise.resolve();
   }
 
   resetLink(link: LinkName): Promise<void> {
-    this.resets.push(nameOf(link));
+    this.resets.push(linkKey(link));
     return Promise.resolve();
   }
 
   probeLink(link: LinkName): Promise<LinkProbe> {
-    const rules = [nameOf(link), nameOf({ from: link.to, to: link.from })].map((name) =>
+    const rules = [linkKey(link), linkKey({ from: link.to, to: link.from })].map((name) =>
       this.broken.has(name) ? passRule : this.rules.get(name),
     );
-    const ends = [link.from, link.to].map((name) => this.nodes.get(name)?.state);
+    const states = [link.from, link.to].map((name) => this.nodes.get(name)?.state);
     if (rules.some((rule) => rule?.refuse === true)) return Promise.resolve('refused');
-    if (ends[1] === 'killed' || ends[1] === 'stopped') return Promise.resolve('refused');
-    const silent = rules.some((rule) => rule?.cut === true) || ends[1] === 'paused';
-    return Promise.resolve(silent ? 'silent' : 'passes');
+    if (states[1] === 'killed' || states[1] === 'stopped') return Promise.resolve('refused');
+    const isSilent = rules.some((rule) => rule?.cut === true) || states[1] === 'paused';
+    return Promise.resolve(isSilent ? 'silent' : 'passes');
   }
 
   close(): Promise<void> {
@@ -251,6 +251,6 @@ export class MemoryRuntime implements NodeRuntime {
   }
 }
 
-function nameOf({ from, to }: LinkName): string {
+function linkKey({ from, to }: LinkName): string {
   return `${from}>${to}`;
 }

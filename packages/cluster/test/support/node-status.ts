@@ -1,7 +1,7 @@
 // Builds a `NodeStatus`. By default it is a running central node without a leader.
 import type { NodeStatus } from '../../src/model/status/status.js';
 
-export function node(name: string, given: Partial<NodeStatus> = {}): NodeStatus {
+export function node(name: string, overrides: Partial<NodeStatus> = {}): NodeStatus {
   return {
     name,
     role: 'central',
@@ -18,6 +18,6 @@ export function node(name: string, given: Partial<NodeStatus> = {}): NodeStatus 
     units: [],
     faults: [],
     dev: {},
-    ...given,
+    ...overrides,
   };
 }

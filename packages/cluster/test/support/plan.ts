@@ -6,13 +6,16 @@ import type {
   ClusterSpec,
 } from '../../src/model/plan/cluster-plan.js';
 
-type Given = Parameters<typeof makePlan>[1];
+type Allocation = Parameters<typeof makePlan>[1];
 
 /** By default, the plan has a single central process node. */
-export function planOf(spec: Partial<ClusterSpec> = {}, given: Partial<Given> = {}): ClusterPlan {
+export function planOf(
+  spec: Partial<ClusterSpec> = {},
+  allocation: Partial<Allocation> = {},
+): ClusterPlan {
   return makePlan(
     { name: 'x', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false, ...spec },
-    { number: 7, discoveryPort: 4000, token: 't', createdAt: '', ...given },
+    { number: 7, discoveryPort: 4000, token: 't', createdAt: '', ...allocation },
   ).plan;
 }
 
@@ -20,7 +23,7 @@ export function planOf(spec: Partial<ClusterSpec> = {}, given: Partial<Given> = 
  * Returns the cloud-config of a single-member cluster, in which one node can become ready on its
  * own. `extraYaml` is appended.
  */
-export function alone(more = ''): CloudConfigFile {
+export function alone(extraYaml = ''): CloudConfigFile {
   const text = `#cloud-config
 coreos:
   etcd2:
@@ -30,6 +33,6 @@ coreos:
     listen-peer-urls: http://$private_ipv4:2380
     listen-client-urls: http://$private_ipv4:2379
     advertise-client-urls: http://$private_ipv4:2379
-${more}`;
+${extraYaml}`;
   return { file: 'alone.yaml', text };
 }

@@ -27,7 +27,7 @@ export type TestNode = {
   readonly said: (unit: string, text: string | RegExp) => Promise<string>;
 };
 
-export type Before = {
+export type TestNodeOptions = {
   readonly refused?: string;
   readonly files?: (root: string) => void;
   /** Set to false to simulate a kernel that does not allow overlay file systems. */
@@ -44,16 +44,16 @@ const network = `127.9.${1 + (await uniqueProcessNumber())}.`;
  */
 export async function startNode(
   units: Readonly<Record<string, string>>,
-  more = '',
-  before: Before = {},
+  extraYaml = '',
+  options: TestNodeOptions = {},
 ): Promise<TestNode> {
   const home = mkdtempSync(join(tmpdir(), 'corral-inside-'));
-  const text = `#cloud-config\n${more}\ncoreos:\n  units:\n${Object.entries(units)
+  const text = `#cloud-config\n${extraYaml}\ncoreos:\n  units:\n${Object.entries(units)
     .map(([name, service]) => {
-      const isWhole = name.includes('.');
-      const content = isWhole ? service : `[Service]\n${service}`;
+      const isFullUnit = name.includes('.');
+      const content = isFullUnit ? service : `[Service]\n${service}`;
       const lines = content.split('\n').map((line) => `        ${line}\n`);
-      return `    - name: ${isWhole ? name : `${name}.service`}\n      command: start\n      content: |\n${lines.join('')}`;
+      return `    - name: ${isFullUnit ? name : `${name}.service`}\n      command: start\n      content: |\n${lines.join('')}`;
     })
     .join('')}`;
   const planText = JSON.stringify(planOf({ name: 'a' }, { number: 9 }));
@@ -61,16 +61,16 @@ export async function startNode(
   const state = new ClusterState(home, 'a');
   state.writePlan(plan);
   writeFileSync(authorityFileOf(state.folder), 'certificate\n');
-  const planned: NodePlan = { ...plan.nodes[0]!, cloudConfig: { file: 'n.yaml', text } };
+  const nodePlan: NodePlan = { ...plan.nodes[0]!, cloudConfig: { file: 'n.yaml', text } };
   const refusals = new Refusals();
-  refusals.reason = before.refused;
-  before.files?.(state.nodeRoot('n1'));
+  refusals.reason = options.refused;
+  options.files?.(state.nodeRoot('n1'));
   const node = new ProcessNode({
     plan,
-    node: planned,
-    nodes: () => [planned, { ...planned, hostname: 'other', address: `${network}2` }],
+    node: nodePlan,
+    nodes: () => [nodePlan, { ...nodePlan, hostname: 'other', address: `${network}2` }],
     refusals,
-    overlays: before.overlays ?? true,
+    overlays: options.overlays ?? true,
     root: state.nodeRoot('n1'),
     logFolder: state.nodeLogs('n1'),
     clusterFolder: state.folder,
@@ -107,12 +107,13 @@ export async function startNode(
     log,
     unit: async (name) =>
       (await node.inspect()).units.find((unit) => unit.name === `${name}.service`),
-    said: (unit, wanted) =>
+    said: (unit, expected) =>
       poll(
         () => {
           const text = log(unit);
-          const isThere = typeof wanted === 'string' ? text.includes(wanted) : wanted.test(text);
-          return Promise.resolve(isThere ? text : undefined);
+          const matches =
+            typeof expected === 'string' ? text.includes(expected) : expected.test(text);
+          return Promise.resolve(matches ? text : undefined);
         },
         {
           clock: systemClock,
@@ -124,12 +125,15 @@ export async function startNode(
   };
 }
 
-export function until(what: string, check: () => boolean | Promise<boolean>): Promise<unknown> {
+export function until(
+  description: string,
+  check: () => boolean | Promise<boolean>,
+): Promise<unknown> {
   return poll(async () => ((await check()) ? true : undefined), {
     clock: systemClock,
     timeoutMs: 30_000,
     intervalMs: 20,
-    what,
+    what: description,
   });
 }
 
@@ -139,12 +143,14 @@ export function oneshot(...commands: readonly string[]): string {
 }
 
 /** Returns the PIDs of the host's processes that have exactly this command line. */
-export function running(words: string): readonly number[] {
+export function running(commandLine: string): readonly number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
     .filter((pid) => {
       try {
-        return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ').trim() === words;
+        return (
+          readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ').trim() === commandLine
+        );
       } catch {
         return false;
       }
@@ -153,19 +159,19 @@ export function running(words: string): readonly number[] {
 }
 
 /** Returns the PIDs of the host's processes that have something from under `dir` mounted. */
-export function mountsOf(folder: string): readonly string[] {
+export function mountsOf(dir: string): readonly string[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
     .filter((pid) => {
       try {
         // Match the directory's unique name, because its full path differs in other mount namespaces.
-        return readFileSync(`/proc/${pid}/mountinfo`, 'utf8').includes(basename(folder));
+        return readFileSync(`/proc/${pid}/mountinfo`, 'utf8').includes(basename(dir));
       } catch {
         return false;
       }
     });
 }
 
-let count = 0;
+let sleepCount = 0;
 /** Returns a sleep command with a unique duration, by which its process can be identified. */
-export const longSleep = (): string => `sleep ${10_000 + (count += 1)}.${process.pid}`;
+export const longSleep = (): string => `sleep ${10_000 + (sleepCount += 1)}.${process.pid}`;

@@ -2,9 +2,9 @@
 import { ClusterError } from '../../src/model/errors.js';
 
 /** Fails the test if `action` does not throw, or throws another kind of error. */
-export function refusalOf(act: () => unknown): ClusterError {
+export function refusalOf(action: () => unknown): ClusterError {
   try {
-    act();
+    action();
   } catch (error) {
     if (error instanceof ClusterError) return error;
     throw error;

@@ -6,9 +6,9 @@ import type { AddressInfo } from 'node:net';
 import { onTestFinished } from 'vitest';
 
 export async function serve(
-  answer: RequestListener,
+  handler: RequestListener,
 ): Promise<{ readonly url: string; readonly server: Server; readonly close: () => void }> {
-  const server = createServer(answer).listen(0, '127.0.0.1');
+  const server = createServer(handler).listen(0, '127.0.0.1');
   const close = (): void => {
     server.closeAllConnections();
     server.close();

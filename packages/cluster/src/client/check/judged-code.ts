@@ -10,19 +10,19 @@ import type { ClusterStatus } from '../../model/status/status.js';
 import { buildComponent } from '../dev/build.js';
 import { findComponent } from '../../keeper/dev/components.js';
 
-const store = findComponent('kv-raft');
+const storeComponent = findComponent('kv-raft');
 
 /**
  * Throws ClusterError E_INSTALLATION if a source file has changed since the last build. Call it
  * before booting a cluster for a check.
  */
 export function requireNewBuild(installation: Installation = findInstallation()): void {
-  const changed = sourceSinceBuild(installation);
-  if (changed === undefined) return;
+  const changedSource = sourceSinceBuild(installation);
+  if (changedSource === undefined) return;
   const tree = treeOf(installation) ?? '.';
   throw new ClusterError(
     'E_INSTALLATION',
-    `nodes would run older code than the sources: ${changed} has changed since the last build`,
+    `nodes would run older code than the sources: ${changedSource} has changed since the last build`,
     { remedies: [`cd ${shellQuote(tree)} && npm run package`] },
   );
 }
@@ -35,44 +35,46 @@ export function requireNewBuild(installation: Installation = findInstallation())
 export async function judgedCode(
   { name, nodes, etcd }: Pick<ClusterStatus, 'name' | 'nodes' | 'etcd'>,
   installation: Installation = findInstallation(),
-  codeOfImage: () => Promise<string> = codeOfNodeImage,
+  getImageHash: () => Promise<string> = currentNodeImageHash,
 ): Promise<string | undefined> {
   if (etcd !== undefined) return `etcd ${etcd.version}`;
-  const stores = nodes.flatMap(({ name: node, state, dev, code, container }) => {
-    const developed = dev[store.program];
-    const known = developed ?? code;
-    if (state !== 'running' || known === undefined) return [];
-    const isOfImage = developed === undefined && typeof container === 'string';
-    return [{ node, code: known, isDeveloped: developed !== undefined, isOfImage }];
+  const members = nodes.flatMap(({ name: node, state, dev, code, container }) => {
+    const devHash = dev[storeComponent.program];
+    const hash = devHash ?? code;
+    if (state !== 'running' || hash === undefined) return [];
+    const runsImageCode = devHash === undefined && typeof container === 'string';
+    return [{ node, code: hash, isDeveloped: devHash !== undefined, isOfImage: runsImageCode }];
   });
   const tree = treeOf(installation);
   if (tree !== undefined) {
-    const changed = sourceSinceBuild(installation);
-    const installed = buildsOf(tree, installation)
+    const changedSource = sourceSinceBuild(installation);
+    const freshHashes = listInstallations(tree, installation)
       .filter((build) => sourceSinceBuild(build) === undefined)
       .map(codeOfStore);
-    const hasImage = changed === undefined && stores.some(({ isOfImage }) => isOfImage);
-    if (hasImage) installed.push(await codeOfImage());
-    const sources = stores.some(({ isDeveloped }) => isDeveloped)
-      ? (await buildComponent(store, tree)).hash
+    const hasImage =
+      changedSource === undefined && members.some(({ isOfImage: runsImageCode }) => runsImageCode);
+    if (hasImage) freshHashes.push(await getImageHash());
+    const sourcesHash = members.some(({ isDeveloped: runsDevCode }) => runsDevCode)
+      ? (await buildComponent(storeComponent, tree)).hash
       : undefined;
-    const old = stores.filter(({ code, isDeveloped }) =>
-      isDeveloped ? code !== sources : !installed.includes(code),
+    const staleMembers = members.filter(({ code, isDeveloped: runsDevCode }) =>
+      runsDevCode ? code !== sourcesHash : !freshHashes.includes(code),
     );
-    const why = changed === undefined ? '' : `: ${changed} has changed since the last build`;
-    if (old.length > 0) {
-      const names = old.map(({ node }) => node).join(' ');
-      const message = `${names} ${old.length === 1 ? 'runs' : 'run'} code that differs from the sources${why}`;
-      const remedies = [`corral dev ${store.name}${nameFlag(name)}`] as const;
+    const reason =
+      changedSource === undefined ? '' : `: ${changedSource} has changed since the last build`;
+    if (staleMembers.length > 0) {
+      const names = staleMembers.map(({ node }) => node).join(' ');
+      const message = `${names} ${staleMembers.length === 1 ? 'runs' : 'run'} code that differs from the sources${reason}`;
+      const remedies = [`corral dev ${storeComponent.name}${nameFlag(name)}`] as const;
       throw new ClusterError('E_INSTALLATION', message, { remedies });
     }
   }
-  const codes = [...new Set(stores.map(({ code }) => code))];
-  return codes.length === 0 ? undefined : `${store.program} ${codes.join(', ')}`;
+  const hashes = [...new Set(members.map(({ code }) => code))];
+  return hashes.length === 0 ? undefined : `${storeComponent.program} ${hashes.join(', ')}`;
 }
 
 /** Returns the tag of the image that new container nodes would use. */
-async function codeOfNodeImage(): Promise<string> {
+async function currentNodeImageHash(): Promise<string> {
   const { nodeImageReference } = await import('@corral/images');
   return nodeImageReference().split(':').at(-1) ?? '';
 }
@@ -81,7 +83,7 @@ async function codeOfNodeImage(): Promise<string> {
  * A working tree contains two builds: the npm package and the compiled files. A command from one
  * build may check a cluster that the other one started.
  */
-function buildsOf(tree: string, own: Installation): readonly Installation[] {
-  const places = ['dist', 'packages/cluster/dist/model/programs'];
-  return [own, ...places.map((place) => findInstallation(join(tree, place)))];
+function listInstallations(tree: string, current: Installation): readonly Installation[] {
+  const buildDirs = ['dist', 'packages/cluster/dist/model/programs'];
+  return [current, ...buildDirs.map((dir) => findInstallation(join(tree, dir)))];
 }

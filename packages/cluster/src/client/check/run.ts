@@ -22,15 +22,15 @@ import { storeUnit } from '../../model/store-settings/store-unit.js';
 export async function runCheck(
   cluster: Cluster,
   options: CheckOptions,
-  onBegin?: () => void,
+  onStart?: () => void,
 ): Promise<CheckRun> {
-  const strikesMax = await preflight(cluster, options);
-  onBegin?.();
-  return runOn(cluster, options, faultsOn(cluster, options, strikesMax));
+  const faultyNodesMax = await preflight(cluster, options);
+  onStart?.();
+  return runOn(cluster, options, faultsOn(cluster, options, faultyNodesMax));
 }
 
 /** The probe fault heals automatically after this time, in case this process dies before healing it. */
-const triedMs = 10_000;
+const probeFaultMs = 10_000;
 
 /**
  * Rejects a check that cannot work, with a specific reason, before the check's faults are injected.
@@ -38,7 +38,7 @@ const triedMs = 10_000;
  */
 async function preflight(cluster: Cluster, options: CheckOptions): Promise<number> {
   checkNumbers(options);
-  const status = await answered(cluster);
+  const status = await waitForResponsiveMembers(cluster);
   await checkHealth(cluster, status);
   const url = status.nodes.find(({ role }) => role === 'central')?.clientUrls[0];
   if (options.api !== undefined && url !== undefined) {
@@ -52,10 +52,12 @@ async function preflight(cluster: Cluster, options: CheckOptions): Promise<numbe
 }
 
 /** Returns the status once no member is slow to respond. After a timeout, returns the status regardless. */
-async function answered(cluster: Cluster): Promise<ClusterStatus> {
-  const whole = (status: ClusterStatus): ClusterStatus | undefined =>
+async function waitForResponsiveMembers(cluster: Cluster): Promise<ClusterStatus> {
+  const ifAllRespond = (status: ClusterStatus): ClusterStatus | undefined =>
     status.nodes.some((node) => node.slowToAnswer === true) ? undefined : status;
-  return cluster.waitFor.until('all members to respond', whole).catch(() => cluster.status());
+  return cluster.waitFor
+    .until('all members to respond', ifAllRespond)
+    .catch(() => cluster.status());
 }
 
 /** Rejects options that would not work on a new cluster with `central` central nodes. Throws ClusterError. */
@@ -73,32 +75,34 @@ function checkSize(
   size: { readonly central: number; readonly tolerates: number; readonly name: string | undefined },
 ): void {
   const { central, tolerates, name } = size;
-  const has = name === undefined ? 'the new cluster would have' : `"${name}" has`;
-  const what = `${has} ${central} central node${central === 1 ? '' : 's'}`;
-  const grow: readonly Remedy[] =
+  const subject = name === undefined ? 'the new cluster would have' : `"${name}" has`;
+  const sizeText = `${subject} ${central} central node${central === 1 ? '' : 's'}`;
+  const growRemedies: readonly Remedy[] =
     name === undefined
       ? ['use three central nodes: --central 3']
       : [
           addNodes('central', 3 - central, name),
           'run the check on a temporary three-node cluster: --fresh',
         ];
-  if (loseQuorum !== true && tolerates === 0 && faults.some(losesNodes)) {
+  if (loseQuorum !== true && tolerates === 0 && faults.some(takesNodeOut)) {
     throw new ClusterError(
       'E_NO_QUORUM',
-      `${what} and cannot tolerate losing one: every fault would stop all writes`,
-      { remedies: [...grow, 'check that it recovers from a loss of quorum: --lose-quorum'] },
+      `${sizeText} and cannot tolerate losing one: every fault would stop all writes`,
+      {
+        remedies: [...growRemedies, 'check that it recovers from a loss of quorum: --lose-quorum'],
+      },
     );
   }
-  const between = faults.find((kind) => linkKinds.includes(kind));
-  if (central > 1 || between === undefined) return;
+  const linkKind = faults.find((kind) => linkKinds.includes(kind));
+  if (central > 1 || linkKind === undefined) return;
   throw new ClusterError(
     'E_CONFIG',
-    `${what}, but ${between} needs at least two, because it breaks the links between them`,
-    { remedies: grow.slice(0, 1) },
+    `${sizeText}, but ${linkKind} needs at least two, because it breaks the links between them`,
+    { remedies: growRemedies.slice(0, 1) },
   );
 }
 
-function losesNodes(kind: StrikeKind): boolean {
+function takesNodeOut(kind: StrikeKind): boolean {
   return !isLinkKind(kind) || linkFaults[kind].blocks === true;
 }
 
@@ -112,14 +116,14 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
   }
   const faults = await cluster.faults();
   const missing = explainAbsent({ status, faults, wallTime: systemClock.wallTime() });
-  const why = [
+  const reasons = [
     ...describeAlarms(status),
     ...missing.map(({ node, why: reason }) => `${node} ${reason}`),
   ];
   throw new ClusterError(
     status.state === 'no-quorum' ? 'E_NO_QUORUM' : 'E_FAILED',
     `cannot start the check: "${cluster.name}" is ${status.state}` +
-      (why.length === 0 ? `: active faults: ${faults.length}` : `: ${why.join(', ')}`),
+      (reasons.length === 0 ? `: active faults: ${faults.length}` : `: ${reasons.join(', ')}`),
     {
       remedies:
         missing.length === 0
@@ -147,7 +151,7 @@ async function checkAvailable(
   if (kind !== 'slow' && kind !== 'drop') return;
   const record = await cluster.inject(
     kind === 'slow' ? { kind, links, delayMs: 1, jitterMs: 0 } : { kind, links, lossRatio: 0 },
-    { forMs: triedMs },
+    { forMs: probeFaultMs },
   );
   if (record !== undefined) await cluster.heal({ id: record.id });
 }
@@ -156,16 +160,13 @@ const linesMax = 10_000;
 
 /** Writes the end of each node's etcd log to `logs/NODE.log` under `dir`, for debugging. */
 export async function writeLogs(
-  folder: string,
+  dir: string,
   cluster: Cluster,
   environment: Environment,
 ): Promise<void> {
-  mkdirSync(join(folder, 'logs'), { recursive: true });
+  mkdirSync(join(dir, 'logs'), { recursive: true });
   for (const node of (await cluster.status({ units: false })).nodes) {
     const lines = await cluster.access(node, environment).lastLines(storeUnit, linesMax);
-    writeFileSync(
-      join(folder, 'logs', `${node.name}.log`),
-      lines.map((line) => `${line}\n`).join(''),
-    );
+    writeFileSync(join(dir, 'logs', `${node.name}.log`), lines.map((line) => `${line}\n`).join(''));
   }
 }

@@ -28,7 +28,7 @@ export type Problem = {
   readonly message: string;
 };
 
-const marker = 'packages/kv-raft/src/main.ts';
+const treeMarkerFile = 'packages/kv-raft/src/main.ts';
 const entryName = 'corral:entry';
 /** The same target as in tsconfig.base.json. The oldest supported Node version has no newer syntax. */
 const target = 'es2023';
@@ -40,13 +40,13 @@ const manifestBytesMax = 1024 * 1024;
  */
 export function findTree(from: string): string {
   const start = resolve(from);
-  for (let folder = start; ; folder = dirname(folder)) {
-    if (existsSync(join(folder, marker))) return folder;
-    if (folder === dirname(folder)) break;
+  for (let dir = start; ; dir = dirname(dir)) {
+    if (existsSync(join(dir, treeMarkerFile))) return dir;
+    if (dir === dirname(dir)) break;
   }
   throw new ClusterError(
     'E_DEV_TREE',
-    `${start} is not inside a Corral working tree: ${marker} was not found`,
+    `${start} is not inside a Corral working tree: ${treeMarkerFile} was not found`,
     {
       remedies: [
         'pass the directory of a Corral clone: --from DIR',
@@ -61,7 +61,7 @@ export function findTree(from: string): string {
  * line if the build fails.
  */
 export async function buildComponent(component: Component, tree: string): Promise<BuiltCode> {
-  const begun = performance.now();
+  const startedAt = performance.now();
   const { rolldown } = await loadRolldown(tree);
   const unresolved: Rolldown.RolldownLog[] = [];
   let code = '';
@@ -74,7 +74,7 @@ export async function buildComponent(component: Component, tree: string): Promis
       tsconfig: false,
       transform: { target },
       resolve: { extensionAlias: { '.js': ['.ts', '.js'] } },
-      plugins: [sourcesOf(component, tree)],
+      plugins: [sourcesPlugin(component, tree)],
       onLog: (_level, log) => {
         if (log.code === 'UNRESOLVED_IMPORT') unresolved.push(log);
       },
@@ -83,11 +83,11 @@ export async function buildComponent(component: Component, tree: string): Promis
     await bundle.close();
     [{ code, moduleIds: modules }] = output;
   } catch (error) {
-    throw buildError(component, tree, logsOf(error));
+    throw buildError(component, tree, extractLogs(error));
   }
   // An unresolved import stays in the bundle, and would fail on the node at run time.
   if (unresolved.length > 0) throw buildError(component, tree, unresolved);
-  const ms = Math.round(performance.now() - begun);
+  const ms = Math.round(performance.now() - startedAt);
   return { component, ...stampCode(code), modules: modules.length, ms };
 }
 
@@ -101,16 +101,18 @@ type Plugin = {
  * A rolldown plugin that provides the entry module, and resolves `@corral/...` to the sources in
  * `tree` instead of the installed packages.
  */
-function sourcesOf({ entry, library }: Component, tree: string): Plugin {
-  const inner = `\0${entryName}`;
+function sourcesPlugin({ entry, library }: Component, tree: string): Plugin {
+  const virtualEntryId = `\0${entryName}`;
   return {
     name: 'corral-sources',
     resolveId(id) {
-      if (id === entryName) return inner;
+      if (id === entryName) return virtualEntryId;
       const match = /^@corral\/([^/]+)(\/.+)?$/.exec(id);
-      return match?.[1] === undefined ? null : sourceOf(tree, match[1], `.${match[2] ?? ''}`);
+      return match?.[1] === undefined
+        ? null
+        : resolvePackageSource(tree, match[1], `.${match[2] ?? ''}`);
     },
-    load: (id) => (id === inner ? entryText(join(tree, entry), library, tree) : null),
+    load: (id) => (id === virtualEntryId ? generateEntry(join(tree, entry), library, tree) : null),
   };
 }
 
@@ -118,7 +120,7 @@ function sourcesOf({ entry, library }: Component, tree: string): Plugin {
  * Generates the entry module. With a `library`, the bundle runs `main` only when it is executed,
  * and just provides the library's exports when it is imported.
  */
-function entryText(main: string, library: string | undefined, tree: string): string {
+function generateEntry(main: string, library: string | undefined, tree: string): string {
   const quoted = JSON.stringify(main);
   if (library === undefined) return `import ${quoted};\n`;
   return [
@@ -132,15 +134,15 @@ function entryText(main: string, library: string | undefined, tree: string): str
   ].join('\n');
 }
 
-function sourceOf(tree: string, name: string, subpath: string): string | null {
-  const folder = join(tree, 'packages', name);
-  const manifest = join(folder, 'package.json');
+function resolvePackageSource(tree: string, name: string, subpath: string): string | null {
+  const dir = join(tree, 'packages', name);
+  const manifest = join(dir, 'package.json');
   if (!existsSync(manifest)) return null;
   const { exports = {} } = JSON.parse(readManifest(manifest)) as {
     readonly exports?: Readonly<Record<string, { readonly '@corral/source'?: string }>>;
   };
   const source = exports[subpath]?.['@corral/source'];
-  return source === undefined ? null : join(folder, source);
+  return source === undefined ? null : join(dir, source);
 }
 
 function readManifest(file: string): string {
@@ -164,7 +166,7 @@ async function loadRolldown(tree: string): Promise<typeof Rolldown> {
   }
 }
 
-function logsOf(error: unknown): readonly Rolldown.RolldownLog[] {
+function extractLogs(error: unknown): readonly Rolldown.RolldownLog[] {
   const { errors } = error as { readonly errors?: readonly Rolldown.RolldownLog[] };
   return errors ?? [{ message: errorMessage(error) }];
 }
@@ -178,14 +180,14 @@ function buildError(
     file: log.loc?.file === undefined ? '' : relative(tree, log.loc.file),
     line: log.loc?.line ?? 0,
     column: (log.loc?.column ?? 0) + 1,
-    message: wordsOf(log),
+    message: plainMessage(log),
   }));
-  const shown = problems.map(showProblem);
-  const more = shown.length > 1 ? ` (and ${shown.length - 1} more)` : '';
+  const formatted = problems.map(showProblem);
+  const moreText = formatted.length > 1 ? ` (and ${formatted.length - 1} more)` : '';
   return new ClusterError(
     'E_DEV_BUILD',
-    `${component.name} failed to build: ${shown[0] ?? 'no reason was given'}${more}`,
-    { details: { problems, log: shown.slice(1, 10) } },
+    `${component.name} failed to build: ${formatted[0] ?? 'no reason was given'}${moreText}`,
+    { details: { problems, log: formatted.slice(1, 10) } },
   );
 }
 
@@ -195,7 +197,7 @@ export function showProblem({ file, line, column, message }: Problem): string {
 }
 
 /** Returns the first line of a log message, without colors and without its `[CODE]` prefix. */
-function wordsOf({ message }: Rolldown.RolldownLog): string {
+function plainMessage({ message }: Rolldown.RolldownLog): string {
   const [first = ''] = stripVTControlCharacters(message).split('\n');
   return first.replace(/^\[\w+\] /, '');
 }

@@ -23,7 +23,7 @@ const linePattern = /^(.+?)\((\d+),(\d+)\): error (TS\d+: .*)$/;
 export class TypeChecker {
   readonly #component: Component;
   readonly #tree: string;
-  readonly #folder: string;
+  readonly #tempDir: string;
   readonly #isAwaited: boolean;
   #running: ChildProcess | undefined;
 
@@ -32,7 +32,7 @@ export class TypeChecker {
     this.#isAwaited = options.isAwaited;
     this.#component = component;
     this.#tree = tree;
-    this.#folder = makeTempDir();
+    this.#tempDir = makeTempDir();
   }
 
   /** Starts a check, and cancels any check that is still running. */
@@ -52,16 +52,16 @@ export class TypeChecker {
 
   [Symbol.dispose](): void {
     this.cancel();
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#tempDir, { recursive: true, force: true });
   }
 
   #run(): Promise<TypeReport> {
     const compiler = join(dirname(fileOfTool('typescript/package.json', this.#tree)), 'bin', 'tsc');
-    const types = dirname(dirname(fileOfTool('@types/node/package.json', this.#tree)));
-    const project = join(this.#folder, 'tsconfig.json');
-    writeFileSync(project, JSON.stringify(this.#project(types)));
-    const words = [compiler, '-p', project, '--pretty', 'false'];
-    const child = spawn(process.execPath, words, {
+    const typeRoot = dirname(dirname(fileOfTool('@types/node/package.json', this.#tree)));
+    const project = join(this.#tempDir, 'tsconfig.json');
+    writeFileSync(project, JSON.stringify(this.#createTsconfig(typeRoot)));
+    const args = [compiler, '-p', project, '--pretty', 'false'];
+    const child = spawn(process.execPath, args, {
       cwd: this.#tree,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
@@ -77,12 +77,12 @@ export class TypeChecker {
       child.once('error', reject);
       child.once('close', (code, signal) => {
         if (this.#running === child) this.#running = undefined;
-        resolve(signal === null ? readReport(text, code ?? 0) : { state: 'canceled' });
+        resolve(signal === null ? parseReport(text, code ?? 0) : { state: 'canceled' });
       });
     });
   }
 
-  #project(types: string): unknown {
+  #createTsconfig(typeRoot: string): unknown {
     return {
       extends: join(this.#tree, 'tsconfig.base.json'),
       compilerOptions: {
@@ -92,10 +92,10 @@ export class TypeChecker {
         declarationMap: false,
         sourceMap: false,
         incremental: true,
-        tsBuildInfoFile: join(this.#folder, 'tsbuildinfo'),
+        tsBuildInfoFile: join(this.#tempDir, 'tsbuildinfo'),
         skipLibCheck: true,
         types: ['node'],
-        typeRoots: [types],
+        typeRoots: [typeRoot],
         paths: {
           '@corral/kit/testing': [join(this.#tree, 'packages/kit/src/testing/index.ts')],
           '@corral/*': [join(this.#tree, 'packages/*/src/index.ts')],
@@ -106,7 +106,7 @@ export class TypeChecker {
   }
 }
 
-function readReport(text: string, code: number): TypeReport {
+function parseReport(text: string, code: number): TypeReport {
   const problems = text.split('\n').flatMap((line): readonly Problem[] => {
     const [, file = '', row, column, message = ''] = linePattern.exec(line) ?? [];
     return row === undefined ? [] : [{ file, line: Number(row), column: Number(column), message }];

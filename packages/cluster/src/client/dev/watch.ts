@@ -10,7 +10,7 @@ import type { Clock, Timer } from '@corral/kit';
 export function sourceFolders(tree: string): readonly string[] {
   return packageNames(tree)
     .map((name) => join(tree, 'packages', name, 'src'))
-    .filter((folder) => existsSync(folder));
+    .filter((dir) => existsSync(dir));
 }
 
 /**
@@ -18,37 +18,37 @@ export function sourceFolders(tree: string): readonly string[] {
  * removed. That includes renames, which editors use to save. New subdirectories are watched too.
  */
 export function watchSources(
-  folders: readonly string[],
+  dirs: readonly string[],
   onChange: (path: string) => void,
 ): { readonly close: () => void } {
   const watchers = new Map<string, FSWatcher>();
-  const add = (folder: string): void => {
-    if (!watchers.has(folder)) {
-      const watcher = watch(folder, (_event, file) => {
-        rescan(folder);
-        if (file === null || isSource(file)) onChange(join(folder, file ?? ''));
+  const add = (dir: string): void => {
+    if (!watchers.has(dir)) {
+      const watcher = watch(dir, (_event, file) => {
+        rescan(dir);
+        if (file === null || isSource(file)) onChange(join(dir, file ?? ''));
       });
-      watcher.on('error', () => forget(folder));
-      watchers.set(folder, watcher);
+      watcher.on('error', () => unwatch(dir));
+      watchers.set(dir, watcher);
     }
-    rescan(folder);
+    rescan(dir);
   };
-  const forget = (folder: string): void => {
-    watchers.get(folder)?.close();
-    watchers.delete(folder);
+  const unwatch = (dir: string): void => {
+    watchers.get(dir)?.close();
+    watchers.delete(dir);
   };
-  const rescan = (folder: string): void => {
-    if (!existsSync(folder)) {
-      forget(folder);
+  const rescan = (dir: string): void => {
+    if (!existsSync(dir)) {
+      unwatch(dir);
       return;
     }
-    for (const entry of readdirSync(folder, { withFileTypes: true })) {
-      const path = join(folder, entry.name);
+    for (const entry of readdirSync(dir, { withFileTypes: true })) {
+      const path = join(dir, entry.name);
       if (!entry.isDirectory() || watchers.has(path)) continue;
       add(path);
     }
   };
-  for (const folder of folders) add(folder);
+  for (const dir of dirs) add(dir);
   return {
     close() {
       for (const watcher of watchers.values()) watcher.close();
@@ -87,7 +87,7 @@ export class Coalescer {
     if (this.#closed) return;
     this.#pending = true;
     this.#timer?.cancel();
-    this.#timer = this.#clock.setTimer(this.#quietMs, () => this.#begin());
+    this.#timer = this.#clock.setTimer(this.#quietMs, () => this.#startRun());
   }
 
   /** Prevents further runs, and waits for the current one. */
@@ -97,7 +97,7 @@ export class Coalescer {
     await this.#running;
   }
 
-  #begin(): void {
+  #startRun(): void {
     if (this.#running !== undefined || !this.#pending || this.#closed) return;
     this.#pending = false;
     this.#running = this.#run().finally(() => {

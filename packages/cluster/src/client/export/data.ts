@@ -36,52 +36,60 @@ export type ExportedData = {
 
 /** Throws ClusterError E_FAILED. */
 export async function exportData(
-  given: DataSource,
+  dataSource: DataSource,
   { folder, store, isAlone = false, signal }: ExportDataOptions,
 ): Promise<ExportedData> {
-  refuseUsed(folder);
-  const source = { ...given, signal };
+  requireEmptyDir(folder);
+  const source = { ...dataSource, signal };
   const target = resolve(folder);
   const token = newToken(source.plan.name);
-  let work: string | undefined;
+  let workDir: string | undefined;
   try {
     mkdirSync(dirname(target), { recursive: true });
-    work = mkdtempSync(`${target}.part-`);
-    const backup = join(work, 'backup');
-    const lost = await backUp(source, work, backup);
+    workDir = mkdtempSync(`${target}.part-`);
+    const backup = join(workDir, 'backup');
+    const backupOmissions = await backUp(source, workDir, backup);
     signal?.throwIfAborted();
     if (store === 'corral') {
       renameSync(backup, target);
-      return { token, data: { folder }, omissions: lost };
+      return { token, data: { folder }, omissions: backupOmissions };
     }
-    const made = join(work, 'made');
-    mkdirSync(made, { mode: 0o700 });
+    const outputDir = join(workDir, 'made');
+    mkdirSync(outputDir, { mode: 0o700 });
     const { writeEtcdDataDir, exportForEtcd } = await import('@corral/kv-raft/data');
     if (isAlone) {
-      const { v2Keys } = await writeEtcdDataDir(backup, made, { ...tools, token });
-      renameSync(made, target);
-      return { token, data: { folder }, omissions: [...lost, ...lostV2(v2Keys)] };
+      const { v2Keys } = await writeEtcdDataDir(backup, outputDir, { ...dependencies, token });
+      renameSync(outputDir, target);
+      return {
+        token,
+        data: { folder },
+        omissions: [...backupOmissions, ...describeOmittedV2Keys(v2Keys)],
+      };
     }
-    const files = await exportForEtcd(backup, made, tools);
-    renameSync(made, target);
-    return { token, ...describeForEtcd(folder, files, lost) };
+    const files = await exportForEtcd(backup, outputDir, dependencies);
+    renameSync(outputDir, target);
+    return { token, ...describeForEtcd(folder, files, backupOmissions) };
   } catch (error) {
     if (error instanceof ClusterError) throw error;
     const message = `cannot write the data into ${folder}: ${errorMessage(error)}`;
     throw new ClusterError('E_FAILED', message, { cause: error });
   } finally {
-    if (work !== undefined) rmSync(work, { recursive: true, force: true });
+    if (workDir !== undefined) rmSync(workDir, { recursive: true, force: true });
   }
 }
 
-const tools = { clock: systemClock, logger: silentLogger };
+const dependencies = { clock: systemClock, logger: silentLogger };
 
 /** Backs up the cluster's data into `to`. Returns the data that could not be read from a real etcd. */
-async function backUp(source: DataSource, work: string, to: string): Promise<readonly Omission[]> {
+async function backUp(
+  source: DataSource,
+  workDir: string,
+  to: string,
+): Promise<readonly Omission[]> {
   const { backUpNewest } = await import('@corral/kv-raft/data');
   const copy = async (from: DataSource): Promise<void> => {
-    const options = { ...tools, prng: randomPrng(), pid: process.pid, to: { dataDir: to } };
-    await backUpNewest({ ...options, from: await memberFolders(from, work) });
+    const options = { ...dependencies, prng: randomPrng(), pid: process.pid, to: { dataDir: to } };
+    await backUpNewest({ ...options, from: await memberFolders(from, workDir) });
   };
   if (source.plan.etcd !== undefined) return saveEtcd(source, to, copy);
   await copy(source);
@@ -92,12 +100,12 @@ async function backUp(source: DataSource, work: string, to: string): Promise<rea
  * Reports the v2 keys that the export drops. Keys that the boot created are not user data, and are
  * not reported.
  */
-function lostV2(keys: readonly string[]): readonly Omission[] {
-  const left = keys.filter((key) => !ofBoot.includes(key));
-  if (left.length === 0) return [];
+function describeOmittedV2Keys(keys: readonly string[]): readonly Omission[] {
+  const userKeys = keys.filter((key) => !ofBoot.includes(key));
+  if (userKeys.length === 0) return [];
   return [
     {
-      what: `keys of the v2 API (${left.slice(0, 3).join(' ')}${left.length > 3 ? ' ...' : ''})`,
+      what: `keys of the v2 API (${userKeys.slice(0, 3).join(' ')}${userKeys.length > 3 ? ' ...' : ''})`,
       why: 'etcd 3.6 has no v2 API',
       instead: 'to export them for etcd 3.5, run corral export compose --store etcd --data DIR',
     },
@@ -105,12 +113,13 @@ function lostV2(keys: readonly string[]): readonly Omission[] {
 }
 
 function describeForEtcd(
-  folder: string,
+  dir: string,
   { snapshot, v2Keys, hasV2Users }: EtcdFiles,
-  lost: readonly Omission[],
+  backupOmissions: readonly Omission[],
 ): Omit<ExportedData, 'token'> {
   const hasSnapshot = snapshot !== undefined;
-  if (v2Keys === undefined) return { data: { folder, hasSnapshot }, omissions: lost };
+  if (v2Keys === undefined)
+    return { data: { folder: dir, hasSnapshot }, omissions: backupOmissions };
   const { hidden } = v2Keys;
   const users = {
     what: 'users and roles of the v2 API',
@@ -121,15 +130,15 @@ function describeForEtcd(
     what: 'indexes of the v2 API',
     why: 'the keys get new indexes when they are imported',
   };
-  const omissions = [...lost, indexes, ...(hasV2Users ? [users] : [])];
-  return { data: { folder, hasSnapshot, v2Keys: { hidden } }, omissions };
+  const omissions = [...backupOmissions, indexes, ...(hasV2Users ? [users] : [])];
+  return { data: { folder: dir, hasSnapshot, v2Keys: { hidden } }, omissions };
 }
 
-function refuseUsed(folder: string): void {
-  const found = statSync(folder, { throwIfNoEntry: false });
-  if (found === undefined) return;
-  if (found.isDirectory() && readdirSync(folder).length === 0) return;
-  throw new ClusterError('E_FAILED', `${folder} already exists, and export does not overwrite it`, {
+function requireEmptyDir(dir: string): void {
+  const stats = statSync(dir, { throwIfNoEntry: false });
+  if (stats === undefined) return;
+  if (stats.isDirectory() && readdirSync(dir).length === 0) return;
+  throw new ClusterError('E_FAILED', `${dir} already exists, and export does not overwrite it`, {
     remedies: ['choose another directory with --data DIR'],
   });
 }

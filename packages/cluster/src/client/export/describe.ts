@@ -29,26 +29,33 @@ export type ExportOptions = {
 };
 
 /** 3.5 is the last release line that still serves the v2 API. quay.io has an image of this version. */
-const usualEtcd = '3.5.33';
+const defaultEtcdVersion = '3.5.33';
 
 export function describeForExport(
   plan: ClusterPlan,
   { store: kind = plan.etcd === undefined ? 'corral' : 'etcd' }: ExportOptions = {},
 ): ExportedCluster {
-  const withStore = plan.nodes.filter((node) => storeVariables(node) !== undefined);
-  const without = plan.nodes.filter((node) => !withStore.includes(node));
-  const lost = lostSettings(withStore, kind);
+  const etcdNodes = plan.nodes.filter((node) => storeVariables(node) !== undefined);
+  const otherNodes = plan.nodes.filter((node) => !etcdNodes.includes(node));
+  const omittedSettings = lostSettings(etcdNodes, kind);
   const store = describeStore(plan, kind);
   return {
     name: plan.name,
     store,
     token: plan.token,
-    nodes: withStore.map((node) => describeNode(node, kind)),
-    machineParts: [...machineParts(plan.nodes), ...lostPorts(withStore), ...lost.ofMachine],
+    nodes: etcdNodes.map((node) => describeNode(node, kind)),
+    machineParts: [
+      ...machineParts(plan.nodes),
+      ...describeOmittedPorts(etcdNodes),
+      ...omittedSettings.ofMachine,
+    ],
     omissions: [
-      ...missingImage(store),
-      ...without.map(({ name }) => ({ what: name, why: 'its cloud-config does not start etcd' })),
-      ...lost.others,
+      ...describeMissingImage(store),
+      ...otherNodes.map(({ name }) => ({
+        what: name,
+        why: 'its cloud-config does not start etcd',
+      })),
+      ...omittedSettings.others,
     ],
   };
 }
@@ -58,11 +65,11 @@ export function withFaults(
   cluster: ExportedCluster,
   faults: readonly FaultRecord[],
 ): ExportedCluster {
-  const left = faults.map((fault) => ({
+  const faultOmissions = faults.map((fault) => ({
     what: `the fault "${describeFault(fault.spec)}"`,
     why: 'faults can only be injected in Corral',
   }));
-  return { ...cluster, omissions: [...cluster.omissions, ...left] };
+  return { ...cluster, omissions: [...cluster.omissions, ...faultOmissions] };
 }
 
 function describeStore(plan: ClusterPlan, kind: StoreKind): ExportedStore {
@@ -70,7 +77,7 @@ function describeStore(plan: ClusterPlan, kind: StoreKind): ExportedStore {
     const image = imageReference('etcd2');
     return { kind, image, servesV2: true, servesV3: servesV3(plan) };
   }
-  const version = plan.etcd?.version ?? usualEtcd;
+  const version = plan.etcd?.version ?? defaultEtcdVersion;
   const [major = 3, minor = 0] = version.split('.').map(Number);
   const servesV2 = major === 3 && minor < 6;
   const image = `quay.io/coreos/etcd:v${version}`;
@@ -78,72 +85,75 @@ function describeStore(plan: ClusterPlan, kind: StoreKind): ExportedStore {
   return { kind, image, servesV2, servesV3: true, ...(lacksDiscovery && { lacksDiscovery }) };
 }
 
-function missingImage({ kind, image }: ExportedStore): readonly Omission[] {
+function describeMissingImage({ kind, image }: ExportedStore): readonly Omission[] {
   if (kind === 'etcd') return [];
   const instead = 'build it with "corral image build etcd2"';
   return [{ what: `the image ${image}`, why: 'it is not published in any registry', instead }];
 }
 
 function describeNode(node: NodePlan, kind: StoreKind): ExportedNode {
-  const told = storeVariables(node) ?? new Map<string, string>();
+  const variables = storeVariables(node) ?? new Map<string, string>();
   const urls = nodeUrls(node);
-  const [client, peer] = [sideOf(urls.client), sideOf(urls.peer)];
+  const [client, peer] = [summarizeUrls(urls.client), summarizeUrls(urls.peer)];
   return {
     name: node.name,
     role: node.role === 'central' ? 'member' : 'proxy',
     clientPorts: client.ports,
     peerPorts: node.role === 'central' ? peer.ports : [],
-    settings: carriedSettings(told, kind),
+    settings: carriedSettings(variables, kind),
     asked: askedSettings(node, kind),
-    ...dataFolders(told),
-    ...(client.isSecure ? { clientTls: tlsFiles(told, 'ETCD_') } : {}),
-    ...(peer.isSecure ? { peerTls: tlsFiles(told, 'ETCD_PEER_') } : {}),
+    ...findDataDirs(variables),
+    ...(client.isSecure ? { clientTls: findTlsFiles(variables, 'ETCD_') } : {}),
+    ...(peer.isSecure ? { peerTls: findTlsFiles(variables, 'ETCD_PEER_') } : {}),
     cloudConfig: node.cloudConfig.text,
   };
 }
 
-function dataFolders(told: Variables): Pick<ExportedNode, 'dataFolders'> {
-  const [data, log] = [told.get('ETCD_DATA_DIR'), told.get('ETCD_WAL_DIR')];
-  if (data === undefined) return {};
-  return { dataFolders: log === undefined ? [data] : [data, log] };
+function findDataDirs(variables: Variables): Pick<ExportedNode, 'dataFolders'> {
+  const [dataDir, walDir] = [variables.get('ETCD_DATA_DIR'), variables.get('ETCD_WAL_DIR')];
+  if (dataDir === undefined) return {};
+  return { dataFolders: walDir === undefined ? [dataDir] : [dataDir, walDir] };
 }
 
 /** Reports the extra ports of each node. An exported container has only one client port and one peer port. */
-function lostPorts(nodes: readonly NodePlan[]): readonly Omission[] {
-  const lost = onNodes(nodes, (node) => {
+function describeOmittedPorts(nodes: readonly NodePlan[]): readonly Omission[] {
+  const omittedPorts = onNodes(nodes, (node) => {
     const { client, peer } = nodeUrls(node);
     return [client, peer].flatMap((urls) => {
-      const [kept] = sideOf(urls).ports;
-      return urls.map(portOf).filter((port) => port !== kept);
+      const [exportedPort] = summarizeUrls(urls).ports;
+      return urls.map(parsePort).filter((port) => port !== exportedPort);
     });
   });
-  return lost.map(([, what]) => ({
-    what: `port ${what}`,
+  return omittedPorts.map(([, description]) => ({
+    what: `port ${description}`,
     why: 'an exported container has only one client port and one peer port',
   }));
 }
 
-const portOf = (url: string): number => Number(new URL(url).port);
+const parsePort = (url: string): number => Number(new URL(url).port);
 
 /** If some URLs use TLS, only their ports count. The plaintext URLs are then assumed to be for local programs. */
-function sideOf(urls: readonly string[]): {
+function summarizeUrls(urls: readonly string[]): {
   readonly isSecure: boolean;
   readonly ports: readonly number[];
 } {
   const secure = urls.filter((url) => url.startsWith('https:'));
-  const ports = (secure.length > 0 ? secure : urls).map(portOf);
+  const ports = (secure.length > 0 ? secure : urls).map(parsePort);
   return { isSecure: secure.length > 0, ports: [...new Set(ports)] };
 }
 
-function tlsFiles(told: Variables, prefix: string): TlsFiles {
-  const file = (name: string): string | undefined => told.get(`${prefix}${name}`);
-  const old = file('CA_FILE');
-  const found = {
+function findTlsFiles(variables: Variables, prefix: string): TlsFiles {
+  const file = (name: string): string | undefined => variables.get(`${prefix}${name}`);
+  const legacyCaFile = file('CA_FILE');
+  const paths = {
     certificate: file('CERT_FILE'),
     key: file('KEY_FILE'),
-    trustedCa: file('TRUSTED_CA_FILE') ?? old,
+    trustedCa: file('TRUSTED_CA_FILE') ?? legacyCaFile,
   };
-  const named = Object.entries(found).filter(([, path]) => path !== undefined);
-  const demanded = /^(1|t|T|true|TRUE|True)$/.test(file('CLIENT_CERT_AUTH') ?? '');
-  return { ...Object.fromEntries(named), checksClients: demanded || old !== undefined };
+  const definedPaths = Object.entries(paths).filter(([, path]) => path !== undefined);
+  const requiresClientCert = /^(1|t|T|true|TRUE|True)$/.test(file('CLIENT_CERT_AUTH') ?? '');
+  return {
+    ...Object.fromEntries(definedPaths),
+    checksClients: requiresClientCert || legacyCaFile !== undefined,
+  };
 }

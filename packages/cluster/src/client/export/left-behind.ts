@@ -10,26 +10,26 @@ import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { storeVariables } from '../../model/store-settings/store-settings.js';
 import type { Variables } from '../../model/store-settings/store-settings.js';
 
-type Part = {
+type ConfigPart = {
   readonly names: (config: CloudConfig) => readonly string[];
   readonly why: string;
   readonly instead?: string;
 };
 
-const ofStore = [storeUnit, 'etcd.service'];
-const ofFleet = ['fleet.service', 'fleet.socket'];
-const ofFlannel = 'flanneld.service';
+const storeUnits = [storeUnit, 'etcd.service'];
+const fleetUnits = ['fleet.service', 'fleet.socket'];
+const flannelUnit = 'flanneld.service';
 
-const parts: readonly Part[] = [
+const configParts: readonly ConfigPart[] = [
   {
     names: ({ fleet, units }) =>
-      fleet.length > 0 || units.some(({ name }) => ofFleet.includes(name)) ? ['fleet'] : [],
+      fleet.length > 0 || units.some(({ name }) => fleetUnits.includes(name)) ? ['fleet'] : [],
     why: 'the orchestrator schedules services itself',
     instead: 'define a service for each fleet unit',
   },
   {
     names: ({ flannel, units }) =>
-      flannel.length > 0 || units.some(({ name }) => name === ofFlannel) ? ['flannel'] : [],
+      flannel.length > 0 || units.some(({ name }) => name === flannelUnit) ? ['flannel'] : [],
     why: 'the orchestrator provides its own networking',
   },
   {
@@ -42,7 +42,8 @@ const parts: readonly Part[] = [
       units
         .map(({ name }) => name)
         .filter(
-          (name) => ![...ofStore, ...ofFleet, ofFlannel, 'locksmithd.service'].includes(name),
+          (name) =>
+            ![...storeUnits, ...fleetUnits, flannelUnit, 'locksmithd.service'].includes(name),
         ),
     why: 'systemd units do not run in the etcd container',
     instead: 'define a service for it, or set it up on the machines',
@@ -61,12 +62,12 @@ const parts: readonly Part[] = [
 
 /** Lists the parts of the cloud-configs other than the store. They are omitted when only the store is exported. */
 export function machineParts(nodes: readonly NodePlan[]): readonly Omission[] {
-  return parts.flatMap(({ names, ...reason }) => {
-    const found = onNodes(nodes, (node) => {
+  return configParts.flatMap(({ names, ...reason }) => {
+    const groups = onNodes(nodes, (node) => {
       const data = userDataOf(node);
       return data.kind === 'cloud-config' ? names(data.config) : [];
     });
-    return found.map(([, what]) => ({ what, ...reason }));
+    return groups.map(([, description]) => ({ what: description, ...reason }));
   });
 }
 
@@ -74,37 +75,42 @@ export function machineParts(nodes: readonly NodePlan[]): readonly Omission[] {
  * Returns each item with a description of the nodes that have it, such as
  * `['fleet', 'fleet on n1 n2']`, in order of first occurrence.
  */
-export function onNodes<Thing>(
+export function onNodes<Item>(
   nodes: readonly NodePlan[],
-  thingsOf: (node: NodePlan) => Iterable<Thing>,
-): readonly (readonly [thing: Thing, what: string])[] {
-  const found = new Map<Thing, string[]>();
+  getItems: (node: NodePlan) => Iterable<Item>,
+): readonly (readonly [thing: Item, what: string])[] {
+  const nodeNamesByItem = new Map<Item, string[]>();
   for (const node of nodes) {
-    for (const thing of new Set(thingsOf(node))) {
-      found.set(thing, [...(found.get(thing) ?? []), node.name]);
+    for (const item of new Set(getItems(node))) {
+      nodeNamesByItem.set(item, [...(nodeNamesByItem.get(item) ?? []), node.name]);
     }
   }
-  return [...found].map(([thing, names]) => [thing, `${String(thing)} on ${names.join(' ')}`]);
+  return [...nodeNamesByItem].map(([item, names]) => [
+    item,
+    `${String(item)} on ${names.join(' ')}`,
+  ]);
 }
 
 /**
  * Settings that are not copied, because the exporters generate new values or get them from
  * `ExportedStore` and `TlsFiles`.
  */
-const saidOtherwise =
+const regeneratedSettings =
   /^ETCD_(NAME|DATA_DIR|WAL_DIR|DISCOVERY\w*|PROXY|INITIAL_(?!ELECTION)\w+|ADVERTISE_CLIENT_URLS|LISTEN_(PEER|CLIENT)_URLS|(PEER_)?((TRUSTED_)?CA_FILE|CERT_FILE|KEY_FILE|CLIENT_CERT_AUTH)|ENABLE_V[23]|LOGGER|FORCE_NEW_CLUSTER)$/;
-const ofOursAlone =
+const corralOnlySettings =
   /^ETCD_(DEBUG|LOG_PACKAGE_LEVELS|PROXY_\w+|QUORUM_READ|DISK_RESERVE|WATCH_HISTORY|STRICT_REQUESTS|FAILOVER|DEFAULTS|REMOVED_EXIT_CODE|LIMIT_\w+)$/;
 /** Settings whose values refer to files or addresses of the node. */
-const ofTheMachine = /^ETCD_(LISTEN_\w+_URLS|\w+_FILE|AUTH_TOKEN|LOG_OUTPUTS?)$/;
+const nodeSpecificSettings = /^ETCD_(LISTEN_\w+_URLS|\w+_FILE|AUTH_TOKEN|LOG_OUTPUTS?)$/;
 
 export function carriedSettings(
-  told: Variables,
+  variables: Variables,
   kind: StoreKind,
 ): Readonly<Record<string, string>> {
-  const carried = [...told].filter(([name]) => !saidOtherwise.test(name) && isCarried(name, kind));
-  const isReadOnly = told.get('ETCD_PROXY') === 'readonly' && kind === 'corral';
-  return { ...(isReadOnly ? { ETCD_PROXY: 'readonly' } : {}), ...Object.fromEntries(carried) };
+  const portable = [...variables].filter(
+    ([name]) => !regeneratedSettings.test(name) && isPortable(name, kind),
+  );
+  const isReadOnly = variables.get('ETCD_PROXY') === 'readonly' && kind === 'corral';
+  return { ...(isReadOnly ? { ETCD_PROXY: 'readonly' } : {}), ...Object.fromEntries(portable) };
 }
 
 /**
@@ -115,40 +121,41 @@ export function askedSettings(
   { environment }: NodePlan,
   kind: StoreKind,
 ): Readonly<Record<string, string>> {
-  const isAsked = (name: string): boolean =>
-    !saidOtherwise.test(name) && (ofTheMachine.test(name) || isCarried(name, kind));
-  return Object.fromEntries(Object.entries(environment).filter(([name]) => isAsked(name)));
+  const isExported = (name: string): boolean =>
+    !regeneratedSettings.test(name) && (nodeSpecificSettings.test(name) || isPortable(name, kind));
+  return Object.fromEntries(Object.entries(environment).filter(([name]) => isExported(name)));
 }
 
-type LostSettings = {
+type OmittedSettings = {
   /** Node-specific settings. They are only kept if the cloud-config itself is exported. */
   readonly ofMachine: readonly Omission[];
   readonly others: readonly Omission[];
 };
 
 /** Lists the settings that the exported members do not get, each with the nodes that have it. */
-export function lostSettings(nodes: readonly NodePlan[], kind: StoreKind): LostSettings {
-  const lost = onNodes(nodes, (node) =>
+export function lostSettings(nodes: readonly NodePlan[], kind: StoreKind): OmittedSettings {
+  const omittedByName = onNodes(nodes, (node) =>
     [...(storeVariables(node)?.keys() ?? [])].filter(
       // ETCD_DEFAULTS is not reported, because a real etcd always uses the defaults of its own version.
-      (name) => !saidOtherwise.test(name) && !isCarried(name, kind) && name !== defaultsVariable,
+      (name) =>
+        !regeneratedSettings.test(name) && !isPortable(name, kind) && name !== defaultsVariable,
     ),
   );
-  const omitted = (isOfMachine: boolean): readonly Omission[] =>
-    lost
-      .filter(([name]) => ofTheMachine.test(name) === isOfMachine)
-      .map(([name, what]) => ({ what, why: whyLost(name, kind) }));
-  return { ofMachine: omitted(true), others: omitted(false) };
+  const toOmissions = (isNodeSpecific: boolean): readonly Omission[] =>
+    omittedByName
+      .filter(([name]) => nodeSpecificSettings.test(name) === isNodeSpecific)
+      .map(([name, description]) => ({ what: description, why: explainOmission(name, kind) }));
+  return { ofMachine: toOmissions(true), others: toOmissions(false) };
 }
 
-function isCarried(name: string, kind: StoreKind): boolean {
-  if (!name.startsWith('ETCD_') || ofTheMachine.test(name)) return false;
-  if (kind === 'etcd') return !ofOursAlone.test(name);
+function isPortable(name: string, kind: StoreKind): boolean {
+  if (!name.startsWith('ETCD_') || nodeSpecificSettings.test(name)) return false;
+  if (kind === 'etcd') return !corralOnlySettings.test(name);
   return checkSetting(resolveSettingName(name), '', kind).kind === 'counts';
 }
 
-function whyLost(name: string, kind: StoreKind): string {
+function explainOmission(name: string, kind: StoreKind): string {
   if (!name.startsWith('ETCD_')) return 'it is not an etcd setting';
-  if (ofTheMachine.test(name)) return 'its value refers to files or addresses of the node';
+  if (nodeSpecificSettings.test(name)) return 'its value refers to files or addresses of the node';
   return kind === 'etcd' ? 'etcd 3 does not support it' : "Corral's etcd does not support it";
 }

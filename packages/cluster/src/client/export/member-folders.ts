@@ -24,7 +24,7 @@ export type DataSource = {
   readonly signal?: AbortSignal | undefined;
 };
 
-export type Folders = { readonly dataDir: string; readonly walDir: string | undefined };
+export type MemberDirs = { readonly dataDir: string; readonly walDir: string | undefined };
 
 /**
  * Returns the directories of all members that can be read. At least a majority is required, because
@@ -32,48 +32,48 @@ export type Folders = { readonly dataDir: string; readonly walDir: string | unde
  */
 export async function memberFolders(
   { state, plan, nodes, environment, signal }: DataSource,
-  work: string,
-): Promise<readonly [Folders, ...Folders[]]> {
+  workDir: string,
+): Promise<readonly [MemberDirs, ...MemberDirs[]]> {
   const members = plan.nodes.filter(({ role }) => role === 'central');
-  const found: Folders[] = [];
+  const readable: MemberDirs[] = [];
   const problems: string[] = [];
   for (const member of members) {
     signal?.throwIfAborted();
-    const told = storeVariables(member);
-    const inside = {
-      dataDir: told?.get('ETCD_DATA_DIR') ?? '/var/lib/etcd2',
-      walDir: told?.get('ETCD_WAL_DIR'),
+    const variables = storeVariables(member);
+    const nodeDirs = {
+      dataDir: variables?.get('ETCD_DATA_DIR') ?? '/var/lib/etcd2',
+      walDir: variables?.get('ETCD_WAL_DIR'),
     };
     const node = nodes.find(({ name }) => name === member.name);
     try {
       if (plan.runtime === 'process') {
-        found.push(below(node?.root ?? state.nodeRoot(member.name), inside));
+        readable.push(resolveMemberDirs(node?.root ?? state.nodeRoot(member.name), nodeDirs));
       } else if (node !== undefined) {
         const access = openAccess({ state, plan, node, environment });
-        found.push(await copyOut(access, node, inside, join(work, member.name)));
+        readable.push(await copyOut(access, node, nodeDirs, join(workDir, member.name)));
       }
     } catch (error) {
       problems.push(`${member.name}: ${errorMessage(error)}`);
     }
   }
-  const [first, ...others] = found;
+  const [first, ...others] = readable;
   const needed = Math.floor(members.length / 2) + 1;
-  if (first !== undefined && found.length >= needed) return [first, ...others];
+  if (first !== undefined && readable.length >= needed) return [first, ...others];
   throw new ClusterError(
     'E_FAILED',
     `the export needs the data of ${needed} members, but only ` +
-      `${found.length} can be read (${problems.join('; ')})`,
+      `${readable.length} can be read (${problems.join('; ')})`,
   );
 }
 
-function below(root: string, { dataDir, walDir }: Folders): Folders {
-  const place = (path: string): string => resolveInRoot(root, path);
-  const found = {
-    dataDir: place(dataDir),
-    walDir: walDir === undefined ? undefined : place(walDir),
+function resolveMemberDirs(root: string, { dataDir, walDir }: MemberDirs): MemberDirs {
+  const toHostPath = (path: string): string => resolveInRoot(root, path);
+  const dirs = {
+    dataDir: toHostPath(dataDir),
+    walDir: walDir === undefined ? undefined : toHostPath(walDir),
   };
-  if (!existsSync(join(found.dataDir, 'member'))) throw new Error(`no member data in ${dataDir}`);
-  return found;
+  if (!existsSync(join(dirs.dataDir, 'member'))) throw new Error(`no member data in ${dataDir}`);
+  return dirs;
 }
 
 /**
@@ -83,31 +83,39 @@ function below(root: string, { dataDir, walDir }: Folders): Folders {
 async function copyOut(
   access: NodeAccess,
   { state }: NodeStatus,
-  { dataDir, walDir }: Folders,
+  { dataDir, walDir }: MemberDirs,
   to: string,
-): Promise<Folders> {
-  const here = { side: filesBelow('/', ''), path: to };
+): Promise<MemberDirs> {
+  const destination = { side: filesBelow('/', ''), path: to };
   if (state !== 'running') {
-    await copyFiles({ side: access.files, path: dataDir }, here);
+    await copyFiles({ side: access.files, path: dataDir }, destination);
     if (walDir === undefined) return { dataDir: to, walDir };
-    const log = `${to}-log`;
-    await copyFiles({ side: access.files, path: walDir }, { ...here, path: log });
-    return { dataDir: to, walDir: log };
+    const walCopy = `${to}-log`;
+    await copyFiles({ side: access.files, path: walDir }, { ...destination, path: walCopy });
+    return { dataDir: to, walDir: walCopy };
   }
-  const copy = '/var/tmp/corral-backup';
-  await run(access, ['rm', '-rf', copy]);
-  const log = walDir === undefined ? [] : ['--wal-dir', walDir];
-  await run(access, ['etcd2', 'backup', '--data-dir', dataDir, ...log, '--backup-dir', copy]);
+  const backupDir = '/var/tmp/corral-backup';
+  await run(access, ['rm', '-rf', backupDir]);
+  const walArgs = walDir === undefined ? [] : ['--wal-dir', walDir];
+  await run(access, [
+    'etcd2',
+    'backup',
+    '--data-dir',
+    dataDir,
+    ...walArgs,
+    '--backup-dir',
+    backupDir,
+  ]);
   try {
-    await copyFiles({ side: access.files, path: copy }, here);
+    await copyFiles({ side: access.files, path: backupDir }, destination);
   } finally {
-    await run(access, ['rm', '-rf', copy]);
+    await run(access, ['rm', '-rf', backupDir]);
   }
   return { dataDir: to, walDir: undefined };
 }
 
-async function run(access: NodeAccess, words: readonly string[]): Promise<void> {
+async function run(access: NodeAccess, args: readonly string[]): Promise<void> {
   const output = keptOutput();
-  const code = await access.run(words, output.ends);
-  if (code !== 0) throw new Error(`${words.join(' ')} exited with ${code}: ${output.text()}`);
+  const code = await access.run(args, output.ends);
+  if (code !== 0) throw new Error(`${args.join(' ')} exited with ${code}: ${output.text()}`);
 }

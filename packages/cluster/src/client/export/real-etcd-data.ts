@@ -23,8 +23,8 @@ export async function saveEtcd(
     const message = `"${plan.name}" has no leader: data can only be exported from a real etcd while it is running`;
     throw new ClusterError('E_FAILED', message, { remedies: [`corral start ${plan.name}`] });
   }
-  const alone = { ...plan, nodes: plan.nodes.filter(({ name }) => name === leader.name) };
-  const lost = await copyV2({ ...source, plan: alone }).then(
+  const leaderOnlyPlan = { ...plan, nodes: plan.nodes.filter(({ name }) => name === leader.name) };
+  const omissions = await copyV2({ ...source, plan: leaderOnlyPlan }).then(
     () => [],
     (error: unknown) => [{ what: 'keys of the v2 API', why: errorMessage(error) }],
   );
@@ -40,6 +40,6 @@ export async function saveEtcd(
       where: 'on this machine',
     },
   );
-  if (code === 0) return lost;
+  if (code === 0) return omissions;
   throw new ClusterError('E_FAILED', `cannot get a snapshot from ${leader.name}: ${output.text()}`);
 }

@@ -42,7 +42,7 @@ export type FleetCluster = {
 };
 
 const storeTimeoutMs = 5_000;
-const noAnswer = 'the store is not responding';
+const noResponseMessage = 'the store is not responding';
 
 /** A unit name without a type is a service, so `web` means `web.service`. All methods throw ClusterError. */
 export class Fleet {
@@ -53,12 +53,12 @@ export class Fleet {
   }
 
   status(): Promise<FleetStatus> {
-    return this.#ask((registry) => this.#look(registry));
+    return this.#withRegistry((registry) => this.#readStatus(registry));
   }
 
   /** Returns undefined if fleet has no such unit. */
   async unit(name: string): Promise<FleetUnit | undefined> {
-    return unitOf(await this.status(), withUnitType(name));
+    return findUnit(await this.status(), withUnitType(name));
   }
 
   /** Returns the running node that has the unit, or the first one if there are several. */
@@ -71,7 +71,7 @@ export class Fleet {
    * replaced and stopped.
    */
   submit(name: string, text: string): Promise<void> {
-    return this.#ask((registry) =>
+    return this.#withRegistry((registry) =>
       registry.createUnit({
         name: withUnitType(name),
         options: parseUnitText(text),
@@ -84,27 +84,28 @@ export class Fleet {
    * Requests that a unit run. It is a new unit with the given `text`, a submitted unit, or an
    * instance of a submitted template. Use `waitFor` to wait until it is running.
    */
-  start(given: string, text?: string): Promise<void> {
-    const name = withUnitType(given);
-    return this.#ask(async (registry) => {
+  start(unitName: string, text?: string): Promise<void> {
+    const name = withUnitType(unitName);
+    return this.#withRegistry(async (registry) => {
       const options =
-        text === undefined ? await storedTemplate(registry, name) : parseUnitText(text);
+        text === undefined ? await findTemplateOptions(registry, name) : parseUnitText(text);
       if (options !== undefined) {
         await registry.createUnit({ name, options, targetState: 'launched' });
-      } else if ((await registry.startUnit(name, 'start')) === undefined) throw unknownUnit(name);
+      } else if ((await registry.startUnit(name, 'start')) === undefined)
+        throw unknownUnitError(name);
     });
   }
 
   /** Requests that a unit stop. The unit stays loaded on its node. */
   stop(name: string): Promise<void> {
-    return this.#wish(withUnitType(name), 'loaded');
+    return this.#setTargetState(withUnitType(name), 'loaded');
   }
 
   /** Stops a unit and removes it from fleet. */
-  destroy(given: string): Promise<void> {
-    const name = withUnitType(given);
-    return this.#ask(async (registry) => {
-      if (!(await registry.destroyUnit(name))) throw unknownUnit(name);
+  destroy(unitName: string): Promise<void> {
+    const name = withUnitType(unitName);
+    return this.#withRegistry(async (registry) => {
+      if (!(await registry.destroyUnit(name))) throw unknownUnitError(name);
     });
   }
 
@@ -113,45 +114,48 @@ export class Fleet {
    * running node that has it. Throws ClusterError E_TIMEOUT with the unit's location, or with the
    * reason why no node has it.
    */
-  waitFor(given: string, state: string, options: FleetWaitOptions = {}): Promise<FleetUnit> {
-    const name = withUnitType(given);
+  waitFor(unitName: string, state: string, options: FleetWaitOptions = {}): Promise<FleetUnit> {
+    const name = withUnitType(unitName);
     const timeoutMs = toMilliseconds(options.within ?? 15_000);
-    return this.#ask(async (registry) => {
-      let now = noAnswer;
-      const look = async (): Promise<FleetUnit | undefined> => {
+    return this.#withRegistry(async (registry) => {
+      let lastObserved = noResponseMessage;
+      const checkUnit = async (): Promise<FleetUnit | undefined> => {
         try {
-          const status = await this.#look(registry);
-          now = whereIs(status, name);
-          const unit = unitOf(status, name);
+          const status = await this.#readStatus(registry);
+          lastObserved = whereIs(status, name);
+          const unit = findUnit(status, name);
           return unit !== undefined && isInState(unit, state) ? unit : undefined;
         } catch (error) {
           // Keep polling, because etcd may only be unavailable until a leader is elected.
-          if (!isOfStore(error)) throw error;
-          now = `${noAnswer}: ${error.message}`;
+          if (!isEtcdError(error)) throw error;
+          lastObserved = `${noResponseMessage}: ${error.message}`;
           return undefined;
         }
       };
       const { signal } = options;
-      const what = `${name} to be ${state}`;
-      const limits = { clock: systemClock, what, timeoutMs, intervalMaxMs: 100 };
+      const description = `${name} to be ${state}`;
+      const pollOptions = { clock: systemClock, what: description, timeoutMs, intervalMaxMs: 100 };
       try {
-        return await poll(look, { ...limits, ...(signal === undefined ? {} : { signal }) });
+        return await poll(checkUnit, {
+          ...pollOptions,
+          ...(signal === undefined ? {} : { signal }),
+        });
       } catch (error) {
         if (!(error instanceof PollTimeoutError)) throw error;
         const advice = quickerWay(timeoutMs, couldBeQuicker(this.#cluster.plan));
-        const message = `waited ${timeoutMs} ms for ${what}; now: ${now}${advice}`;
+        const message = `waited ${timeoutMs} ms for ${description}; now: ${lastObserved}${advice}`;
         throw new ClusterError('E_TIMEOUT', message, { cause: error });
       }
     });
   }
 
-  #wish(name: string, state: TargetState): Promise<void> {
-    return this.#ask(async (registry) => {
-      if (!(await registry.setTargetState(name, state))) throw unknownUnit(name);
+  #setTargetState(name: string, state: TargetState): Promise<void> {
+    return this.#withRegistry(async (registry) => {
+      if (!(await registry.setTargetState(name, state))) throw unknownUnitError(name);
     });
   }
 
-  async #look(registry: Registry): Promise<FleetStatus> {
+  async #readStatus(registry: Registry): Promise<FleetStatus> {
     const [snapshot, status] = await Promise.all([
       registry.snapshot(),
       this.#cluster.status({ units: false }),
@@ -163,7 +167,7 @@ export class Fleet {
     return fleetStatus(snapshot, nodes);
   }
 
-  async #ask<T>(work: (registry: Registry) => Promise<T>): Promise<T> {
+  async #withRegistry<T>(work: (registry: Registry) => Promise<T>): Promise<T> {
     const { name, nodes } = await this.#cluster.status({ units: false });
     // Prefer running members that reported their Raft status, then other running nodes.
     const rank = ({ state, raft }: NodeStatus): number =>
@@ -188,8 +192,10 @@ export class Fleet {
       if (error instanceof FleetError) {
         throw new ClusterError('E_CONFIG', error.message, { cause: error });
       }
-      if (!isOfStore(error)) throw error;
-      throw new ClusterError('E_FAILED', `${noAnswer}: ${error.message}`, { cause: error });
+      if (!isEtcdError(error)) throw error;
+      throw new ClusterError('E_FAILED', `${noResponseMessage}: ${error.message}`, {
+        cause: error,
+      });
     } finally {
       etcd.close();
     }
@@ -198,31 +204,31 @@ export class Fleet {
 
 /** Returns fleet's etcd key prefix as configured in the cloud-configs, or the default. */
 export function fleetKeyPrefix({ nodes }: Pick<ClusterPlan, 'nodes'>): string {
-  const given = nodes.flatMap((node) => {
+  const settings = nodes.flatMap((node) => {
     const data = userDataOf(node);
     return data.kind === 'cloud-config' ? data.config.fleet : [];
   });
-  const found = given.find(({ variable }) => variable === 'FLEET_ETCD_KEY_PREFIX');
-  return found?.value ?? defaultKeyPrefix;
+  const setting = settings.find(({ variable }) => variable === 'FLEET_ETCD_KEY_PREFIX');
+  return setting?.value ?? defaultKeyPrefix;
 }
 
 /** Describes where a unit runs, or why it is not on any node. */
 export function whereIs({ nodes, units }: FleetStatus, name: string): string {
   if (nodes.length === 0) return 'no node runs fleet';
-  const unit = units.find((one) => one.name === name);
+  const unit = units.find((candidate) => candidate.name === name);
   return unit === undefined ? `fleet has no unit ${name}` : describeUnit(unit);
 }
 
-function isOfStore(error: unknown): error is ClientError | EtcdApiError {
+function isEtcdError(error: unknown): error is ClientError | EtcdApiError {
   return error instanceof ClientError || error instanceof EtcdApiError;
 }
 
-function unitOf({ units }: FleetStatus, name: string): FleetUnit | undefined {
+function findUnit({ units }: FleetStatus, name: string): FleetUnit | undefined {
   return units.find((unit) => unit.name === name);
 }
 
 /** Returns the template's options for an instance that has not been submitted itself. */
-async function storedTemplate(
+async function findTemplateOptions(
   registry: Registry,
   name: string,
 ): Promise<readonly UnitOption[] | undefined> {
@@ -232,7 +238,7 @@ async function storedTemplate(
   return jobs.has(name) ? undefined : jobs.get(template)?.file.options;
 }
 
-function unknownUnit(name: string): ClusterError {
+function unknownUnitError(name: string): ClusterError {
   return new ClusterError(
     'E_FAILED',
     `fleet has no unit ${name}: pass the contents of its unit file`,

@@ -53,7 +53,7 @@ export function fleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): Fl
       });
       const { name, targetState: wanted } = job;
       if (places.length > 0 || wanted === 'inactive') return { name, wanted, places };
-      return { name, wanted, places, why: whyNowhere(job, snapshot, nodes) };
+      return { name, wanted, places, why: explainUnplaced(job, snapshot, nodes) };
     }),
   };
 }
@@ -87,11 +87,11 @@ export function describeUnit({ name, wanted, places, why }: FleetUnit): string {
   if (places.length === 0) {
     return why === undefined ? `${name} is ${wanted}` : `${name} is not on any node: ${why}`;
   }
-  const each = places.map(({ node, active, sub }) => `${active} (${sub}) on ${node}`);
-  return `${name} is ${each.join(', ')}`;
+  const descriptions = places.map(({ node, active, sub }) => `${active} (${sub}) on ${node}`);
+  return `${name} is ${descriptions.join(', ')}`;
 }
 
-function whyNowhere(job: Job, snapshot: Snapshot, nodes: readonly FleetNode[]): string {
+function explainUnplaced(job: Job, snapshot: Snapshot, nodes: readonly FleetNode[]): string {
   const target = nodes.find(({ machineId }) => machineId === job.target);
   if (target !== undefined && target.state !== 'running') {
     return `its node ${target.name} is ${target.state}. fleet will reschedule it once it detects this`;
@@ -99,9 +99,9 @@ function whyNowhere(job: Job, snapshot: Snapshot, nodes: readonly FleetNode[]): 
   if (target !== undefined && snapshot.machines.has(target.machineId)) {
     return `${target.name} has not loaded it yet`;
   }
-  const why = explainUnit(snapshot, job.name)?.summary ?? 'it has just been removed';
+  const reason = explainUnit(snapshot, job.name)?.summary ?? 'it has just been removed';
   return nodes.reduce(
     (text, { name, machineId }) => text.replaceAll(`${machineId.slice(0, 8)}...`, name),
-    why,
+    reason,
   );
 }

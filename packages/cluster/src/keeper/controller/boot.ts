@@ -27,14 +27,14 @@ export type Boot = {
 };
 
 /** Resolves with the boot's duration in milliseconds. Rejects with ClusterError. */
-export async function bootCluster(boot: Boot): Promise<number> {
-  const { plan, runtime, clock, signal } = boot;
-  const begun = clock.now();
+export async function bootCluster(context: Boot): Promise<number> {
+  const { plan, runtime, clock, signal } = context;
+  const startedAt = clock.now();
   const central = plan.nodes.filter((node) => node.role === 'central');
   const workers = plan.nodes.filter((node) => node.role === 'worker');
   const started = new Map<string, Promise<void>>();
   const start = ({ name }: NodePlan): Promise<void> => {
-    const starting = started.get(name) ?? boot.handle(name).start();
+    const starting = started.get(name) ?? context.handle(name).start();
     started.set(name, starting);
     starting.catch(() => undefined);
     return starting;
@@ -43,65 +43,71 @@ export async function bootCluster(boot: Boot): Promise<number> {
   // own. Other workers start later: one that registers with the discovery service could take a
   // central node's slot, and etcd's gateway ignores a member for a minute if it was down when first
   // tried.
-  const early = plan.etcd === undefined ? workers.filter(isProxy) : [];
+  const earlyWorkers = plan.etcd === undefined ? workers.filter(isProxy) : [];
   const startAll = (): void => {
-    for (const node of [...central, ...early]) void start(node);
+    for (const node of [...central, ...earlyWorkers]) void start(node);
   };
-  await step(boot, 'discovery', async () => {
+  await runStep(context, 'discovery', async () => {
     const { discovery } = runtime;
     await runtime.setPlan(plan);
-    const answers = discovery.start();
+    const discoveryStarted = discovery.start();
     if (discovery.mayLag) startAll();
-    await within(clock, answers, 'the discovery service', signal);
+    await within(clock, discoveryStarted, 'the discovery service', signal);
     return `${discovery.url ?? ''}/${plan.token}  size ${plan.size}`;
   });
   startAll();
-  const allOf = async (nodes: readonly NodePlan[], what: string): Promise<void> => {
-    await within(clock, Promise.all(nodes.map(start)), what, signal).catch((error: unknown) =>
-      explain(boot, error),
+  const waitForNodes = async (nodes: readonly NodePlan[], description: string): Promise<void> => {
+    await within(clock, Promise.all(nodes.map(start)), description, signal).catch(
+      (error: unknown) => throwExplained(context, error),
     );
   };
-  await step(boot, 'central nodes', async () => {
-    await allOf(central, 'the central nodes to start');
-    const leader = await waitForLeader(boot);
+  await runStep(context, 'central nodes', async () => {
+    await waitForNodes(central, 'the central nodes to start');
+    const leader = await waitForLeader(context);
     return `${namesOf(central)} · leader ${leader}`;
   });
   if (workers.length > 0) {
-    await step(boot, 'worker nodes', async () => {
-      await allOf(workers, 'the workers to start');
+    await runStep(context, 'worker nodes', async () => {
+      await waitForNodes(workers, 'the workers to start');
       return namesOf(workers);
     });
   }
-  await step(boot, 'proof', () => prove(boot));
-  return Math.round(clock.now() - begun);
+  await runStep(context, 'proof', () => prove(context));
+  return Math.round(clock.now() - startedAt);
 }
 
-async function step(boot: Boot, name: string, run: () => Promise<string>): Promise<void> {
-  const { clock, emit, signal, steps } = boot;
+async function runStep(context: Boot, name: string, run: () => Promise<string>): Promise<void> {
+  const { clock, emit, signal, steps } = context;
   signal.throwIfAborted();
-  const start = clock.now();
+  const startedAt = clock.now();
   emit({ kind: 'step', name, state: 'started' });
   const text = await run();
-  const ms = Math.round(clock.now() - start);
+  const ms = Math.round(clock.now() - startedAt);
   steps.push({ name, ms });
   emit({ kind: 'step', name, state: 'done', ms, text });
 }
 
-async function explain(boot: Pick<Boot, 'plan' | 'handle'>, error: unknown): Promise<never> {
-  throw await explainTimeout(error, handlesOf(boot));
+async function throwExplained(
+  context: Pick<Boot, 'plan' | 'handle'>,
+  error: unknown,
+): Promise<never> {
+  throw await explainTimeout(error, listHandles(context));
 }
 
-async function waitForLeader(boot: Boot): Promise<string> {
-  const { clock, signal } = boot;
+async function waitForLeader(context: Boot): Promise<string> {
+  const { clock, signal } = context;
   const status = await poll(
     async () => {
-      const now = await boot.status();
-      return now.leader === null ? undefined : now;
+      const current = await context.status();
+      return current.leader === null ? undefined : current;
     },
     { clock, what: 'a leader', timeoutMs: bootLimitMs, signal },
   ).catch((error: unknown) => {
     signal.throwIfAborted();
-    return explain(boot, new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error }));
+    return throwExplained(
+      context,
+      new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error }),
+    );
   });
   const leader = status.nodes.find((node) => node.name === status.leader);
   return `${status.leader ?? ''}, term ${leader?.raft?.term ?? 0}`;
@@ -112,34 +118,39 @@ async function waitForLeader(boot: Boot): Promise<string> {
  * there is one), and reads it back from every central node. If authentication is enabled, each
  * central node only has to respond. Returns a summary line for the user.
  */
-export async function prove(boot: Omit<Boot, 'steps' | 'emit'>): Promise<string> {
-  const { store, clock, prng, signal } = boot;
-  const all = handlesOf(boot);
+export async function prove(context: Omit<Boot, 'steps' | 'emit'>): Promise<string> {
+  const { store, clock, prng, signal } = context;
+  const handles = listHandles(context);
   // Skip workers that do not run etcd, which is a valid configuration.
-  const through = all.filter(({ clientUrls }) => clientUrls.length > 0).at(-1);
-  if (through === undefined) throw new ClusterError('E_FAILED', 'the cluster has no store');
-  const central = all.filter(({ plan }) => plan.role === 'central');
+  const entryNode = handles.filter(({ clientUrls }) => clientUrls.length > 0).at(-1);
+  if (entryNode === undefined) throw new ClusterError('E_FAILED', 'the cluster has no store');
+  const central = handles.filter(({ plan }) => plan.role === 'central');
   const value = String(prng.below(2 ** 31));
-  const wait = { clock, timeoutMs: bootLimitMs, intervalMs: 5, signal };
-  let isGuarded = false;
+  const pollOptions = { clock, timeoutMs: bootLimitMs, intervalMs: 5, signal };
+  let requiresAuth = false;
   try {
-    isGuarded = (await writeThrough(store, through, value, wait)) === 'guarded';
+    requiresAuth = (await writeThrough(store, entryNode, value, pollOptions)) === 'guarded';
     for (const { plan, clientUrls } of central) {
       const [url = ''] = clientUrls;
-      const hasIt = () => (isGuarded ? store.serves(url) : store.hasProof(url, value));
-      const isReady = async () => (await hasIt()) && (await isKnown(store, plan, url));
+      const isReadable = () => (requiresAuth ? store.serves(url) : store.hasProof(url, value));
+      const isReady = async () =>
+        (await isReadable()) && (await hasPublishedName(store, plan, url));
       await poll(async () => ((await isReady()) ? true : undefined), {
-        ...wait,
+        ...pollOptions,
         what: `reading it back on ${plan.name}`,
       });
     }
   } catch (error) {
     signal.throwIfAborted();
-    return explain(boot, new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error }));
+    return throwExplained(
+      context,
+      new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error }),
+    );
   }
   const names = namesOf(central.map(({ plan }) => plan));
-  if (isGuarded) return `authentication is enabled, so no test key was written; queried ${names}`;
-  return `wrote /corral/ready through ${through.plan.name}, read it back on ${names}`;
+  if (requiresAuth)
+    return `authentication is enabled, so no test key was written; queried ${names}`;
+  return `wrote /corral/ready through ${entryNode.plan.name}, read it back on ${names}`;
 }
 
 /**
@@ -147,13 +158,17 @@ export async function prove(boot: Omit<Boot, 'steps' | 'emit'>): Promise<string>
  * member that started alone may publish them late. A node that is missing from the list passes,
  * because it is a proxy, such as a node that found its discovery token full.
  */
-async function isKnown(store: StoreAdapter, node: NodePlan, url: string): Promise<boolean> {
+async function hasPublishedName(
+  store: StoreAdapter,
+  node: NodePlan,
+  url: string,
+): Promise<boolean> {
   const list = await store.members(url);
   if (list?.kind !== 'done') return list?.kind === 'refused' && list.isFinal;
   return list.value.find((member) => isMemberOf(node, member, store))?.name !== '';
 }
 
-function handlesOf({ plan, handle }: Pick<Boot, 'plan' | 'handle'>): readonly NodeHandle[] {
+function listHandles({ plan, handle }: Pick<Boot, 'plan' | 'handle'>): readonly NodeHandle[] {
   return plan.nodes.map(({ name }) => handle(name));
 }
 
@@ -161,17 +176,17 @@ export function namesOf(nodes: readonly NodePlan[]): string {
   return nodes.map((node) => node.name).join(' ');
 }
 
-type Wait = Omit<Parameters<typeof poll>[1], 'what'>;
+type PollOptions = Omit<Parameters<typeof poll>[1], 'what'>;
 
 /** Retries a test write through a node until it succeeds, or is rejected because authentication is required. */
 export async function writeThrough(
   store: StoreAdapter,
   { plan, clientUrls: [url = ''] }: NodeHandle,
   value: string,
-  wait: Wait,
+  pollOptions: PollOptions,
 ): Promise<ProofWrite> {
   return poll(() => store.writeProof(url, value), {
-    ...wait,
+    ...pollOptions,
     what: `a write through ${plan.name}`,
   });
 }

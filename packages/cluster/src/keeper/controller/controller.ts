@@ -63,8 +63,8 @@ export type ControllerOptions = {
 };
 
 /** Long enough for several election timeouts. */
-const electionLimitMs = 10_000;
-const lookMs = 50;
+const electionWaitMs = 10_000;
+const pollIntervalMs = 50;
 
 export class Controller {
   readonly #options: ControllerOptions;
@@ -78,9 +78,9 @@ export class Controller {
   /** The warnings from each node's last start, by node name. */
   readonly #warnings = new Map<string, readonly string[]>();
   /** How often each node has been started or stopped deliberately, by node name. */
-  readonly #orders = new Map<string, number>();
+  readonly #actionCounts = new Map<string, number>();
   #lastChange: Promise<unknown> = Promise.resolve();
-  #changes = 0;
+  #pendingChanges = 0;
   /** The leader according to the last status. */
   #leader: string | null = null;
   #timings: { total: number; steps: StepTiming[] } = { total: 0, steps: [] };
@@ -92,7 +92,7 @@ export class Controller {
     const { runtime, clock, logger } = options;
     this.upgrades = new Upgrades(options.prng);
     this.#members = new MemberViews(clock, this.#store);
-    runtime.watchOrders?.((name) => this.#noteOrder(name));
+    runtime.watchOrders?.((name) => this.#countAction(name));
     for (const node of this.#plan.nodes) this.#handles.set(node.name, runtime.create(node));
     this.faults = new Faults({
       runtime,
@@ -104,7 +104,11 @@ export class Controller {
       tell: options.tell,
     });
     const { requests } = runtime;
-    this.nextFailures = new NextFailures({ requests, clock, killLeader: (url) => this.#kill(url) });
+    this.nextFailures = new NextFailures({
+      requests,
+      clock,
+      killLeader: (url) => this.#killAsLeader(url),
+    });
   }
 
   /** Boots the cluster, and reports each step to `emit`. Rejects with ClusterError. */
@@ -114,14 +118,14 @@ export class Controller {
     await this.#servePorts();
     await this.upgrades.layProven([...this.#handles.values()]);
     for (const { name } of this.#plan.nodes) {
-      await this.#renew(name);
+      await this.#reloadCloudConfig(name);
       for (const text of this.#warnings.get(name) ?? []) emit({ kind: 'warning', text });
     }
-    const total = await bootCluster({ ...this.#bootWorld(signal), steps, emit });
+    const total = await bootCluster({ ...this.#bootContext(signal), steps, emit });
     this.#timings = { total, steps };
     // If releasing the locks fails, the next upgrade releases them.
-    const world = this.#rollWorld({ emit, signal });
-    await this.upgrades.releaseLocks(this.#plan, world).catch(() => undefined);
+    const rolloutEnv = this.#rolloutEnvironment({ emit, signal });
+    await this.upgrades.releaseLocks(this.#plan, rolloutEnv).catch(() => undefined);
   }
 
   /** Whether a client has sent data to the cluster. Also true if that cannot be determined. */
@@ -137,23 +141,23 @@ export class Controller {
     );
   }
 
-  #bootWorld(signal: AbortSignal): Omit<Boot, 'steps' | 'emit'> {
+  #bootContext(signal: AbortSignal): Omit<Boot, 'steps' | 'emit'> {
     return {
       ...this.#options,
       plan: this.#plan,
       store: this.#store,
       handle: (name) => this.#handle(name),
       // The boot polls often and only needs the leader, so skip the units and the other members.
-      status: () => this.#statusBy((handle) => handle.inspect({ units: false }), false),
+      status: () => this.#collectStatus((handle) => handle.inspect({ units: false }), false),
       signal,
     };
   }
 
   /** Restores the state that the cluster had after its boot. See `resetCluster`. Throws ClusterError. */
   reset(signal: AbortSignal, user?: string): Promise<void> {
-    return this.#oneByOne(() =>
+    return this.#serialize(() =>
       resetCluster({
-        ...this.#bootWorld(signal),
+        ...this.#bootContext(signal),
         healAll: () => this.heal({}),
         start: (name) => this.act(name, 'start'),
         user,
@@ -168,19 +172,22 @@ export class Controller {
   async startThoseOff(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
     const { nodes } = await this.status({ units: false });
-    const isOff = ({ state }: NodeStatus): boolean => state === 'stopped' || state === 'killed';
-    const off = nodes.filter(isOff);
-    const isMeant = ({ name }: NodeStatus): boolean =>
+    const isDown = ({ state }: NodeStatus): boolean => state === 'stopped' || state === 'killed';
+    const downNodes = nodes.filter(isDown);
+    const isDownByFault = ({ name }: NodeStatus): boolean =>
       this.faults.list().some(({ spec }) => 'node' in spec && spec.node === name);
-    const wanted = off.length === nodes.length ? off : off.filter((node) => !isMeant(node));
-    if (wanted.length === 0) return;
-    const begun = clock.now();
+    const nodesToStart =
+      downNodes.length === nodes.length
+        ? downNodes
+        : downNodes.filter((node) => !isDownByFault(node));
+    if (nodesToStart.length === 0) return;
+    const startedAt = clock.now();
     const step = { kind: 'step', name: 'nodes that were off' } as const;
     emit({ ...step, state: 'started' });
-    await Promise.all(wanted.map(({ name }) => this.act(name, 'start')));
+    await Promise.all(nodesToStart.map(({ name }) => this.act(name, 'start')));
     signal.throwIfAborted();
-    const ms = Math.round(clock.now() - begun);
-    emit({ ...step, state: 'done', ms, text: wanted.map(({ name }) => name).join(' ') });
+    const ms = Math.round(clock.now() - startedAt);
+    emit({ ...step, state: 'done', ms, text: nodesToStart.map(({ name }) => name).join(' ') });
   }
 
   /** Takes over a cluster that is already running. */
@@ -198,27 +205,27 @@ export class Controller {
    * first shut down gracefully.
    */
   async shutdown(
-    how: { readonly orderly: boolean; readonly remove: boolean },
-    tell: Tell = () => undefined,
+    options: { readonly orderly: boolean; readonly remove: boolean },
+    warn: Tell = () => undefined,
   ): Promise<void> {
     this.faults.close();
     const handles = [...this.#handles.values()];
     // A forced shutdown skips this, because no node remains to hand anything over to.
-    if (how.orderly) await this.#endAll(tell);
+    if (options.orderly) await this.#stopAll(warn);
     const { runtime } = this.#options;
-    const isRemoved = how.remove && runtime.removesRunning === true;
+    const isRemoved = options.remove && runtime.removesRunning === true;
     if (!isRemoved) await Promise.all(handles.map((handle) => handle.kill()));
-    await runtime.close(how.remove);
+    await runtime.close(options.remove);
   }
 
   /**
    * Nodes send final requests to etcd while they stop. So the workers stop first, then the
    * followers, and last the leader, which can respond as long as it has a quorum.
    */
-  async #endAll(tell: Tell): Promise<void> {
+  async #stopAll(warn: Tell): Promise<void> {
     const { nodes, leader } = await this.status({ units: false });
     for (const group of leaderLast(nodes, leader)) {
-      await Promise.all(group.map(({ name }) => this.#end(this.#handle(name), tell)));
+      await Promise.all(group.map(({ name }) => this.#stopNode(this.#handle(name), warn)));
     }
   }
 
@@ -229,32 +236,32 @@ export class Controller {
 
   /** Pass `units: false` for a status that is cheap enough to poll. */
   status(options?: InspectOptions): Promise<ClusterStatus> {
-    return this.#statusBy((handle) => handle.inspect(options));
+    return this.#collectStatus((handle) => handle.inspect(options));
   }
 
-  async #statusBy(
+  async #collectStatus(
     inspect: (handle: NodeHandle) => Promise<NodeFacts>,
-    withOthers = true,
+    includeOtherMembers = true,
   ): Promise<ClusterStatus> {
-    const looks = await Promise.all(
+    const inspections = await Promise.all(
       [...this.#handles.values()].map(async (handle) => ({ handle, facts: await inspect(handle) })),
     );
-    const asked = looks.flatMap(({ handle: { plan, clientUrls }, facts }) => {
-      const isMember = facts.state === 'running' && plan.role === 'central';
+    const memberUrls = inspections.flatMap(({ handle: { plan, clientUrls }, facts: info }) => {
+      const isMember = info.state === 'running' && plan.role === 'central';
       return isMember ? clientUrls.slice(0, 1).map((url) => [plan.name, url] as const) : [];
     });
-    const views = await this.#members.ask(new Map(asked));
+    const views = await this.#members.ask(new Map(memberUrls));
     const nodes = await Promise.all(
-      looks.map(async ({ handle, facts }) => {
+      inspections.map(async ({ handle, facts: info }) => {
         const view = views.get(handle.plan.name);
-        if (view?.slowToAnswer !== true) return this.#nodeStatus(handle, facts, view);
+        if (view?.slowToAnswer !== true) return this.#nodeStatus(handle, info, view);
         // The node may have been paused or killed during the request.
         const { state } = await handle.inspect({ units: false });
-        return this.#nodeStatus(handle, { ...facts, state }, state === 'running' ? view : noView);
+        return this.#nodeStatus(handle, { ...info, state }, state === 'running' ? view : noView);
       }),
     );
-    const plans = looks.map(({ handle }) => handle.plan);
-    const otherMembers = withOthers ? await this.#members.findOthers(plans, nodes) : [];
+    const plans = inspections.map(({ handle }) => handle.plan);
+    const otherMembers = includeOtherMembers ? await this.#members.findOthers(plans, nodes) : [];
     const alarms = alarmsIn(views);
     const { token, size } = this.#plan;
     const { runtime } = this.#options;
@@ -286,26 +293,26 @@ export class Controller {
    * Starts, stops, restarts or reboots a node. This ends any fault on the node itself, but not
    * faults on its links.
    */
-  async act(name: string, action: NodeAction, tell: Tell = () => undefined): Promise<void> {
+  async act(name: string, action: NodeAction, warn: Tell = () => undefined): Promise<void> {
     const handle = this.#handle(name);
-    this.#noteOrder(name);
+    this.#countAction(name);
     if (action === 'reboot') {
-      await this.#reboot(handle, tell);
+      await this.#reboot(handle, warn);
       this.faults.forgetNode(name);
       return;
     }
-    if (action !== 'start') await this.#end(handle, tell);
+    if (action !== 'start') await this.#stopNode(handle, warn);
     this.faults.forgetNode(name);
     if (action !== 'stop') await this.#start(name);
   }
 
   /** Returns undefined for a one-shot fault, which needs no healing. Throws ClusterError. */
   inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
-    if ('node' in spec) this.#noteOrder(spec.node);
+    if ('node' in spec) this.#countAction(spec.node);
     return this.faults.inject(spec, forMs);
   }
 
-  #kill(url: string): Promise<string> {
+  #killAsLeader(url: string): Promise<string> {
     const status = (options: InspectOptions): Promise<ClusterStatus> => this.status(options);
     const kill = (node: string): Promise<unknown> => this.inject({ kind: 'kill', node }, 0);
     return killAsLeader({ status, kill }, url);
@@ -315,9 +322,9 @@ export class Controller {
    * Heals one fault, the faults of one node, or all faults. Healing all faults also cancels pending
    * request faults.
    */
-  async heal(what: HealTarget): Promise<void> {
-    if (what.id !== undefined) await this.faults.heal(what.id);
-    else if (what.node !== undefined) await this.faults.healNode(what.node);
+  async heal(target: HealTarget): Promise<void> {
+    if (target.id !== undefined) await this.faults.heal(target.id);
+    else if (target.node !== undefined) await this.faults.healNode(target.node);
     else await Promise.all([this.faults.healAll(), this.nextFailures.forget()]);
   }
 
@@ -331,37 +338,37 @@ export class Controller {
     signal: AbortSignal = new AbortController().signal,
     user?: string,
   ): Promise<string> {
-    return this.#oneByOne(async () => {
+    return this.#serialize(async () => {
       const { runtime, clock } = this.#options;
-      const at = clock.wallTime();
+      const startedAt = clock.wallTime();
       const placed = await runtime.place(planAddedNode(this.#plan, role));
       const environment =
         role === 'central'
-          ? await announceMember(placed, await this.#view(user), this.#store)
+          ? await announceMember(placed, await this.#membershipView(user), this.#store)
           : placed.environment;
       const plan = { ...placed, environment };
       this.#handles.set(plan.name, runtime.create(plan));
       try {
         await this.#setPlan({ ...this.#plan, nodes: [...this.#plan.nodes, plan] });
         await this.#start(plan.name, signal);
-        await this.#takesWrites(this.#handle(plan.name), signal);
+        await this.#waitForWrite(this.#handle(plan.name), signal);
       } catch (error) {
         await this.#remove(this.#handle(plan.name), user);
         throw undoneError(error);
       }
-      this.#options.tell?.({ kind: 'member', node: plan.name, role, change: 'added' }, at);
+      this.#options.tell?.({ kind: 'member', node: plan.name, role, change: 'added' }, startedAt);
       return plan.name;
     });
   }
 
   /** Stops and removes a node. A central node is first removed from the etcd membership. Throws ClusterError. */
-  removeNode(name: string, tell: Tell = () => undefined, user?: string): Promise<void> {
-    return this.#oneByOne(async () => {
-      const at = this.#options.clock.wallTime();
+  removeNode(name: string, warn: Tell = () => undefined, user?: string): Promise<void> {
+    return this.#serialize(async () => {
+      const startedAt = this.#options.clock.wallTime();
       const handle = this.#handle(name);
-      await this.#remove(handle, user, tell);
+      await this.#remove(handle, user, warn);
       const { role } = handle.plan;
-      this.#options.tell?.({ kind: 'member', node: name, role, change: 'removed' }, at);
+      this.#options.tell?.({ kind: 'member', node: name, role, change: 'removed' }, startedAt);
     });
   }
 
@@ -374,26 +381,28 @@ export class Controller {
       const remedies = ["choose a cluster that runs Corral's etcd: -n NAME"] as const;
       return Promise.reject(new ClusterError('E_CONFIG', message, { remedies }));
     }
-    const world = this.#rollWorld(context);
-    return this.#oneByOne(() =>
+    const rolloutEnv = this.#rolloutEnvironment(context);
+    return this.#serialize(() =>
       request.component.renewal.by === 'cluster'
-        ? rollDiscovery(request, runtime.discovery, world)
-        : rollCode(request, world),
+        ? rollDiscovery(request, runtime.discovery, rolloutEnv)
+        : rollCode(request, rolloutEnv),
     );
   }
 
   /** Upgrades all nodes to a new system. See `upgradeNodes`. */
   upgrade(request: UpgradeRequest, context: RollContext): Promise<UpgradeReport> {
-    return this.#oneByOne(() => this.upgrades.run(request, this.#plan, this.#rollWorld(context)));
+    return this.#serialize(() =>
+      this.upgrades.run(request, this.#plan, this.#rolloutEnvironment(context)),
+    );
   }
 
   planUpgrade(system: NewSystem, context: RollContext): Promise<UpgradePlan> {
-    return this.upgrades.plan(system, this.#plan, this.#rollWorld(context));
+    return this.upgrades.plan(system, this.#plan, this.#rolloutEnvironment(context));
   }
 
   /** Whether a change to the nodes, their code or their system is running or queued. */
   get isChanging(): boolean {
-    return this.#changes > 0;
+    return this.#pendingChanges > 0;
   }
 
   /** Resolves when the changes that are running or queued have finished. */
@@ -402,23 +411,23 @@ export class Controller {
   }
 
   /** Builds the view of the cluster that a rollout works with. */
-  #rollWorld({ emit, signal }: RollContext): RollWorld {
-    const seen = new Map<NodeHandle, NodeFacts>();
+  #rolloutEnvironment({ emit, signal }: RollContext): RollWorld {
+    const lastInfo = new Map<NodeHandle, NodeFacts>();
     const serves = async ({ clientUrls: [url] }: NodeHandle): Promise<boolean> =>
       url !== undefined && (await this.#store.serves(url));
     const inspect = async (node: NodeHandle): Promise<NodeFacts> => {
       // If etcd responds, it is running, and cached unit states will do. Querying the units would
       // run a command in each container.
-      const facts = await node.inspect({ units: true, asTold: await serves(node) });
-      seen.set(node, facts);
-      return facts;
+      const info = await node.inspect({ units: true, asTold: await serves(node) });
+      lastInfo.set(node, info);
+      return info;
     };
     return {
       handle: (name) => this.#handle(name),
-      status: () => this.#statusBy(inspect),
-      look: () => this.#statusBy(async (node) => seen.get(node) ?? inspect(node)),
+      status: () => this.#collectStatus(inspect),
+      look: () => this.#collectStatus(async (node) => lastInfo.get(node) ?? inspect(node)),
       serves,
-      orders: (name) => this.#orders.get(name) ?? 0,
+      orders: (name) => this.#actionCounts.get(name) ?? 0,
       emit,
       clock: this.#options.clock,
       signal,
@@ -429,62 +438,62 @@ export class Controller {
    * Returns the status on which to base a membership change. It first waits for a running election
    * or a slow leader, since both resolve on their own.
    */
-  async #view(user: string | undefined): Promise<MembershipView> {
+  async #membershipView(user: string | undefined): Promise<MembershipView> {
     const { clock } = this.#options;
-    const deadline = clock.now() + electionLimitMs;
+    const deadline = clock.now() + electionWaitMs;
     let status = await this.status({ units: false });
     while (isElecting(status) && clock.now() < deadline) {
-      await clock.sleep(lookMs);
+      await clock.sleep(pollIntervalMs);
       status = await this.status({ units: false });
     }
     return { status, faults: this.faults.list(), wallTime: clock.wallTime(), user };
   }
 
-  #end(handle: NodeHandle, tell: Tell): Promise<void> {
-    return endNode(handle, () => handle.stop(), { clock: this.#options.clock, tell });
+  #stopNode(handle: NodeHandle, warn: Tell): Promise<void> {
+    return endNode(handle, () => handle.stop(), { clock: this.#options.clock, tell: warn });
   }
 
   /** The boot timeout only starts once the node has stopped completely. */
-  async #reboot(handle: NodeHandle, tell: Tell): Promise<void> {
+  async #reboot(handle: NodeHandle, warn: Tell): Promise<void> {
     const { clock } = this.#options;
-    let coming = Promise.resolve();
-    const end = new Promise<NodeEnd>((resolve) => {
-      coming = handle.reboot(resolve);
+    let booted = Promise.resolve();
+    const stopped = new Promise<NodeEnd>((resolve) => {
+      booted = handle.reboot(resolve);
       // If the reboot fails before the node has stopped, stop waiting, so that its error is thrown
       // below.
-      coming.finally(() => resolve(endedWell)).catch(() => undefined);
+      booted.finally(() => resolve(endedWell)).catch(() => undefined);
     });
-    await endNode(handle, () => end, { clock, tell });
-    await this.#up(handle.plan.name, coming, 'reboot');
+    await endNode(handle, () => stopped, { clock, tell: warn });
+    await this.#waitForBoot(handle.plan.name, booted, 'reboot');
   }
 
   async #start(name: string, signal: AbortSignal = new AbortController().signal): Promise<void> {
-    this.#noteOrder(name);
-    await this.#renew(name);
-    await this.#up(name, this.#handle(name).start(), 'start', signal);
+    this.#countAction(name);
+    await this.#reloadCloudConfig(name);
+    await this.#waitForBoot(name, this.#handle(name).start(), 'start', signal);
   }
 
-  async #up(
+  async #waitForBoot(
     name: string,
-    coming: Promise<void>,
-    what: string,
+    booted: Promise<void>,
+    verb: string,
     signal: AbortSignal = new AbortController().signal,
   ): Promise<void> {
     const { clock } = this.#options;
-    await within(clock, coming, `${name} to ${what}`, signal).catch(async (error: unknown) => {
+    await within(clock, booted, `${name} to ${verb}`, signal).catch(async (error: unknown) => {
       throw await explainTimeout(error, [this.#handle(name)]);
     });
   }
 
-  #noteOrder(name: string): void {
-    this.#orders.set(name, (this.#orders.get(name) ?? 0) + 1);
+  #countAction(name: string): void {
+    this.#actionCounts.set(name, (this.#actionCounts.get(name) ?? 0) + 1);
   }
 
   /**
    * Rereads the cloud-config of a node that is down, so that it boots with the file's current
    * contents. See `reloadNodeConfig`.
    */
-  async #renew(name: string): Promise<void> {
+  async #reloadCloudConfig(name: string): Promise<void> {
     const { state } = await this.#handle(name).inspect({ units: false });
     if (state !== 'stopped' && state !== 'killed') return;
     const before = this.#handle(name).plan;
@@ -492,33 +501,34 @@ export class Controller {
     this.#warnings.set(name, warnings);
     if (node === before) return;
     this.#handles.set(name, this.#options.runtime.create(node));
-    const nodes = this.#plan.nodes.map((one) => (one.name === name ? node : one));
+    const nodes = this.#plan.nodes.map((other) => (other.name === name ? node : other));
     await this.#setPlan({ ...this.#plan, nodes });
   }
 
-  async #takesWrites(handle: NodeHandle, signal: AbortSignal): Promise<void> {
+  async #waitForWrite(handle: NodeHandle, signal: AbortSignal): Promise<void> {
     const { clock, prng } = this.#options;
-    const wait = { clock, timeoutMs: bootLimitMs, intervalMs: 5, signal };
-    const write = writeThrough(this.#store, handle, String(prng.below(2 ** 31)), wait);
+    const pollOptions = { clock, timeoutMs: bootLimitMs, intervalMs: 5, signal };
+    const write = writeThrough(this.#store, handle, String(prng.below(2 ** 31)), pollOptions);
     await write.catch(async (cause: unknown) => {
       signal.throwIfAborted();
-      const late = new ClusterError('E_TIMEOUT', errorMessage(cause), { cause });
-      throw await explainTimeout(late, [handle]);
+      const timeoutError = new ClusterError('E_TIMEOUT', errorMessage(cause), { cause });
+      throw await explainTimeout(timeoutError, [handle]);
     });
   }
 
   async #remove(
     handle: NodeHandle,
     user: string | undefined,
-    tell: Tell = () => undefined,
+    warn: Tell = () => undefined,
   ): Promise<void> {
     const { name, role } = handle.plan;
-    if (role === 'central') await dismissMember(handle.plan, await this.#view(user), this.#store);
+    if (role === 'central')
+      await dismissMember(handle.plan, await this.#membershipView(user), this.#store);
     this.faults.forgetNode(name);
     this.faults.forgetLinks(name);
     // Stop gracefully, so that the node's units can still report their shutdown to the remaining
     // cluster.
-    await this.#end(handle, tell);
+    await this.#stopNode(handle, warn);
     await this.#options.runtime.remove(handle);
     this.#handles.delete(name);
     await this.#setPlan({
@@ -528,41 +538,41 @@ export class Controller {
   }
 
   /** Runs changes one at a time, because each builds on the plan that the previous one left. */
-  #oneByOne<T>(change: () => Promise<T>): Promise<T> {
-    this.#changes += 1;
+  #serialize<T>(change: () => Promise<T>): Promise<T> {
+    this.#pendingChanges += 1;
     const result = this.#lastChange.then(change).finally(() => {
-      this.#changes -= 1;
+      this.#pendingChanges -= 1;
     });
     this.#lastChange = result.catch(() => undefined);
     return result;
   }
 
   /** Combines what the runtime knows about a node with what its etcd member reports. */
-  #nodeStatus(handle: NodeHandle, facts: NodeFacts, view: MemberView = noView): NodeStatus {
+  #nodeStatus(handle: NodeHandle, info: NodeFacts, view: MemberView = noView): NodeStatus {
     const { plan, clientUrls, peerUrls, doorUrls, devFolder } = handle;
-    const warnings = [...(this.#warnings.get(plan.name) ?? []), ...(facts.warnings ?? [])];
+    const warnings = [...(this.#warnings.get(plan.name) ?? []), ...(info.warnings ?? [])];
     return {
       name: plan.name,
       role: plan.role,
-      state: facts.state,
+      state: info.state,
       address: plan.address,
       clientUrls,
       peerUrls,
       ...(doorUrls.length === 0 ? {} : { doorUrls }),
       memberId: view.memberId,
       // A PID inside a container is meaningless on the host.
-      pid: facts.container === null ? facts.pid : null,
-      container: facts.container,
+      pid: info.container === null ? info.pid : null,
+      container: info.container,
       hostname: plan.hostname,
-      root: facts.root,
+      root: info.root,
       raft: view.raft,
       ...(view.slowToAnswer === true ? { slowToAnswer: true } : {}),
       ...(view.waitsForQuorum === true ? { waitsForQuorum: true } : {}),
-      units: facts.units.map(unitStatus),
+      units: info.units.map(unitStatus),
       ...(warnings.length === 0 ? {} : { warnings }),
       faults: this.faults.wordsOf(plan.name),
       dev: listCode(devFolder),
-      ...(facts.code === undefined ? {} : { code: facts.code }),
+      ...(info.code === undefined ? {} : { code: info.code }),
     };
   }
 

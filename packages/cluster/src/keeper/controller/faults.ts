@@ -11,9 +11,9 @@ import { passRule } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 
 /** `at` is the wall time of the fault's event. */
-type InForce = { record: FaultRecord; readonly at: number; timer: Timer | undefined };
+type ActiveFault = { record: FaultRecord; readonly at: number; timer: Timer | undefined };
 
-export type FaultsOptions = {
+export type FaultManagerOptions = {
   readonly runtime: NodeRuntime;
   /** Throws ClusterError E_UNKNOWN_NODE. */
   readonly handle: (node: string) => NodeHandle;
@@ -28,22 +28,22 @@ export type FaultsOptions = {
 };
 
 export class Faults {
-  readonly #options: FaultsOptions;
-  readonly #inForce = new Map<number, InForce>();
+  readonly #options: FaultManagerOptions;
+  readonly #active = new Map<number, ActiveFault>();
   /** The faults whose injection is in progress. */
-  readonly #beginning = new Set<Fault>();
+  readonly #injecting = new Set<Fault>();
   #lastId = 0;
 
-  constructor(options: FaultsOptions) {
+  constructor(options: FaultManagerOptions) {
     this.#options = options;
   }
 
   list(): readonly FaultRecord[] {
-    return [...this.#inForce.values()].map(({ record }) => record);
+    return [...this.#active.values()].map(({ record }) => record);
   }
 
   isBreaking(node: string): boolean {
-    return [...this.#beginning].some((spec) => 'node' in spec && spec.node === node);
+    return [...this.#injecting].some((spec) => 'node' in spec && spec.node === node);
   }
 
   /**
@@ -51,14 +51,14 @@ export class Faults {
    * cut:n1>n2, slow:n1>n2, refuse:n1>n2.
    */
   wordsOf(node: string): readonly string[] {
-    const words = this.list().flatMap(({ spec }): string[] => {
+    const labels = this.list().flatMap(({ spec }): string[] => {
       if ('node' in spec) return spec.node === node ? [spec.kind] : [];
-      const links = this.#linksOf(spec).filter(touches(node));
+      const links = this.#affectedLinks(spec).filter(touches(node));
       return links.map(({ from, to }) =>
         spec.kind === 'no-leader' ? spec.kind : `${spec.kind}:${from}>${to}`,
       );
     });
-    return [...new Set(words)];
+    return [...new Set(labels)];
   }
 
   /**
@@ -78,23 +78,23 @@ export class Faults {
       this.#options.tell?.({ kind: 'fault', fault: null, spec }, at);
       return undefined;
     }
-    const isOnLinks = this.#linksOf(spec).length > 0;
+    const isLinkFault = this.#affectedLinks(spec).length > 0;
     // Apply a node fault before registering it, so that it only replaces the node's previous fault
     // if it succeeds.
-    this.#beginning.add(spec);
+    this.#injecting.add(spec);
     try {
-      if (!isOnLinks) await this.#begin(spec);
+      if (!isLinkFault) await this.#apply(spec);
     } finally {
-      this.#beginning.delete(spec);
+      this.#injecting.delete(spec);
     }
     if ('node' in spec) this.forgetNode(spec.node, at);
     const record = this.#register(spec, at);
-    if (!isOnLinks) return this.#healAfter(record, forMs, clock.now());
+    if (!isLinkFault) return this.#healAfter(record, forMs, clock.now());
     try {
-      await this.#begin(spec);
-      const begun = clock.now();
-      await this.#prove(record.id, spec);
-      return this.#healAfter(record, forMs, begun);
+      await this.#apply(spec);
+      const activeSince = clock.now();
+      await this.#verify(record.id, spec);
+      return this.#healAfter(record, forMs, activeSince);
     } catch (error) {
       await this.heal(record.id);
       throw error;
@@ -106,62 +106,63 @@ export class Faults {
    * because a node does not start, the fault stays active and can be healed again.
    */
   async heal(id: number): Promise<void> {
-    const found = this.#inForce.get(id);
-    if (found === undefined) return;
-    this.#drop(id);
+    const fault = this.#active.get(id);
+    if (fault === undefined) return;
+    this.#deactivate(id);
     try {
-      await this.#end(found.record.spec);
+      await this.#revert(fault.record.spec);
     } catch (error) {
-      const record = { ...found.record, until: null };
-      this.#inForce.set(id, { record, at: this.#options.clock.wallTime(), timer: undefined });
+      const record = { ...fault.record, until: null };
+      this.#active.set(id, { record, at: this.#options.clock.wallTime(), timer: undefined });
       this.#options.tell?.({ kind: 'fault', fault: id, spec: record.spec });
       throw error;
     }
   }
 
   async healAll(): Promise<void> {
-    await Promise.all([...this.#inForce.keys()].map((id) => this.heal(id)));
+    await Promise.all([...this.#active.keys()].map((id) => this.heal(id)));
   }
 
   /** Heals the faults on a node and on its links. */
   async healNode(node: string): Promise<void> {
-    for (const [id, { record }] of [...this.#inForce]) {
+    for (const [id, { record }] of [...this.#active]) {
       const { spec } = record;
       if ('node' in spec && spec.node === node) await this.heal(id);
       // Reconnecting even one node may allow an election, so heal the entire fault.
-      if (spec.kind === 'no-leader' && this.#linksOf(spec).some(touches(node))) await this.heal(id);
+      if (spec.kind === 'no-leader' && this.#affectedLinks(spec).some(touches(node)))
+        await this.heal(id);
       if (!('links' in spec)) continue;
-      const healed = spec.links.filter(touches(node));
-      if (healed.length === 0) continue;
+      const healedLinks = spec.links.filter(touches(node));
+      if (healedLinks.length === 0) continue;
       this.#keepLinks(id, (link) => !touches(node)(link));
-      await this.#applyLinks(healed);
+      await this.#applyLinks(healedLinks);
     }
   }
 
   /** Drops the faults on a node without undoing them, after the node was started, stopped or removed explicitly. */
   forgetNode(node: string, replacedAt?: number): void {
-    for (const [id, { record }] of [...this.#inForce]) {
-      if ('node' in record.spec && record.spec.node === node) this.#drop(id, replacedAt);
+    for (const [id, { record }] of [...this.#active]) {
+      if ('node' in record.spec && record.spec.node === node) this.#deactivate(id, replacedAt);
     }
   }
 
   /** Drops the links of a removed node from all faults. */
   forgetLinks(node: string): void {
-    for (const id of [...this.#inForce.keys()]) {
+    for (const id of [...this.#active.keys()]) {
       this.#keepLinks(id, (link) => !touches(node)(link));
     }
   }
 
   /** Cancels the timers without healing anything. */
   close(): void {
-    for (const { timer } of this.#inForce.values()) timer?.cancel();
+    for (const { timer } of this.#active.values()) timer?.cancel();
   }
 
   #register(spec: Fault, at: number): FaultRecord {
     this.#lastId += 1;
     const since = new Date(this.#options.clock.wallTime()).toISOString();
     const record = { id: this.#lastId, spec, since, until: null };
-    this.#inForce.set(record.id, { record, at, timer: undefined });
+    this.#active.set(record.id, { record, at, timer: undefined });
     this.#options.tell?.({ kind: 'fault', fault: record.id, spec }, at);
     return record;
   }
@@ -170,104 +171,106 @@ export class Faults {
    * Schedules automatic healing `forMs` after `activeSince`, which is a monotonic time. Does
    * nothing if the fault has already been healed.
    */
-  #healAfter(record: FaultRecord, forMs: number, begun: number): FaultRecord {
+  #healAfter(record: FaultRecord, forMs: number, activeSince: number): FaultRecord {
     const { clock, logger } = this.#options;
     const { id } = record;
-    const found = this.#inForce.get(id);
-    if (forMs <= 0 || found === undefined) return record;
-    const leftMs = Math.max(0, begun + forMs - clock.now());
-    found.record = {
-      ...found.record,
-      until: new Date(clock.wallTime() + leftMs).toISOString(),
+    const fault = this.#active.get(id);
+    if (forMs <= 0 || fault === undefined) return record;
+    const remainingMs = Math.max(0, activeSince + forMs - clock.now());
+    fault.record = {
+      ...fault.record,
+      until: new Date(clock.wallTime() + remainingMs).toISOString(),
     };
-    found.timer = clock.setTimer(leftMs, () => {
+    fault.timer = clock.setTimer(remainingMs, () => {
       this.heal(id).catch((error: unknown) => {
         logger.error('failed to heal a fault automatically', { id, error: errorMessage(error) });
       });
     });
-    return found.record;
+    return fault.record;
   }
 
-  async #begin(spec: Fault): Promise<void> {
+  async #apply(spec: Fault): Promise<void> {
     const { runtime, handle } = this.#options;
     if ('node' in spec) {
       await handle(spec.node)[spec.kind]();
       return;
     }
     if (spec.kind === 'discovery') return runtime.discovery.stop();
-    const links = this.#linksOf(spec);
+    const links = this.#affectedLinks(spec);
     await this.#applyLinks(links);
     if (spec.kind !== 'refuse') return;
     for (const link of links) await runtime.resetLink(link);
   }
 
-  async #end(spec: Fault): Promise<void> {
+  async #revert(spec: Fault): Promise<void> {
     if ('node' in spec) await this.#options.start(spec.node);
     else if (spec.kind === 'discovery') await this.#options.runtime.discovery.start();
-    else await this.#applyLinks(this.#linksOf(spec));
+    else await this.#applyLinks(this.#affectedLinks(spec));
   }
 
   async #applyLinks(links: readonly LinkName[]): Promise<void> {
-    await Promise.all(links.map((link) => this.#options.runtime.setLink(link, this.#ruleOf(link))));
+    await Promise.all(
+      links.map((link) => this.#options.runtime.setLink(link, this.#combinedRule(link))),
+    );
   }
 
   /** Probes the links that the fault should block, and throws if traffic still passes. */
-  async #prove(id: number, spec: Fault): Promise<void> {
-    const links = spec.kind === 'no-leader' ? this.#linksOf(spec) : blockedLinks(spec);
+  async #verify(id: number, spec: Fault): Promise<void> {
+    const links = spec.kind === 'no-leader' ? this.#affectedLinks(spec) : blockedLinks(spec);
     if (links.length === 0) return;
     const { runtime } = this.#options;
     const probes = await Promise.all(links.map((link) => runtime.probeLink(link)));
-    const open = links.filter((_, i) => probes[i] === 'passes');
-    if (open.length === 0) return;
-    const names = open.map(({ from, to }) => `${from}:${to}`).join(' ');
-    const why = this.#inForce.has(id)
+    const passingLinks = links.filter((_, i) => probes[i] === 'passes');
+    if (passingLinks.length === 0) return;
+    const names = passingLinks.map(({ from, to }) => `${from}:${to}`).join(' ');
+    const message = this.#active.has(id)
       ? `the fault had no effect: traffic still passes on ${names}`
       : `the fault was healed before it could be verified: traffic passes on ${names}`;
-    throw new ClusterError('E_FAILED', why);
+    throw new ClusterError('E_FAILED', message);
   }
 
   /** Combines all active faults on a link. Delays add up, the lowest rate wins, and packet losses compound. */
-  #ruleOf(link: LinkName): LinkRule {
-    const isHit = ({ from, to }: LinkName): boolean => from === link.from && to === link.to;
+  #combinedRule(link: LinkName): LinkRule {
+    const isSameLink = ({ from, to }: LinkName): boolean => from === link.from && to === link.to;
     return this.list()
-      .filter(({ spec }) => this.#linksOf(spec).some(isHit))
-      .reduce((rule, { spec }) => worsened(rule, spec), passRule);
+      .filter(({ spec }) => this.#affectedLinks(spec).some(isSameLink))
+      .reduce((rule, { spec }) => addFaultToRule(rule, spec), passRule);
   }
 
-  #linksOf(spec: Fault): readonly LinkName[] {
+  #affectedLinks(spec: Fault): readonly LinkName[] {
     if (spec.kind === 'no-leader') return this.#options.linksOfMembers();
     return 'links' in spec ? spec.links : [];
   }
 
   #keepLinks(id: number, keep: (link: LinkName) => boolean): void {
-    const found = this.#inForce.get(id);
-    if (found === undefined || !('links' in found.record.spec)) return;
-    const links = found.record.spec.links.filter(keep);
-    if (links.length === 0) this.#drop(id);
-    else found.record = { ...found.record, spec: { ...found.record.spec, links } };
+    const fault = this.#active.get(id);
+    if (fault === undefined || !('links' in fault.record.spec)) return;
+    const links = fault.record.spec.links.filter(keep);
+    if (links.length === 0) this.#deactivate(id);
+    else fault.record = { ...fault.record, spec: { ...fault.record.spec, links } };
   }
 
-  #drop(id: number, replacedAt?: number): void {
-    const found = this.#inForce.get(id);
-    if (found === undefined) return;
-    found.timer?.cancel();
-    this.#inForce.delete(id);
+  #deactivate(id: number, replacedAt?: number): void {
+    const fault = this.#active.get(id);
+    if (fault === undefined) return;
+    fault.timer?.cancel();
+    this.#active.delete(id);
     // The replacing fault may have started earlier than this one. Do not date the healing before
     // the injection.
-    const at = replacedAt === undefined ? undefined : Math.max(replacedAt, found.at);
-    this.#options.tell?.({ kind: 'healed', fault: id, spec: found.record.spec }, at);
+    const at = replacedAt === undefined ? undefined : Math.max(replacedAt, fault.at);
+    this.#options.tell?.({ kind: 'healed', fault: id, spec: fault.record.spec }, at);
   }
 }
 
 /** Throws ClusterError E_FAULT_UNAVAILABLE. */
 function checkAvailable(spec: FaultSpec, runtime: RuntimeKind): asserts spec is Fault {
-  const why = whyNot(spec, runtime);
-  if (why === undefined) return;
-  const message = `fault ${spec.kind} is not available here: ${why}`;
+  const reason = whyNot(spec, runtime);
+  if (reason === undefined) return;
+  const message = `fault ${spec.kind} is not available here: ${reason}`;
   throw new ClusterError('E_FAULT_UNAVAILABLE', message, { details: { fault: spec.kind } });
 }
 
-function worsened(rule: LinkRule, spec: Fault): LinkRule {
+function addFaultToRule(rule: LinkRule, spec: Fault): LinkRule {
   if ('node' in spec) return rule;
   switch (spec.kind) {
     case 'cut':

@@ -4,19 +4,19 @@ import { ClusterError, errorMessage, poll, systemClock } from '@corral/kit';
 import { ask } from '../../model/ask-stores/ask.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 
-type Killable = {
+type KillableCluster = {
   status(options: { readonly units: boolean }): Promise<ClusterStatus>;
   kill(node: string): Promise<unknown>;
 };
 
-const limitMs = 15_000;
+const timeoutMs = 15_000;
 
 /**
  * Transfers leadership to the member at the client URL `url` if necessary, then kills its node.
  * Resolves with the node's name once it is dead. Throws ClusterError E_UNKNOWN_NODE or E_TIMEOUT.
  */
-export async function killAsLeader(cluster: Killable, url: string): Promise<string> {
-  const leading = async (): Promise<string | undefined> => {
+export async function killAsLeader(cluster: KillableCluster, url: string): Promise<string> {
+  const transferLeadership = async (): Promise<string | undefined> => {
     const { nodes, leader } = await cluster.status({ units: false });
     const node = nodes.find(({ clientUrls }) => clientUrls.includes(url));
     if (node === undefined) throw new ClusterError('E_UNKNOWN_NODE', `no node has the URL ${url}`);
@@ -26,17 +26,18 @@ export async function killAsLeader(cluster: Killable, url: string): Promise<stri
     await ask(`${leaderUrl}/v3/maintenance/transfer-leadership`, {
       method: 'POST',
       body: JSON.stringify({ targetID: String(BigInt(`0x${node.memberId}`)) }),
-      timeoutMs: limitMs,
+      timeoutMs,
     });
     return undefined;
   };
-  const timing = { clock: systemClock, timeoutMs: limitMs, intervalMaxMs: 50 };
-  const name = await poll(leading, { ...timing, what: `${url} to become leader` }).catch(
-    (error: unknown) => {
-      if (error instanceof ClusterError) throw error;
-      throw new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error });
-    },
-  );
+  const pollOptions = { clock: systemClock, timeoutMs, intervalMaxMs: 50 };
+  const name = await poll(transferLeadership, {
+    ...pollOptions,
+    what: `${url} to become leader`,
+  }).catch((error: unknown) => {
+    if (error instanceof ClusterError) throw error;
+    throw new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error });
+  });
   await cluster.kill(name);
   return name;
 }

@@ -10,14 +10,14 @@ import { nameFlag } from '../../model/status/missing.js';
 export function linksOfMembers({ nodes, name }: ClusterPlan): readonly LinkName[] {
   const central = nodes.filter(({ role }) => role === 'central').map((node) => node.name);
   if (central.length > 1) return linksAmong(central);
-  const [only = 'n1'] = central;
+  const [onlyNode = 'n1'] = central;
   throw new ClusterError(
     'E_FAULT_UNAVAILABLE',
     `"${name}" has only one central node, which is the leader whenever it is running`,
     {
       details: { fault: 'no-leader' },
       remedies: [
-        `corral fault pause ${only} --for 5s${nameFlag(name)}  # stops all responses for 5 s`,
+        `corral fault pause ${onlyNode} --for 5s${nameFlag(name)}  # stops all responses for 5 s`,
       ],
     },
   );

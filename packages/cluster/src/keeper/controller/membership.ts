@@ -17,8 +17,8 @@ import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import type { Member, StoreAdapter, Told } from '../../model/ask-stores/store-adapter.js';
 
-const patienceMs = 10_000;
-const pauseMs = 200;
+const retryTimeoutMs = 10_000;
+const retryIntervalMs = 200;
 
 /** The state of the cluster just before a membership change. */
 export type MembershipView = QuorumView & {
@@ -33,51 +33,51 @@ export type MembershipView = QuorumView & {
  * to remove it. Throws ClusterError E_NO_QUORUM or E_FAILED.
  */
 export async function announceMember(
-  coming: NodePlan,
+  newNode: NodePlan,
   view: MembershipView,
   store: StoreAdapter,
 ): Promise<Record<string, string>> {
-  const peerUrl = store.peerUrlOf(coming);
-  const clientUrl = `http://${coming.address}:2379`;
-  const urls = memberUrls(view, coming.name);
-  const added = await whenHealthy(view, undefined, () =>
+  const peerUrl = store.peerUrlOf(newNode);
+  const clientUrl = `http://${newNode.address}:2379`;
+  const urls = listMemberUrls(view, newNode.name);
+  const added = await retryWhileUnhealthy(view, undefined, () =>
     store.addMember(urls[0], peerUrl, view.user),
   );
   if (added?.kind === 'refused')
-    throw refusalError('the cluster refused a new member', added.why, view);
+    throw rejectionError('the cluster refused a new member', added.why, view);
   try {
     if (added === undefined) {
-      const message = `${coming.name} cannot join: the cluster did not respond in time`;
+      const message = `${newNode.name} cannot join: the cluster did not respond in time`;
       throw new ClusterError('E_FAILED', message);
     }
     // Include members that are down, because etcd compares this list with the cluster's membership.
-    const others = (await listMembers(urls, view, store, `${coming.name} cannot join`))
+    const existingMembers = (await listMembers(urls, view, store, `${newNode.name} cannot join`))
       .filter(({ peerUrls }) => !peerUrls.includes(peerUrl))
       .flatMap(({ id, name, peerUrls }) =>
-        peerUrls.map((one) => `${name === '' ? id : name}=${one}`),
+        peerUrls.map((url) => `${name === '' ? id : name}=${url}`),
       );
     return {
-      ...coming.environment,
-      ETCD_NAME: coming.name,
-      ETCD_INITIAL_CLUSTER: [...others, `${coming.name}=${peerUrl}`].join(','),
+      ...newNode.environment,
+      ETCD_NAME: newNode.name,
+      ETCD_INITIAL_CLUSTER: [...existingMembers, `${newNode.name}=${peerUrl}`].join(','),
       ETCD_INITIAL_CLUSTER_STATE: 'existing',
       ETCD_INITIAL_ADVERTISE_PEER_URLS: peerUrl,
-      ETCD_LISTEN_PEER_URLS: listenedUrl(coming, peerUrl),
+      ETCD_LISTEN_PEER_URLS: toListenUrl(newNode, peerUrl),
       ETCD_LISTEN_CLIENT_URLS: clientUrl,
       ETCD_ADVERTISE_CLIENT_URLS: clientUrl,
       ETCD_DISCOVERY: '',
     };
   } catch (error) {
     const id = added?.value;
-    await takeBack(coming, view, { urls, store, id }).catch(() => {
-      throw leftError(error, { peerUrl, id, cluster: view.status.name });
+    await removeMember(newNode, view, { urls, store, id }).catch(() => {
+      throw orphanedMemberError(error, { peerUrl, id, cluster: view.status.name });
     });
     throw error;
   }
 }
 
 /** Returns the listen URL for `peerUrl`. Its host may be a name, so it is replaced with the node's address. */
-function listenedUrl({ address }: NodePlan, peerUrl: string): string {
+function toListenUrl({ address }: NodePlan, peerUrl: string): string {
   const { protocol, port } = new URL(peerUrl);
   return `${protocol}//${address}:${port}`;
 }
@@ -88,41 +88,41 @@ export async function dismissMember(
   view: MembershipView,
   store: StoreAdapter,
 ): Promise<void> {
-  await takeBack(node, view, { urls: memberUrls(view, node.name), store });
+  await removeMember(node, view, { urls: listMemberUrls(view, node.name), store });
 }
 
 /** Without an `id`, the member is looked up by the node's address. */
-async function takeBack(
+async function removeMember(
   node: NodePlan,
   view: MembershipView,
-  on: { readonly urls: Urls; readonly store: StoreAdapter; readonly id?: string | undefined },
+  options: { readonly urls: Urls; readonly store: StoreAdapter; readonly id?: string | undefined },
 ): Promise<void> {
-  const { urls, store } = on;
-  const id = on.id ?? (await findMember(node, urls, view, store));
+  const { urls, store } = options;
+  const id = options.id ?? (await findMember(node, urls, view, store));
   if (id === undefined) return;
-  const removed = await whenHealthy(view, node.name, () =>
-    askAny(urls, (url) => store.removeMember(url, id, view.user)),
+  const removed = await retryWhileUnhealthy(view, node.name, () =>
+    tryEachMember(urls, (url) => store.removeMember(url, id, view.user)),
   );
   if (removed?.kind === 'done') return;
-  const why = removed?.why ?? 'no response';
-  throw refusalError(`the cluster refused to remove ${node.name}`, why, view, node.name);
+  const reason = removed?.why ?? 'no response';
+  throw rejectionError(`the cluster refused to remove ${node.name}`, reason, view, node.name);
 }
 
 /**
  * Builds an error from etcd's own message. The remedy is to pass a password, or to bring back the
  * missing members other than `leaving`.
  */
-function refusalError(
-  what: string,
-  why: string,
+function rejectionError(
+  summary: string,
+  reason: string,
   view: MembershipView,
   leaving?: string,
 ): ClusterError {
   const missing = explainMissing(view).missing.filter(({ node }) => node !== leaving);
-  const remedies: readonly Remedy[] = wantsRoot(why)
+  const remedies: readonly Remedy[] = wantsRoot(reason)
     ? ["pass root's credentials, because authentication is enabled: --user root:PASSWORD"]
     : bringBack(missing, view.status.name);
-  return new ClusterError('E_FAILED', `${what}: ${why}`, { remedies });
+  return new ClusterError('E_FAILED', `${summary}: ${reason}`, { remedies });
 }
 
 async function findMember(
@@ -140,20 +140,20 @@ async function listMembers(
   urls: Urls,
   view: MembershipView,
   store: StoreAdapter,
-  otherwise: string,
+  failedAction: string,
 ): Promise<readonly Member[]> {
-  const list = await askAny(urls, (url) => store.members(url, undefined, view.user));
+  const list = await tryEachMember(urls, (url) => store.members(url, undefined, view.user));
   if (list?.kind === 'done') return list.value;
-  const why = list?.why ?? 'no response';
-  throw refusalError(`${otherwise}: failed to list the cluster's members`, why, view);
+  const reason = list?.why ?? 'no response';
+  throw rejectionError(`${failedAction}: failed to list the cluster's members`, reason, view);
 }
 
 /** The error for a member that will never start, but could not be removed from the cluster again. */
-function leftError(
+function orphanedMemberError(
   error: unknown,
-  left: { readonly peerUrl: string; readonly id: string | undefined; readonly cluster: string },
+  orphan: { readonly peerUrl: string; readonly id: string | undefined; readonly cluster: string },
 ): ClusterError {
-  const { peerUrl, id, cluster } = left;
+  const { peerUrl, id, cluster } = orphan;
   const flag = nameFlag(cluster);
   const message = `${errorMessage(error)}. A member at ${peerUrl} is still registered, but will never start`;
   const remedies: readonly Remedy[] =
@@ -170,49 +170,52 @@ function leftError(
  * seconds. Does not retry if too few members are up to form a majority after the change. `leaving`
  * is undefined when a member is added.
  */
-async function whenHealthy<T>(
+async function retryWhileUnhealthy<T>(
   view: MembershipView,
   leaving: string | undefined,
-  ask: () => Promise<Told<T> | undefined>,
+  send: () => Promise<Told<T> | undefined>,
 ): Promise<Told<T> | undefined> {
   const { missing, slow } = explainMissing(view);
-  const lost = missing.filter(({ node }) => node !== leaving && !slow.includes(node)).length;
+  const downCount = missing.filter(({ node }) => node !== leaving && !slow.includes(node)).length;
   const { total } = countVoters(view.status);
-  const [staying, after] = leaving === undefined ? [total, total + 1] : [total - 1, total - 1];
-  const mayPass = lost === 0 || staying - lost > after / 2;
-  const deadline = systemClock.now() + patienceMs;
+  const [remainingCount, sizeAfter] =
+    leaving === undefined ? [total, total + 1] : [total - 1, total - 1];
+  const canSucceed = downCount === 0 || remainingCount - downCount > sizeAfter / 2;
+  const deadline = systemClock.now() + retryTimeoutMs;
   for (;;) {
-    const answer = await ask();
-    const why = answer?.kind === 'refused' ? answer.why : '';
-    const isEarly = /unhealthy cluster|not enough started/.test(why);
-    if (!isEarly || !mayPass || systemClock.now() >= deadline) return answer;
-    await systemClock.sleep(pauseMs);
+    const response = await send();
+    const reason = response?.kind === 'refused' ? response.why : '';
+    const isRetryable = /unhealthy cluster|not enough started/.test(reason);
+    if (!isRetryable || !canSucceed || systemClock.now() >= deadline) return response;
+    await systemClock.sleep(retryIntervalMs);
   }
 }
 
 type Urls = readonly [string, ...string[]];
 
 /** Tries each member until one succeeds or rejects the request for good. The request must be safe to repeat. */
-async function askAny<T>(
+async function tryEachMember<T>(
   urls: Urls,
-  ask: (url: string) => Promise<Told<T> | undefined>,
+  send: (url: string) => Promise<Told<T> | undefined>,
 ): Promise<Told<T> | undefined> {
-  let last: Told<T> | undefined;
+  let lastResponse: Told<T> | undefined;
   for (const url of urls) {
-    const answer = await ask(url);
-    if (answer?.kind === 'done' || answer?.isFinal === true) return answer;
-    last = answer ?? last;
+    const response = await send(url);
+    if (response?.kind === 'done' || response?.isFinal === true) return response;
+    lastResponse = response ?? lastResponse;
   }
-  return last;
+  return lastResponse;
 }
 
 /** Returns the client URLs of the running members other than `except`, with responsive members before slow ones. */
-function memberUrls(view: MembershipView, except: string): Urls {
+function listMemberUrls(view: MembershipView, except: string): Urls {
   const { status } = view;
-  const others = status.nodes.filter((one) => one.name !== except && one.state === 'running');
+  const candidates = status.nodes.filter(
+    (node) => node.name !== except && node.state === 'running',
+  );
   const [first, ...rest] = [
-    ...others.filter(({ raft, slowToAnswer }) => raft !== null && slowToAnswer !== true),
-    ...others.filter(({ slowToAnswer }) => slowToAnswer === true),
+    ...candidates.filter(({ raft, slowToAnswer }) => raft !== null && slowToAnswer !== true),
+    ...candidates.filter(({ slowToAnswer }) => slowToAnswer === true),
   ].flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
   if (status.state !== 'no-quorum' && first !== undefined) return [first, ...rest];
   throw noQuorumError('cannot change the membership', view);
@@ -222,15 +225,19 @@ function memberUrls(view: MembershipView, except: string): Urls {
  * Builds an E_NO_QUORUM error that lists the missing members, the reason for each, and the commands
  * that bring them back.
  */
-export function noQuorumError(what: string, view: QuorumView): ClusterError {
+export function noQuorumError(summary: string, view: QuorumView): ClusterError {
   const { reachable, missing } = explainMissing(view);
-  const { words: there, isEnough: enough } = countReachable(view);
-  const reasons = missing.map(({ node, why }) => `${node} ${why}`);
-  const all = [there, ...reasons, ...(enough ? ['an election is in progress'] : [])].join(', ');
+  const { words: reachableText, isEnough: hasMajority } = countReachable(view);
+  const reasons = missing.map(({ node, why: reason }) => `${node} ${reason}`);
+  const explanation = [
+    reachableText,
+    ...reasons,
+    ...(hasMajority ? ['an election is in progress'] : []),
+  ].join(', ');
   const remedies = bringBack(missing, view.status.name);
-  return new ClusterError('E_NO_QUORUM', `${what}: ${all}`, {
+  return new ClusterError('E_NO_QUORUM', `${summary}: ${explanation}`, {
     details: { reachable, missing },
-    remedies: enough
+    remedies: hasMajority
       ? [...remedies, `corral wait --for leader${nameFlag(view.status.name)}`]
       : remedies,
   });

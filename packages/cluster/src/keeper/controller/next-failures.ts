@@ -10,7 +10,7 @@ import type {
   RequestFailures,
 } from '../../model/runtime/request-failures.js';
 
-type Known = {
+type TrackedFault = {
   readonly id: number;
   readonly order: FailureOrder;
   outcome: FailureOutcome;
@@ -19,20 +19,20 @@ type Known = {
 };
 
 /** The number of faults to remember. A test suite may register faults indefinitely. */
-const knownMax = 1_000;
+const trackedMax = 1_000;
 
-export type NextFailuresOptions = {
+export type RequestFaultTrackerOptions = {
   readonly requests: RequestFailures;
   readonly clock: Clock;
   readonly killLeader: KillLeader;
 };
 
 export class NextFailures {
-  readonly #options: NextFailuresOptions;
-  readonly #known = new Map<number, Known>();
+  readonly #options: RequestFaultTrackerOptions;
+  readonly #tracked = new Map<number, TrackedFault>();
   #lastId = 0;
 
-  constructor(options: NextFailuresOptions) {
+  constructor(options: RequestFaultTrackerOptions) {
     this.#options = options;
   }
 
@@ -48,15 +48,20 @@ export class NextFailures {
    * Registers a fault, and resolves once arriving requests count toward it. Throws ClusterError as
    * `watch` does.
    */
-  async ask(order: FailureOrder): Promise<NextFailure> {
+  async ask(spec: FailureOrder): Promise<NextFailure> {
     await this.watch();
     this.#makeRoom();
     this.#lastId += 1;
     const outcome = { hit: null, problem: null };
-    const known: Known = { id: this.#lastId, order, outcome, over: new AbortController() };
-    this.#known.set(known.id, known);
-    void this.#follow(known);
-    return this.#tell(known);
+    const fault: TrackedFault = {
+      id: this.#lastId,
+      order: spec,
+      outcome,
+      over: new AbortController(),
+    };
+    this.#tracked.set(fault.id, fault);
+    void this.#awaitOutcome(fault);
+    return this.#toStatus(fault);
   }
 
   /**
@@ -64,12 +69,12 @@ export class NextFailures {
    * up to `waitMs` for its outcome.
    */
   async look(id: number, waitMs: number, signal: AbortSignal): Promise<NextFailure | undefined> {
-    const known = this.#known.get(id);
-    if (known === undefined) return undefined;
-    const isOver = AbortSignal.any([signal, known.over.signal]);
+    const fault = this.#tracked.get(id);
+    if (fault === undefined) return undefined;
+    const wakeSignal = AbortSignal.any([signal, fault.over.signal]);
     if (waitMs > 0)
-      await this.#options.clock.sleep(waitMs, { signal: isOver }).catch(() => undefined);
-    return this.#tell(known);
+      await this.#options.clock.sleep(waitMs, { signal: wakeSignal }).catch(() => undefined);
+    return this.#toStatus(fault);
   }
 
   /** Cancels all pending faults. */
@@ -77,26 +82,26 @@ export class NextFailures {
     return this.#options.requests.forget();
   }
 
-  async #follow(known: Known): Promise<void> {
+  async #awaitOutcome(fault: TrackedFault): Promise<void> {
     try {
-      known.outcome = await this.#options.requests.failNext(known.order);
+      fault.outcome = await this.#options.requests.failNext(fault.order);
     } catch (error) {
-      known.outcome = { hit: null, problem: errorMessage(error) };
+      fault.outcome = { hit: null, problem: errorMessage(error) };
     }
-    known.over.abort();
+    fault.over.abort();
   }
 
-  async #tell({ id, order, outcome }: Known): Promise<NextFailure> {
-    return { id, ...order, ...outcome, unwatched: await this.#options.requests.unwatched() };
+  async #toStatus({ id, order: spec, outcome }: TrackedFault): Promise<NextFailure> {
+    return { id, ...spec, ...outcome, unwatched: await this.#options.requests.unwatched() };
   }
 
   #makeRoom(): void {
-    if (this.#known.size < knownMax) return;
-    const oldest = [...this.#known.values()].find(({ over }) => over.signal.aborted);
+    if (this.#tracked.size < trackedMax) return;
+    const oldest = [...this.#tracked.values()].find(({ over: done }) => done.signal.aborted);
     if (oldest === undefined) {
-      const message = `too many request faults: ${knownMax} are already waiting for a matching request`;
+      const message = `too many request faults: ${trackedMax} are already waiting for a matching request`;
       throw new ClusterError('E_FAILED', message, { remedies: ['corral fault heal --all'] });
     }
-    this.#known.delete(oldest.id);
+    this.#tracked.delete(oldest.id);
   }
 }

@@ -8,7 +8,7 @@ import type { ClusterStatus } from '../../model/status/status.js';
 import { prove } from './boot.js';
 import type { Boot } from './boot.js';
 
-export type Reset = Omit<Boot, 'steps' | 'emit'> & {
+export type ResetContext = Omit<Boot, 'steps' | 'emit'> & {
   readonly healAll: () => Promise<void>;
   readonly start: (node: string) => Promise<void>;
   /** root:PASSWORD, needed if authentication is enabled. */
@@ -16,31 +16,31 @@ export type Reset = Omit<Boot, 'steps' | 'emit'> & {
 };
 
 /** Throws ClusterError, for example if the store requires a password and `user` is missing or wrong. */
-export async function resetCluster(reset: Reset): Promise<void> {
-  const { plan, handle, clock, signal } = reset;
-  await reset.healAll();
+export async function resetCluster(context: ResetContext): Promise<void> {
+  const { plan, handle, clock, signal } = context;
+  await context.healAll();
   await Promise.all(
     plan.nodes.map(async ({ name }) => {
       const { state } = await handle(name).inspect({ units: false });
-      if (state !== 'running') await reset.start(name);
+      if (state !== 'running') await context.start(name);
     }),
   );
   const status = await poll(
     async () => {
-      const now = await reset.status();
+      const current = await context.status();
       // Ignore alarms here, because clearing the store also clears them.
-      return judge(now.nodes, now.otherMembers).state === 'healthy' ? now : undefined;
+      return judge(current.nodes, current.otherMembers).state === 'healthy' ? current : undefined;
     },
     { clock, what: 'all nodes to be healthy', timeoutMs: bootLimitMs, intervalMaxMs: 50, signal },
   ).catch((error: unknown) => {
     throw new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error });
   });
-  await emptyStore(urlsOf(status), reset.user);
-  await prove(reset);
+  await emptyStore(listMemberUrls(status), context.user);
+  await prove(context);
 }
 
 /** Returns a client URL of each member, with the leader first. */
-function urlsOf({ nodes }: ClusterStatus): readonly string[] {
+function listMemberUrls({ nodes }: ClusterStatus): readonly string[] {
   const leader = leaderOf(nodes);
   const central = nodes.filter((node) => node.role === 'central' && node !== leader);
   return [leader, ...central].flatMap((node) => node?.clientUrls.slice(0, 1) ?? []);

@@ -13,19 +13,19 @@ export function routeOf(
   faults: readonly FaultRecord[],
   leader: string | null,
 ): readonly string[] {
-  const rankOf = (name: string): number =>
-    faults.reduce((sum, fault) => sum + harmOf(fault, name), name === leader ? 0 : 0.5);
+  const score = (name: string): number =>
+    faults.reduce((sum, fault) => sum + faultPenalty(fault, name), name === leader ? 0 : 0.5);
   return nodes
     .filter(({ plan }) => plan.role === 'central')
-    .toSorted((a, b) => rankOf(a.plan.name) - rankOf(b.plan.name))
+    .toSorted((a, b) => score(a.plan.name) - score(b.plan.name))
     .flatMap((node) => urlsForClients(node).slice(0, 1));
 }
 
 /** A node fault outweighs faults on all of a node's links together. */
-const nodeHarm = 1_000_000;
+const nodeFaultPenalty = 1_000_000;
 
-function harmOf({ spec }: FaultRecord, name: string): number {
-  if ('node' in spec) return spec.node === name ? nodeHarm : 0;
+function faultPenalty({ spec }: FaultRecord, name: string): number {
+  if ('node' in spec) return spec.node === name ? nodeFaultPenalty : 0;
   if (!('links' in spec)) return 0;
   return spec.links.filter(({ from, to }) => from === name || to === name).length;
 }

@@ -8,12 +8,12 @@ import { runsOn } from './components.js';
 import type { Component } from './components.js';
 
 /** How long etcd must stay healthy after a restart. This catches code that crashes on its first heartbeats. */
-const steadyMs = 100;
+const storeSteadyMs = 100;
 /**
  * How long other programs must keep running. It is longer, because nothing else shows that they
  * started properly.
  */
-const steadyAloneMs = 1_000;
+const otherSteadyMs = 1_000;
 
 export type CodeChangeOptions = {
   readonly component: Component;
@@ -32,15 +32,15 @@ export class CodeChange implements NodeChange {
   readonly steadyMs: number;
   readonly #options: CodeChangeOptions;
   /** Each node's code before this change, by node name. */
-  readonly #had = new Map<string, string | undefined>();
+  readonly #previousCode = new Map<string, string | undefined>();
 
   constructor(options: CodeChangeOptions) {
     const { component, text } = options;
     this.#options = options;
     this.version = codeName(text);
     this.title = `${component.name} ${this.version ?? 'the installed code'}`;
-    this.unit = unitOf(component);
-    this.steadyMs = this.unit === storeUnit ? steadyMs : steadyAloneMs;
+    this.unit = findWatchedUnit(component);
+    this.steadyMs = this.unit === storeUnit ? storeSteadyMs : otherSteadyMs;
   }
 
   refusal(node: NodeStatus): string | undefined {
@@ -58,8 +58,8 @@ export class CodeChange implements NodeChange {
 
   async apply(node: NodeHandle, state: NodeState): Promise<string | undefined> {
     const { component, text, bootLater = [] } = this.#options;
-    this.#had.set(node.plan.name, readCode(node.devFolder, component.program));
-    this.#put(node, text);
+    this.#previousCode.set(node.plan.name, readCode(node.devFolder, component.program));
+    this.#install(node, text);
     if (state !== 'running') return state;
     if (component.renewal.by === 'nothing')
       return `applies at the next start of ${component.program}`;
@@ -69,11 +69,11 @@ export class CodeChange implements NodeChange {
   }
 
   async undo(node: NodeHandle): Promise<void> {
-    this.#put(node, this.#had.get(node.plan.name));
+    this.#install(node, this.#previousCode.get(node.plan.name));
     await this.#restart(node);
   }
 
-  #put({ devFolder }: NodeHandle, text: string | undefined): void {
+  #install({ devFolder }: NodeHandle, text: string | undefined): void {
     const { program } = this.#options.component;
     if (text === undefined) removeCode(devFolder, program);
     else writeCode(devFolder, program, text);
@@ -94,7 +94,7 @@ export function codeName(text: string | undefined): Version {
 }
 
 /** Returns the unit whose health shows whether a restart succeeded. */
-function unitOf({ renewal }: Component): string | undefined {
+function findWatchedUnit({ renewal }: Component): string | undefined {
   if (renewal.by === 'unit') return renewal.unit;
   return renewal.by === 'boot' ? storeUnit : undefined;
 }

@@ -19,35 +19,39 @@ export type Component = {
   readonly renewal: ReloadStrategy;
 };
 
-export const components: readonly Component[] = builtinPrograms.flatMap((own: BuiltinProgram) => {
-  if (own.dev === undefined) return [];
-  const { name, aliases = [], renewal, isLibrary = false } = own.dev;
-  const sources = `packages/${own.package}/src`;
-  return [
-    {
-      name: name as ComponentName,
-      program: own.name,
-      entry: `${sources}/${own.main}.ts`,
-      library: isLibrary ? `${sources}/index.ts` : undefined,
-      aliases: [own.name, ...aliases].filter((word) => word !== name),
-      renewal,
-    },
-  ];
-});
+export const components: readonly Component[] = builtinPrograms.flatMap(
+  (builtin: BuiltinProgram) => {
+    if (builtin.dev === undefined) return [];
+    const { name, aliases = [], renewal, isLibrary = false } = builtin.dev;
+    const sources = `packages/${builtin.package}/src`;
+    return [
+      {
+        name: name as ComponentName,
+        program: builtin.name,
+        entry: `${sources}/${builtin.main}.ts`,
+        library: isLibrary ? `${sources}/index.ts` : undefined,
+        aliases: [builtin.name, ...aliases].filter((alias) => alias !== name),
+        renewal,
+      },
+    ];
+  },
+);
 
 /** Returns the component with this name or alias, or undefined. */
-export function componentOf(word: string): Component | undefined {
-  return components.find(({ name, aliases }) => name === word || aliases.includes(word));
+export function componentOf(nameOrAlias: string): Component | undefined {
+  return components.find(
+    ({ name, aliases }) => name === nameOrAlias || aliases.includes(nameOrAlias),
+  );
 }
 
 /** Like `lookUpComponent`, but throws ClusterError E_USAGE with a list of the valid names. */
-export function findComponent(word: string): Component {
-  const found = componentOf(word);
-  if (found !== undefined) return found;
+export function findComponent(nameOrAlias: string): Component {
+  const component = componentOf(nameOrAlias);
+  if (component !== undefined) return component;
   const list = components
     .map(({ name, aliases }) => (aliases.length === 0 ? name : `${name} (${aliases.join(', ')})`))
     .join(', ');
-  throw new ClusterError('E_USAGE', `unknown component "${word}". Components: ${list}`);
+  throw new ClusterError('E_USAGE', `unknown component "${nameOrAlias}". Components: ${list}`);
 }
 
 /** Whether the node runs the component, or is configured to. */

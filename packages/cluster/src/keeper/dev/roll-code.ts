@@ -24,17 +24,17 @@ export type RollRequest = CodeChangeOptions & {
 };
 
 /** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and E_DEV_WORSE afterwards. */
-export async function rollCode(request: RollRequest, world: RollWorld): Promise<RollReport> {
+export async function rollCode(request: RollRequest, rolloutEnv: RollWorld): Promise<RollReport> {
   const { component, text, names } = request;
   const change = new CodeChange(request);
   // Deployed code can be removed from a node in any state.
-  const rolled = await rollNodes(change, { names, inAnyState: text === undefined }, world);
-  const { nodes, skipped, ms } = rolled;
+  const result = await rollNodes(change, { names, inAnyState: text === undefined }, rolloutEnv);
+  const { nodes, skipped, ms } = result;
   const { name, program } = component;
   return { component: name, program, code: change.version, nodes, skipped, ms };
 }
 
-const name = 'discovery';
+const discoveryStepName = 'discovery';
 
 /**
  * Restarts the cluster's discovery service, which does not run on a node, with new code. If that
@@ -48,15 +48,15 @@ export async function rollDiscovery(
 ): Promise<RollReport> {
   const { devFolder } = discovery;
   const { program } = component;
-  const begun = clock.now();
+  const startedAt = clock.now();
   const report = { component: component.name, program, code: codeName(text), skipped: [] };
   if (devFolder === undefined) {
     if (text === undefined) return { ...report, nodes: [], ms: 0 };
     throw new ClusterError('E_FAILED', `this runtime cannot change the code of ${program}`);
   }
-  const had = readCode(devFolder, program);
-  const names = { node: name, was: codeName(had), now: codeName(text) };
-  if (had === text) return { ...report, nodes: [{ ...names, ms: 0 }], ms: 0 };
+  const previousCode = readCode(devFolder, program);
+  const versions = { node: discoveryStepName, was: codeName(previousCode), now: codeName(text) };
+  if (previousCode === text) return { ...report, nodes: [{ ...versions, ms: 0 }], ms: 0 };
   const wasRunning = discovery.url !== undefined;
   const apply = async (code: string | undefined): Promise<void> => {
     if (code === undefined) removeCode(devFolder, program);
@@ -64,22 +64,29 @@ export async function rollDiscovery(
     await discovery.stop();
     if (wasRunning) await discovery.start();
   };
-  emit({ kind: 'step', name, state: 'started' });
+  emit({ kind: 'step', name: discoveryStepName, state: 'started' });
   try {
     await apply(text);
   } catch (error) {
-    const told = await apply(had).then(
+    const rollbackText = await apply(previousCode).then(
       () => 'the previous code was restored',
-      (again: unknown) => `it also failed to start with the previous code: ${errorMessage(again)}`,
+      (rollbackError: unknown) =>
+        `it also failed to start with the previous code: ${errorMessage(rollbackError)}`,
     );
     throw new ClusterError(
       'E_DEV_WORSE',
-      `${component.name} ${names.now ?? ''} failed to start: ${errorMessage(error)}; ${told}`,
+      `${component.name} ${versions.now ?? ''} failed to start: ${errorMessage(error)}; ${rollbackText}`,
       { cause: error },
     );
   }
-  const ms = Math.round(clock.now() - begun);
-  const words = `${names.was ?? 'installed code'} → ${names.now ?? 'installed code'}`;
-  emit({ kind: 'step', name, state: 'done', ms, text: `${words} · ${discovery.url ?? 'stopped'}` });
-  return { ...report, nodes: [{ ...names, ms }], ms };
+  const ms = Math.round(clock.now() - startedAt);
+  const changeText = `${versions.was ?? 'installed code'} → ${versions.now ?? 'installed code'}`;
+  emit({
+    kind: 'step',
+    name: discoveryStepName,
+    state: 'done',
+    ms,
+    text: `${changeText} · ${discovery.url ?? 'stopped'}`,
+  });
+  return { ...report, nodes: [{ ...versions, ms }], ms };
 }

@@ -5,87 +5,93 @@ import type { ClusterEvent, ElectionStep, Happening } from '../../model/news/new
 
 export type Election = Extract<Happening, { readonly kind: 'election' }> & { readonly at: number };
 
-type Step = ElectionStep & { readonly term: number };
+type TermStep = ElectionStep & { readonly term: number };
 /** A member logged that it follows a leader, which may be a new one or the same one again. */
-type Following = Omit<Step, 'did'> & { readonly did: 'follows'; readonly about: string };
-type Said = Step | Following;
+type FollowStep = Omit<TermStep, 'did'> & { readonly did: 'follows'; readonly about: string };
+type LogRecord = TermStep | FollowStep;
 
 /** Maps a hex member ID to its node name. Only members that have responded to a status request are known. */
-type NameOf = (id: string) => string | undefined;
+type ResolveName = (id: string) => string | undefined;
 
-export function readSteps(node: string, lines: readonly string[], nameOf: NameOf): readonly Said[] {
+export function readSteps(
+  node: string,
+  lines: readonly string[],
+  resolveName: ResolveName,
+): readonly LogRecord[] {
   return lines.flatMap((line) => {
-    const found = line.startsWith('{') ? readOwn(line, nameOf) : readEtcd(line, nameOf);
-    return found === undefined ? [] : [{ node, ...found }];
+    const record = line.startsWith('{')
+      ? parseCorralLine(line, resolveName)
+      : parseEtcdLine(line, resolveName);
+    return record === undefined ? [] : [{ node, ...record }];
   });
 }
 
-type Found = Omit<Step, 'node'> | Omit<Following, 'node'>;
+type ParsedLine = Omit<TermStep, 'node'> | Omit<FollowStep, 'node'>;
 
-function readOwn(line: string, nameOf: NameOf): Found | undefined {
-  const said = ownWords.find((words) => line.includes(`"msg":"${words}"`));
+function parseCorralLine(line: string, resolveName: ResolveName): ParsedLine | undefined {
+  const message = corralMessages.find((text) => line.includes(`"msg":"${text}"`));
   // The last line may be incomplete.
-  if (said === undefined || !line.endsWith('}')) return undefined;
+  if (message === undefined || !line.endsWith('}')) return undefined;
   const fields = JSON.parse(line) as Readonly<Record<string, string>>;
-  const named = (field: string): string => {
+  const memberName = (field: string): string => {
     const { [field]: id = '', [`${field}Name`]: name = id } = fields;
-    return nameOf(id) ?? name;
+    return resolveName(id) ?? name;
   };
   const common = { at: Date.parse(fields['time'] ?? ''), term: Number(fields['term']) };
-  switch (said) {
+  switch (message) {
     case 'lost leader':
-      return { ...common, did: 'lost-leader', about: named('leader') };
+      return { ...common, did: 'lost-leader', about: memberName('leader') };
     case 'stands for election':
       return { ...common, did: 'stood' };
     case 'votes':
-      return { ...common, did: 'voted', about: named('candidate') };
+      return { ...common, did: 'voted', about: memberName('candidate') };
     case 'leader elected':
       if (fields['role'] === 'leader') return { ...common, did: 'won' };
-      return { ...common, did: 'follows', about: named('leader') };
+      return { ...common, did: 'follows', about: memberName('leader') };
   }
 }
 
-const ownWords = ['lost leader', 'stands for election', 'votes', 'leader elected'] as const;
+const corralMessages = ['lost leader', 'stands for election', 'votes', 'leader elected'] as const;
 
 /**
  * Matches lines such as `2026-12-21 13:19:40.123456 I | raft: 8e9e05c52164694d became leader at
  * term 3`. The time is UTC.
  */
-const etcdLine = /^([\d-]{10}) ([\d:]{8}\.\d{3})\d* \w \| raft: (.*) at term (\d+)$/;
-const etcdAbout =
+const etcdLinePattern = /^([\d-]{10}) ([\d:]{8}\.\d{3})\d* \w \| raft: (.*) at term (\d+)$/;
+const etcdActionPattern =
   /\b(lost leader|elected leader|changed leader from \w+ to|cast MsgVote for) (\w+)/;
 
-function readEtcd(line: string, nameOf: NameOf): Found | undefined {
-  const [, day, clock, text = '', term] = etcdLine.exec(line) ?? [];
+function parseEtcdLine(line: string, resolveName: ResolveName): ParsedLine | undefined {
+  const [, day, time, text = '', term] = etcdLinePattern.exec(line) ?? [];
   if (day === undefined) return undefined;
-  const common = { at: Date.parse(`${day}T${clock ?? ''}Z`), term: Number(term) };
+  const common = { at: Date.parse(`${day}T${time ?? ''}Z`), term: Number(term) };
   if (text.endsWith(' became leader')) return { ...common, did: 'won' };
   if (text.endsWith(' became candidate')) return { ...common, did: 'stood' };
-  const [, what, id = ''] = etcdAbout.exec(text) ?? [];
-  if (what === undefined) return undefined;
-  const about = nameOf(id) ?? id;
-  if (what === 'lost leader') return { ...common, did: 'lost-leader', about };
-  return { ...common, did: what === 'cast MsgVote for' ? 'voted' : 'follows', about };
+  const [, action, id = ''] = etcdActionPattern.exec(text) ?? [];
+  if (action === undefined) return undefined;
+  const about = resolveName(id) ?? id;
+  if (action === 'lost leader') return { ...common, did: 'lost-leader', about };
+  return { ...common, did: action === 'cast MsgVote for' ? 'voted' : 'follows', about };
 }
 
 /** Returns the elections that were won after the election `since`, each with the steps that led to it. */
 export function electionsOf(
-  said: readonly Said[],
+  records: readonly LogRecord[],
   since: { readonly at: number; readonly leader: string | null; readonly term: number },
 ): readonly Omit<Election, 'waitedMs'>[] {
-  const sorted = said.filter(({ at }) => at > since.at).sort((a, b) => a.at - b.at);
-  const wins = winsOf(sorted);
-  const acts = [...sorted.filter(isAct), ...wins];
-  const news = wins.filter(({ term }) => term > since.term);
-  return news.map((win, i) => {
-    const last = news[i - 1] ?? { ...since, node: since.leader };
-    const own = acts.filter(({ term }) => term > last.term && term <= win.term);
-    const losses = [...new Set(own.map(({ node }) => node))].flatMap(
-      (node) => lossOf(node, sorted, { after: last.at, win }) ?? [],
+  const sorted = records.filter(({ at }) => at > since.at).sort((a, b) => a.at - b.at);
+  const wins = findWins(sorted);
+  const actions = [...sorted.filter(isCandidacyOrVote), ...wins];
+  const newWins = wins.filter(({ term }) => term > since.term);
+  return newWins.map((win, i) => {
+    const previous = newWins[i - 1] ?? { ...since, node: since.leader };
+    const termActions = actions.filter(({ term }) => term > previous.term && term <= win.term);
+    const losses = [...new Set(termActions.map(({ node }) => node))].flatMap(
+      (node) => findLeaderLoss(node, sorted, { after: previous.at, win }) ?? [],
     );
-    const steps = [...losses, ...own].sort((a, b) => a.at - b.at).map(withoutTerm);
+    const steps = [...losses, ...termActions].sort((a, b) => a.at - b.at).map(withoutTerm);
     const { at, term, node: leader } = win;
-    return { kind: 'election', at, term, leader, before: last.node, steps };
+    return { kind: 'election', at, term, leader, before: previous.node, steps };
   });
 }
 
@@ -94,19 +100,19 @@ export function electionsOf(
  * win is inferred from its followers. The latest win is never inferred, because the winner's own
  * line may arrive slightly after theirs.
  */
-function winsOf(said: readonly Said[]): readonly Step[] {
-  const own = said.filter((line): line is Step => line.did === 'won');
-  const lastTerm = Math.max(0, ...own.map(({ term }) => term));
-  const told = said.flatMap((line): Step[] =>
+function findWins(records: readonly LogRecord[]): readonly TermStep[] {
+  const loggedWins = records.filter((line): line is TermStep => line.did === 'won');
+  const lastTerm = Math.max(0, ...loggedWins.map(({ term }) => term));
+  const inferredWins = records.flatMap((line): TermStep[] =>
     line.did === 'follows' && line.term < lastTerm
       ? [{ at: line.at, term: line.term, node: line.about, did: 'won' }]
       : [],
   );
-  const byTerm = new Map([...told.reverse(), ...own].map((win) => [win.term, win]));
+  const byTerm = new Map([...inferredWins.reverse(), ...loggedWins].map((win) => [win.term, win]));
   return [...byTerm.values()].sort((a, b) => a.term - b.term);
 }
 
-function isAct(line: Said): line is Step {
+function isCandidacyOrVote(line: LogRecord): line is TermStep {
   return line.did === 'stood' || line.did === 'voted';
 }
 
@@ -114,12 +120,12 @@ function isAct(line: Said): line is Step {
  * Returns the step in which `node` lost its leader before the election `win`. An earlier loss does
  * not count if the node found its leader again.
  */
-function lossOf(
+function findLeaderLoss(
   node: string,
-  said: readonly Said[],
-  { after, win }: { readonly after: number; readonly win: Step },
-): Step | undefined {
-  const last = said.findLast(
+  records: readonly LogRecord[],
+  { after, win }: { readonly after: number; readonly win: TermStep },
+): TermStep | undefined {
+  const last = records.findLast(
     (line) =>
       line.node === node &&
       line.at <= win.at &&
@@ -128,7 +134,7 @@ function lossOf(
   return last?.did === 'lost-leader' && last.at > after ? last : undefined;
 }
 
-function withoutTerm({ at, node, did, about }: Step): ElectionStep {
+function withoutTerm({ at, node, did, about }: TermStep): ElectionStep {
   return { at, node, did, ...(about === undefined ? {} : { about }) };
 }
 
@@ -143,28 +149,30 @@ export function outageBegin(
   central: readonly string[],
 ): number | undefined {
   const losses = steps.filter(({ did }) => did === 'lost-leader');
-  const decisive = losses[Math.ceil(central.length / 2) - 1] ?? losses.at(-1);
-  const noticed = (decisive ?? steps.find(({ did }) => did !== 'won'))?.at;
-  const lastWin = events.findLast((event) => event.kind === 'election' && event.at < at)?.at ?? 0;
+  const decisiveLoss = losses[Math.ceil(central.length / 2) - 1] ?? losses.at(-1);
+  const noticedAt = (decisiveLoss ?? steps.find(({ did }) => did !== 'won'))?.at;
+  const lastWinAt = events.findLast((event) => event.kind === 'election' && event.at < at)?.at ?? 0;
   // Use each event's completion time, because a leader that is being stopped keeps serving until it
   // hands over.
-  const earlier = events.filter((event) => {
+  const earlierEvents = events.filter((event) => {
     const time = doneAt(event);
-    return time > lastWin && time <= (noticed ?? at);
+    return time > lastWinAt && time <= (noticedAt ?? at);
   });
-  const healed = earlier.flatMap((event) => (event.kind === 'healed' ? [event.fault] : []));
-  const fault = earlier.find(
+  const healedIds = earlierEvents.flatMap((event) =>
+    event.kind === 'healed' ? [event.fault] : [],
+  );
+  const fault = earlierEvents.find(
     (event) =>
       event.kind === 'fault' &&
       before !== null &&
-      silences(event, before, central) &&
-      !healed.some((id) => id === event.fault),
+      blocksQuorum(event, before, central) &&
+      !healedIds.some((id) => id === event.fault),
   );
-  return fault === undefined ? noticed : doneAt(fault);
+  return fault === undefined ? noticedAt : doneAt(fault);
 }
 
 /** Whether the fault prevents `leader` from reaching a majority. */
-function silences(
+function blocksQuorum(
   { spec }: Extract<ClusterEvent, { readonly kind: 'fault' }>,
   leader: string,
   central: readonly string[],
@@ -172,10 +180,10 @@ function silences(
   if ('node' in spec) return spec.node === leader;
   if (spec.kind === 'no-leader') return true;
   const blocked = blockedLinks(spec);
-  const lost = central.filter(
+  const unreachable = central.filter(
     (name) =>
       name !== leader &&
       blocked.some(({ from, to }) => [from, to].sort().join() === [name, leader].sort().join()),
   );
-  return central.length - lost.length <= central.length / 2;
+  return central.length - unreachable.length <= central.length / 2;
 }

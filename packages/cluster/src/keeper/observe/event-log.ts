@@ -2,34 +2,34 @@
 import { inOrderOfTime } from '../../model/news/event-times.js';
 import type { ClusterEvent, ClusterNews, Happening, Past } from '../../model/news/news.js';
 
-const keptMax = 10_000;
+const eventsMax = 10_000;
 
 export class EventLog {
   readonly #max: number;
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
-  #kept: ClusterEvent[] = [];
+  #events: ClusterEvent[] = [];
   #nextId: number;
 
   /**
    * `firstId` must exceed every ID from earlier logs of the same cluster. Pass the current time in
    * milliseconds.
    */
-  constructor(firstId: number, max = keptMax) {
+  constructor(firstId: number, max = eventsMax) {
     this.#nextId = firstId;
     this.#max = max;
   }
 
   get all(): readonly ClusterEvent[] {
-    return this.#kept;
+    return this.#events;
   }
 
-  add(at: number, happening: Happening, tookMs?: number): ClusterEvent {
-    const took = tookMs === undefined ? {} : { tookMs };
-    const event = { ...happening, id: this.#nextId, at, ...took };
+  add(at: number, data: Happening, tookMs?: number): ClusterEvent {
+    const durationField = tookMs === undefined ? {} : { tookMs };
+    const event = { ...data, id: this.#nextId, at, ...durationField };
     this.#nextId += 1;
-    this.#kept.push(event);
+    this.#events.push(event);
     // Trim only occasionally, because it copies all retained events.
-    if (this.#kept.length >= this.#max * 1.1) this.#kept = this.#kept.slice(-this.#max);
+    if (this.#events.length >= this.#max * 1.1) this.#events = this.#events.slice(-this.#max);
     for (const listener of this.#listeners) listener(event);
     return event;
   }
@@ -39,12 +39,12 @@ export class EventLog {
    * all retained events.
    */
   after(id: number): Past {
-    const first = this.#kept[0]?.id ?? this.#nextId;
+    const oldestId = this.#events[0]?.id ?? this.#nextId;
     // The ID comes from an earlier log, and the clock has been set back since.
-    if (id >= this.#nextId) return { events: this.#kept, isWhole: false };
+    if (id >= this.#nextId) return { events: this.#events, isWhole: false };
     return {
-      events: this.#kept.filter((event) => event.id > id),
-      isWhole: id === 0 || id >= first - 1,
+      events: this.#events.filter((event) => event.id > id),
+      isWhole: id === 0 || id >= oldestId - 1,
     };
   }
 
@@ -64,13 +64,13 @@ export class EventLog {
  * ID from which a reader that disconnects can continue without missing an event.
  */
 export function newsInOrder(events: readonly ClusterEvent[]): readonly ClusterNews[] {
-  let behind = Infinity;
-  const news = inOrderOfTime(events)
+  let lowestLaterId = Infinity;
+  const updates = inOrderOfTime(events)
     .toReversed()
     .map((event): ClusterNews => {
-      const resume = Math.min(event.id, behind - 1);
-      behind = Math.min(event.id, behind);
+      const resume = Math.min(event.id, lowestLaterId - 1);
+      lowestLaterId = Math.min(event.id, lowestLaterId);
       return { kind: 'event', event, ...(resume === event.id ? {} : { resume }) };
     });
-  return news.reverse();
+  return updates.reverse();
 }

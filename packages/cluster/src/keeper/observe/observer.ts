@@ -13,7 +13,7 @@ import type { ClusterEvent, ClusterNews, Happening, Past } from '../../model/new
 import { ratesOf, readCounters } from './rates.js';
 import type { Counters } from './rates.js';
 
-export type Sights = {
+export type MonitorSource = {
   status(options: InspectOptions): Promise<ClusterStatus>;
   faults(): readonly FaultRecord[];
   /** Whether nodes are being started and stopped because of a deliberate change to the cluster. */
@@ -26,66 +26,68 @@ export type Sights = {
   metrics(clientUrl: string): Promise<string | undefined>;
 };
 
-const pauseMs = { calm: 1_000, moving: 50 };
-const ratesMs = 2_000;
+const pollIntervalMs = { calm: 1_000, moving: 50 };
+const ratesIntervalMs = 2_000;
 /** Unit states are refreshed on every tenth poll. The other polls may use cached states. */
-const looksPerUnits = 10;
+const pollsPerUnitRefresh = 10;
 /**
  * More lines than a member logs over several elections. The limit matters because a member may run
  * for weeks before anyone watches.
  */
-const logLines = 2_000;
+const logLinesMax = 2_000;
 /** How long log lines may lag behind the status. */
-const logLateMs = 1_000;
-const movingMs = 3_000;
+const logDelayMaxMs = 1_000;
+const fastPollingMs = 3_000;
 /** How long a node may take to complete a requested action. */
-const orderMs = 60_000;
+const actionDurationMaxMs = 60_000;
 
 export class Observer {
   readonly log: EventLog;
-  readonly #sights: Sights;
+  readonly #source: MonitorSource;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #watchers = new Set<(news: ClusterNews) => void>();
-  readonly #names = new Map<string, string>();
-  #standing: Extract<ClusterNews, { readonly kind: 'status' }> | undefined;
-  #shown = '';
-  #looks = 0;
+  readonly #watchers = new Set<(update: ClusterNews) => void>();
+  readonly #namesById = new Map<string, string>();
+  #lastStatus: Extract<ClusterNews, { readonly kind: 'status' }> | undefined;
+  #lastStatusJson = '';
+  #pollCount = 0;
   #wasChanging = false;
   /** The wall time of the last poll, which may be long ago. */
-  #lookedAt = 0;
-  #lastLook: Promise<void> = Promise.resolve();
+  #lastPollAt = 0;
+  #lastPoll: Promise<void> = Promise.resolve();
   #isRunning = false;
   #wake: () => void = () => undefined;
   /** The monotonic time until which the cluster is polled at the fast interval. */
-  #movingUntil = 0;
+  #fastPollingUntil = 0;
   /** The last election that was recorded. */
-  #won: { readonly at: number; readonly leader: string | null; readonly term: number };
+  #lastElection: { readonly at: number; readonly leader: string | null; readonly term: number };
   /** The monotonic time since which the status has shown a leader whose election is in no log. */
   #unexplainedSince: number | undefined;
-  #counted: { readonly at: number; readonly members: ReadonlyMap<string, Counters> } | undefined;
+  #lastCounters:
+    | { readonly at: number; readonly members: ReadonlyMap<string, Counters> }
+    | undefined;
 
   /**
    * Elections before `since` (milliseconds since the epoch) are not recorded. This excludes those
    * from before the cluster was last stopped.
    */
-  constructor(options: { sights: Sights; clock: Clock; logger: Logger; since: number }) {
-    this.#sights = options.sights;
+  constructor(options: { sights: MonitorSource; clock: Clock; logger: Logger; since: number }) {
+    this.#source = options.sights;
     this.#clock = options.clock;
     this.#logger = options.logger;
     this.log = new EventLog(options.clock.wallTime());
-    this.#won = { at: options.since, leader: null, term: 0 };
+    this.#lastElection = { at: options.since, leader: null, term: 0 };
   }
 
   /**
    * Records an event and polls faster for a while, because the cluster is likely to change. `at` is
    * the time at which the event started.
    */
-  tell(happening: Happening, at?: number): void {
+  tell(data: Happening, at?: number): void {
     const now = this.#clock.wallTime();
-    if (at === undefined || at >= now) this.log.add(now, happening);
-    else this.log.add(at, happening, now - at);
-    this.#movingUntil = this.#clock.now() + movingMs;
+    if (at === undefined || at >= now) this.log.add(now, data);
+    else this.log.add(at, data, now - at);
+    this.#fastPollingUntil = this.#clock.now() + fastPollingMs;
     this.#wake();
   }
 
@@ -94,13 +96,13 @@ export class Observer {
    * have finished by now.
    */
   async past(after: number, elections: boolean): Promise<Past> {
-    if (elections) await this.#look();
+    if (elections) await this.#poll();
     while (elections && this.#unexplainedSince !== undefined) {
-      await this.#clock.sleep(pauseMs.moving);
-      await this.#look();
+      await this.#clock.sleep(pollIntervalMs.moving);
+      await this.#poll();
     }
-    const past = this.log.after(after);
-    return elections ? { ...past, events: inOrderOfTime(past.events) } : past;
+    const history = this.log.after(after);
+    return elections ? { ...history, events: inOrderOfTime(history.events) } : history;
   }
 
   /**
@@ -109,28 +111,28 @@ export class Observer {
    */
   async watch(
     { after }: { readonly after?: number | undefined },
-    emit: (news: ClusterNews) => void,
+    emit: (update: ClusterNews) => void,
     signal: AbortSignal,
   ): Promise<void> {
     const from = after ?? this.log.nextId - 1;
-    const isFirst = this.#watchers.size === 0 || this.#standing === undefined;
+    const isFirst = this.#watchers.size === 0 || this.#lastStatus === undefined;
     if (isFirst) {
       // Nothing polls while nobody watches, so the last status and counters are stale.
-      this.#counted = undefined;
-      await this.#look();
+      this.#lastCounters = undefined;
+      await this.#poll();
     }
     if (signal.aborted) return;
-    if (this.#standing !== undefined) emit(this.#standing);
+    if (this.#lastStatus !== undefined) emit(this.#lastStatus);
     const { events, isWhole } = this.log.after(from);
     if (!isWhole) emit({ kind: 'missed', first: events[0]?.id ?? this.log.nextId });
-    for (const news of newsInOrder(events)) emit(news);
-    const stop = this.log.listen((event) => emit({ kind: 'event', event }));
+    for (const update of newsInOrder(events)) emit(update);
+    const unsubscribe = this.log.listen((event) => emit({ kind: 'event', event }));
     this.#watchers.add(emit);
     if (!this.#isRunning) void this.#run();
     await new Promise<void>((resolve) => {
       signal.addEventListener('abort', () => resolve(), { once: true });
     });
-    stop();
+    unsubscribe();
     this.#watchers.delete(emit);
     if (this.#watchers.size === 0) this.#wake();
   }
@@ -138,13 +140,13 @@ export class Observer {
   async #run(): Promise<void> {
     this.#isRunning = true;
     for (;;) {
-      const isMoving =
-        this.#clock.now() < this.#movingUntil ||
+      const pollsFast =
+        this.#clock.now() < this.#fastPollingUntil ||
         this.#unexplainedSince !== undefined ||
-        (this.#standing !== undefined && isElecting(this.#standing.status));
-      await this.#pause(isMoving ? pauseMs.moving : pauseMs.calm);
+        (this.#lastStatus !== undefined && isElecting(this.#lastStatus.status));
+      await this.#pause(pollsFast ? pollIntervalMs.moving : pollIntervalMs.calm);
       if (this.#watchers.size === 0) break;
-      await this.#look().catch((error: unknown) => {
+      await this.#poll().catch((error: unknown) => {
         this.#logger.warn('failed to poll the cluster status', { error: errorMessage(error) });
       });
     }
@@ -162,121 +164,130 @@ export class Observer {
   }
 
   /** Serializes polls. Of two concurrent polls, the older could finish last and report a stale status. */
-  #look(): Promise<void> {
-    const look = this.#lastLook.then(() => this.#lookNow());
-    this.#lastLook = look.catch(() => undefined);
-    return look;
+  #poll(): Promise<void> {
+    const result = this.#lastPoll.then(() => this.#pollNow());
+    this.#lastPoll = result.catch(() => undefined);
+    return result;
   }
 
-  async #lookNow(): Promise<void> {
-    const asTold = this.#looks % looksPerUnits !== 0;
-    this.#looks += 1;
-    const status = await this.#sights.status({ units: true, asTold });
+  async #pollNow(): Promise<void> {
+    const allowCached = this.#pollCount % pollsPerUnitRefresh !== 0;
+    this.#pollCount += 1;
+    const status = await this.#source.status({ units: true, asTold: allowCached });
     for (const { memberId, name } of status.nodes) {
-      if (memberId !== null) this.#names.set(memberId, name);
+      if (memberId !== null) this.#namesById.set(memberId, name);
     }
-    this.#tellNodes(status);
-    const faults = this.#sights.faults();
-    this.#standing = { kind: 'status', status, faults };
-    const shown = JSON.stringify([status, faults]);
-    if (shown !== this.#shown) this.#spread(this.#standing);
-    this.#shown = shown;
-    await Promise.all([this.#tellElections(status), this.#tellRates(status)]);
+    this.#detectNodeChanges(status);
+    const faults = this.#source.faults();
+    this.#lastStatus = { kind: 'status', status, faults };
+    const statusJson = JSON.stringify([status, faults]);
+    if (statusJson !== this.#lastStatusJson) this.#broadcast(this.#lastStatus);
+    this.#lastStatusJson = statusJson;
+    await Promise.all([this.#detectElections(status), this.#updateRates(status)]);
   }
 
-  #spread(news: ClusterNews): void {
-    for (const emit of this.#watchers) emit(news);
+  #broadcast(update: ClusterNews): void {
+    for (const emit of this.#watchers) emit(update);
   }
 
   /** Records the nodes whose state changed without a fault or a requested action. */
-  #tellNodes({ nodes }: ClusterStatus): void {
-    const before = new Map(this.#standing?.status.nodes.map((node) => [node.name, node]));
+  #detectNodeChanges({ nodes }: ClusterStatus): void {
+    const before = new Map(this.#lastStatus?.status.nodes.map((node) => [node.name, node]));
     const at = this.#clock.wallTime();
-    const isChanging = this.#sights.isChanging();
+    const isChanging = this.#source.isChanging();
     // A change that was in progress at the last poll may have affected nodes before it finished.
-    const isMeantForAll = isChanging || this.#wasChanging;
+    const areChangesExpected = isChanging || this.#wasChanging;
     this.#wasChanging = isChanging;
-    for (const { name, state, faults } of isMeantForAll ? [] : nodes) {
-      const last = before.get(name);
-      if (last === undefined || last.state === state || faults.length > 0) continue;
-      if (this.#sights.isBreaking(name)) continue;
-      if (isMeant(this.log.all, { node: name, state, since: this.#lookedAt - orderMs })) continue;
+    for (const { name, state, faults } of areChangesExpected ? [] : nodes) {
+      const previous = before.get(name);
+      if (previous === undefined || previous.state === state || faults.length > 0) continue;
+      if (this.#source.isBreaking(name)) continue;
+      if (
+        isExpectedState(this.log.all, {
+          node: name,
+          state,
+          since: this.#lastPollAt - actionDurationMaxMs,
+        })
+      )
+        continue;
       this.log.add(at, { kind: 'node', node: name, state });
     }
-    this.#lookedAt = at;
+    this.#lastPollAt = at;
   }
 
-  async #tellElections(status: ClusterStatus): Promise<void> {
+  async #detectElections(status: ClusterStatus): Promise<void> {
     const leader = status.nodes.find(({ name }) => name === status.leader);
     const term = leader?.raft?.term;
-    if (leader === undefined || term === undefined || term <= this.#won.term) {
+    if (leader === undefined || term === undefined || term <= this.#lastElection.term) {
       this.#unexplainedSince = undefined;
       return;
     }
     const central = status.nodes.filter(({ role }) => role === 'central');
-    const nameOf = (id: string): string | undefined => this.#names.get(id);
+    const resolveName = (id: string): string | undefined => this.#namesById.get(id);
     const logs = await Promise.all(
       central
         .filter(({ state }) => state === 'running')
         .map(async ({ name }) =>
-          readSteps(name, await this.#sights.logLines(name, logLines), nameOf),
+          readSteps(name, await this.#source.logLines(name, logLinesMax), resolveName),
         ),
     );
     const names = central.map(({ name }) => name);
-    for (const election of electionsOf(logs.flat(), this.#won)) {
-      const { at, ...happening } = election;
-      const begin = outageBegin(election, this.log.all, names);
-      const waitedMs = begin === undefined || election.before === null ? null : at - begin;
-      this.log.add(at, { ...happening, waitedMs });
-      this.#won = { at, leader: election.leader, term: election.term };
+    for (const election of electionsOf(logs.flat(), this.#lastElection)) {
+      const { at, ...data } = election;
+      const outageStart = outageBegin(election, this.log.all, names);
+      const waitedMs =
+        outageStart === undefined || election.before === null ? null : at - outageStart;
+      this.log.add(at, { ...data, waitedMs });
+      this.#lastElection = { at, leader: election.leader, term: election.term };
     }
-    if (this.#won.term >= term) {
+    if (this.#lastElection.term >= term) {
       this.#unexplainedSince = undefined;
       return;
     }
     this.#unexplainedSince ??= this.#clock.now();
-    if (this.#clock.now() - this.#unexplainedSince < logLateMs) return;
+    if (this.#clock.now() - this.#unexplainedSince < logDelayMaxMs) return;
     const at = this.#clock.wallTime();
-    const { leader: before } = this.#won;
-    const seen = { kind: 'election', term, leader: leader.name, before } as const;
-    this.log.add(at, { ...seen, waitedMs: null, steps: [] });
-    this.#won = { at, leader: leader.name, term };
+    const { leader: before } = this.#lastElection;
+    const observedElection = { kind: 'election', term, leader: leader.name, before } as const;
+    this.log.add(at, { ...observedElection, waitedMs: null, steps: [] });
+    this.#lastElection = { at, leader: leader.name, term };
     this.#unexplainedSince = undefined;
   }
 
-  async #tellRates({ nodes }: ClusterStatus): Promise<void> {
+  async #updateRates({ nodes }: ClusterStatus): Promise<void> {
     const [at, wallTime] = [this.#clock.now(), this.#clock.wallTime()];
-    const last = this.#counted;
-    if (last !== undefined && at - last.at < ratesMs) return;
+    const previous = this.#lastCounters;
+    if (previous !== undefined && at - previous.at < ratesIntervalMs) return;
     const members = nodes.filter(
       ({ raft, state, waitsForQuorum }) => raft !== null && state === 'running' && !waitsForQuorum,
     );
-    const told = await Promise.all(
+    const counters = await Promise.all(
       members.map(async ({ name, clientUrls: [url = ''] }) => {
-        const text = await this.#sights.metrics(url);
+        const text = await this.#source.metrics(url);
         return text === undefined ? [] : [[name, readCounters(text)] as const];
       }),
     );
-    const now = { at, members: new Map(told.flat()) };
-    this.#counted = now;
-    if (last === undefined) return;
-    const rates = { at: wallTime, ...ratesOf(last, now) };
-    this.#spread({ kind: 'rates', rates });
+    const current = { at, members: new Map(counters.flat()) };
+    this.#lastCounters = current;
+    if (previous === undefined) return;
+    const rates = { at: wallTime, ...ratesOf(previous, current) };
+    this.#broadcast({ kind: 'rates', rates });
   }
 }
 
 /** Whether a recent fault, healing or action explains why the node is in this state. */
-function isMeant(
+function isExpectedState(
   events: readonly ClusterEvent[],
   { node, state, since }: { node: string; state: string; since: number },
 ): boolean {
-  const ofFaults = events.findLast(
+  const lastFaultEvent = events.findLast(
     (event) =>
       (event.kind === 'fault' || event.kind === 'healed') &&
       'node' in event.spec &&
       event.spec.node === node,
   );
-  if (ofFaults?.kind === 'fault' && state !== 'running' && doneAt(ofFaults) >= since) return true;
+  if (lastFaultEvent?.kind === 'fault' && state !== 'running' && doneAt(lastFaultEvent) >= since)
+    return true;
   return events.some((event) => {
     if (event.at < since) return false;
     if (event.kind === 'order' && event.node === node) {

@@ -9,35 +9,35 @@ export type Counters = {
   readonly proposals: ReadonlyMap<number, number>;
 };
 
-const writeNames = [
+const writeMetrics = [
   'etcd_debugging_store_writes_total',
   'etcd_debugging_mvcc_put_total',
   'etcd_debugging_mvcc_delete_total',
 ];
-const proposalName = 'etcd_server_proposal_durations_seconds_bucket';
+const proposalMetric = 'etcd_server_proposal_durations_seconds_bucket';
 
 /** Parses the body of a member's /metrics. */
 export function readCounters(text: string): Counters {
-  const counted = new Map<string, number>();
+  const totals = new Map<string, number>();
   const proposals = new Map<number, number>();
   for (const line of text.split('\n')) {
     const [, name = '', labels = '', value] = /^(\w+)(\{.*\})? (\S+)$/.exec(line) ?? [];
-    if (name === proposalName) {
+    if (name === proposalMetric) {
       const bound = /le="([^"]+)"/.exec(labels)?.[1];
       proposals.set(bound === '+Inf' ? Infinity : Number(bound), Number(value));
-    } else if (name !== '') counted.set(name, (counted.get(name) ?? 0) + Number(value));
+    } else if (name !== '') totals.set(name, (totals.get(name) ?? 0) + Number(value));
   }
-  const writes = writeNames.reduce((total, name) => total + (counted.get(name) ?? 0), 0);
-  return { isLeader: counted.get('etcd_server_is_leader') === 1, writes, proposals };
+  const writes = writeMetrics.reduce((total, name) => total + (totals.get(name) ?? 0), 0);
+  return { isLeader: totals.get('etcd_server_is_leader') === 1, writes, proposals };
 }
 
 /** `at` is monotonic, so that adjusting the system clock does not affect the rates. */
-type Look = { readonly at: number; readonly members: ReadonlyMap<string, Counters> };
+type Sample = { readonly at: number; readonly members: ReadonlyMap<string, Counters> };
 
 /** Ignores a member that restarted between the two samples, or that is missing from either. */
-export function ratesOf(before: Look, now: Look): Omit<Rates, 'at'> {
-  const seconds = Math.max(0.001, (now.at - before.at) / 1_000);
-  const pairs = [...now.members].flatMap(([name, next]) => {
+export function ratesOf(before: Sample, after: Sample): Omit<Rates, 'at'> {
+  const seconds = Math.max(0.001, (after.at - before.at) / 1_000);
+  const pairs = [...after.members].flatMap(([name, next]) => {
     const last = before.members.get(name);
     return last === undefined || next.writes < last.writes ? [] : [{ last, next }];
   });
@@ -48,17 +48,17 @@ export function ratesOf(before: Look, now: Look): Omit<Rates, 'at'> {
   const proposals = new Map<number, number>();
   for (const { last, next } of pairs) {
     for (const [bound, count] of next.proposals) {
-      const more = count - (last.proposals.get(bound) ?? 0);
-      proposals.set(bound, (proposals.get(bound) ?? 0) + more);
+      const increase = count - (last.proposals.get(bound) ?? 0);
+      proposals.set(bound, (proposals.get(bound) ?? 0) + increase);
     }
   }
   return {
     writesPerSecond: writes / seconds,
-    writeMs: delayOf([...proposals].sort(([a], [b]) => a - b)),
+    writeMs: computeLatency([...proposals].sort(([a], [b]) => a - b)),
   };
 }
 
-function delayOf(buckets: readonly (readonly [number, number])[]): Rates['writeMs'] {
+function computeLatency(buckets: readonly (readonly [number, number])[]): Rates['writeMs'] {
   const total = buckets.at(-1)?.[1] ?? 0;
   if (total <= 0) return null;
   return { p50: quantile(buckets, total * 0.5), p99: quantile(buckets, total * 0.99) };
@@ -66,9 +66,9 @@ function delayOf(buckets: readonly (readonly [number, number])[]): Rates['writeM
 
 /** Interpolates linearly within the bucket, as Prometheus's histogram_quantile does. */
 function quantile(buckets: readonly (readonly [number, number])[], rank: number): number {
-  const at = buckets.findIndex(([, count]) => count >= rank);
-  const [bound = 0, count = 0] = buckets[at] ?? [];
-  const [low, below] = buckets[at - 1] ?? [0, 0];
-  if (bound === Infinity) return low * 1_000;
-  return (low + ((bound - low) * (rank - below)) / (count - below)) * 1_000;
+  const index = buckets.findIndex(([, count]) => count >= rank);
+  const [bound = 0, count = 0] = buckets[index] ?? [];
+  const [lowerBound, countBelow] = buckets[index - 1] ?? [0, 0];
+  if (bound === Infinity) return lowerBound * 1_000;
+  return (lowerBound + ((bound - lowerBound) * (rank - countBelow)) / (count - countBelow)) * 1_000;
 }

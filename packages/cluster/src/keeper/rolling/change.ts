@@ -37,5 +37,5 @@ export interface NodeChange {
   /** Restores what the node had before `apply`, and makes the node run it. */
   undo(node: NodeHandle): Promise<void>;
   /** Called for each changed node once it has reached its final state. */
-  end?(node: NodeHandle, isWell: boolean): Promise<void>;
+  end?(node: NodeHandle, isHealthy: boolean): Promise<void>;
 }

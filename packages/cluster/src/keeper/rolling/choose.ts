@@ -5,7 +5,7 @@ import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { isJudgeable } from './health.js';
 import type { NodeChange } from './change.js';
 
-export type Choice = {
+export type NodeSelection = {
   /** The nodes to change, in rollout order. */
   readonly nodes: readonly NodeStatus[];
   /** The nodes that are skipped because they are not running, or because the change does not apply to them. */
@@ -21,7 +21,7 @@ export function chooseNodes(
   status: ClusterStatus,
   change: Pick<NodeChange, 'noun' | 'refusal'>,
   names: readonly string[] | undefined,
-): Choice {
+): NodeSelection {
   if (!isJudgeable(status)) {
     throw new ClusterError(
       'E_NO_QUORUM',
@@ -33,28 +33,31 @@ export function chooseNodes(
       },
     );
   }
-  const refusal = (node: NodeStatus): string | undefined =>
+  const findSkipReason = (node: NodeStatus): string | undefined =>
     node.state === 'running' ? change.refusal(node) : `is ${node.state}`;
-  const wanted = status.nodes.filter((node) => names?.includes(node.name) ?? true);
-  const refusals = wanted.flatMap((node) => {
-    const why = refusal(node);
-    return why === undefined ? [] : [{ node: node.name, why }];
+  const candidates = status.nodes.filter((node) => names?.includes(node.name) ?? true);
+  const skipped = candidates.flatMap((node) => {
+    const reason = findSkipReason(node);
+    return reason === undefined ? [] : [{ node: node.name, why: reason }];
   });
-  const [first] = refusals;
+  const [first] = skipped;
   if (names !== undefined && first !== undefined) {
-    const isDown = wanted.some(({ name, state }) => name === first.node && state !== 'running');
+    const isDown = candidates.some(({ name, state }) => name === first.node && state !== 'running');
     throw new ClusterError('E_FAILED', `${first.node} ${first.why}; no node was changed`, {
       remedies: isDown ? [`corral node start ${first.node}${nameFlag(status.name)}`] : [],
     });
   }
-  const nodes = wanted.filter((node) => refusal(node) === undefined);
-  return { nodes: inOrder(nodes, status.leader), skipped: refusals };
+  const nodes = candidates.filter((node) => findSkipReason(node) === undefined);
+  return { nodes: sortForRollout(nodes, status.leader), skipped };
 }
 
 /** Selects the named nodes, or else all nodes, whatever their state. */
-export function chooseAny(status: ClusterStatus, names: readonly string[] | undefined): Choice {
+export function chooseAny(
+  status: ClusterStatus,
+  names: readonly string[] | undefined,
+): NodeSelection {
   const nodes = status.nodes.filter((node) => names?.includes(node.name) ?? true);
-  return { nodes: inOrder(nodes, status.leader), skipped: [] };
+  return { nodes: sortForRollout(nodes, status.leader), skipped: [] };
 }
 
 /**
@@ -62,7 +65,10 @@ export function chooseAny(status: ClusterStatus, names: readonly string[] | unde
  * harm there. The followers are next. The leader is last, so that leadership moves only once, to a
  * node that has already been changed.
  */
-function inOrder(nodes: readonly NodeStatus[], leader: string | null): readonly NodeStatus[] {
+function sortForRollout(
+  nodes: readonly NodeStatus[],
+  leader: string | null,
+): readonly NodeStatus[] {
   return leaderLast(nodes, leader).flat();
 }
 
@@ -73,5 +79,5 @@ export function leaderLast(
 ): readonly (readonly NodeStatus[])[] {
   const rank = (node: NodeStatus): number =>
     node.name === leader ? 2 : node.role === 'central' ? 1 : 0;
-  return [0, 1, 2].map((wanted) => nodes.filter((node) => rank(node) === wanted));
+  return [0, 1, 2].map((groupRank) => nodes.filter((node) => rank(node) === groupRank));
 }

@@ -7,12 +7,12 @@ export function isJudgeable(status: ClusterStatus): boolean {
   return status.state !== 'no-quorum' && status.state !== 'stopped';
 }
 
-const ranks = { healthy: 3, degraded: 2, 'no-quorum': 1, stopped: 0 };
+const stateRanks = { healthy: 3, degraded: 2, 'no-quorum': 1, stopped: 0 };
 
 /** Whether the cluster has a leader, is in no worse a state than before, and tolerates as many failures. */
 export function isAsWell(before: ClusterStatus, now: ClusterStatus): boolean {
   return (
-    ranks[now.state] >= ranks[before.state] &&
+    stateRanks[now.state] >= stateRanks[before.state] &&
     now.tolerates >= before.tolerates &&
     now.leader !== null
   );
@@ -27,8 +27,12 @@ export function committedIn(status: ClusterStatus): number {
  * Describes why a node is not ready yet. Returns undefined for a running worker, and for a member
  * that leads or follows and has applied `targetIndex`.
  */
-export function lagOf(status: ClusterStatus, name: string, mark: number): string | undefined {
-  const node = status.nodes.find((one) => one.name === name);
+export function lagOf(
+  status: ClusterStatus,
+  name: string,
+  targetIndex: number,
+): string | undefined {
+  const node = status.nodes.find((candidate) => candidate.name === name);
   const leader = leaderOf(status.nodes);
   if (node === undefined) return 'no longer exists';
   if (node.state !== 'running') return `is ${node.state}`;
@@ -40,9 +44,9 @@ export function lagOf(status: ClusterStatus, name: string, mark: number): string
     return `is not following ${leader.name}`;
   }
   if (node.waitsForQuorum === true) return 'is not serving clients yet';
-  return raft.applied >= mark
+  return raft.applied >= targetIndex
     ? undefined
-    : `has applied the log only up to index ${raft.applied} of ${mark}`;
+    : `has applied the log only up to index ${raft.applied} of ${targetIndex}`;
 }
 
 /** If another member is slow to respond too, the cause is the load on the host and not the change to `name`. */
@@ -52,6 +56,6 @@ export function isBusy({ nodes }: ClusterStatus, name: string): boolean {
 
 export function describeLoss(before: ClusterStatus, now: ClusterStatus): string {
   if (now.leader === null) return 'there is no leader';
-  const was = `${before.state}, can lose ${before.tolerates}`;
-  return `the cluster is ${now.state}, can lose ${now.tolerates} (it was ${was})`;
+  const beforeText = `${before.state}, can lose ${before.tolerates}`;
+  return `the cluster is ${now.state}, can lose ${now.tolerates} (it was ${beforeText})`;
 }

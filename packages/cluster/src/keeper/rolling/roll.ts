@@ -29,7 +29,7 @@ export type Rolled = {
   readonly ms: number;
 };
 
-export type RollScope = {
+export type RolloutScope = {
   /** The nodes to change. Undefined means all nodes that the change applies to. */
   readonly names: readonly string[] | undefined;
   /** Changes nodes whatever their state, even if the result cannot be verified. */
@@ -39,40 +39,40 @@ export type RollScope = {
 /** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and `change.errorCode` afterwards. */
 export async function rollNodes(
   change: NodeChange,
-  { names, inAnyState = false }: RollScope,
-  world: RollWorld,
+  { names, inAnyState = false }: RolloutScope,
+  rolloutEnv: RollWorld,
 ): Promise<Rolled> {
-  const { clock, emit, signal } = world;
-  const begun = clock.now();
-  const before = await lookBefore(world);
+  const { clock, emit, signal } = rolloutEnv;
+  const startedAt = clock.now();
+  const before = await readBaselineStatus(rolloutEnv);
   const { nodes, skipped } = inAnyState
     ? chooseAny(before, names)
     : chooseNodes(before, change, names);
   for (const { node, why } of skipped) emit({ kind: 'warning', text: `${node} ${why}: skipped` });
-  const changed = nodes.filter(({ name }) => !change.has(world.handle(name)));
-  const gap = change.unit === storeUnit ? gapOf(before, changed) : undefined;
-  if (gap !== undefined) emit({ kind: 'warning', text: gap });
-  const roll = new Roll(change, world, before);
+  const nodesToChange = nodes.filter(({ name }) => !change.has(rolloutEnv.handle(name)));
+  const outageWarning = change.unit === storeUnit ? gapOf(before, nodesToChange) : undefined;
+  if (outageWarning !== undefined) emit({ kind: 'warning', text: outageWarning });
+  const rollout = new Rollout(change, rolloutEnv, before);
   for (const node of nodes) {
     if (signal.aborted) break;
-    if (!changed.includes(node)) roll.pass(node);
-    else if (!(await roll.step(node))) break;
+    if (!nodesToChange.includes(node)) rollout.pass(node);
+    else if (!(await rollout.step(node))) break;
   }
-  return { nodes: roll.done, skipped, ms: Math.round(clock.now() - begun) };
+  return { nodes: rollout.done, skipped, ms: Math.round(clock.now() - startedAt) };
 }
 
 /**
  * Reads the status that later health checks are compared with. It waits for slow members, because a
  * baseline without them would be too easy to meet.
  */
-async function lookBefore({ status, look, clock }: RollWorld): Promise<ClusterStatus> {
-  const begun = clock.now();
-  let now = await status();
-  while (now.nodes.some((node) => node.slowToAnswer) && clock.now() - begun < healthyMs) {
+async function readBaselineStatus({ status, look, clock }: RollWorld): Promise<ClusterStatus> {
+  const startedAt = clock.now();
+  let current = await status();
+  while (current.nodes.some((node) => node.slowToAnswer) && clock.now() - startedAt < healthyMs) {
     await clock.sleep(lookMs);
-    now = await look();
+    current = await look();
   }
-  return now;
+  return current;
 }
 
 /**
@@ -80,24 +80,24 @@ async function lookBefore({ status, look, clock }: RollWorld): Promise<ClusterSt
  * spare a member or no member restarts.
  */
 export function gapOf(before: ClusterStatus, nodes: readonly NodeStatus[]): string | undefined {
-  const central = before.nodes.filter((node) => node.role === 'central').length;
+  const centralCount = before.nodes.filter((node) => node.role === 'central').length;
   if (before.tolerates > 0 || !nodes.some((node) => node.role === 'central')) return undefined;
-  return central === 1
+  return centralCount === 1
     ? 'only 1 central node: writes block while it restarts'
-    : `${central < 3 ? central : 'only just enough'} central nodes: writes block while one of them restarts`;
+    : `${centralCount < 3 ? centralCount : 'only just enough'} central nodes: writes block while one of them restarts`;
 }
 
-class Roll {
+class Rollout {
   readonly done: RolledNode[] = [];
   readonly #change: NodeChange;
-  readonly #world: RollWorld;
+  readonly #env: RollWorld;
   readonly #before: ClusterStatus;
   /** The previous version of each node that was changed. */
-  readonly #had = new Map<string, Version>();
+  readonly #previousVersions = new Map<string, Version>();
 
-  constructor(change: NodeChange, world: RollWorld, before: ClusterStatus) {
+  constructor(change: NodeChange, rolloutEnv: RollWorld, before: ClusterStatus) {
     this.#change = change;
-    this.#world = world;
+    this.#env = rolloutEnv;
     this.#before = before;
   }
 
@@ -109,69 +109,79 @@ class Roll {
   /** Changes one node. Returns false if the rollout was aborted before the node was changed. */
   async step({ name, state, units }: NodeStatus): Promise<boolean> {
     const change = this.#change;
-    const { clock, emit, handle } = this.#world;
+    const { clock, emit, handle } = this.#env;
     const node = handle(name);
     const was = change.versionOf(node);
     emit({ kind: 'step', name, state: 'started' });
     if (change.begin !== undefined && !(await change.begin(node))) return false;
-    const begun = clock.now();
-    this.#had.set(name, was);
-    let how: string;
+    const startedAt = clock.now();
+    this.#previousVersions.set(name, was);
+    let outcomeText: string;
     try {
-      how = (await change.apply(node, state)) ?? (await this.#settled(node, units));
+      outcomeText = (await change.apply(node, state)) ?? (await this.#waitAndDescribe(node, units));
     } catch (error) {
-      throw await this.#takeBack(node, error);
+      throw await this.#rollBack(node, error);
     }
     await change.end?.(node, true);
-    const ms = Math.round(clock.now() - begun);
+    const ms = Math.round(clock.now() - startedAt);
     this.done.push({ node: name, was, now: change.version, ms });
     const installed = `installed ${change.noun}`;
-    const now = change.version ?? installed;
-    const text = `${was === change.version ? `${now}, restarted` : `${was ?? installed} → ${now}`} · ${how}`;
+    const newVersion = change.version ?? installed;
+    const text = `${was === change.version ? `${newVersion}, restarted` : `${was ?? installed} → ${newVersion}`} · ${outcomeText}`;
     emit({ kind: 'step', name, state: 'done', ms, text });
     return true;
   }
 
   /** Waits until a restarted node is healthy, and returns a short description of its state. */
-  async #settled(node: NodeHandle, units: NodeStatus['units']): Promise<string> {
+  async #waitAndDescribe(node: NodeHandle, units: NodeStatus['units']): Promise<string> {
     // Without a quorum, there is no healthy state to wait for.
     if (!isJudgeable(this.#before)) return 'restarted';
-    const settled = await this.#settle(node, this.#change.keepsUnits === true ? units : []);
+    const status = await this.#waitUntilHealthy(
+      node,
+      this.#change.keepsUnits === true ? units : [],
+    );
     if (this.#change.unit !== storeUnit) return 'running';
-    const raft = settled?.nodes.find((one) => one.name === node.plan.name)?.raft ?? undefined;
+    const raft =
+      status?.nodes.find((candidate) => candidate.name === node.plan.name)?.raft ?? undefined;
     if (raft === undefined) return 'serving';
     return `${raft.role}, term ${raft.term}, applied ${raft.applied}`;
   }
 
-  async #settle(
+  async #waitUntilHealthy(
     node: NodeHandle,
     units: NodeStatus['units'] = [],
   ): Promise<ClusterStatus | undefined> {
     const { unit, steadyMs } = this.#change;
     if (unit === undefined) return undefined;
-    return settle(node, { before: this.#before, unit, units, steadyMs }, this.#world);
+    return settle(node, { before: this.#before, unit, units, steadyMs }, this.#env);
   }
 
   /**
    * Rolls back the failed node, and any other node of this rollout that has become unhealthy since.
    * Returns the error to throw.
    */
-  async #takeBack(node: NodeHandle, cause: unknown): Promise<ClusterError> {
+  async #rollBack(node: NodeHandle, cause: unknown): Promise<ClusterError> {
     const { title, noun, worse, unit } = this.#change;
     const { name } = node.plan;
     const log = await node.lastLogLines(10, unit);
-    const now = await this.#world.status();
+    const current = await this.#env.status();
     const isDown = (other: string): boolean =>
-      lagOf(now, other, 0) !== undefined &&
-      now.nodes.find((one) => one.name === other)?.slowToAnswer !== true;
-    const down = [...this.#had.keys()].filter((other) => other === name || isDown(other));
-    const told = await this.#restore(down);
-    const kept = this.done.filter((one) => one.was !== one.now && !down.includes(one.node));
-    const has =
-      kept.length === 0 ? '' : `; ${kept.map((one) => one.node).join(' ')} kept the new ${noun}`;
+      lagOf(current, other, 0) !== undefined &&
+      current.nodes.find((candidate) => candidate.name === other)?.slowToAnswer !== true;
+    const nodesToRestore = [...this.#previousVersions.keys()].filter(
+      (other) => other === name || isDown(other),
+    );
+    const rollbackText = await this.#restore(nodesToRestore);
+    const stillChanged = this.done.filter(
+      (result) => result.was !== result.now && !nodesToRestore.includes(result.node),
+    );
+    const keptText =
+      stillChanged.length === 0
+        ? ''
+        : `; ${stillChanged.map((result) => result.node).join(' ')} kept the new ${noun}`;
     return new ClusterError(
       worse,
-      `${title} failed the health check on ${name}: ${errorMessage(cause)}. ${told}${has}`,
+      `${title} failed the health check on ${name}: ${errorMessage(cause)}. ${rollbackText}${keptText}`,
       {
         cause,
         details: { node: name, log },
@@ -187,29 +197,29 @@ class Roll {
   async #restore(names: readonly string[]): Promise<string> {
     const change = this.#change;
     const problems = new Map<string, string>();
-    const each = async (act: (node: NodeHandle) => Promise<unknown>): Promise<void> => {
+    const forEachNode = async (action: (node: NodeHandle) => Promise<unknown>): Promise<void> => {
       for (const name of names) {
         if (problems.has(name)) continue;
-        await act(this.#world.handle(name)).catch((error: unknown) => {
+        await action(this.#env.handle(name)).catch((error: unknown) => {
           problems.set(name, errorMessage(error));
         });
       }
     };
-    await each((node) => change.undo(node));
+    await forEachNode((node) => change.undo(node));
     // Refresh the cached node states, since some nodes may have been down.
-    await this.#world.status();
-    await each((node) => this.#settle(node));
+    await this.#env.status();
+    await forEachNode((node) => this.#waitUntilHealthy(node));
     for (const name of names) {
-      const isWell = !problems.has(name);
-      await change.end?.(this.#world.handle(name), isWell).catch((error: unknown) => {
+      const isHealthy = !problems.has(name);
+      await change.end?.(this.#env.handle(name), isHealthy).catch((error: unknown) => {
         problems.set(name, errorMessage(error));
       });
     }
-    const told = names.map((name) => {
-      const why = problems.get(name);
-      const what = `${name} was rolled back to ${this.#had.get(name) ?? `the installed ${change.noun}`}`;
-      return why === undefined ? what : `${what}, but is not healthy: ${why}`;
+    const messages = names.map((name) => {
+      const problem = problems.get(name);
+      const message = `${name} was rolled back to ${this.#previousVersions.get(name) ?? `the installed ${change.noun}`}`;
+      return problem === undefined ? message : `${message}, but is not healthy: ${problem}`;
     });
-    return told.join(', ');
+    return messages.join(', ');
   }
 }

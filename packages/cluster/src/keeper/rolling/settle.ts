@@ -14,9 +14,9 @@ import type { RollWorld } from './world.js';
  * The shorter timeout that applies after an abort, while the caller waits for the node to reach its
  * final state.
  */
-const interruptedMs = 2_000;
+const abortTimeoutMs = 2_000;
 
-export type Expected = {
+export type HealthExpectation = {
   /** The cluster's status before the change. */
   readonly before: ClusterStatus;
   /** The unit whose process must keep running. */
@@ -30,46 +30,46 @@ export type Expected = {
  * Identifies one run of the unit's process. `pid` is undefined while the process is starting after
  * a deliberate action on the node.
  */
-type Life = { readonly pid: number | null | undefined; readonly orders: number };
+type ProcessIdentity = { readonly pid: number | null | undefined; readonly orders: number };
 
 /** Returns the cluster's status once it is healthy. Rejects with a description of the problem. */
 export async function settle(
   handle: NodeHandle,
-  expected: Expected,
-  world: RollWorld,
+  expected: HealthExpectation,
+  rolloutEnv: RollWorld,
 ): Promise<ClusterStatus> {
   const { before, unit, units = [], steadyMs } = expected;
-  const { clock, look, signal } = world;
-  const begun = clock.now();
+  const { clock, look, signal } = rolloutEnv;
+  const startedAt = clock.now();
   // Back off, because each poll loads all members, and the starting node needs the CPU.
   const pauses = backoff({ firstMs: lookMs, maxMs: 4 * lookMs });
   const { name } = handle.plan;
-  const orders = world.orders(name);
-  const [first, { pid }] = await Promise.all([
+  const actionCount = rolloutEnv.orders(name);
+  const [firstStatus, { pid }] = await Promise.all([
     look(),
     handle.inspect({ units: true, pidOf: unit }),
   ]);
-  let life: Life = { pid, orders };
-  const mark = committedIn(first);
-  let since: number | undefined;
-  for (let now = first; ; now = await look()) {
-    let why = await complaint(handle, before, now, mark, world);
-    if (why === undefined) since ??= clock.now();
-    else since = undefined;
-    const isSteady = since !== undefined && clock.now() - since >= steadyMs;
+  let identity: ProcessIdentity = { pid, orders: actionCount };
+  const targetIndex = committedIn(firstStatus);
+  let healthySince: number | undefined;
+  for (let current = firstStatus; ; current = await look()) {
+    let problem = await findProblem(handle, before, current, targetIndex, rolloutEnv);
+    if (problem === undefined) healthySince ??= clock.now();
+    else healthySince = undefined;
+    const isSteady = healthySince !== undefined && clock.now() - healthySince >= steadyMs;
     // While the node keeps responding, its process only has to be inspected at the end.
-    const former = life;
-    if (why !== undefined || isSteady) {
-      const facts = await handle.inspect({ units: true, fresh: true, pidOf: unit });
-      life = checkLife(handle, unit, former, facts, world);
-      why ??= brokenUnit(units, facts);
+    const previousIdentity = identity;
+    if (problem !== undefined || isSteady) {
+      const info = await handle.inspect({ units: true, fresh: true, pidOf: unit });
+      identity = checkSameProcess(handle, unit, previousIdentity, info, rolloutEnv);
+      problem ??= describeBrokenUnit(units, info);
     }
-    if (life !== former || why !== undefined) since = undefined;
-    else if (isSteady) return now;
-    const waitedMs = clock.now() - begun;
-    const limitMs = isBusy(now, name) ? bootLimitMs : healthyMs;
-    if (why !== undefined && waitedMs >= (signal.aborted ? interruptedMs : limitMs)) {
-      throw new Error(`${why} after ${Math.round(waitedMs / 1000)} s`);
+    if (identity !== previousIdentity || problem !== undefined) healthySince = undefined;
+    else if (isSteady) return current;
+    const waitedMs = clock.now() - startedAt;
+    const timeoutMs = isBusy(current, name) ? bootLimitMs : healthyMs;
+    if (problem !== undefined && waitedMs >= (signal.aborted ? abortTimeoutMs : timeoutMs)) {
+      throw new Error(`${problem} after ${Math.round(waitedMs / 1000)} s`);
     }
     await clock.sleep(pauses.next());
   }
@@ -79,30 +79,33 @@ export async function settle(
  * Throws if the unit's process has exited or was replaced. After a deliberate action on the node,
  * it accepts the new process and returns its identity.
  */
-function checkLife(
+function checkSameProcess(
   handle: NodeHandle,
   unit: string,
-  life: Life,
-  facts: NodeFacts,
-  world: RollWorld,
-): Life {
-  const orders = world.orders(handle.plan.name);
-  if (orders !== life.orders || (life.pid === undefined && facts.pid !== null)) {
-    return { pid: facts.pid ?? undefined, orders };
+  identity: ProcessIdentity,
+  info: NodeFacts,
+  rolloutEnv: RollWorld,
+): ProcessIdentity {
+  const actionCount = rolloutEnv.orders(handle.plan.name);
+  if (actionCount !== identity.orders || (identity.pid === undefined && info.pid !== null)) {
+    return { pid: info.pid ?? undefined, orders: actionCount };
   }
-  if (life.pid === undefined) return life;
-  const mayLack = unit === storeUnit && handle.clientUrls.length === 0;
-  if (facts.pid === life.pid && (life.pid !== null || mayLack)) return life;
-  const reason = facts.units.find(({ name }) => name === unit)?.reason;
-  const what = unit === storeUnit ? 'its store' : unit;
-  throw new Error(`${what} exited again (${reason ?? 'it was restarted'})`);
+  if (identity.pid === undefined) return identity;
+  const mayHaveNoProcess = unit === storeUnit && handle.clientUrls.length === 0;
+  if (info.pid === identity.pid && (identity.pid !== null || mayHaveNoProcess)) return identity;
+  const reason = info.units.find(({ name }) => name === unit)?.reason;
+  const subject = unit === storeUnit ? 'its store' : unit;
+  throw new Error(`${subject} exited again (${reason ?? 'it was restarted'})`);
 }
 
 /**
  * Describes a unit that was active before and has now failed or is still starting. Units that fleet
  * has moved to other nodes are no longer listed, so they do not count.
  */
-function brokenUnit(before: readonly UnitStatus[], { units }: NodeFacts): string | undefined {
+function describeBrokenUnit(
+  before: readonly UnitStatus[],
+  { units }: NodeFacts,
+): string | undefined {
   const wasActive = new Set(
     before.filter(({ state }) => state === 'active').map(({ name }) => name),
   );
@@ -114,17 +117,17 @@ function brokenUnit(before: readonly UnitStatus[], { units }: NodeFacts): string
     : `${broken.name}, which was running before, is ${broken.reason ?? broken.state}`;
 }
 
-async function complaint(
+async function findProblem(
   handle: NodeHandle,
   before: ClusterStatus,
-  now: ClusterStatus,
-  mark: number,
+  current: ClusterStatus,
+  targetIndex: number,
   { serves }: RollWorld,
 ): Promise<string | undefined> {
   const { name, role } = handle.plan;
-  const lag = lagOf(now, name, mark);
+  const lag = lagOf(current, name, targetIndex);
   if (lag !== undefined) return `it ${lag}`;
   const hasStore = role === 'worker' && handle.clientUrls.length > 0;
   if (hasStore && !(await serves(handle))) return 'its store is not responding';
-  return isAsWell(before, now) ? undefined : describeLoss(before, now);
+  return isAsWell(before, current) ? undefined : describeLoss(before, current);
 }

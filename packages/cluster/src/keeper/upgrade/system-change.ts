@@ -38,7 +38,7 @@ export class SystemChange implements NodeChange {
   readonly keepsUnits = true;
   readonly #options: SystemChangeOptions;
   /** The nodes on which the installation of the new system has started. */
-  readonly #begun = new Set<string>();
+  readonly #changedNodes = new Set<string>();
 
   constructor(options: SystemChangeOptions) {
     this.#options = options;
@@ -51,84 +51,84 @@ export class SystemChange implements NodeChange {
   }
 
   versionOf({ plan }: NodeHandle): Version {
-    return versionOf(this.#hadBy(plan.name));
+    return versionOf(this.#previousSystem(plan.name));
   }
 
   has(node: NodeHandle): boolean {
-    return hasSystem(node, this.#hadBy(node.plan.name), this.#options.system);
+    return hasSystem(node, this.#previousSystem(node.plan.name), this.#options.system);
   }
 
   async begin(node: NodeHandle): Promise<boolean> {
-    const { turn, world } = this.#options;
-    if (!(await turn.waitForQuorum(node.plan, world))) return false;
-    if (!turn.hasLock) return true;
+    const { turn: coordinator, world: rolloutEnv } = this.#options;
+    if (!(await coordinator.waitForQuorum(node.plan, rolloutEnv))) return false;
+    if (!coordinator.hasLock) return true;
     // Record the lock before taking it, because a successor daemon releases only the locks that are
     // recorded.
-    this.#record(node, { lock: groupOf(node.plan) });
-    if (await turn.lock(node.plan, `an upgrade to ${this.title}`, world)) return true;
-    this.#record(node, { lock: null });
+    this.#updateRecord(node, { lock: groupOf(node.plan) });
+    if (await coordinator.lock(node.plan, `an upgrade to ${this.title}`, rolloutEnv)) return true;
+    this.#updateRecord(node, { lock: null });
     return false;
   }
 
   async apply(node: NodeHandle): Promise<undefined> {
-    const { system, world } = this.#options;
-    await this.#tell(node, 'UPDATE_STATUS_DOWNLOADING');
-    const before = this.#hadBy(node.plan.name);
+    const { system, world: rolloutEnv } = this.#options;
+    await this.#writeUpdateStatus(node, 'UPDATE_STATUS_DOWNLOADING');
+    const before = this.#previousSystem(node.plan.name);
     replaceCode(beforeFolder(node), node.devFolder);
-    await this.#tell(node, 'UPDATE_STATUS_FINALIZING');
+    await this.#writeUpdateStatus(node, 'UPDATE_STATUS_FINALIZING');
     const { image = before.image, code, folder } = system;
-    this.#record(node, {
+    this.#updateRecord(node, {
       active: { image, code, version: this.version, successful: false },
       before,
     });
-    this.#begun.add(node.plan.name);
-    await stopNode(node, world);
-    await lay(node, before, { image, code, folder });
-    await startNode(node, world.clock);
+    this.#changedNodes.add(node.plan.name);
+    await stopNode(node, rolloutEnv);
+    await installSystem(node, before, { image, code, folder });
+    await startNode(node, rolloutEnv.clock);
   }
 
   async undo(node: NodeHandle): Promise<void> {
-    const { world } = this.#options;
-    if (!this.#begun.has(node.plan.name)) return startNode(node, world.clock);
-    await takeBack(node, world);
-    this.#record(node, { failed: this.version });
+    const { world: rolloutEnv } = this.#options;
+    if (!this.#changedNodes.has(node.plan.name)) return startNode(node, rolloutEnv.clock);
+    await takeBack(node, rolloutEnv);
+    this.#updateRecord(node, { failed: this.version });
   }
 
-  async end(node: NodeHandle, isWell: boolean): Promise<void> {
+  async end(node: NodeHandle, isHealthy: boolean): Promise<void> {
     const record = readRecord(node);
     // An unhealthy node keeps the lock, so that no other node can reboot.
-    if (record === undefined || !isWell) return;
+    if (record === undefined || !isHealthy) return;
     const { active, failed, lock } = record;
-    this.#record(node, {
+    this.#updateRecord(node, {
       active: { ...active, successful: true },
       failed: failed === active.version ? null : failed,
     });
-    await this.#tell(node, 'UPDATE_STATUS_IDLE');
+    await this.#writeUpdateStatus(node, 'UPDATE_STATUS_IDLE');
     if (lock !== null) await this.#options.turn.unlock(node.plan, lock);
-    this.#record(node, { lock: null });
+    this.#updateRecord(node, { lock: null });
   }
 
-  #hadBy(name: string): System {
+  #previousSystem(name: string): System {
     return this.#options.had.get(name) ?? { code: null };
   }
 
-  #record(node: NodeHandle, changed: Partial<NodeRecord>): void {
-    const had = this.#hadBy(node.plan.name);
-    const known = readRecord(node) ?? {
+  #updateRecord(node: NodeHandle, fields: Partial<NodeRecord>): void {
+    const current = this.#previousSystem(node.plan.name);
+    const record = readRecord(node) ?? {
       schema: 1,
-      active: { ...had, version: versionOf(had), successful: true },
+      active: { ...current, version: versionOf(current), successful: true },
       before: null,
       failed: null,
       lock: null,
     };
-    writeRecord(node, { ...known, ...changed });
+    writeRecord(node, { ...record, ...fields });
   }
 
   /**
    * Writes update_engine's status file, for users and programs on the node. Errors are ignored,
    * because the upgrade does not depend on it.
    */
-  async #tell(node: NodeHandle, operation: UpdateStatus['operation']): Promise<void> {
+  async #writeUpdateStatus(node: NodeHandle, operation: UpdateStatus['operation']): Promise<void> {
     const isIdle = operation === idleUpdateStatus.operation;
     const status = {
       ...idleUpdateStatus,
@@ -140,18 +140,18 @@ export class SystemChange implements NodeChange {
   }
 }
 
-export function hasSystem(node: NodeHandle, had: System, wanted: System): boolean {
-  const { image = had.image, code } = wanted;
-  if (had.code !== code || had.image !== image) return false;
+export function hasSystem(node: NodeHandle, current: System, target: System): boolean {
+  const { image = current.image, code } = target;
+  if (current.code !== code || current.image !== image) return false;
   // Installed programs have no version to compare, and may have been rebuilt since the node booted.
   return code !== null || image !== undefined || node.hasInstalled?.() === true;
 }
 
 /** Reboots the node into its previous system. */
-export async function takeBack(node: NodeHandle, world: EndWorld): Promise<void> {
-  await stopNode(node, world);
+export async function takeBack(node: NodeHandle, rolloutEnv: StopContext): Promise<void> {
+  await stopNode(node, rolloutEnv);
   await layBefore(node);
-  await startNode(node, world.clock);
+  await startNode(node, rolloutEnv.clock);
 }
 
 /** Reinstalls the previous system on a node that is down. */
@@ -159,21 +159,25 @@ export async function layBefore(node: NodeHandle): Promise<void> {
   const record = readRecord(node);
   if (record?.before == null) return;
   const { active, before } = record;
-  await lay(node, active, { ...before, folder: beforeFolder(node) });
+  await installSystem(node, active, { ...before, folder: beforeFolder(node) });
   const restored = { ...before, version: versionOf(before), successful: true };
   writeRecord(node, { ...record, active: restored, before: null });
 }
 
-async function lay(node: NodeHandle, had: System, { image, folder }: NewSystem): Promise<void> {
+async function installSystem(
+  node: NodeHandle,
+  current: System,
+  { image, folder }: NewSystem,
+): Promise<void> {
   replaceCode(node.devFolder, folder);
-  if (image !== undefined && image !== had.image) await node.useImage?.(image);
+  if (image !== undefined && image !== current.image) await node.useImage?.(image);
 }
 
-type EndWorld = Pick<RollWorld, 'clock' | 'emit'>;
+type StopContext = Pick<RollWorld, 'clock' | 'emit'>;
 
-function stopNode(node: NodeHandle, { clock, emit }: EndWorld): Promise<void> {
-  const tell = (text: string): void => emit({ kind: 'warning', text });
-  return endNode(node, () => node.stop(), { clock, tell });
+function stopNode(node: NodeHandle, { clock, emit }: StopContext): Promise<void> {
+  const warn = (text: string): void => emit({ kind: 'warning', text });
+  return endNode(node, () => node.stop(), { clock, tell: warn });
 }
 
 async function startNode(node: NodeHandle, clock: Clock): Promise<void> {

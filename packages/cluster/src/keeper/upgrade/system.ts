@@ -20,22 +20,22 @@ export function versionOf({ image, code }: System): Version {
 }
 
 /** Returns one hash of all programs in `dir`, or null if there are none. */
-export function codeIn(folder: string): Version {
-  const programs = Object.entries(listCode(folder));
+export function codeIn(dir: string): Version {
+  const programs = Object.entries(listCode(dir));
   if (programs.length === 0) return null;
   const lines = programs.map(([program, hash]) => `${program} ${hash}\n`);
   return createHash('sha256').update(lines.join('')).digest('hex').slice(0, 12);
 }
 
 /** Replaces the programs in `dir` with those in `from`. If `from` is undefined, removes them all. */
-export function replaceCode(folder: string, from: string | undefined): void {
-  const wanted = from === undefined ? [] : Object.keys(listCode(from));
-  for (const program of Object.keys(listCode(folder))) {
-    if (!wanted.includes(program)) removeCode(folder, program);
+export function replaceCode(dir: string, from: string | undefined): void {
+  const newPrograms = from === undefined ? [] : Object.keys(listCode(from));
+  for (const program of Object.keys(listCode(dir))) {
+    if (!newPrograms.includes(program)) removeCode(dir, program);
   }
-  for (const program of wanted) {
+  for (const program of newPrograms) {
     const text = from === undefined ? undefined : readCode(from, program);
-    if (text !== undefined) writeCode(folder, program, text);
+    if (text !== undefined) writeCode(dir, program, text);
   }
 }
 
@@ -59,27 +59,27 @@ export type NodeRecord = {
   readonly lock: string | null;
 };
 
-type Place = Pick<NodeHandle, 'devFolder'>;
+type NodeLocation = Pick<NodeHandle, 'devFolder'>;
 
 /** Returns undefined for a node that was never upgraded. */
-export function readRecord(node: Place): NodeRecord | undefined {
-  const path = fileOf(node);
+export function readRecord(node: NodeLocation): NodeRecord | undefined {
+  const path = recordPath(node);
   return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as NodeRecord) : undefined;
 }
 
-export function writeRecord(node: Place, record: NodeRecord): void {
-  replaceFile(fileOf(node), `${JSON.stringify(record, null, 2)}\n`);
+export function writeRecord(node: NodeLocation, record: NodeRecord): void {
+  replaceFile(recordPath(node), `${JSON.stringify(record, null, 2)}\n`);
 }
 
 /** Whether the node has a new system that has not passed the health check yet. */
-export function isHalfway(node: Place): boolean {
+export function isHalfway(node: NodeLocation): boolean {
   return readRecord(node)?.active.successful === false;
 }
 
-export function beforeFolder({ devFolder }: Place): string {
+export function beforeFolder({ devFolder }: NodeLocation): string {
   return join(dirname(devFolder), 'before');
 }
 
-function fileOf({ devFolder }: Place): string {
+function recordPath({ devFolder }: NodeLocation): string {
   return join(dirname(devFolder), 'system.json');
 }

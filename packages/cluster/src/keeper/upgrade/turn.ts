@@ -11,8 +11,8 @@ import type { ClusterStatus } from '../../model/status/status.js';
 import { locksmithSettings } from '../../model/store-settings/fleet-and-locksmith.js';
 
 /** How long to wait for missing members to recover on their own. */
-const quorumMs = 60_000;
-const lookMs = 500;
+const quorumTimeoutMs = 60_000;
+const pollIntervalMs = 500;
 
 export type GroupLock = Pick<RebootLock, 'lock' | 'unlock' | 'status'>;
 
@@ -23,7 +23,7 @@ export type RebootTurnOptions = {
   readonly clock: Clock;
 };
 
-type World = Pick<RollWorld, 'status' | 'emit' | 'signal'>;
+type WaitContext = Pick<RollWorld, 'status' | 'emit' | 'signal'>;
 
 export class RebootTurn {
   readonly #options: RebootTurnOptions;
@@ -40,56 +40,57 @@ export class RebootTurn {
    * Waits until the cluster can spare the node. Returns false if aborted. Throws ClusterError
    * E_NO_QUORUM on timeout.
    */
-  async waitForQuorum({ name }: NodePlan, { status, emit, signal }: World): Promise<boolean> {
+  async waitForQuorum({ name }: NodePlan, { status, emit, signal }: WaitContext): Promise<boolean> {
     const { clock } = this.#options;
-    const begun = clock.now();
-    for (let isTold = false; !signal.aborted; isTold = true) {
-      const now = await status();
-      if (canMiss(now, name)) return true;
-      const why = `the cluster would lose quorum without ${name}: ${awayFrom(now, name)}`;
-      if (clock.now() - begun >= quorumMs) {
-        throw new ClusterError('E_NO_QUORUM', `${why}. ${name} was not changed`, {
-          remedies: [`corral status${nameFlag(now.name)}  # shows how to recover them`],
+    const startedAt = clock.now();
+    for (let hasWarned = false; !signal.aborted; hasWarned = true) {
+      const current = await status();
+      if (canSpare(current, name)) return true;
+      const message = `the cluster would lose quorum without ${name}: ${describeMissingMembers(current, name)}`;
+      if (clock.now() - startedAt >= quorumTimeoutMs) {
+        throw new ClusterError('E_NO_QUORUM', `${message}. ${name} was not changed`, {
+          remedies: [`corral status${nameFlag(current.name)}  # shows how to recover them`],
         });
       }
-      if (!isTold) emit({ kind: 'warning', text: `${why}; waiting for the cluster to recover` });
-      await clock.sleep(lookMs, { signal }).catch(() => undefined);
+      if (!hasWarned)
+        emit({ kind: 'warning', text: `${message}; waiting for the cluster to recover` });
+      await clock.sleep(pollIntervalMs, { signal }).catch(() => undefined);
     }
     return false;
   }
 
   /** Acquires the reboot lock of the node's group, waiting if necessary. Returns false if aborted. */
-  async lock(node: NodePlan, reason: string, { emit, signal }: World): Promise<boolean> {
+  async lock(node: NodePlan, reason: string, { emit, signal }: WaitContext): Promise<boolean> {
     const { clock } = this.#options;
-    const lock = this.#lockOf(groupOf(node));
+    const lock = this.#getLock(groupOf(node));
     const releasedBy = 'corral';
-    for (let told = ''; !signal.aborted;) {
+    for (let lastWarning = ''; !signal.aborted;) {
       const { kind } = await lock
         .lock(node.machineId, reason, { releasedBy })
         .catch((cause: unknown) => {
-          const why = `${node.name} cannot acquire the reboot lock, and was not changed`;
-          throw new ClusterError('E_FAILED', `${why}: ${errorMessage(cause)}`, { cause });
+          const message = `${node.name} cannot acquire the reboot lock, and was not changed`;
+          throw new ClusterError('E_FAILED', `${message}: ${errorMessage(cause)}`, { cause });
         });
       if (kind !== 'full') return true;
       const status = await lock.status();
       // The lock was released just now, so retry at once.
       if (status.available > 0) continue;
       const text = `${node.name} is waiting for the reboot lock: ${this.holders(status)}`;
-      if (text !== told) emit({ kind: 'warning', text });
-      told = text;
-      await clock.sleep(lookMs, { signal }).catch(() => undefined);
+      if (text !== lastWarning) emit({ kind: 'warning', text });
+      lastWarning = text;
+      await clock.sleep(pollIntervalMs, { signal }).catch(() => undefined);
     }
     return false;
   }
 
   /** Releases the lock. It is not an error if someone else already has. */
   async unlock({ machineId }: NodePlan, group: string): Promise<void> {
-    await this.#lockOf(group).unlock(machineId);
+    await this.#getLock(group).unlock(machineId);
   }
 
   /** Returns undefined if the store does not support the lock. */
   async lockStatus(node: NodePlan): Promise<LockStatus | undefined> {
-    return this.hasLock ? this.#lockOf(groupOf(node)).status() : undefined;
+    return this.hasLock ? this.#getLock(groupOf(node)).status() : undefined;
   }
 
   /** For example: `n2 has held it since 2015-10-21T07:28:00.000Z (a new kernel)` */
@@ -105,10 +106,10 @@ export class RebootTurn {
       .join(', ');
   }
 
-  #lockOf(group: string): GroupLock {
-    const { lockOf } = this.#options;
-    if (lockOf === undefined) throw new Error('the store has no v2 API');
-    return lockOf(group);
+  #getLock(group: string): GroupLock {
+    const { lockOf: getLock } = this.#options;
+    if (getLock === undefined) throw new Error('the store has no v2 API');
+    return getLock(group);
   }
 }
 
@@ -116,17 +117,19 @@ export class RebootTurn {
  * Whether writes can continue without the node. Also true if all voters are up and the cluster is
  * simply too small, because waiting would not help.
  */
-function canMiss(status: ClusterStatus, name: string): boolean {
+function canSpare(status: ClusterStatus, name: string): boolean {
   const members = withOthers(status);
   const serving = votersOf(servingOf(members));
   if (!serving.some((member) => member.name === name)) return hasQuorum(members);
   return status.tolerates > 0 || serving.length === votersOf(members).length;
 }
 
-function awayFrom({ nodes }: ClusterStatus, name: string): string {
-  const away = nodes.filter((node) => node.role === 'central' && node.name !== name && !node.raft);
-  if (away.length === 0) return 'there is no leader';
-  return away
+function describeMissingMembers({ nodes }: ClusterStatus, name: string): string {
+  const missing = nodes.filter(
+    (node) => node.role === 'central' && node.name !== name && !node.raft,
+  );
+  if (missing.length === 0) return 'there is no leader';
+  return missing
     .map(
       (node) =>
         `${node.name} ${node.state === 'running' ? 'is not responding' : `is ${node.state}`}`,

@@ -40,20 +40,28 @@ export type UpgradeWorld = {
 /** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and E_UPGRADE_WORSE afterwards. */
 export async function upgradeNodes(
   { system, isNamed }: UpgradeRequest,
-  { plan, roll, lockOf }: UpgradeWorld,
+  { plan, roll: rolloutEnv, lockOf: getLock }: UpgradeWorld,
 ): Promise<UpgradeReport> {
-  const nodes = plan.nodes.map(({ name }) => roll.handle(name));
-  if (!isNamed) checkUntried(system, nodes);
-  const turn = new RebootTurn({ plan, lockOf, clock: roll.clock });
-  for (const node of nodes) await endFormer(node, turn, roll);
-  if (!turn.hasLock) {
+  const nodes = plan.nodes.map(({ name }) => rolloutEnv.handle(name));
+  if (!isNamed) rejectFailedVersion(system, nodes);
+  const coordinator = new RebootTurn({ plan, lockOf: getLock, clock: rolloutEnv.clock });
+  for (const node of nodes) await recoverInterruptedUpgrade(node, coordinator, rolloutEnv);
+  if (!coordinator.hasLock) {
     const text =
       'the store has no v2 API, so the reboot lock cannot be used: ' +
       'other tools may reboot nodes at the same time';
-    roll.emit({ kind: 'warning', text });
+    rolloutEnv.emit({ kind: 'warning', text });
   }
-  const change = new SystemChange({ system, had: await systemsOf(nodes), turn, world: roll });
-  return { version: change.version, ...(await rollNodes(change, { names: undefined }, roll)) };
+  const change = new SystemChange({
+    system,
+    had: await systemsOf(nodes),
+    turn: coordinator,
+    world: rolloutEnv,
+  });
+  return {
+    version: change.version,
+    ...(await rollNodes(change, { names: undefined }, rolloutEnv)),
+  };
 }
 
 export async function systemsOf(
@@ -67,11 +75,11 @@ export async function systemsOf(
 }
 
 /** Throws if this version has failed the health check on a node before. It is never retried implicitly. */
-function checkUntried(system: System, nodes: readonly NodeHandle[]): void {
+function rejectFailedVersion(system: System, nodes: readonly NodeHandle[]): void {
   const version = versionOf(system);
-  const failed = nodes.find((node) => version !== null && readRecord(node)?.failed === version);
-  if (failed === undefined) return;
-  const { cluster, plan } = failed;
+  const failedNode = nodes.find((node) => version !== null && readRecord(node)?.failed === version);
+  if (failedNode === undefined) return;
+  const { cluster, plan } = failedNode;
   throw new ClusterError(
     'E_FAILED',
     `an earlier upgrade to ${version ?? ''} failed the health check on ${plan.name}`,
@@ -85,29 +93,33 @@ function checkUntried(system: System, nodes: readonly NodeHandle[]): void {
  * Cleans up after an upgrade whose daemon died: rolls the node back to its previous system, and
  * releases its reboot lock.
  */
-async function endFormer(node: NodeHandle, turn: RebootTurn, world: RollWorld): Promise<void> {
+async function recoverInterruptedUpgrade(
+  node: NodeHandle,
+  coordinator: RebootTurn,
+  rolloutEnv: RollWorld,
+): Promise<void> {
   const { name } = node.plan;
   if (isHalfway(node)) {
     const text = `an earlier upgrade of ${name} was interrupted: rolling it back to its previous system`;
-    world.emit({ kind: 'warning', text });
-    const before = await world.status();
-    await takeBack(node, world);
+    rolloutEnv.emit({ kind: 'warning', text });
+    const before = await rolloutEnv.status();
+    await takeBack(node, rolloutEnv);
     // Refresh the cached node states, since the node may have been down.
-    await world.status();
-    await settle(node, { before, unit: storeUnit, steadyMs: 100 }, world).catch(
+    await rolloutEnv.status();
+    await settle(node, { before, unit: storeUnit, steadyMs: 100 }, rolloutEnv).catch(
       (cause: unknown) => {
-        const why = `${name} is not healthy after the rollback to its previous system: ${errorMessage(cause)}`;
-        throw new ClusterError('E_FAILED', `${why}. No other node was changed`, { cause });
+        const message = `${name} is not healthy after the rollback to its previous system: ${errorMessage(cause)}`;
+        throw new ClusterError('E_FAILED', `${message}. No other node was changed`, { cause });
       },
     );
   }
-  await releaseLock(node, turn);
+  await releaseLock(node, coordinator);
 }
 
 /** Releases the reboot lock if the node still holds it from an upgrade. */
-export async function releaseLock(node: NodeHandle, turn: RebootTurn): Promise<void> {
+export async function releaseLock(node: NodeHandle, coordinator: RebootTurn): Promise<void> {
   const record = readRecord(node);
   if (record === undefined || record.lock === null) return;
-  await turn.unlock(node.plan, record.lock);
+  await coordinator.unlock(node.plan, record.lock);
   writeRecord(node, { ...record, lock: null });
 }

@@ -34,45 +34,49 @@ export type UpgradePlan = {
 };
 
 /** Changes nothing. Throws ClusterError E_NO_QUORUM. */
-export async function planUpgrade(system: NewSystem, world: UpgradeWorld): Promise<UpgradePlan> {
-  const { plan, roll } = world;
-  const handles = plan.nodes.map(({ name }) => roll.handle(name));
-  const [status, had] = await Promise.all([roll.status(), systemsOf(handles)]);
-  const refusal = (): undefined => undefined;
-  const { nodes, skipped } = chooseNodes(status, { noun: 'system', refusal }, undefined);
-  const hasIt = (name: string): boolean =>
-    hasSystem(roll.handle(name), had.get(name) ?? { code: null }, system);
+export async function planUpgrade(system: NewSystem, context: UpgradeWorld): Promise<UpgradePlan> {
+  const { plan, roll: rolloutEnv } = context;
+  const handles = plan.nodes.map(({ name }) => rolloutEnv.handle(name));
+  const [status, currentSystems] = await Promise.all([rolloutEnv.status(), systemsOf(handles)]);
+  const skipReason = (): undefined => undefined;
+  const { nodes, skipped } = chooseNodes(
+    status,
+    { noun: 'system', refusal: skipReason },
+    undefined,
+  );
+  const isUpToDate = (name: string): boolean =>
+    hasSystem(rolloutEnv.handle(name), currentSystems.get(name) ?? { code: null }, system);
   const describe = (name: string): Pick<PlannedNode, 'node' | 'role' | 'was' | 'now'> => {
-    const before = had.get(name) ?? { code: null };
+    const before = currentSystems.get(name) ?? { code: null };
     const role = status.nodes.find((node) => node.name === name)?.role ?? 'worker';
     return { node: name, role, was: versionOf(before), now: versionOf(system) };
   };
-  const changed = nodes.filter(({ name }) => !hasIt(name));
+  const nodesToChange = nodes.filter(({ name }) => !isUpToDate(name));
   return {
     version: versionOf(system),
     underWay: false,
     nodes: [
       ...nodes.map(({ name }): PlannedNode => {
-        return { ...describe(name), state: hasIt(name) ? 'done' : 'waiting' };
+        return { ...describe(name), state: isUpToDate(name) ? 'done' : 'waiting' };
       }),
       ...skipped.map(({ node, why }): PlannedNode => {
         return { ...describe(node), state: 'left out', why };
       }),
     ],
-    writes: gapOf(status, changed) ?? null,
-    lock: await lockHolders(world, changed[0]?.name),
+    writes: gapOf(status, nodesToChange) ?? null,
+    lock: await describeLockHolders(context, nodesToChange[0]?.name),
   };
 }
 
 /** Describes the holders of the lock that the first node needs, or returns null if the lock is available. */
-async function lockHolders(
-  { plan, roll, lockOf }: UpgradeWorld,
-  first: string | undefined,
+async function describeLockHolders(
+  { plan, roll: rolloutEnv, lockOf: getLock }: UpgradeWorld,
+  firstNodeName: string | undefined,
 ): Promise<string | null> {
-  const turn = new RebootTurn({ plan, lockOf, clock: roll.clock });
-  const node = plan.nodes.find(({ name }) => name === first);
-  const lock = node === undefined ? undefined : await turn.lockStatus(node);
-  return lock === undefined || lock.available > 0 ? null : turn.holders(lock);
+  const coordinator = new RebootTurn({ plan, lockOf: getLock, clock: rolloutEnv.clock });
+  const node = plan.nodes.find(({ name }) => name === firstNodeName);
+  const lock = node === undefined ? undefined : await coordinator.lockStatus(node);
+  return lock === undefined || lock.available > 0 ? null : coordinator.holders(lock);
 }
 
 /** Updates the plan of a running upgrade from its progress events. */
@@ -89,11 +93,11 @@ export class UpgradeProgress {
 
   on(event: Progress): void {
     const { nodes } = this.#plan;
-    this.#plan = { ...this.#plan, nodes: nodes.map((node) => progressed(node, event)) };
+    this.#plan = { ...this.#plan, nodes: nodes.map((node) => applyProgress(node, event)) };
   }
 }
 
-function progressed(node: PlannedNode, event: Progress): PlannedNode {
+function applyProgress(node: PlannedNode, event: Progress): PlannedNode {
   if (event.kind === 'warning') {
     return node.state === 'under way' ? { ...node, why: event.text } : node;
   }

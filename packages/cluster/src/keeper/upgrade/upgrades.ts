@@ -29,22 +29,26 @@ export class Upgrades {
     return this.#progress?.plan;
   }
 
-  plan(system: NewSystem, plan: ClusterPlan, roll: RollWorld): Promise<UpgradePlan> {
-    return this.#withLocks(plan, roll, (world) => planUpgrade(system, world));
+  plan(system: NewSystem, plan: ClusterPlan, rolloutEnv: RollWorld): Promise<UpgradePlan> {
+    return this.#withLocks(plan, rolloutEnv, (context) => planUpgrade(system, context));
   }
 
   /** Runs an upgrade, and deletes the new system's directory afterwards. */
-  async run(request: UpgradeRequest, plan: ClusterPlan, roll: RollWorld): Promise<UpgradeReport> {
+  async run(
+    request: UpgradeRequest,
+    plan: ClusterPlan,
+    rolloutEnv: RollWorld,
+  ): Promise<UpgradeReport> {
     const { folder } = request.system;
     try {
-      const progress = new UpgradeProgress(await this.plan(request.system, plan, roll));
+      const progress = new UpgradeProgress(await this.plan(request.system, plan, rolloutEnv));
       this.#progress = progress;
       const emit: RollWorld['emit'] = (event) => {
         progress.on(event);
-        roll.emit(event);
+        rolloutEnv.emit(event);
       };
-      const watched = { ...roll, emit };
-      return await this.#withLocks(plan, watched, (world) => upgradeNodes(request, world));
+      const trackedEnv = { ...rolloutEnv, emit };
+      return await this.#withLocks(plan, trackedEnv, (context) => upgradeNodes(request, context));
     } finally {
       this.#progress = undefined;
       if (folder !== undefined) rmSync(folder, { recursive: true, force: true });
@@ -67,33 +71,33 @@ export class Upgrades {
    * Releases the reboot locks that an interrupted upgrade left behind. Call it after all nodes have
    * booted, when none is still rebooting.
    */
-  async releaseLocks(plan: ClusterPlan, roll: RollWorld): Promise<void> {
-    const nodes = plan.nodes.map(({ name }) => roll.handle(name));
-    const holding = nodes.filter((node) => typeof readRecord(node)?.lock === 'string');
-    if (holding.length === 0) return;
-    await this.#withLocks(plan, roll, async ({ lockOf }) => {
-      const turn = new RebootTurn({ plan, lockOf, clock: roll.clock });
-      for (const node of holding) await releaseLock(node, turn);
+  async releaseLocks(plan: ClusterPlan, rolloutEnv: RollWorld): Promise<void> {
+    const nodes = plan.nodes.map(({ name }) => rolloutEnv.handle(name));
+    const lockHolders = nodes.filter((node) => typeof readRecord(node)?.lock === 'string');
+    if (lockHolders.length === 0) return;
+    await this.#withLocks(plan, rolloutEnv, async ({ lockOf: getLock }) => {
+      const coordinator = new RebootTurn({ plan, lockOf: getLock, clock: rolloutEnv.clock });
+      for (const node of lockHolders) await releaseLock(node, coordinator);
     });
   }
 
   /** Runs `work` with access to the reboot locks, through a client for all members. */
   async #withLocks<T>(
     plan: ClusterPlan,
-    roll: RollWorld,
-    work: (world: UpgradeWorld) => Promise<T>,
+    rolloutEnv: RollWorld,
+    work: (context: UpgradeWorld) => Promise<T>,
   ): Promise<T> {
-    if (adapterOf(plan).api !== 'v2') return work({ plan, roll, lockOf: undefined });
+    if (adapterOf(plan).api !== 'v2') return work({ plan, roll: rolloutEnv, lockOf: undefined });
     const central = plan.nodes.filter(({ role }) => role === 'central');
-    const endpoints = central.flatMap(({ name }) => roll.handle(name).clientUrls.slice(0, 1));
+    const endpoints = central.flatMap(({ name }) => rolloutEnv.handle(name).clientUrls.slice(0, 1));
     const [first] = central;
     const setting = (name: string): string | undefined =>
       first === undefined ? undefined : locksmithSetting(first, name);
     const [username, password] = [setting('ETCD_USERNAME'), setting('ETCD_PASSWORD')];
     await using etcd = new EtcdClient({ endpoints, username, password });
-    const { clock } = roll;
-    const lockOf = (group: string): RebootLock =>
+    const { clock } = rolloutEnv;
+    const getLock = (group: string): RebootLock =>
       new RebootLock({ etcd, group, clock, prng: this.#prng });
-    return await work({ plan, roll, lockOf });
+    return await work({ plan, roll: rolloutEnv, lockOf: getLock });
   }
 }

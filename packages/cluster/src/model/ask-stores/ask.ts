@@ -17,7 +17,7 @@ export type ProbeAnswer = {
  */
 export type Silence = 'late' | 'none';
 
-type Question = {
+type RequestOptions = {
   readonly method?: string;
   readonly body?: string;
   readonly authorization?: string | undefined;
@@ -25,85 +25,91 @@ type Question = {
   readonly clock?: Clock;
 };
 
-const answerLimitMs = 1_000;
+const defaultTimeoutMs = 1_000;
 
 /** Members are polled repeatedly, and opening a connection costs both sides more than the request itself. */
-const kept = { keepAlive: true, maxFreeSockets: 2, timeout: 5_000 };
+const keepAliveOptions = { keepAlive: true, maxFreeSockets: 2, timeout: 5_000 };
 /**
  * A member's CA certificate may not be available on the host. Passwords are only sent to the
  * cluster's own nodes.
  */
-const anyCertificate = { rejectUnauthorized: false };
-const connections = {
-  http: new Agent(kept),
-  https: new SecureAgent({ ...kept, ...anyCertificate }),
+const skipVerification = { rejectUnauthorized: false };
+const agents = {
+  http: new Agent(keepAliveOptions),
+  https: new SecureAgent({ ...keepAliveOptions, ...skipVerification }),
 };
 
 /** Sends one request. Returns undefined if there is no response in time. */
-export async function ask(url: string, question: Question = {}): Promise<ProbeAnswer | undefined> {
-  const answer = await askOnce(url, question);
-  return typeof answer === 'string' ? undefined : answer;
+export async function ask(
+  url: string,
+  options: RequestOptions = {},
+): Promise<ProbeAnswer | undefined> {
+  const response = await askOnce(url, options);
+  return typeof response === 'string' ? undefined : response;
 }
 
 /** Like `httpProbe`, but returns the reason if there is no response. */
-export async function askOnce(url: string, question: Question): Promise<ProbeAnswer | Silence> {
+export async function askOnce(
+  url: string,
+  options: RequestOptions,
+): Promise<ProbeAnswer | Silence> {
   // Only a GET may be retried. Other requests use a new connection from the start, so that they are
   // never sent twice.
-  const isRead = (question.method ?? 'GET') === 'GET';
-  const first = isRead ? await send(url, question, 'kept') : 'stale';
-  if (first !== 'stale') return first;
+  const isRead = (options.method ?? 'GET') === 'GET';
+  const firstAttempt = isRead ? await send(url, options, 'kept') : 'stale';
+  if (firstAttempt !== 'stale') return firstAttempt;
   // The server may have closed the idle connection, which says nothing about its current state. Use
   // a new one.
-  const answer = await send(url, question, 'new');
-  return answer === 'stale' ? 'none' : answer;
+  const response = await send(url, options, 'new');
+  return response === 'stale' ? 'none' : response;
 }
 
 function send(
   url: string,
-  question: Question,
+  options: RequestOptions,
   connection: 'kept' | 'new',
 ): Promise<ProbeAnswer | Silence | 'stale'> {
   return new Promise((resolve) => {
-    const { method = 'GET', body, timeoutMs = answerLimitMs, clock = systemClock } = question;
-    const { authorization } = question;
-    const type =
+    const { method = 'GET', body, timeoutMs = defaultTimeoutMs, clock = systemClock } = options;
+    const { authorization } = options;
+    const contentType =
       body?.startsWith('{') === true ? 'application/json' : 'application/x-www-form-urlencoded';
-    const end = (answer: ProbeAnswer | Silence | 'stale'): void => {
+    const finish = (response: ProbeAnswer | Silence | 'stale'): void => {
       timer.cancel();
-      resolve(answer);
+      resolve(response);
       // Destroy only failed requests. After a response, the connection returns to the pool.
-      if (typeof answer === 'string') asked.destroy();
+      if (typeof response === 'string') outgoing.destroy();
     };
     const isSecure = url.startsWith('https:');
     const [request, agent] = isSecure
-      ? [httpsRequest, connection === 'kept' ? connections.https : new SecureAgent(anyCertificate)]
-      : [httpRequest, connection === 'kept' ? connections.http : new Agent()];
-    const asked = request(
+      ? [httpsRequest, connection === 'kept' ? agents.https : new SecureAgent(skipVerification)]
+      : [httpRequest, connection === 'kept' ? agents.http : new Agent()];
+    const outgoing = request(
       url,
       {
         method,
         agent,
         headers: {
-          ...(body === undefined ? {} : { 'Content-Type': type }),
+          ...(body === undefined ? {} : { 'Content-Type': contentType }),
           ...(authorization === undefined ? {} : { Authorization: authorization }),
         },
       },
-      (answer) => {
+      (response) => {
         const chunks: Buffer[] = [];
-        answer.on('data', (chunk: Buffer) => chunks.push(chunk));
-        answer.on('error', () => end('none'));
-        answer.on('end', () => {
+        response.on('data', (chunk: Buffer) => chunks.push(chunk));
+        response.on('error', () => finish('none'));
+        response.on('end', () => {
           const text = Buffer.concat(chunks).toString('utf8');
-          end({ status: answer.statusCode ?? 0, headers: answer.headers, body: text });
+          finish({ status: response.statusCode ?? 0, headers: response.headers, body: text });
         });
       },
     );
     // Node runs timers before it polls sockets. Defer the timeout, so that a response that arrived
     // while this process was busy still counts.
-    const onDue = (): void => void setImmediate(() => end('late'));
-    const timer = clock.setTimer(timeoutMs, onDue, { background: true });
-    asked.on('error', () => end(asked.reusedSocket ? 'stale' : 'none'));
-    asked.end(body);
+    const onTimeout = (): void => void setImmediate(() => finish('late'));
+    const timer = clock.setTimer(timeoutMs, onTimeout, { background: true });
+    outgoing.on('error', () => finish(outgoing.reusedSocket ? 'stale' : 'none'));
+    outgoing.end(body);
   });
 }
 

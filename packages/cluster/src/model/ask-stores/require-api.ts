@@ -6,7 +6,7 @@ import type { ClusterPlan } from '../plan/cluster-plan.js';
 import { ask } from './ask.js';
 import { enableV3Command, servesV3 } from '../store-settings/v3-setting.js';
 
-const answerLimitMs = 5_000;
+const requestTimeoutMs = 5_000;
 
 /** Throws ClusterError E_CONFIG if the store at `url` responds but does not serve `api`. */
 export async function requireApi(
@@ -14,7 +14,7 @@ export async function requireApi(
   url: string,
   api: ApiName,
 ): Promise<void> {
-  const version = await versionWithout(url, api);
+  const version = await findVersionIfApiMissing(url, api);
   if (version === undefined) return;
   const store = etcd === undefined ? "Corral's etcd" : 'etcd';
   throw new ClusterError('E_CONFIG', `"${name}" has no ${api} API: it runs ${store} ${version}`, {
@@ -39,16 +39,16 @@ export function checkServesV3(plan: Pick<ClusterPlan, 'name' | 'etcd' | 'nodes'>
  * Returns the store's version if it lacks `api`, and undefined if it has the API or does not
  * respond. A rejection, such as an authentication error, means that the API exists.
  */
-async function versionWithout(url: string, api: ApiName): Promise<string | undefined> {
-  const asked =
+async function findVersionIfApiMissing(url: string, api: ApiName): Promise<string | undefined> {
+  const response =
     api === 'v2'
-      ? await ask(`${url}/v2/keys/`, { timeoutMs: answerLimitMs })
+      ? await ask(`${url}/v2/keys/`, { timeoutMs: requestTimeoutMs })
       : await ask(`${url}/v3/kv/range`, {
           method: 'POST',
           body: '{"key":"Lw=="}',
-          timeoutMs: answerLimitMs,
+          timeoutMs: requestTimeoutMs,
         });
-  if (asked?.status !== 404) return undefined;
-  const version = await ask(`${url}/version`, { timeoutMs: answerLimitMs });
+  if (response?.status !== 404) return undefined;
+  const version = await ask(`${url}/version`, { timeoutMs: requestTimeoutMs });
   return /"etcdserver":"([^"]+)"/.exec(version?.body ?? '')?.[1] ?? 'unknown';
 }

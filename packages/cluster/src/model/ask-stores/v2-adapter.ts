@@ -7,11 +7,11 @@ import type { ProbeAnswer, Silence } from './ask.js';
 import type { Member, RaftAnswer, StoreAdapter, Told } from './store-adapter.js';
 import { v3Adapter } from './v3-adapter.js';
 
-const proofKey = '/v2/keys/corral/ready';
-const proofLimitMs = 8_000;
-const changeLimitMs = 10_000;
+const testKeyPath = '/v2/keys/corral/ready';
+const testKeyTimeoutMs = 8_000;
+const membershipTimeoutMs = 10_000;
 /** The HTTP status when authentication is enabled and the guest role lacks permission. */
-const wantsUser = 401;
+const unauthorized = 401;
 
 export const v2Adapter: StoreAdapter = {
   api: 'v2',
@@ -19,28 +19,28 @@ export const v2Adapter: StoreAdapter = {
   raft,
 
   async serves(url) {
-    return [200, wantsUser].includes((await ask(`${url}/v2/keys/`))?.status ?? 0);
+    return [200, unauthorized].includes((await ask(`${url}/v2/keys/`))?.status ?? 0);
   },
 
   async writeProof(url, value) {
-    const put = await ask(`${url}${proofKey}`, {
+    const put = await ask(`${url}${testKeyPath}`, {
       method: 'PUT',
       body: `value=${value}`,
-      timeoutMs: proofLimitMs,
+      timeoutMs: testKeyTimeoutMs,
     });
-    if (put?.status === wantsUser) return 'guarded';
+    if (put?.status === unauthorized) return 'guarded';
     return put !== undefined && put.status < 300 ? 'written' : undefined;
   },
 
   async hasProof(url, value) {
-    const got = await ask(`${url}${proofKey}`, { timeoutMs: proofLimitMs });
-    return got?.body.includes(`"value":"${value}"`) === true;
+    const response = await ask(`${url}${testKeyPath}`, { timeoutMs: testKeyTimeoutMs });
+    return response?.body.includes(`"value":"${value}"`) === true;
   },
 
-  async members(url, timeoutMs = changeLimitMs) {
+  async members(url, timeoutMs = membershipTimeoutMs) {
     const list = await ask(`${url}/v2/members`, { timeoutMs });
-    return told(list, [200], ({ body }) => {
-      const { members } = JSON.parse(body) as { readonly members: readonly MemberAnswer[] };
+    return toMemberResponse(list, [200], ({ body }) => {
+      const { members } = JSON.parse(body) as { readonly members: readonly MemberJson[] };
       return members.map(({ id, name, peerURLs, clientURLs }): Member => {
         return { id, name, peerUrls: peerURLs, clientUrls: clientURLs ?? [] };
       });
@@ -49,9 +49,9 @@ export const v2Adapter: StoreAdapter = {
 
   // Prefer the member probe: the v2 member list does not mark learners, and the v3 list may require
   // a password.
-  async learners(url, timeoutMs = changeLimitMs) {
-    const answer = await ask(`${url}${memberProbePath}`, { timeoutMs });
-    return parseMemberProbe(answer?.body ?? '')?.learners ?? v3Adapter.learners(url, timeoutMs);
+  async learners(url, timeoutMs = membershipTimeoutMs) {
+    const response = await ask(`${url}${memberProbePath}`, { timeoutMs });
+    return parseMemberProbe(response?.body ?? '')?.learners ?? v3Adapter.learners(url, timeoutMs);
   },
 
   async addMember(url, peerUrl, user) {
@@ -59,40 +59,52 @@ export const v2Adapter: StoreAdapter = {
       method: 'POST',
       body: JSON.stringify({ peerURLs: [peerUrl] }),
       authorization: basic(user),
-      timeoutMs: changeLimitMs,
+      timeoutMs: membershipTimeoutMs,
     });
-    return told(added, [201], ({ body }) => (JSON.parse(body) as Partial<MemberAnswer>).id);
+    return toMemberResponse(
+      added,
+      [201],
+      ({ body }) => (JSON.parse(body) as Partial<MemberJson>).id,
+    );
   },
 
   async removeMember(url, id, user) {
-    const asked = { method: 'DELETE', authorization: basic(user), timeoutMs: changeLimitMs };
+    const options = {
+      method: 'DELETE',
+      authorization: basic(user),
+      timeoutMs: membershipTimeoutMs,
+    };
     // 410 means that an earlier request, whose response was lost, has already removed the member.
-    return told(await ask(`${url}/v2/members/${id}`, asked), [204, 410], () => undefined);
+    return toMemberResponse(
+      await ask(`${url}/v2/members/${id}`, options),
+      [204, 410],
+      () => undefined,
+    );
   },
 };
 
-type MemberAnswer = {
+type MemberJson = {
   readonly id: string;
   readonly name: string;
   readonly peerURLs: readonly string[];
   readonly clientURLs?: readonly string[];
 };
 
-function told<T>(
-  answer: ProbeAnswer | undefined,
-  good: readonly number[],
-  read: (answer: ProbeAnswer) => T,
+function toMemberResponse<T>(
+  response: ProbeAnswer | undefined,
+  successCodes: readonly number[],
+  parseValue: (response: ProbeAnswer) => T,
 ): Told<T> | undefined {
-  if (answer === undefined) return undefined;
-  const { status, body } = answer;
-  if (good.includes(status)) return { kind: 'done', value: read(answer) };
+  if (response === undefined) return undefined;
+  const { status, body } = response;
+  if (successCodes.includes(status)) return { kind: 'done', value: parseValue(response) };
   return { kind: 'refused', why: messageOf(body), isFinal: status < 500 };
 }
 
 async function raft(url: string, clock: Clock = systemClock): Promise<RaftAnswer | Silence> {
-  const answer = await askOnce(`${url}${memberProbePath}`, { clock });
-  if (typeof answer === 'string') return answer;
-  const probe = parseMemberProbe(answer.body);
+  const response = await askOnce(`${url}${memberProbePath}`, { clock });
+  if (typeof response === 'string') return response;
+  const probe = parseMemberProbe(response.body);
   if (probe === undefined) return raftWithoutProbe(url, clock);
   const { id, role, term, commit, applied, leader, serves, learners, alarms } = probe;
   return {
@@ -109,13 +121,13 @@ async function raft(url: string, clock: Clock = systemClock): Promise<RaftAnswer
 }
 
 async function raftWithoutProbe(url: string, clock: Clock): Promise<RaftAnswer | Silence> {
-  const [variables, any] = await Promise.all([
+  const [variables, keysResponse] = await Promise.all([
     askOnce(`${url}/debug/vars`, { clock }),
     askOnce(`${url}/v2/keys/`, { clock }),
   ]);
-  if (variables === 'none' || any === 'none') return 'none';
-  if (variables === 'late' || any === 'late') return 'late';
-  const raft = parse(variables.body)['raft.status'] as RaftVariables | undefined;
+  if (variables === 'none' || keysResponse === 'none') return 'none';
+  if (variables === 'late' || keysResponse === 'late') return 'late';
+  const raft = parseJsonObject(variables.body)['raft.status'] as RaftVariables | undefined;
   if (raft?.id === undefined) return 'none';
   const { id, term = 0, commit = 0, lead = '', raftState, learner } = raft;
   const leaderId = lead === '0' || lead === '' ? undefined : lead;
@@ -124,7 +136,7 @@ async function raftWithoutProbe(url: string, clock: Clock): Promise<RaftAnswer |
     role: raftState === 'StateLeader' ? 'leader' : isFollower ? 'follower' : 'candidate',
     term,
     commit,
-    applied: Number(any.headers['x-raft-index'] ?? 0),
+    applied: Number(keysResponse.headers['x-raft-index'] ?? 0),
     memberId: id,
     leaderId,
     ...(learner === true ? { learner } : {}),
@@ -143,7 +155,7 @@ type RaftVariables = {
   readonly learner?: boolean;
 };
 
-function parse(text: string): Readonly<Record<string, unknown>> {
+function parseJsonObject(text: string): Readonly<Record<string, unknown>> {
   try {
     return { ...(JSON.parse(text) as object) };
   } catch {

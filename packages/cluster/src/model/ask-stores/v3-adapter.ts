@@ -7,9 +7,9 @@ import type { ProbeAnswer, Silence } from './ask.js';
 import { peerUrlOf } from '../store-settings/etcd-plan.js';
 import type { RaftAnswer, StoreAdapter, Told } from './store-adapter.js';
 
-const proofKey = base64('/corral/ready');
-const proofLimitMs = 8_000;
-const changeLimitMs = 10_000;
+const testKey = base64('/corral/ready');
+const testKeyTimeoutMs = 8_000;
+const membershipTimeoutMs = 10_000;
 
 export const v3Adapter: StoreAdapter = {
   api: 'v3',
@@ -17,64 +17,66 @@ export const v3Adapter: StoreAdapter = {
   raft,
 
   async serves(url) {
-    const range = { key: proofKey, serializable: true };
-    const answer = await post(url, 'kv/range', range);
-    return answer?.status === 200 || wantsUser(answer);
+    const range = { key: testKey, serializable: true };
+    const response = await post(url, 'kv/range', range);
+    return response?.status === 200 || requiresAuth(response);
   },
 
   async writeProof(url, value) {
-    const put = { key: proofKey, value: base64(value) };
-    const answer = await post(url, 'kv/put', put, proofLimitMs);
-    if (wantsUser(answer)) return 'guarded';
-    return answer?.status === 200 ? 'written' : undefined;
+    const put = { key: testKey, value: base64(value) };
+    const response = await post(url, 'kv/put', put, testKeyTimeoutMs);
+    if (requiresAuth(response)) return 'guarded';
+    return response?.status === 200 ? 'written' : undefined;
   },
 
   async hasProof(url, value) {
-    const got = await post(url, 'kv/range', { key: proofKey }, proofLimitMs);
-    return got?.body.includes(`"value":"${base64(value)}"`) === true;
+    const response = await post(url, 'kv/range', { key: testKey }, testKeyTimeoutMs);
+    return response?.body.includes(`"value":"${base64(value)}"`) === true;
   },
 
-  async members(url, timeoutMs = changeLimitMs, user) {
-    return told(await postAs(user, url, 'cluster/member/list', {}, timeoutMs), (list) =>
-      membersIn(list).map(({ ID, name = '', peerURLs, clientURLs = [] }) => {
-        return { id: hex(ID), name, peerUrls: peerURLs, clientUrls: clientURLs };
+  async members(url, timeoutMs = membershipTimeoutMs, user) {
+    return toMemberResponse(await postAs(user, url, 'cluster/member/list', {}, timeoutMs), (list) =>
+      parseMembers(list).map(({ ID, name = '', peerURLs, clientURLs = [] }) => {
+        return { id: toHex(ID), name, peerUrls: peerURLs, clientUrls: clientURLs };
       }),
     );
   },
 
-  async learners(url, timeoutMs = changeLimitMs) {
+  async learners(url, timeoutMs = membershipTimeoutMs) {
     const list = await post(url, 'cluster/member/list', {}, timeoutMs);
     if (list?.status !== 200) return [];
-    return membersIn(list).flatMap(({ ID, isLearner }) => (isLearner === true ? [hex(ID)] : []));
+    return parseMembers(list).flatMap(({ ID, isLearner }) =>
+      isLearner === true ? [toHex(ID)] : [],
+    );
   },
 
   async addMember(url, peerUrl, user) {
     const added = await postAs(user, url, 'cluster/member/add', { peerURLs: [peerUrl] });
-    return told(added, ({ body }) => {
-      return hex((JSON.parse(body) as { readonly member: MemberAnswer }).member.ID);
+    return toMemberResponse(added, ({ body }) => {
+      return toHex((JSON.parse(body) as { readonly member: MemberJson }).member.ID);
     });
   },
 
   async removeMember(url, id, user) {
-    const asked = { ID: BigInt(`0x${id}`).toString() };
-    const removed = await postAs(user, url, 'cluster/member/remove', asked);
+    const request = { ID: BigInt(`0x${id}`).toString() };
+    const removed = await postAs(user, url, 'cluster/member/remove', request);
     // An earlier request, whose response was lost, has already removed the member.
     if (removed?.body.includes('etcdserver: member not found') === true) {
       return { kind: 'done', value: undefined };
     }
-    return told(removed, () => undefined);
+    return toMemberResponse(removed, () => undefined);
   },
 };
 
 /** The gateway encodes 64-bit numbers as decimal strings, and omits empty fields. */
-type MemberAnswer = {
+type MemberJson = {
   readonly ID: string;
   readonly name?: string;
   readonly peerURLs: readonly string[];
   readonly clientURLs?: readonly string[];
   readonly isLearner?: boolean;
 };
-type StatusAnswer = {
+type StatusJson = {
   readonly header: { readonly member_id: string };
   readonly leader?: string;
   readonly raftTerm?: string;
@@ -86,25 +88,25 @@ type StatusAnswer = {
 };
 
 async function raft(url: string, clock: Clock = systemClock): Promise<RaftAnswer | Silence> {
-  const asked = { method: 'POST', body: '{}', clock };
-  const answer = await askOnce(`${url}/v3/maintenance/status`, asked);
-  if (typeof answer === 'string') return answer;
+  const request = { method: 'POST', body: '{}', clock };
+  const response = await askOnce(`${url}/v3/maintenance/status`, request);
+  if (typeof response === 'string') return response;
   // While etcd starts or stops, the gateway responds with an error although the member is not running.
-  if (answer.status !== 200) return 'none';
-  const status = JSON.parse(answer.body) as StatusAnswer;
+  if (response.status !== 200) return 'none';
+  const status = JSON.parse(response.body) as StatusJson;
   const { header, leader = '0', raftTerm = '0', raftIndex = '0', raftAppliedIndex = '0' } = status;
   const isLeader = leader === header.member_id;
   const alarms = (status.errors ?? []).flatMap((error) => {
     const [, id, alarm] = /memberID:\s*(\d+)\s+alarm:\s*(\w+)/.exec(error) ?? [];
-    return id === undefined || alarm === undefined ? [] : [{ alarm, memberId: hex(id) }];
+    return id === undefined || alarm === undefined ? [] : [{ alarm, memberId: toHex(id) }];
   });
   return {
     role: isLeader ? 'leader' : leader === '0' ? 'candidate' : 'follower',
     term: Number(raftTerm),
     commit: Number(raftIndex),
     applied: Number(raftAppliedIndex),
-    memberId: hex(header.member_id),
-    leaderId: leader === '0' ? undefined : hex(leader),
+    memberId: toHex(header.member_id),
+    leaderId: leader === '0' ? undefined : toHex(leader),
     ...(status.isLearner === true ? { learner: true } : {}),
     ...(alarms.length === 0 ? {} : { alarms }),
   };
@@ -117,9 +119,9 @@ function post(
   timeoutMs?: number,
   authorization?: string,
 ): Promise<ProbeAnswer | undefined> {
-  const limit = timeoutMs === undefined ? {} : { timeoutMs };
+  const timeoutOption = timeoutMs === undefined ? {} : { timeoutMs };
   const body = JSON.stringify(message);
-  return ask(`${url}/v3/${path}`, { method: 'POST', body, authorization, ...limit });
+  return ask(`${url}/v3/${path}`, { method: 'POST', body, authorization, ...timeoutOption });
 }
 
 /**
@@ -131,36 +133,36 @@ export async function postAs(
   url: string,
   path: string,
   message: object,
-  timeoutMs = changeLimitMs,
+  timeoutMs = membershipTimeoutMs,
 ): Promise<ProbeAnswer | undefined> {
   if (user === undefined) return post(url, path, message, timeoutMs);
   const [name, password = ''] = user.split(/:(.*)/s);
   const login = await post(url, 'auth/authenticate', { name, password }, timeoutMs);
-  const isOff = login?.body.includes('authentication is not enabled') === true;
-  if (login?.status !== 200 && !isOff) return login;
+  const isAuthDisabled = login?.body.includes('authentication is not enabled') === true;
+  if (login?.status !== 200 && !isAuthDisabled) return login;
   const { token } = JSON.parse(login.body) as { readonly token?: string };
   return post(url, path, message, timeoutMs, token);
 }
 
-function wantsUser(answer: ProbeAnswer | undefined): boolean {
-  return /etcdserver: (user name is empty|permission denied)/.test(answer?.body ?? '');
+function requiresAuth(response: ProbeAnswer | undefined): boolean {
+  return /etcdserver: (user name is empty|permission denied)/.test(response?.body ?? '');
 }
 
-function told<T>(
-  answer: ProbeAnswer | undefined,
-  read: (answer: ProbeAnswer) => T,
+function toMemberResponse<T>(
+  response: ProbeAnswer | undefined,
+  parseValue: (response: ProbeAnswer) => T,
 ): Told<T> | undefined {
-  if (answer === undefined) return undefined;
-  const { status, body } = answer;
-  if (status === 200) return { kind: 'done', value: read(answer) };
+  if (response === undefined) return undefined;
+  const { status, body } = response;
+  if (status === 200) return { kind: 'done', value: parseValue(response) };
   return { kind: 'refused', why: messageOf(body), isFinal: status < 500 };
 }
 
-function membersIn({ body }: ProbeAnswer): readonly MemberAnswer[] {
-  return (JSON.parse(body) as { readonly members: readonly MemberAnswer[] }).members;
+function parseMembers({ body }: ProbeAnswer): readonly MemberJson[] {
+  return (JSON.parse(body) as { readonly members: readonly MemberJson[] }).members;
 }
 
-function hex(id: string): string {
+function toHex(id: string): string {
   return BigInt(id).toString(16);
 }
 

@@ -22,15 +22,15 @@ export type Mount =
  * clear locked options, and so must repeat them.
  */
 export function fstab(mounts: readonly Mount[], table: string): string {
-  const places = readTable(table);
+  const entries = parseMountTable(table);
   return mounts
-    .flatMap((mount) => [mount, ...mountsBelow(mount, places)])
+    .flatMap((mount) => [mount, ...listReadOnlySubmounts(mount, entries)])
     .map((mount) => {
-      if (mount.kind !== 'bind') return line(mount.kind, mount.to, mount.kind, mount.options);
+      if (mount.kind !== 'bind') return formatLine(mount.kind, mount.to, mount.kind, mount.options);
       const { from, to, readOnly, deep = false } = mount;
       const bind = deep ? 'rbind' : 'bind';
-      const options = readOnly ? [bind, 'ro', ...lockedOptions(from, places)] : [bind];
-      return line(from, to, 'none', options.join(','));
+      const options = readOnly ? [bind, 'ro', ...lockedOptions(from, entries)] : [bind];
+      return formatLine(from, to, 'none', options.join(','));
     })
     .join('');
 }
@@ -43,19 +43,19 @@ export function readMountTable(): string {
 
 /** Returns the paths of all mount points, which may be directories or files. */
 export function mountPoints(table = readMountTable()): ReadonlySet<string> {
-  return new Set(readTable(table).map(({ path }) => path));
+  return new Set(parseMountTable(table).map(({ path }) => path));
 }
 
 /** Returns a mount point at or below `path`, or undefined if there is none. */
 export function findMount(path: string, table: string): string | undefined {
-  const isIn = (place: Place): boolean => `${place.path}/`.startsWith(`${path}/`);
-  return readTable(table).find(isIn)?.path;
+  const isWithin = (entry: MountEntry): boolean => `${entry.path}/`.startsWith(`${path}/`);
+  return parseMountTable(table).find(isWithin)?.path;
 }
 
-type Place = { readonly path: string; readonly options: readonly string[] };
+type MountEntry = { readonly path: string; readonly options: readonly string[] };
 
 /** Returns the entries newest first, because later mounts hide earlier ones. See mountinfo in proc(5). */
-function readTable(table: string): readonly Place[] {
+function parseMountTable(table: string): readonly MountEntry[] {
   return table
     .split('\n')
     .map((text) => text.split(' '))
@@ -68,24 +68,26 @@ function readTable(table: string): readonly Place[] {
  * With `rbind`, `ro` applies only to the top mount. Each submount is therefore bound again as
  * read-only, parents first.
  */
-function mountsBelow(mount: Mount, places: readonly Place[]): readonly Mount[] {
+function listReadOnlySubmounts(mount: Mount, entries: readonly MountEntry[]): readonly Mount[] {
   if (mount.kind !== 'bind' || !mount.readOnly || mount.deep !== true) return [];
   const { from, to } = mount;
-  const paths = places.map(({ path }) => path).filter((path) => path.startsWith(`${from}/`));
+  const paths = entries.map(({ path }) => path).filter((path) => path.startsWith(`${from}/`));
   return [...new Set(paths)]
     .sort((a, b) => a.length - b.length)
     .map((path) => ({ ...mount, from: path, to: to + path.slice(from.length) }));
 }
 
-function lockedOptions(path: string, places: readonly Place[]): readonly string[] {
-  const isAbove = (place: Place): boolean =>
-    place.path === '/' || path === place.path || path.startsWith(`${place.path}/`);
-  const longest = Math.max(0, ...places.filter(isAbove).map((place) => place.path.length));
-  const place = places.find((one) => isAbove(one) && one.path.length === longest);
-  return ['nosuid', 'nodev', 'noexec'].filter((option) => place?.options.includes(option));
+function lockedOptions(path: string, entries: readonly MountEntry[]): readonly string[] {
+  const containsPath = (entry: MountEntry): boolean =>
+    entry.path === '/' || path === entry.path || path.startsWith(`${entry.path}/`);
+  const longest = Math.max(0, ...entries.filter(containsPath).map((entry) => entry.path.length));
+  const entry = entries.find(
+    (candidate) => containsPath(candidate) && candidate.path.length === longest,
+  );
+  return ['nosuid', 'nodev', 'noexec'].filter((option) => entry?.options.includes(option));
 }
 
-function line(...fields: readonly string[]): string {
+function formatLine(...fields: readonly string[]): string {
   return `${fields.map(escape).join(' ')} 0 0\n`;
 }
 

@@ -13,21 +13,21 @@ export const pageTokenVariable = 'CORRAL_PAGE_TOKEN';
 export type PageAddress = { readonly port: number; readonly token: string };
 
 /** Returns undefined if the cluster has never had a dashboard. */
-export function readPageAddress(folder: string): PageAddress | undefined {
+export function readPageAddress(stateDir: string): PageAddress | undefined {
   try {
     const { port, token } = JSON.parse(
-      readFileSync(fileOf(folder), 'utf8'),
+      readFileSync(addressPath(stateDir), 'utf8'),
     ) as Partial<PageAddress>;
     // Validate both values, so that a damaged file cannot send a browser to another site.
-    const isOurs = Number.isInteger(port) && /^[\w-]+$/.test(token ?? '');
-    return isOurs ? ({ port, token } as PageAddress) : undefined;
+    const isValid = Number.isInteger(port) && /^[\w-]+$/.test(token ?? '');
+    return isValid ? ({ port, token } as PageAddress) : undefined;
   } catch {
     return undefined;
   }
 }
 
-export function writePageAddress(folder: string, address: PageAddress): void {
-  writeFileSync(fileOf(folder), `${JSON.stringify(address)}\n`, { mode: 0o600 });
+export function writePageAddress(stateDir: string, address: PageAddress): void {
+  writeFileSync(addressPath(stateDir), `${JSON.stringify(address)}\n`, { mode: 0o600 });
 }
 
 export function newPageToken(): string {
@@ -43,8 +43,8 @@ export function pageUrl({ port, token }: PageAddress): string {
  * Writes an HTML file that redirects to the dashboard, to pass to the browser in place of the URL.
  * Any local user can read a command line, but only the owner can read this file.
  */
-export function writePageFile(folder: string, address: PageAddress): string {
-  const path = join(folder, 'page.html');
+export function writePageFile(stateDir: string, address: PageAddress): string {
+  const path = join(stateDir, 'page.html');
   const url = pageUrl(address);
   const text = `<!doctype html>
 <meta charset="utf-8">
@@ -58,6 +58,6 @@ export function writePageFile(folder: string, address: PageAddress): string {
   return path;
 }
 
-function fileOf(folder: string): string {
-  return join(folder, 'page.json');
+function addressPath(stateDir: string): string {
+  return join(stateDir, 'page.json');
 }

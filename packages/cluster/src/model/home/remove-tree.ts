@@ -12,7 +12,7 @@ export function removeTree(path: string, table = readMountTable()): void {
     remove();
   } catch (error) {
     if (systemErrorCode(error) !== 'EACCES') throw error;
-    openFolders(path);
+    makeDirsWritable(path);
     remove();
   }
 }
@@ -30,9 +30,9 @@ export function checkRemovable(path: string, table = readMountTable()): void {
   });
 }
 
-function openFolders(folder: string): void {
-  chmodSync(folder, 0o700);
-  for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    if (entry.isDirectory()) openFolders(join(folder, entry.name));
+function makeDirsWritable(dir: string): void {
+  chmodSync(dir, 0o700);
+  for (const entry of readdirSync(dir, { withFileTypes: true })) {
+    if (entry.isDirectory()) makeDirsWritable(join(dir, entry.name));
   }
 }

@@ -25,9 +25,9 @@ import { removeTree } from './remove-tree.js';
 
 /** Resolves symlinks, so that each location has exactly one path. The path does not have to exist. */
 export function canonicalPath(path: string): string {
-  const whole = resolve(path);
-  if (existsSync(whole) || whole === dirname(whole)) return realpathSync(whole);
-  return join(canonicalPath(dirname(whole)), basename(whole));
+  const absolute = resolve(path);
+  if (existsSync(absolute) || absolute === dirname(absolute)) return realpathSync(absolute);
+  return join(canonicalPath(dirname(absolute)), basename(absolute));
 }
 
 export class ClusterState {
@@ -72,8 +72,8 @@ export class ClusterState {
    */
   holds({ createdAt, token }: Pick<ClusterPlan, 'createdAt' | 'token'>): boolean {
     try {
-      const now = this.readPlan();
-      return now.createdAt === createdAt && now.token === token;
+      const current = this.readPlan();
+      return current.createdAt === createdAt && current.token === token;
     } catch {
       return false;
     }
@@ -100,7 +100,7 @@ export class ClusterState {
   writePlan(plan: ClusterPlan): void {
     mkdirSync(this.folder, { recursive: true, mode: 0o700 });
     const path = join(this.folder, 'plan.json');
-    writeDurably(`${path}.tmp`, planText(plan));
+    writeDurably(`${path}.tmp`, serializePlan(plan));
     renameSync(`${path}.tmp`, path);
   }
 
@@ -109,20 +109,20 @@ export class ClusterState {
    * exists, even if another process created it just now. A partial plan is for a cluster that can
    * only be removed. `creatorPid` is the process that will boot the cluster.
    */
-  createPlan(plan: Partial<ClusterPlan>, maker: number): boolean {
-    const clusters = dirname(this.folder);
-    mkdirSync(clusters, { recursive: true, mode: 0o700 });
-    const staged = mkdtempSync(join(clusters, `.${basename(this.folder)}.${maker}.`));
+  createPlan(plan: Partial<ClusterPlan>, creatorPid: number): boolean {
+    const clustersDir = dirname(this.folder);
+    mkdirSync(clustersDir, { recursive: true, mode: 0o700 });
+    const stagingDir = mkdtempSync(join(clustersDir, `.${basename(this.folder)}.${creatorPid}.`));
     try {
-      writeFileSync(join(staged, 'maker'), `${maker}\n`, { mode: 0o600 });
-      writeDurably(join(staged, 'plan.json'), planText(plan));
-      renameSync(staged, this.folder);
+      writeFileSync(join(stagingDir, 'maker'), `${creatorPid}\n`, { mode: 0o600 });
+      writeDurably(join(stagingDir, 'plan.json'), serializePlan(plan));
+      renameSync(stagingDir, this.folder);
       return true;
     } catch (error) {
       if (['ENOTEMPTY', 'EEXIST'].includes(systemErrorCode(error) ?? '')) return false;
       throw error;
     } finally {
-      rmSync(staged, { recursive: true, force: true });
+      rmSync(stagingDir, { recursive: true, force: true });
     }
   }
 
@@ -195,7 +195,7 @@ export class ClusterState {
   }
 }
 
-function planText(plan: Partial<ClusterPlan>): string {
+function serializePlan(plan: Partial<ClusterPlan>): string {
   return `${JSON.stringify(plan, null, 2)}\n`;
 }
 
@@ -212,9 +212,9 @@ function writeDurably(path: string, text: string): void {
 
 /** Returns the names of all clusters under `home`. */
 export function listClusters(home: string): string[] {
-  const folder = join(home, 'clusters');
-  if (!existsSync(folder)) return [];
-  return readdirSync(folder)
+  const clustersDir = join(home, 'clusters');
+  if (!existsSync(clustersDir)) return [];
+  return readdirSync(clustersDir)
     .filter((name) => !name.startsWith('.'))
     .sort();
 }
@@ -238,9 +238,9 @@ export function readPlans(home: string): readonly ClusterPlan[] {
 export function listStaged(
   home: string,
 ): readonly { readonly path: string; readonly maker: number }[] {
-  const folder = join(home, 'clusters');
-  if (!existsSync(folder)) return [];
-  return readdirSync(folder)
+  const clustersDir = join(home, 'clusters');
+  if (!existsSync(clustersDir)) return [];
+  return readdirSync(clustersDir)
     .filter((name) => name.startsWith('.'))
-    .map((name) => ({ path: join(folder, name), maker: Number(name.split('.')[2]) }));
+    .map((name) => ({ path: join(clustersDir, name), maker: Number(name.split('.')[2]) }));
 }

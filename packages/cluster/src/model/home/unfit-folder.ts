@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { dirname, relative, resolve } from 'node:path';
 import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
 
-const refusals = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'ELOOP']);
-const full = new Set(['ENOSPC', 'EDQUOT']);
+const accessErrorCodes = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'ELOOP']);
+const diskFullCodes = new Set(['ENOSPC', 'EDQUOT']);
 
 /**
  * Converts an access or disk space error under `home` or the temporary directory to a ClusterError
@@ -15,39 +15,39 @@ const full = new Set(['ENOSPC', 'EDQUOT']);
 export function asUnfitFolder(error: unknown, home: string): unknown {
   const code = systemErrorCode(error) ?? '';
   const { path } = error as { readonly path?: string };
-  if (path === undefined || (!refusals.has(code) && !full.has(code))) return error;
+  if (path === undefined || (!accessErrorCodes.has(code) && !diskFullCodes.has(code))) return error;
   // If a path is under both directories, CORRAL_HOME takes precedence.
-  const folder = [
+  const match = [
     { variable: 'CORRAL_HOME', place: home, what: 'the directory for clusters' },
     { variable: 'TMPDIR', place: tmpdir(), what: 'the directory for temporary files' },
-  ].find(({ place }) => leadsInto(place, path) || leadsInto(path, place));
-  if (folder === undefined) return error;
-  const { variable, place, what } = folder;
-  const message = `cannot use ${place} (${what}): ${errorMessage(error)}. Set ${variable} to use another directory`;
-  return new ClusterError(full.has(code) ? 'E_DISK_LOW' : 'E_FOLDER_UNFIT', message, {
+  ].find(({ place: dir }) => containsPath(dir, path) || containsPath(path, dir));
+  if (match === undefined) return error;
+  const { variable, place: dir, what: description } = match;
+  const message = `cannot use ${dir} (${description}): ${errorMessage(error)}. Set ${variable} to use another directory`;
+  return new ClusterError(diskFullCodes.has(code) ? 'E_DISK_LOW' : 'E_FOLDER_UNFIT', message, {
     cause: error,
-    details: { variable, folder: place },
+    details: { variable, folder: dir },
     remedies: [
       `set ${variable} to a directory that you can write to`,
-      full.has(code)
+      diskFullCodes.has(code)
         ? 'free some space there'
-        : `make your user the owner of ${place}, if a command run with sudo created it`,
+        : `make your user the owner of ${dir}, if a command run with sudo created it`,
     ],
   });
 }
 
 /** Throws ClusterError E_FOLDER_UNFIT if no cluster could be created under `home`. Creates nothing. */
 export function checkHome(home: string): void {
-  let folder = resolve(home);
-  while (!existsSync(folder)) folder = dirname(folder);
+  let dir = resolve(home);
+  while (!existsSync(dir)) dir = dirname(dir);
   try {
     // The trailing `/.` makes the check fail if the path is a file.
-    accessSync(`${folder}/.`, constants.W_OK);
+    accessSync(`${dir}/.`, constants.W_OK);
   } catch (error) {
     throw asUnfitFolder(error, home);
   }
 }
 
-function leadsInto(folder: string, path: string): boolean {
-  return !/^\.\.(\/|$)/.test(relative(folder, path));
+function containsPath(dir: string, path: string): boolean {
+  return !/^\.\.(\/|$)/.test(relative(dir, path));
 }

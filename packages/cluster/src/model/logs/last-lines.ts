@@ -16,7 +16,7 @@ export type LastLinesOptions = {
 export function lastLines(
   path: string,
   count: number,
-  { fits = () => true, read = readSync }: LastLinesOptions = {},
+  { fits: accepts = () => true, read = readSync }: LastLinesOptions = {},
 ): readonly string[] {
   let file: number;
   try {
@@ -28,27 +28,27 @@ export function lastLines(
     const { size } = fstatSync(file);
     for (let bytes = endBytes; ; bytes *= 4) {
       const from = Math.max(0, size - bytes);
-      const lines = linesBetween(file, { from, size, read }).filter((line) => line !== '');
-      const fitting = lines.filter(fits);
-      if (fitting.length >= count || from === 0) return count === 0 ? [] : fitting.slice(-count);
+      const lines = readLines(file, { from, size, read }).filter((line) => line !== '');
+      const matching = lines.filter(accepts);
+      if (matching.length >= count || from === 0) return count === 0 ? [] : matching.slice(-count);
     }
   } finally {
     closeSync(file);
   }
 }
 
-function linesBetween(
+function readLines(
   file: number,
   { from, size, read }: { readonly from: number; readonly size: number; read: typeof readSync },
 ): readonly string[] {
   const splitter = new LineSplitter();
   const lines: string[] = [];
-  const piece = Buffer.alloc(Math.min(pieceBytes, size - from));
-  for (let at = from; at < size;) {
-    const count = read(file, piece, 0, Math.min(piece.length, size - at), at);
-    if (count === 0) break;
-    at += count;
-    lines.push(...splitter.push(piece.subarray(0, count)).map(({ text }) => text));
+  const chunk = Buffer.alloc(Math.min(pieceBytes, size - from));
+  for (let position = from; position < size;) {
+    const bytesRead = read(file, chunk, 0, Math.min(chunk.length, size - position), position);
+    if (bytesRead === 0) break;
+    position += bytesRead;
+    lines.push(...splitter.push(chunk.subarray(0, bytesRead)).map(({ text }) => text));
   }
   // If reading started in the middle of the file, the first line is partial.
   return [...lines, splitter.rest()].slice(from > 0 ? 1 : 0);

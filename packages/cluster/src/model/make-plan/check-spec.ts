@@ -15,32 +15,32 @@ export const namePattern = /^[a-z0-9][a-z0-9_-]{0,38}$/;
 /** Throws ClusterError E_CONFIG. */
 export function checkSpec(spec: ClusterSpec): void {
   const { name, central, workers, preset = 'plain' } = spec;
-  const bad = (message: string): ClusterError => new ClusterError('E_CONFIG', message);
+  const configError = (message: string): ClusterError => new ClusterError('E_CONFIG', message);
   if (!namePattern.test(name)) {
-    throw bad(
+    throw configError(
       `"${name}" is not a valid cluster name: use at most 39 characters from a-z, 0-9, - and _`,
     );
   }
   if (!Number.isInteger(central) || central < 1 || central > centralMax) {
-    throw bad(`--central ${central}: must be between 1 and ${centralMax}`);
+    throw configError(`--central ${central}: must be between 1 and ${centralMax}`);
   }
   if (!Number.isInteger(workers) || workers < 0 || workers > workersMax) {
-    throw bad(`--workers ${workers}: must be between 0 and ${workersMax}`);
+    throw configError(`--workers ${workers}: must be between 0 and ${workersMax}`);
   }
   for (const [i, port] of (spec.ports ?? []).entries()) {
     if (!Number.isInteger(port) || port < 1 || port > 65_535)
-      throw bad(`--port ${port}: must be between 1 and 65535`);
-    if (spec.ports?.indexOf(port) !== i) throw bad(`--port ${port}: specified twice`);
+      throw configError(`--port ${port}: must be between 1 and 65535`);
+    if (spec.ports?.indexOf(port) !== i) throw configError(`--port ${port}: specified twice`);
   }
   checkFailover(spec);
   checkSet(spec, (set) => upCommand({ ...spec, set }));
   for (const role of ['central', 'workers'] as const) {
-    const why = whyNot(preset, role, spec[role]);
-    if (why === undefined) continue;
-    throw new ClusterError('E_CONFIG', `--${role} ${spec[role]}: ${why}`, {
+    const reason = explainFixedCount(preset, role, spec[role]);
+    if (reason === undefined) continue;
+    throw new ClusterError('E_CONFIG', `--${role} ${spec[role]}: ${reason}`, {
       remedies: [
         upCommand({ ...spec, ...fittingNumbers(preset, spec) }),
-        upCommand({ ...spec, preset: largerThan(preset, spec) }),
+        upCommand({ ...spec, preset: suggestLargerPreset(preset, spec) }),
       ],
     });
   }
@@ -57,34 +57,38 @@ export function checkSpec(spec: ClusterSpec): void {
 export function checkRoom(plan: ClusterPlan, role: Role): void {
   const spec = specOf(plan);
   const preset = presetOf(spec);
-  const number = role === 'central' ? 'central' : 'workers';
-  const more = { ...spec, [number]: spec[number] + 1 };
-  const why = whyNot(preset, number, more[number]);
-  if (why === undefined) return;
-  const other = largerThan(preset, more);
-  const { central, workers } = architectures[other];
-  const second = {
+  const countKey = role === 'central' ? 'central' : 'workers';
+  const grownSpec = { ...spec, [countKey]: spec[countKey] + 1 };
+  const reason = explainFixedCount(preset, countKey, grownSpec[countKey]);
+  if (reason === undefined) return;
+  const largerPreset = suggestLargerPreset(preset, grownSpec);
+  const { central, workers } = architectures[largerPreset];
+  const secondSpec = {
     ...spec,
     name: 'OTHER-NAME',
     ports: undefined,
     cloudConfigs: {},
-    preset: other,
+    preset: largerPreset,
     central,
     workers,
   };
-  throw new ClusterError('E_CONFIG', `cannot add a ${role} node to "${plan.name}": ${why}`, {
-    remedies: [`${upCommand(second)}  # boots a second cluster`],
+  throw new ClusterError('E_CONFIG', `cannot add a ${role} node to "${plan.name}": ${reason}`, {
+    remedies: [`${upCommand(secondSpec)}  # boots a second cluster`],
   });
 }
 
-function whyNot(preset: Preset, role: 'central' | 'workers', wanted: number): string | undefined {
-  const { fixed, ...usual } = architectures[preset];
-  if (fixed[role] === undefined || wanted === usual[role]) return undefined;
-  return `the preset "${preset}" has ${usual[role] === 0 ? 'none' : 'one'}, because ${fixed[role]}`;
+function explainFixedCount(
+  preset: Preset,
+  role: 'central' | 'workers',
+  count: number,
+): string | undefined {
+  const { fixed, ...defaults } = architectures[preset];
+  if (fixed[role] === undefined || count === defaults[role]) return undefined;
+  return `the preset "${preset}" has ${defaults[role] === 0 ? 'none' : 'one'}, because ${fixed[role]}`;
 }
 
 /** Returns a preset that allows these node counts. */
-function largerThan(preset: Preset, { central, workers }: ClusterSpec): Preset {
+function suggestLargerPreset(preset: Preset, { central, workers }: ClusterSpec): Preset {
   if (workers === 0) return 'dev';
   return central === 1 && preset === 'laptop' ? 'easy' : 'production';
 }

@@ -34,73 +34,75 @@ export function differences(
 }
 
 function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readonly Difference[] {
-  const found: Difference[] = [];
+  const diffs: Difference[] = [];
   if (spec.runtime !== undefined && spec.runtime !== plan.runtime) {
-    found.push({ text: `runtime: ${plan.runtime} -> ${spec.runtime}` });
+    diffs.push({ text: `runtime: ${plan.runtime} -> ${spec.runtime}` });
   }
   const store = plan.etcd === undefined ? 'corral' : 'etcd';
   if (spec.store !== undefined && spec.store !== store) {
-    found.push({ text: `store: ${store} -> ${spec.store}` });
+    diffs.push({ text: `store: ${store} -> ${spec.store}` });
   }
   if (hasOtherData(spec, plan)) {
-    found.push({ text: `data: ${plan.data?.path ?? 'its own'} -> ${spec.from}` });
+    diffs.push({ text: `data: ${plan.data?.path ?? 'its own'} -> ${spec.from}` });
   }
   // For a stopped cluster this is not a difference, because the next start enables it.
   if (running && spec.enableV3 === true && !servesV3(plan)) {
-    found.push({ text: 'v3 API: off -> on', remedy: enableV3Command(spec.name) });
+    diffs.push({ text: 'v3 API: off -> on', remedy: enableV3Command(spec.name) });
   }
   const { name, failover } = spec;
-  const before = failoverOf(plan);
-  if (running && failover !== undefined && failover !== before) {
+  const currentFailover = failoverOf(plan);
+  if (running && failover !== undefined && failover !== currentFailover) {
     const remedy = failoverCommand(name, failover);
-    found.push({ text: `failover: ${before} -> ${failover}`, remedy });
+    diffs.push({ text: `failover: ${currentFailover} -> ${failover}`, remedy });
   }
-  const [ports, hadPorts] = [spec.ports, plan.ports ?? []].map((all) =>
-    all?.toSorted((a, b) => a - b).join(' '),
+  const [ports, currentPorts] = [spec.ports, plan.ports ?? []].map((list) =>
+    list?.toSorted((a, b) => a - b).join(' '),
   );
-  if (running && ports !== undefined && ports !== hadPorts) {
-    found.push({
-      text: `ports: ${hadPorts || 'none'} -> ${ports || 'none'}`,
+  if (running && ports !== undefined && ports !== currentPorts) {
+    diffs.push({
+      text: `ports: ${currentPorts || 'none'} -> ${ports || 'none'}`,
       remedy: `corral stop ${name} && corral up ${name} ${portOptions(spec.ports).join(' ')}`,
     });
   }
   const changed = running ? changedBy(spec.set ?? {}, plan) : [];
-  found.push(
-    ...changed.map(({ name: setting, before: was, value }): Difference => {
+  diffs.push(
+    ...changed.map(({ name: setting, before: previous, value }): Difference => {
       const option = setOptions({ [setting]: value }).join('');
       return {
-        text: `${setting}: ${was === '' ? 'default' : was} -> ${value === '' ? 'default' : value}`,
+        text: `${setting}: ${previous === '' ? 'default' : previous} -> ${value === '' ? 'default' : value}`,
         remedy: `corral stop ${name} && corral up ${name} ${option}`,
       };
     }),
   );
   for (const role of ['central', 'worker'] as const) {
-    found.push(...compareNumber(spec, plan, role));
+    diffs.push(...compareNodeCount(spec, plan, role));
     // Starting a stopped cluster applies a requested file, but never removes a file.
-    const asked = askedCloudConfig(spec, role, plan);
-    if (running || asked === undefined) {
-      found.push(...compareCloudConfig(spec, plan, role, asked));
+    const requested = askedCloudConfig(spec, role, plan);
+    if (running || requested === undefined) {
+      diffs.push(...compareCloudConfig(spec, plan, role, requested));
     }
   }
-  return found;
+  return diffs;
 }
 
 function hasOtherData({ from }: ClusterSpec, { data }: ClusterPlan): boolean {
   return from !== undefined && resolve(from) !== data?.path;
 }
 
-function compareNumber(spec: ClusterSpec, plan: ClusterPlan, role: Role): readonly Difference[] {
-  const wanted = role === 'central' ? spec.central : spec.workers;
+function compareNodeCount(spec: ClusterSpec, plan: ClusterPlan, role: Role): readonly Difference[] {
+  const requestedCount = role === 'central' ? spec.central : spec.workers;
   const names = plan.nodes.filter((node) => node.role === role).map(({ name }) => name);
-  if (names.length === wanted) return [];
-  const text = `${role}: ${names.length} -> ${wanted}`;
+  if (names.length === requestedCount) return [];
+  const text = `${role}: ${names.length} -> ${requestedCount}`;
   const flag = nameFlag(spec.name);
-  const more = wanted - names.length;
+  const missingCount = requestedCount - names.length;
   const remedy =
-    more > 0
-      ? addNodes(role, more, spec.name)
+    missingCount > 0
+      ? addNodes(role, missingCount, spec.name)
       : joinRemedies(
-          names.slice(Math.max(wanted, 0)).map((name): Remedy => `corral node rm ${name}${flag}`),
+          names
+            .slice(Math.max(requestedCount, 0))
+            .map((name): Remedy => `corral node rm ${name}${flag}`),
         );
   return [{ text, remedy }];
 }
@@ -109,41 +111,45 @@ function compareCloudConfig(
   spec: ClusterSpec,
   plan: ClusterPlan,
   role: Role,
-  asked: CloudConfigFile | undefined,
+  requested: CloudConfigFile | undefined,
 ): readonly Difference[] {
-  const { file: name, text } = asked ?? builtInCloudConfig(role, plan);
+  const { file: name, text } = requested ?? builtInCloudConfig(role, plan);
   // Compare built-in files by name, because another version of Corral may have written a different
   // text.
   const isSame = ({ cloudConfig }: NodePlan): boolean =>
     cloudConfig.text === text ||
     (spec.cloudConfigs[role] === undefined && cloudConfig.file === name);
-  const others = plan.nodes.filter((node) => node.role === role && !isSame(node));
-  const [first] = others;
+  const differingNodes = plan.nodes.filter((node) => node.role === role && !isSame(node));
+  const [first] = differingNodes;
   if (first === undefined || spec.kept?.includes(role) === true) return [];
   const { file, path } = first.cloudConfig;
-  if (path !== undefined && path === asked?.path) {
-    const names = others.map(({ name }) => name);
-    return [changedFile(first, names, plan)];
+  if (path !== undefined && path === requested?.path) {
+    const names = differingNodes.map(({ name }) => name);
+    return [describeChangedFile(first, names, plan)];
   }
   return [
     {
       text: `${role} cloud-config: ${file} -> ${name}`,
-      ...(asked === undefined
+      ...(requested === undefined
         ? {}
         : {
-            remedy: `corral stop ${spec.name} && corral up ${spec.name} ${flagOf(spec, role, asked)}`,
+            remedy: `corral stop ${spec.name} && corral up ${spec.name} ${formatCloudConfigFlag(spec, role, requested)}`,
           }),
     },
   ];
 }
 
-function flagOf({ cloudConfigs, preset }: ClusterSpec, role: Role, asked: CloudConfigFile): string {
+function formatCloudConfigFlag(
+  { cloudConfigs, preset }: ClusterSpec,
+  role: Role,
+  requested: CloudConfigFile,
+): string {
   return cloudConfigs[role] === undefined
     ? `--preset ${preset}`
-    : `--cloud-config ${shellQuote(`${role}=${asked.file}`)}`;
+    : `--cloud-config ${shellQuote(`${role}=${requested.file}`)}`;
 }
 
-function changedFile(
+function describeChangedFile(
   node: NodePlan,
   names: readonly string[],
   plan: ClusterPlan,
@@ -153,7 +159,7 @@ function changedFile(
   return {
     text: `${node.role} cloud-config: ${file} has changed since ${names.join(' ')} started`,
     remedy:
-      correctionOf(node, plan) ??
+      findRequiredFix(node, plan) ??
       joinRemedies(names.map((name): Remedy => `corral node restart ${name}${flag}`)),
   };
 }
@@ -162,7 +168,7 @@ function changedFile(
  * Returns the fix that the node's changed file needs before the node can use it, or undefined if
  * the file is valid.
  */
-function correctionOf(node: NodePlan, plan: ClusterPlan): Remedy | undefined {
+function findRequiredFix(node: NodePlan, plan: ClusterPlan): Remedy | undefined {
   const { file, path } = node.cloudConfig;
   try {
     withCloudConfig(plan, node, readCloudConfig(file, path));
@@ -172,11 +178,12 @@ function correctionOf(node: NodePlan, plan: ClusterPlan): Remedy | undefined {
     const { message, remedies } = error;
     const [remedy] = remedies;
     if (remedy?.startsWith('corral ') === true) return remedy;
-    const [place = ''] = message.startsWith(file)
+    const [location = ''] = message.startsWith(file)
       ? (/^(:\d+)*/.exec(message.slice(file.length)) ?? [])
       : [];
-    const why = place === '' ? message : message.slice(file.length + place.length).trimStart();
-    return `correct ${file}${place} first: ${why}`;
+    const reason =
+      location === '' ? message : message.slice(file.length + location.length).trimStart();
+    return `correct ${file}${location} first: ${reason}`;
   }
 }
 
@@ -186,17 +193,17 @@ function correctionOf(node: NodePlan, plan: ClusterPlan): Remedy | undefined {
  * deleted file counts as unchanged.
  */
 export function changedFiles(spec: ClusterSpec, plan: ClusterPlan): readonly string[] {
-  const found = new Map<string, { readonly first: NodePlan; readonly names: string[] }>();
+  const groups = new Map<string, { readonly first: NodePlan; readonly names: string[] }>();
   for (const node of plan.nodes) {
     const { name, role, cloudConfig } = node;
     if (spec.kept?.includes(role) !== true || !hasChanged(cloudConfig)) continue;
     const file = `${role} ${cloudConfig.path}`;
-    const known = found.get(file);
-    if (known === undefined) found.set(file, { first: node, names: [name] });
-    else known.names.push(name);
+    const group = groups.get(file);
+    if (group === undefined) groups.set(file, { first: node, names: [name] });
+    else group.names.push(name);
   }
-  return [...found.values()].map(({ first, names }) => {
-    const { text, remedy } = changedFile(first, names, plan);
+  return [...groups.values()].map(({ first, names }) => {
+    const { text, remedy } = describeChangedFile(first, names, plan);
     return `${text}: ${remedy}`;
   });
 }
@@ -214,27 +221,32 @@ function hasChanged({ file, path, text }: CloudConfigFile): boolean {
 export function existsError(spec: ClusterSpec, plan: ClusterPlan, running: boolean): ClusterError {
   const { name } = spec;
   const count = (role: Role): number => plan.nodes.filter((node) => node.role === role).length;
-  const found = compare(spec, plan, running);
-  const words = found.map(({ text }) => text);
-  const differs = found.length === 0 ? '' : `; your options differ from it: ${words.join(', ')}`;
-  const there = `${count('central')}+${count('worker')} nodes`;
+  const diffs = compare(spec, plan, running);
+  const descriptions = diffs.map(({ text }) => text);
+  const differencesText =
+    diffs.length === 0 ? '' : `; your options differ from it: ${descriptions.join(', ')}`;
+  const sizeText = `${count('central')}+${count('worker')} nodes`;
   const state = running ? `has been running since ${plan.createdAt}` : 'already exists (stopped)';
   const remedies = [
-    ...new Set(found.flatMap(({ remedy }) => (remedy === undefined ? [] : [remedy]))),
+    ...new Set(diffs.flatMap(({ remedy }) => (remedy === undefined ? [] : [remedy]))),
   ];
-  return new ClusterError('E_CLUSTER_EXISTS', `"${name}" ${state} with ${there}${differs}`, {
-    details: { differences: words },
-    remedies: [
-      // Only three remedies are shown, and one of them should be to recreate the cluster.
-      ...remedies.slice(0, 2),
-      // Do not suggest a reset or a start if other data was requested, because neither would import it.
-      ...(remedies.length > 0 || hasOtherData(spec, plan)
-        ? []
-        : running
-          ? ([`corral reset${nameFlag(name)}  # resets it to its initial state`] as const)
-          : ([`corral start ${name}  # starts it unchanged`] as const)),
-      `${upCommand(spec, '--recreate')}  # deletes its data`,
-      `${upCommand({ ...spec, name: 'OTHER-NAME', ports: undefined })}  # boots a second cluster`,
-    ],
-  });
+  return new ClusterError(
+    'E_CLUSTER_EXISTS',
+    `"${name}" ${state} with ${sizeText}${differencesText}`,
+    {
+      details: { differences: descriptions },
+      remedies: [
+        // Only three remedies are shown, and one of them should be to recreate the cluster.
+        ...remedies.slice(0, 2),
+        // Do not suggest a reset or a start if other data was requested, because neither would import it.
+        ...(remedies.length > 0 || hasOtherData(spec, plan)
+          ? []
+          : running
+            ? ([`corral reset${nameFlag(name)}  # resets it to its initial state`] as const)
+            : ([`corral start ${name}  # starts it unchanged`] as const)),
+        `${upCommand(spec, '--recreate')}  # deletes its data`,
+        `${upCommand({ ...spec, name: 'OTHER-NAME', ports: undefined })}  # boots a second cluster`,
+      ],
+    },
+  );
 }

@@ -3,12 +3,12 @@
 import { parseUserData } from '@corral/cloudinit';
 import type { NodePlan } from '../plan/cluster-plan.js';
 
-const storeAddress = /\b(127\.0\.0\.1|localhost):(2379|4001)\b/;
+const loopbackPattern = /\b(127\.0\.0\.1|localhost):(2379|4001)\b/;
 /**
  * Matches the settings of Corral's own servers, in which the loopback address is replaced with the
  * node's address.
  */
-const isMapped = /[-_]urls\b|initial[-_]cluster/i;
+const mappedSettingPattern = /[-_]urls\b|initial[-_]cluster/i;
 /** Limits the warnings, because finding each one's line number scans the entire file. */
 const warningsMax = 100;
 
@@ -17,24 +17,28 @@ export function loopbackWarnings({ cloudConfig: { file, text } }: NodePlan): rea
   const data = parseUserData(text);
   if (data.kind !== 'cloud-config') return [];
   const lines = text.split('\n');
-  const found = data.config.units.flatMap(({ line: begin, content, dropIns }) =>
+  const matches = data.config.units.flatMap(({ line: unitLine, content, dropIns }) =>
     [content, ...dropIns.map((dropIn) => dropIn.content)]
-      .flatMap((one) => one.split('\n'))
-      .filter((line) => !/^\s*[#;]/.test(line) && !isMapped.test(line))
+      .flatMap((unitText) => unitText.split('\n'))
+      .filter((line) => !/^\s*[#;]/.test(line) && !mappedSettingPattern.test(line))
       .flatMap((line) => {
-        const [address] = storeAddress.exec(line) ?? [];
-        return address === undefined ? [] : [{ begin, line: line.trim(), address }];
+        const [address] = loopbackPattern.exec(line) ?? [];
+        return address === undefined ? [] : [{ begin: unitLine, line: line.trim(), address }];
       }),
   );
-  const warnings = found.slice(0, warningsMax).map(({ begin, line, address }) => {
-    const at = lines.findIndex((one, i) => i >= begin - 1 && one.includes(line)) + 1;
+  const warnings = matches.slice(0, warningsMax).map(({ begin: unitLine, line, address }) => {
+    const lineNumber =
+      lines.findIndex((candidate, i) => i >= unitLine - 1 && candidate.includes(line)) + 1;
     const port = address.split(':')[1] ?? '';
     return (
-      `${file}:${at === 0 ? begin : at} ${address} refers to the host, not to the node's store: ` +
+      `${file}:${lineNumber === 0 ? unitLine : lineNumber} ${address} refers to the host, not to the node's store: ` +
       `use $private_ipv4:${port}, or --runtime docker`
     );
   });
-  const more = found.length - warningsMax;
-  if (more <= 0) return warnings;
-  return [...warnings, `${file}: ${more} more lines use the loopback address for the store`];
+  const omittedCount = matches.length - warningsMax;
+  if (omittedCount <= 0) return warnings;
+  return [
+    ...warnings,
+    `${file}: ${omittedCount} more lines use the loopback address for the store`,
+  ];
 }

@@ -28,17 +28,17 @@ import type {
 } from '../plan/cluster-plan.js';
 
 /** The parts of a plan that all its nodes share. */
-type Scene = Pick<ClusterPlan, 'runtime' | 'number' | 'discoveryPort' | 'token'>;
+type SharedSettings = Pick<ClusterPlan, 'runtime' | 'number' | 'discoveryPort' | 'token'>;
 
 /** A valid hostname (RFC 1123). It also becomes the name of the node and of its directory. */
 const hostnamePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 /** Names that commands interpret as something other than a node name. */
-const reservedName = /^(leader|follower|worker|any|discovery|\d+)$/;
+const reservedNamePattern = /^(leader|follower|worker|any|discovery|\d+)$/;
 
 /** Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. Has no side effects. */
 export function makePlan(
   spec: ClusterSpec,
-  given: {
+  allocation: {
     readonly number: number;
     readonly discoveryPort: number;
     readonly token: string;
@@ -49,41 +49,45 @@ export function makePlan(
   checkSpec(spec);
   const warnings: PlanWarning[] = [];
   if (spec.central % 2 === 0) {
-    const same = spec.central - 1;
+    const oddCount = spec.central - 1;
     warnings.push({
-      text: `${spec.central} central nodes tolerate no more failures than ${same}: an odd number is recommended`,
+      text: `${spec.central} central nodes tolerate no more failures than ${oddCount}: an odd number is recommended`,
     });
   }
   const runtime = spec.runtime ?? 'process';
-  const scene = { ...given, runtime };
+  const shared = { ...allocation, runtime };
   const nodes: NodePlan[] = [];
   for (let i = 1; i <= spec.central; i += 1) {
-    const node = planNode(spec, 'central', i, scene);
+    const node = planNode(spec, 'central', i, shared);
     nodes.push(spec.store === 'etcd' ? node : withUsualDefaults(node));
   }
   for (let i = 1; i <= spec.workers; i += 1) {
-    nodes.push(planNode(spec, 'worker', i, scene));
+    nodes.push(planNode(spec, 'worker', i, shared));
   }
   for (const node of nodes) {
     warnings.push(...inspectCloudConfig(node, spec));
   }
-  const named = applyHostnames(nodes, spec);
-  const { meeting, ...stores } = planStores(named, discoveryUrlOf(scene), given.etcd !== undefined);
+  const namedNodes = applyHostnames(nodes, spec);
+  const { meeting: bootstrap, ...stores } = planStores(
+    namedNodes,
+    buildDiscoveryUrl(shared),
+    allocation.etcd !== undefined,
+  );
   warnings.push(...stores.warnings, ...inspectSettings(stores.nodes, spec));
-  const token = meeting.by === 'discovery' ? publicToken(meeting.url) : undefined;
+  const token = bootstrap.by === 'discovery' ? publicToken(bootstrap.url) : undefined;
   const plan: ClusterPlan = {
     schema: 1,
     name: spec.name,
     runtime,
-    number: given.number,
-    discoveryPort: given.discoveryPort,
-    token: given.token,
-    publicTokens: token === undefined || token === given.token ? [] : [token],
+    number: allocation.number,
+    discoveryPort: allocation.discoveryPort,
+    token: allocation.token,
+    publicTokens: token === undefined || token === allocation.token ? [] : [token],
     size: spec.central,
-    meeting,
+    meeting: bootstrap,
     nodes: stores.nodes,
-    createdAt: given.createdAt,
-    ...(given.etcd === undefined ? {} : { etcd: given.etcd }),
+    createdAt: allocation.createdAt,
+    ...(allocation.etcd === undefined ? {} : { etcd: allocation.etcd }),
     ...(spec.ports === undefined ? {} : { ports: spec.ports }),
   };
   return { plan, warnings: unique(warnings) };
@@ -95,10 +99,10 @@ export function planAddedNode(plan: ClusterPlan, role: Role): NodePlan {
   const used = new Set(plan.nodes.map((node) => node.name));
   let index = 1;
   while (used.has(nodeName(role, index))) index += 1;
-  const like = plan.nodes.find((node) => node.role === role);
-  const cloudConfigs = like === undefined ? {} : { [role]: like.cloudConfig };
-  if (like !== undefined && hostnameOf(like) !== '') {
-    throw sharedHostname(like, plan.nodes.filter((node) => node.role === role).length + 1);
+  const template = plan.nodes.find((node) => node.role === role);
+  const cloudConfigs = template === undefined ? {} : { [role]: template.cloudConfig };
+  if (template !== undefined && hostnameOf(template) !== '') {
+    throw sharedHostname(template, plan.nodes.filter((node) => node.role === role).length + 1);
   }
   const preset = presetOf(specOf(plan));
   const spec = {
@@ -121,12 +125,12 @@ export function planAddedNode(plan: ClusterPlan, role: Role): NodePlan {
  * derived from the central nodes.
  */
 export function meetingOf(plan: ClusterPlan): Meeting {
-  return plan.meeting ?? planMeeting(centralOf(plan.nodes), discoveryUrlOf(plan)).meeting;
+  return plan.meeting ?? planMeeting(centralOf(plan.nodes), buildDiscoveryUrl(plan)).meeting;
 }
 
 function planStores(
   nodes: readonly NodePlan[],
-  ownUrl: string,
+  localDiscoveryUrl: string,
   isEtcd: boolean,
 ): {
   readonly nodes: readonly NodePlan[];
@@ -134,24 +138,24 @@ function planStores(
   readonly warnings: readonly PlanWarning[];
 } {
   const central = centralOf(nodes);
-  const { meeting, warnings } = isEtcd
+  const { meeting: bootstrap, warnings } = isEtcd
     ? { meeting: { by: 'names' } as const, warnings: [] }
-    : planMeeting(central, ownUrl);
-  const planned = nodes.map((node) => withStore(node, meeting, central));
+    : planMeeting(central, localDiscoveryUrl);
+  const planned = nodes.map((node) => withStore(node, bootstrap, central));
   return {
     nodes: planned.map(({ node }) => node),
-    meeting,
-    warnings: [...warnings, ...planned.flatMap((one) => one.warnings)],
+    meeting: bootstrap,
+    warnings: [...warnings, ...planned.flatMap((result) => result.warnings)],
   };
 }
 
 /** Returns the node with the etcd settings that it needs in addition to its cloud-config. */
 export function withStore(
   node: NodePlan,
-  meeting: Meeting,
+  bootstrap: Meeting,
   central: readonly NodePlan[],
 ): { readonly node: NodePlan; readonly warnings: readonly PlanWarning[] } {
-  const { store, warnings } = planStore(node, meeting, central);
+  const { store, warnings } = planStore(node, bootstrap, central);
   return { node: { ...node, store }, warnings };
 }
 
@@ -172,30 +176,33 @@ function nodeName(role: Role, index: number): string {
   return `${role === 'central' ? 'n' : 'w'}${index}`;
 }
 
-function planNode(spec: ClusterSpec, role: Role, index: number, scene: Scene): NodePlan {
+function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSettings): NodePlan {
   const number = role === 'central' ? index : 100 + index;
   const name = nodeName(role, index);
   const machineId = createHash('md5').update(`${spec.name}/${name}`).digest('hex');
-  const given = spec.cloudConfigs[role];
-  const cloudConfig = given ?? builtInCloudConfig(role, scene, spec.preset);
-  const address = nodeAddress(scene.runtime, scene.number, number);
+  const userFile = spec.cloudConfigs[role];
+  const cloudConfig = userFile ?? builtInCloudConfig(role, shared, spec.preset);
+  const address = nodeAddress(shared.runtime, shared.number, number);
   // CoreOS names a member after its machine ID. Without a cloud-config from the user, use the
   // node's name instead.
-  const named = given === undefined ? { ETCD_NAME: name } : {};
+  const nameSetting = userFile === undefined ? { ETCD_NAME: name } : {};
   const openDoor = role === 'central' ? spec.openDoors?.[index - 1] : undefined;
-  const environment = { ...named, ...behindDoor(address, openDoor) };
-  const known = { name, role, number, address, hostname: name, machineId };
-  const node = { ...known, cloudConfig, environment, ...(openDoor && { openDoor }) };
-  const told = spec.set === undefined ? node : withSet(node, spec.set);
-  if (spec.store === 'etcd') return told;
-  return withAskedSettings(told, { ...spec, enableV3: spec.enableV3 ?? wantsV3(node) });
+  const environment = { ...nameSetting, ...publicProxyEnvironment(address, openDoor) };
+  const identity = { name, role, number, address, hostname: name, machineId };
+  const node = { ...identity, cloudConfig, environment, ...(openDoor && { openDoor }) };
+  const configured = spec.set === undefined ? node : withSet(node, spec.set);
+  if (spec.store === 'etcd') return configured;
+  return withAskedSettings(configured, { ...spec, enableV3: spec.enableV3 ?? wantsV3(node) });
 }
 
-function behindDoor(address: string, door: OpenDoor | undefined): Readonly<Record<string, string>> {
-  if (door === undefined) return {};
+function publicProxyEnvironment(
+  address: string,
+  publicPort: OpenDoor | undefined,
+): Readonly<Record<string, string>> {
+  if (publicPort === undefined) return {};
   return {
     ETCD_LISTEN_CLIENT_URLS: `http://${address}:${portBehindOpenDoor}`,
-    ETCD_ADVERTISE_CLIENT_URLS: openDoorUrl(door),
+    ETCD_ADVERTISE_CLIENT_URLS: openDoorUrl(publicPort),
   };
 }
 
@@ -204,8 +211,8 @@ export function withAskedSettings(
   node: NodePlan,
   { enableV3, failover }: Pick<ClusterSpec, 'enableV3' | 'failover'>,
 ): NodePlan {
-  const told = enableV3 === true ? withV3(node) : node;
-  return failover === undefined ? told : withFailover(told, failover);
+  const configured = enableV3 === true ? withV3(node) : node;
+  return failover === undefined ? configured : withFailover(configured, failover);
 }
 
 /**
@@ -221,7 +228,7 @@ export function askedCloudConfig(
 }
 
 /** Returns the discovery URL as the cluster's nodes reach it. */
-function discoveryUrlOf({ runtime, discoveryPort, token }: Scene): string {
+function buildDiscoveryUrl({ runtime, discoveryPort, token }: SharedSettings): string {
   return runtime === 'docker'
     ? `http://${publicHost}/${token}`
     : `http://127.0.0.1:${discoveryPort}/${token}`;
@@ -229,10 +236,13 @@ function discoveryUrlOf({ runtime, discoveryPort, token }: Scene): string {
 
 export function builtInCloudConfig(
   role: Role,
-  scene: Scene,
+  shared: SharedSettings,
   preset: Preset = 'plain',
 ): CloudConfigFile {
-  const text = defaultCloudConfigs[preset][role].replaceAll('DISCOVERY_URL', discoveryUrlOf(scene));
+  const text = defaultCloudConfigs[preset][role].replaceAll(
+    'DISCOVERY_URL',
+    buildDiscoveryUrl(shared),
+  );
   return { file: builtInName(role, preset), text };
 }
 
@@ -241,12 +251,12 @@ export function builtInCloudConfig(
  * nodes share is an error.
  */
 function applyHostnames(nodes: readonly NodePlan[], spec: ClusterSpec): NodePlan[] {
-  const named = nodes.map((node) => {
+  const namedNodes = nodes.map((node) => {
     const hostname = hostnameOf(node);
     if (hostname === '') return node;
     const count = node.role === 'central' ? spec.central : spec.workers;
     if (count > 1) throw sharedHostname(node, count);
-    if (hostnamePattern.test(hostname) && !reservedName.test(hostname)) {
+    if (hostnamePattern.test(hostname) && !reservedNamePattern.test(hostname)) {
       return { ...node, name: hostname, hostname };
     }
     throw new ClusterError(
@@ -259,10 +269,10 @@ function applyHostnames(nodes: readonly NodePlan[], spec: ClusterSpec): NodePlan
       },
     );
   });
-  const names = named.map((node) => node.name);
-  const twice = names.find((name, i) => names.indexOf(name) !== i);
-  if (twice === undefined) return named;
-  throw new ClusterError('E_CONFIG', `two nodes are named ${twice}`, {
+  const names = namedNodes.map((node) => node.name);
+  const duplicate = names.find((name, i) => names.indexOf(name) !== i);
+  if (duplicate === undefined) return namedNodes;
+  throw new ClusterError('E_CONFIG', `two nodes are named ${duplicate}`, {
     remedies: ['set a unique hostname in each cloud-config, other than n1 n2 w1 w2'],
   });
 }
@@ -279,5 +289,5 @@ export function sharedHostname(node: NodePlan, count: number): ClusterError {
 }
 
 function unique(warnings: readonly PlanWarning[]): PlanWarning[] {
-  return [...new Map(warnings.map((one) => [one.text, one])).values()];
+  return [...new Map(warnings.map((warning) => [warning.text, warning])).values()];
 }

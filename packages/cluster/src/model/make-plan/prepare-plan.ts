@@ -9,21 +9,27 @@ import { ClusterState } from '../home/state.js';
 /** Throws ClusterError, or the abort reason if `signal` aborts. */
 export async function preparePlan(
   provider: ClusterProvider,
-  { home, spec, onProgress = () => undefined, signal, pull }: Omit<UpOptions, 'signal'> & Signalled,
+  {
+    home,
+    spec,
+    onProgress = () => undefined,
+    signal,
+    pull,
+  }: Omit<UpOptions, 'signal'> & WithSignal,
 ): Promise<ClusterPlan> {
   await provider.prepare(home, spec, onProgress, { signal, pull });
   const { plan, warnings } = await provider.choose(home, spec);
   for (const { text } of warnings) onProgress({ kind: 'warning', text });
-  const begun = systemClock.now();
+  const startedAt = systemClock.now();
   onProgress({ kind: 'step', name: 'preflight', state: 'started' });
   const text = await provider.preflight(plan, home);
-  const ms = Math.round(systemClock.now() - begun);
+  const ms = Math.round(systemClock.now() - startedAt);
   onProgress({ kind: 'step', name: 'preflight', state: 'done', ms, text });
   signal?.throwIfAborted();
   return plan;
 }
 
-type Signalled = { readonly signal: AbortSignal | undefined };
+type WithSignal = { readonly signal: AbortSignal | undefined };
 
 /**
  * Returns the warnings of `preparePlan`. Throws the ClusterError that it would throw after an
@@ -40,14 +46,14 @@ export async function checkPlan(
   try {
     await provider.preflight(plan, home);
   } catch (error) {
-    if (!mayBeFreed(error)) throw error;
+    if (!isFixedByRemoval(error)) throw error;
   }
   return warnings;
 }
 
 /** The ports and the disk space may be in use by the cluster that is about to be removed. */
-function mayBeFreed(error: unknown): boolean {
+function isFixedByRemoval(error: unknown): boolean {
   if (!(error instanceof ClusterError)) return false;
-  const isHeld = error.code === 'E_PORT_TAKEN' && error.details.port !== undefined;
-  return isHeld || error.code === 'E_DISK_LOW';
+  const isPortTaken = error.code === 'E_PORT_TAKEN' && error.details.port !== undefined;
+  return isPortTaken || error.code === 'E_DISK_LOW';
 }

@@ -26,25 +26,25 @@ import { failoverOf } from '../store-settings/failover-setting.js';
 import { servesV3 } from '../store-settings/v3-setting.js';
 import { specOf, upCommand } from './up-command.js';
 
-export type Renewed = { readonly node: NodePlan; readonly warnings: readonly string[] };
+export type ReloadedNode = { readonly node: NodePlan; readonly warnings: readonly string[] };
 
 /**
  * A member cannot change these settings, because its peers identify it by them and it finds its
  * data through them.
  */
-const lasting = ['ETCD_DATA_DIR', 'ETCD_WAL_DIR', 'ETCD_LISTEN_PEER_URLS'] as const;
+const identityVariables = ['ETCD_DATA_DIR', 'ETCD_WAL_DIR', 'ETCD_LISTEN_PEER_URLS'] as const;
 
 /** Returns the node with the current contents of its cloud-config file. */
-export function renewNode(plan: ClusterPlan, node: NodePlan): Renewed {
+export function renewNode(plan: ClusterPlan, node: NodePlan): ReloadedNode {
   const { file, path, text } = node.cloudConfig;
   if (path === undefined) return { node, warnings: [] };
   try {
-    const now = readCloudConfig(file, path);
-    return now.text === text ? { node, warnings: [] } : withCloudConfig(plan, node, now);
+    const current = readCloudConfig(file, path);
+    return current.text === text ? { node, warnings: [] } : withCloudConfig(plan, node, current);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    const kept = `${node.name} keeps its previous cloud-config`;
-    return { node, warnings: [`${error.message}; ${kept}`] };
+    const fallbackText = `${node.name} keeps its previous cloud-config`;
+    return { node, warnings: [`${error.message}; ${fallbackText}`] };
   }
 }
 
@@ -53,54 +53,59 @@ export function withCloudConfig(
   plan: ClusterPlan,
   node: NodePlan,
   cloudConfig: CloudConfigFile,
-): Renewed {
+): ReloadedNode {
   const changed = { ...node, cloudConfig };
   // Reject unknown keys as `up` does, unless the node's previous file already had some.
   const warnings = inspectCloudConfig(changed, { ignoreUnknown: hasUnknownKeys(node) });
   const hostname = hostnameOf(changed);
-  const others = plan.nodes.filter(({ name, role }) => role === node.role && name !== node.name);
-  if (hostname !== '' && others.length > 0) throw sharedHostname(changed, others.length + 1);
-  const named = hostname === '' ? changed : { ...changed, hostname };
-  const central = centralOf(plan.nodes).map((one) => (one.name === node.name ? named : one));
-  const told = withStore(named, meetingOf(plan), central);
-  if (node.role === 'central') checkCentralNodes({ nodes: [told.node] });
-  checkPublished(told.node, plan);
-  const same = node.role === 'central' ? identityOf(node, told.node) : {};
+  const siblings = plan.nodes.filter(({ name, role }) => role === node.role && name !== node.name);
+  if (hostname !== '' && siblings.length > 0) throw sharedHostname(changed, siblings.length + 1);
+  const withHostname = hostname === '' ? changed : { ...changed, hostname };
+  const central = centralOf(plan.nodes).map((other) =>
+    other.name === node.name ? withHostname : other,
+  );
+  const configured = withStore(withHostname, meetingOf(plan), central);
+  if (node.role === 'central') checkCentralNodes({ nodes: [configured.node] });
+  checkPortsPublished(configured.node, plan);
+  const preserved = node.role === 'central' ? findPreservedSettings(node, configured.node) : {};
   return {
-    node: { ...told.node, store: { ...told.node.store, ...same } },
+    node: { ...configured.node, store: { ...configured.node.store, ...preserved } },
     warnings: [
-      ...[...warnings, ...told.warnings].map(({ text }) => text),
+      ...[...warnings, ...configured.warnings].map(({ text }) => text),
       ...(plan.runtime === 'process' ? loopbackWarnings(changed) : []),
-      ...Object.keys(same).map(
-        (name) => `${placeOf(named, name)} a member that already has data keeps its ${name}`,
+      ...Object.keys(preserved).map(
+        (name) => `${placeOf(withHostname, name)} a member that already has data keeps its ${name}`,
       ),
     ],
   };
 }
 
 /** Returns the old values of the `identityVariables` that the new file would change. */
-function identityOf(was: NodePlan, is: NodePlan): Readonly<Record<string, string>> {
-  const [before, now] = [storeVariables(was), storeVariables(is)];
-  const meant = (value = ''): string => mapUrls(value, is.address);
+function findPreservedSettings(
+  oldNode: NodePlan,
+  newNode: NodePlan,
+): Readonly<Record<string, string>> {
+  const [before, after] = [storeVariables(oldNode), storeVariables(newNode)];
+  const normalize = (value = ''): string => mapUrls(value, newNode.address);
   return Object.fromEntries(
-    lasting
-      .filter((name) => meant(before?.get(name)) !== meant(now?.get(name)))
+    identityVariables
+      .filter((name) => normalize(before?.get(name)) !== normalize(after?.get(name)))
       .map((name) => [name, before?.get(name) ?? '']),
   );
 }
 
 /** A container's published ports are fixed when it is created, so one of the client ports must be among them. */
-function checkPublished(node: NodePlan, plan: ClusterPlan): void {
+function checkPortsPublished(node: NodePlan, plan: ClusterPlan): void {
   const { published } = node;
   const ports = nodeUrls(node).client.map((url) => new URL(url).port);
   if (published === undefined || ports.length === 0) return;
   if (ports.some((port) => published[port] !== undefined)) return;
-  const place = placeOf(node, 'ETCD_LISTEN_CLIENT_URLS');
-  const message = `${place} the container of ${node.name} does not publish port ${ports.join(', ')}`;
+  const location = placeOf(node, 'ETCD_LISTEN_CLIENT_URLS');
+  const message = `${location} the container of ${node.name} does not publish port ${ports.join(', ')}`;
   const { cloudConfigs, ...spec } = specOf(plan);
-  const asked = { ...spec, cloudConfigs: { ...cloudConfigs, [node.role]: node.cloudConfig } };
+  const newSpec = { ...spec, cloudConfigs: { ...cloudConfigs, [node.role]: node.cloudConfig } };
   throw new ClusterError('E_CLOUD_CONFIG', message, {
-    remedies: [`${upCommand(asked, '--recreate')}  # deletes its data`],
+    remedies: [`${upCommand(newSpec, '--recreate')}  # deletes its data`],
   });
 }
 
@@ -111,15 +116,15 @@ export function withCloudConfigs(
 ): { readonly plan: ClusterPlan; readonly warnings: readonly string[] } {
   const warnings = new Set<string>();
   const { failover } = spec;
-  const asked = {
+  const requested = {
     enableV3: spec.enableV3 === true && !servesV3(plan),
     failover: failover === failoverOf(plan) ? undefined : failover,
   };
-  const before = plan.nodes.map((node) => {
-    const told = withAskedSettings(node, asked);
-    return spec.set === undefined ? told : withSet(told, spec.set);
+  const nodesWithSettings = plan.nodes.map((node) => {
+    const configured = withAskedSettings(node, requested);
+    return spec.set === undefined ? configured : withSet(configured, spec.set);
   });
-  const nodes = before.map((node): NodePlan => {
+  const nodes = nodesWithSettings.map((node): NodePlan => {
     const file = askedCloudConfig(spec, node.role, plan);
     if (file === undefined || spec.kept?.includes(node.role) === true) return node;
     if (file.text === node.cloudConfig.text) return { ...node, cloudConfig: file };
@@ -127,9 +132,9 @@ export function withCloudConfigs(
     // has changed nothing.
     const isBuiltIn = spec.cloudConfigs[node.role] === undefined;
     if (isBuiltIn && file.file === node.cloudConfig.file) return node;
-    const renewed = withCloudConfig(plan, node, file);
-    for (const one of renewed.warnings) warnings.add(one);
-    return renewed.node;
+    const reloaded = withCloudConfig(plan, node, file);
+    for (const warning of reloaded.warnings) warnings.add(warning);
+    return reloaded.node;
   });
   for (const { text } of inspectSettings(nodes, { ...spec, from: plan.data?.path }))
     warnings.add(text);

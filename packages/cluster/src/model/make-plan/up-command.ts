@@ -19,24 +19,28 @@ function presetOfFile(role: Role, file: CloudConfigFile | undefined): Preset | u
 
 /** Returns the spec's preset, or infers it from the names of its built-in files. */
 export function presetOf({ preset, cloudConfigs }: ClusterSpec): Preset {
-  const all = roles.map((role) => presetOfFile(role, cloudConfigs[role]));
-  return preset ?? all.find((one) => one !== undefined && one !== 'plain') ?? 'plain';
+  const filePresets = roles.map((role) => presetOfFile(role, cloudConfigs[role]));
+  return (
+    preset ??
+    filePresets.find((candidate) => candidate !== undefined && candidate !== 'plain') ??
+    'plain'
+  );
 }
 
 /** Formats a `corral up` command with all options of `spec`, plus `extraArgs`. */
-export function upCommand(spec: ClusterSpec, more = ''): `corral up ${string}` {
+export function upCommand(spec: ClusterSpec, extraArgs = ''): `corral up ${string}` {
   const { name, runtime, store, failover, central, workers, ignoreUnknown } = spec;
   const files = roles.flatMap((role) => {
-    const given = spec.cloudConfigs[role];
-    if (given === undefined || presetOfFile(role, given) !== undefined) return [];
+    const file = spec.cloudConfigs[role];
+    if (file === undefined || presetOfFile(role, file) !== undefined) return [];
     const isKept = spec.kept?.includes(role) === true;
-    return [`--cloud-config ${shellQuote(`${role}=${placeOf(given, isKept)}`)}`];
+    return [`--cloud-config ${shellQuote(`${role}=${cloudConfigArgument(file, isKept)}`)}`];
   });
   const preset = presetOf(spec);
-  const usual = architectures[preset];
-  const words = [
+  const defaults = architectures[preset];
+  const args = [
     shellQuote(name),
-    ...(more === '' ? [] : [more]),
+    ...(extraArgs === '' ? [] : [extraArgs]),
     ...(preset === 'plain' ? [] : [`--preset ${preset}`]),
     ...(store === 'etcd' ? ['--store etcd'] : []),
     ...(failover === undefined ? [] : [`--failover ${failover}`]),
@@ -44,12 +48,12 @@ export function upCommand(spec: ClusterSpec, more = ''): `corral up ${string}` {
     ...(spec.from === undefined ? [] : [`--from ${shellQuote(spec.from)}`]),
     ...portOptions(spec.ports),
     ...(runtime === undefined ? [] : [`--runtime ${runtime}`]),
-    ...(central === usual.central ? [] : [`--central ${central}`]),
-    ...(workers === usual.workers ? [] : [`--workers ${workers}`]),
+    ...(central === defaults.central ? [] : [`--central ${central}`]),
+    ...(workers === defaults.workers ? [] : [`--workers ${workers}`]),
     ...files,
     ...(ignoreUnknown ? ['--ignore-unknown'] : []),
   ];
-  return `corral up ${words.join(' ')}`;
+  return `corral up ${args.join(' ')}`;
 }
 
 export function portOptions(ports: readonly number[] = []): readonly string[] {
@@ -59,10 +63,11 @@ export function portOptions(ports: readonly number[] = []): readonly string[] {
 /** Returns a spec that would create a cluster like the existing one. */
 export function specOf(plan: ClusterPlan): ClusterSpec {
   const { name, runtime, nodes, etcd, data, ports } = plan;
-  const of = (role: Role): ClusterPlan['nodes'] => nodes.filter((node) => node.role === role);
+  const nodesWithRole = (role: Role): ClusterPlan['nodes'] =>
+    nodes.filter((node) => node.role === role);
   const cloudConfigs = Object.fromEntries(
     roles.flatMap((role) =>
-      of(role)
+      nodesWithRole(role)
         .slice(0, 1)
         .map((node) => [role, node.cloudConfig]),
     ),
@@ -71,8 +76,8 @@ export function specOf(plan: ClusterPlan): ClusterSpec {
   return {
     name,
     runtime,
-    central: of('central').length,
-    workers: of('worker').length,
+    central: nodesWithRole('central').length,
+    workers: nodesWithRole('worker').length,
     cloudConfigs,
     kept: roles,
     ...(etcd === undefined ? {} : { store: 'etcd' as const }),
@@ -88,7 +93,7 @@ export function specOf(plan: ClusterPlan): ClusterSpec {
  * A file from the stored plan uses its absolute path, because the cluster may have been created in
  * another working directory. Piped input has no path, and must be supplied again.
  */
-function placeOf({ file, path }: CloudConfigFile, isKept: boolean): string {
+function cloudConfigArgument({ file, path }: CloudConfigFile, isKept: boolean): string {
   if (path === undefined) return 'FILE';
   return isKept ? path : file;
 }

@@ -18,6 +18,6 @@ export function inOrderOfTime(events: readonly ClusterEvent[]): readonly Cluster
 }
 
 /** Returns the ID after which a reader should resume. It is not always the ID of the latest event. */
-export function lastIdOf(events: readonly ClusterEvent[], before = 0): number {
-  return events.reduce((last, { id }) => Math.max(last, id), before);
+export function lastIdOf(events: readonly ClusterEvent[], initial = 0): number {
+  return events.reduce((highest, { id }) => Math.max(highest, id), initial);
 }

@@ -30,11 +30,11 @@ export function orderStory({
   node,
   action,
 }: Extract<ClusterEvent, { readonly kind: 'order' }>): string {
-  const past = { start: 'started', stop: 'stopped', restart: 'restarted', reboot: 'rebooted' };
-  return `${node} was ${past[action]}`;
+  const pastTense = { start: 'started', stop: 'stopped', restart: 'restarted', reboot: 'rebooted' };
+  return `${node} was ${pastTense[action]}`;
 }
 
-export function sentence(words: string): string {
+export function sentence(text: string): string {
   // Only capitalize a leading "the", because node names must keep their case.
-  return /^(the)\b/.test(words) ? `${words[0]?.toUpperCase() ?? ''}${words.slice(1)}` : words;
+  return /^(the)\b/.test(text) ? `${text[0]?.toUpperCase() ?? ''}${text.slice(1)}` : text;
 }

@@ -4,11 +4,11 @@ import type { Fault, LinkFault } from '@corral/trials/faults';
 
 /** Joins names as in "n1, n2 and n3". With more than `max` names, the last ones are only counted. */
 export function listed(names: readonly string[], max = 6): string {
-  const [first = '', ...others] = names;
-  if (others.length === 0) return first;
-  const shown =
+  const [first = '', ...rest] = names;
+  if (rest.length === 0) return first;
+  const items =
     names.length <= max ? names : [...names.slice(0, max - 1), `${names.length - max + 1} others`];
-  return `${shown.slice(0, -1).join(', ')} and ${shown.at(-1) ?? ''}`;
+  return `${items.slice(0, -1).join(', ')} and ${items.at(-1) ?? ''}`;
 }
 
 /** For example "n2 killed", "n1 ⇄ n3 cut" or "n1 → n3 slow, 80 ms". */
@@ -16,8 +16,8 @@ export function faultTitle(spec: Fault): string {
   if ('node' in spec) return `${spec.node} ${nodeFaults[spec.kind].past}`;
   if (!('links' in spec)) return wholeFaultOf(spec.kind).title;
   const { left, right, isMutual } = sidesOf(spec.links);
-  const where = `${left.join(' ')} ${isMutual ? '⇄' : '→'} ${listed(right, 4)}`;
-  return `${where} ${effectOf(spec)}`;
+  const linkText = `${left.join(' ')} ${isMutual ? '⇄' : '→'} ${listed(right, 4)}`;
+  return `${linkText} ${effectOf(spec)}`;
 }
 
 /** Returns a past-tense sentence without a final period, such as "n2 was killed". */
@@ -25,18 +25,19 @@ export function faultStory(spec: Fault): string {
   if ('node' in spec) return `${spec.node} was ${nodeFaults[spec.kind].past}`;
   if (!('links' in spec)) return wholeFaultOf(spec.kind).story;
   const { left, right, isMutual } = sidesOf(spec.links);
-  if (spec.kind === 'cut' && isMutual) return `${were(left)} cut off from ${listed(right)}`;
-  return `${linkBetween(spec)} was ${linkFaults[spec.kind].past}`;
+  if (spec.kind === 'cut' && isMutual)
+    return `${withWasOrWere(left)} cut off from ${listed(right)}`;
+  return `${describeLink(spec)} was ${linkFaults[spec.kind].past}`;
 }
 
 /** For example "n2 is back" or "the link between n1 and n3 is healed". */
 export function healStory(spec: Fault): string {
   if ('node' in spec) return `${spec.node} is back`;
   if (!('links' in spec)) return wholeFaultOf(spec.kind).healed;
-  return `${linkBetween(spec)} is healed`;
+  return `${describeLink(spec)} is healed`;
 }
 
-function linkBetween({ links }: LinkFault): string {
+function describeLink({ links }: LinkFault): string {
   const { left, right, isMutual } = sidesOf(links);
   return isMutual
     ? `the link between ${listed(left)} and ${listed(right)}`
@@ -67,6 +68,6 @@ export function percentOf(ratio: number): string {
   return `${Number((ratio * 100).toFixed(2))}%`;
 }
 
-function were(names: readonly string[]): string {
+function withWasOrWere(names: readonly string[]): string {
   return `${listed(names)} ${names.length === 1 ? 'was' : 'were'}`;
 }

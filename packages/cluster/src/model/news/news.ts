@@ -44,7 +44,7 @@ export type Happening =
   | { readonly kind: 'rollout'; readonly text: string };
 
 /** `at` is the time at which the event started, in milliseconds since the epoch. It defaults to now. */
-export type TellHappening = (happening: Happening, at?: number) => void;
+export type TellHappening = (data: Happening, at?: number) => void;
 
 export type ClusterEvent = Happening & {
   /** Increases with each event, even across restarts of the cluster. */

@@ -20,8 +20,8 @@ export function readCloudConfig(file: string, path: string = resolve(file)): Clo
     const text = userDataText(readLimitedSync(path, userDataBytesMax));
     // A pipe cannot be read again, and neither can a descriptor that the shell opened only for this
     // process.
-    const lasts = statSync(path).isFile() && !/^\/(dev|proc)\//.test(path);
-    return lasts ? { file, text, path } : { file, text };
+    const canReread = statSync(path).isFile() && !/^\/(dev|proc)\//.test(path);
+    return canReread ? { file, text, path } : { file, text };
   } catch (error) {
     const message = `cannot read ${file}: ${errorMessage(error)}`;
     throw new ClusterError('E_CLOUD_CONFIG', message, { cause: error });
@@ -35,14 +35,14 @@ export function addressed(node: NodePlan): string {
 }
 
 /** Parsed cloud-configs, by file and node address. Plans are queried often, and parsing YAML is slow. */
-const read = new WeakMap<CloudConfigFile, Map<string, UserData>>();
+const userDataCache = new WeakMap<CloudConfigFile, Map<string, UserData>>();
 
 /** Returns the node's parsed cloud-config, with the node's addresses substituted. */
 export function userDataOf(node: NodePlan): UserData {
-  const known = read.get(node.cloudConfig) ?? new Map<string, UserData>();
-  read.set(node.cloudConfig, known);
-  const data = known.get(node.address) ?? parseUserData(addressed(node));
-  known.set(node.address, data);
+  const byAddress = userDataCache.get(node.cloudConfig) ?? new Map<string, UserData>();
+  userDataCache.set(node.cloudConfig, byAddress);
+  const data = byAddress.get(node.address) ?? parseUserData(addressed(node));
+  byAddress.set(node.address, data);
   return data;
 }
 
@@ -56,32 +56,38 @@ export function inspectCloudConfig(
 ): readonly PlanWarning[] {
   const { file, text } = node.cloudConfig;
   const data = userDataOf(node);
-  const bad = data.findings.filter(
-    (one) => one.severity === 'error' || (isUnknown(one) && !spec.ignoreUnknown),
+  const errors = data.findings.filter(
+    (finding) => finding.severity === 'error' || (isUnknownKey(finding) && !spec.ignoreUnknown),
   );
   if (data.kind === 'script' || data.kind === 'empty' || data.kind === 'ignition') {
-    const what = { script: 'a script', empty: 'empty', ignition: 'an Ignition config' }[data.kind];
-    throw new ClusterError('E_CLOUD_CONFIG', `${file} is ${what}; a cloud-config is needed`);
+    const kindText = { script: 'a script', empty: 'empty', ignition: 'an Ignition config' }[
+      data.kind
+    ];
+    throw new ClusterError('E_CLOUD_CONFIG', `${file} is ${kindText}; a cloud-config is needed`);
   }
-  if (data.kind === 'error' || bad.length > 0) {
-    const [first] = bad.length > 0 ? bad : data.findings;
-    const place = first === undefined ? file : `${file}:${first.line}:${first.column}`;
-    const more = bad.length > 1 ? ` (and ${bad.length - 1} more)` : '';
-    const words = first === undefined ? '' : wordsOf(first);
-    throw new ClusterError('E_CLOUD_CONFIG', `${place}  ${words}${more}`, {
-      details: { file, findings: bad, text },
+  if (data.kind === 'error' || errors.length > 0) {
+    const [first] = errors.length > 0 ? errors : data.findings;
+    const location = first === undefined ? file : `${file}:${first.line}:${first.column}`;
+    const moreText = errors.length > 1 ? ` (and ${errors.length - 1} more)` : '';
+    const message = first === undefined ? '' : formatFinding(first);
+    throw new ClusterError('E_CLOUD_CONFIG', `${location}  ${message}${moreText}`, {
+      details: { file, findings: errors, text },
       remedies: [
         'correct the file',
-        ...(bad.every(isUnknown) ? (['--ignore-unknown turns it into a warning'] as const) : []),
+        ...(errors.every(isUnknownKey)
+          ? (['--ignore-unknown turns it into a warning'] as const)
+          : []),
       ],
     });
   }
-  const news = allFindings(data).filter(({ rule }) => rules[rule].isToldAtBoot);
-  return news.map((one) => ({ text: `${file}:${one.line}:${one.column} ${wordsOf(one)}` }));
+  const warnings = allFindings(data).filter(({ rule }) => rules[rule].isToldAtBoot);
+  return warnings.map((finding) => ({
+    text: `${file}:${finding.line}:${finding.column} ${formatFinding(finding)}`,
+  }));
 }
 
 /** An unknown key is an error unless the spec sets `ignoreUnknown`. */
-function isUnknown({ rule }: Finding): boolean {
+function isUnknownKey({ rule }: Finding): boolean {
   return rule === 'unknown-key';
 }
 
@@ -89,7 +95,7 @@ function isUnknown({ rule }: Finding): boolean {
  * Appends the hint if it fits on one line. Multi-line hints contain text to paste, and are left to
  * longer reports.
  */
-function wordsOf({ message, hint }: Finding): string {
+function formatFinding({ message, hint }: Finding): string {
   return hint === undefined || hint.includes('\n') ? message : `${message}; ${hint}`;
 }
 
@@ -100,7 +106,7 @@ export function placedIn(file: string, text: string): string {
 }
 
 export function hasUnknownKeys(node: NodePlan): boolean {
-  return userDataOf(node).findings.some(isUnknown);
+  return userDataOf(node).findings.some(isUnknownKey);
 }
 
 export function hostnameOf(node: NodePlan): string {
@@ -120,17 +126,17 @@ export function lineOfKey(text: string, key: string): number {
 export function placeOf({ cloudConfig: { file, text } }: NodePlan, variable: string): string {
   const lines = text.split('\n');
   const option = variable.replace('ETCD_', '').toLowerCase().replaceAll('_', '[-_]');
-  const key = (name: string): RegExp => new RegExp(`(^|[\\s#{,"'])${name}["']?\\s*:`);
+  const keyPattern = (name: string): RegExp => new RegExp(`(^|[\\s#{,"'])${name}["']?\\s*:`);
   const isComment = (line: string): boolean => /^\s*#/.test(line);
-  const [sectionKey, optionKey] = [key('etcd2?'), key(option)];
+  const [sectionKey, optionKey] = [keyPattern('etcd2?'), keyPattern(option)];
   const section = lines.findIndex((line) => !isComment(line) && sectionKey.test(line));
   const from = Math.max(0, section);
-  const places = [
+  const candidates = [
     lines.findIndex((line, i) => i >= from && !isComment(line) && optionKey.test(line)),
     lines.findIndex((line) => !isComment(line) && line.includes(`${variable}=`)),
     lines.findIndex((line, i) => i >= from && isComment(line) && optionKey.test(line)),
     section,
   ];
-  const place = places.find((one) => one >= 0);
-  return place === undefined ? file : `${file}:${place + 1}`;
+  const lineIndex = candidates.find((index) => index >= 0);
+  return lineIndex === undefined ? file : `${file}:${lineIndex + 1}`;
 }

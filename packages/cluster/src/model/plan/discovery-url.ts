@@ -4,19 +4,19 @@ export const publicHost = 'discovery.etcd.io';
 
 /** Returns the token if the URL refers to the public discovery service, which the cluster emulates. */
 export function publicToken(text: string): string | undefined {
-  const url = safeUrl(text);
+  const url = tryParseUrl(text);
   const token = url?.hostname === publicHost ? url.pathname.replaceAll('/', '') : '';
   return token === '' ? undefined : token;
 }
 
 /** Returns the URL's host if it is neither the public discovery service nor local. */
 export function foreignService(text: string): string | undefined {
-  const host = safeUrl(text)?.hostname ?? publicHost;
-  const isHere = host === publicHost || host === 'localhost' || /^(127\.|\[::1\])/.test(host);
-  return isHere ? undefined : host;
+  const host = tryParseUrl(text)?.hostname ?? publicHost;
+  const isLocal = host === publicHost || host === 'localhost' || /^(127\.|\[::1\])/.test(host);
+  return isLocal ? undefined : host;
 }
 
-function safeUrl(text: string): URL | undefined {
+function tryParseUrl(text: string): URL | undefined {
   try {
     return new URL(text);
   } catch {

@@ -9,7 +9,7 @@ import { linkAddress } from './addresses.js';
 import type { ClusterPlan, NodePlan, OpenDoor, RuntimeKind } from './cluster-plan.js';
 
 /** The third octet differs by runtime, because a process cluster and a Docker cluster may have the same number. */
-const numbers: Readonly<Record<RuntimeKind, number>> = {
+const octetByRuntime: Readonly<Record<RuntimeKind, number>> = {
   process: externalClientOctet,
   docker: externalClientOctet + 1,
 };
@@ -18,7 +18,7 @@ export function doorAddress(
   { runtime, number }: Pick<ClusterPlan, 'runtime' | 'number'>,
   node: Pick<NodePlan, 'number'>,
 ): string {
-  return linkAddress(number, numbers[runtime], node.number);
+  return linkAddress(number, octetByRuntime[runtime], node.number);
 }
 
 /**

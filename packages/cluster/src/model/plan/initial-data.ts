@@ -13,13 +13,17 @@ export const initialDataInside = `/usr/lib/corral/${initialDataName}`;
  * that are added later replicate it from them. A real etcd gets the data in its own data directory
  * instead.
  */
-export function withInitialData(plan: ClusterPlan, data: InitialData, copy: string): ClusterPlan {
+export function withInitialData(
+  plan: ClusterPlan,
+  data: InitialData,
+  copyPath: string,
+): ClusterPlan {
   if (plan.etcd !== undefined) return { ...plan, data };
-  const place = plan.runtime === 'docker' ? initialDataInside : copy;
+  const path = plan.runtime === 'docker' ? initialDataInside : copyPath;
   const nodes = plan.nodes.map((node) =>
     node.role === 'worker'
       ? node
-      : { ...node, environment: { ...node.environment, ETCD_INITIAL_DATA: place } },
+      : { ...node, environment: { ...node.environment, ETCD_INITIAL_DATA: path } },
   );
   return { ...plan, nodes, data };
 }
@@ -38,18 +42,18 @@ export function fetchCommand({ data, etcd }: ClusterPlan, { name, role }: NodePl
 export function describeData({ origin, v3, v2, alarmsLeftOut }: ImportSummary): string {
   const parts = [
     ...(v3 === undefined ? [] : [`${pluralize(v3.keys, 'key')} at revision ${v3.revision}`]),
-    ...some(v3?.leases, 'lease'),
-    ...some(v3?.users, 'user'),
-    ...some(v2?.keys, 'key', ' in the v2 API'),
-    ...some(v2?.users, 'user', ' in the v2 API'),
+    ...formatCount(v3?.leases, 'lease'),
+    ...formatCount(v3?.users, 'user'),
+    ...formatCount(v2?.keys, 'key', ' in the v2 API'),
+    ...formatCount(v2?.users, 'user', ' in the v2 API'),
   ];
-  const guard = v3?.isGuarded === true ? '; clients need a password' : '';
-  const lost =
+  const passwordNote = v3?.isGuarded === true ? '; clients need a password' : '';
+  const skippedNote =
     alarmsLeftOut.length === 0 ? '' : `; not imported: the alarm ${alarmsLeftOut.join(', ')}`;
-  const all = parts.length === 0 ? 'no keys' : parts.join(', ');
-  return `${all}, from ${origin}${guard}${lost}`;
+  const summary = parts.length === 0 ? 'no keys' : parts.join(', ');
+  return `${summary}, from ${origin}${passwordNote}${skippedNote}`;
 }
 
-function some(count: number | undefined, noun: string, more = ''): readonly string[] {
-  return count === undefined || count === 0 ? [] : [`${pluralize(count, noun)}${more}`];
+function formatCount(count: number | undefined, noun: string, suffix = ''): readonly string[] {
+  return count === undefined || count === 0 ? [] : [`${pluralize(count, noun)}${suffix}`];
 }

@@ -2,61 +2,61 @@
 // cloud-configs of the CoreOS architectures are also in examples/architectures, for use on real
 // machines.
 
-type Numbers = { readonly central: number; readonly workers: number };
+type NodeCounts = { readonly central: number; readonly workers: number };
 
-type Architecture = Numbers & {
+type PresetLayout = NodeCounts & {
   /** For each count that cannot be changed, the reason why. */
-  readonly fixed: Readonly<Partial<Record<keyof Numbers, string>>>;
+  readonly fixed: Readonly<Partial<Record<keyof NodeCounts, string>>>;
   /** Set if the preset requires containers. Otherwise its nodes can also be processes. */
   readonly runtime?: 'docker';
 };
 
-const usual = { central: 3, workers: 2, fixed: {} };
-const oneMachine = 'it is a single machine';
+const defaultLayout = { central: 3, workers: 2, fixed: {} };
+const singleMachineReason = 'it is a single machine';
 
-export const architectures: Readonly<Record<Preset, Architecture>> = {
-  plain: usual,
+export const architectures: Readonly<Record<Preset, PresetLayout>> = {
+  plain: defaultLayout,
   laptop: {
     central: 1,
     workers: 0,
-    fixed: { central: oneMachine, workers: oneMachine },
+    fixed: { central: singleMachineReason, workers: singleMachineReason },
     runtime: 'docker',
   },
   dev: { central: 3, workers: 0, fixed: {} },
   easy: { central: 1, workers: 2, fixed: { central: "a single machine stores etcd's data" } },
-  production: usual,
+  production: defaultLayout,
 };
 
 /** Returns the requested node counts, except for those that the preset fixes. */
-export function fittingNumbers(preset: Preset, { central, workers }: Numbers): Numbers {
-  const own = architectures[preset];
+export function fittingNumbers(preset: Preset, { central, workers }: NodeCounts): NodeCounts {
+  const layout = architectures[preset];
   return {
-    central: own.fixed.central === undefined ? central : own.central,
-    workers: own.fixed.workers === undefined ? workers : own.workers,
+    central: layout.fixed.central === undefined ? central : layout.central,
+    workers: layout.fixed.workers === undefined ? workers : layout.workers,
   };
 }
 
-const start = (...units: readonly string[]): string =>
+const startUnits = (...units: readonly string[]): string =>
   units.map((unit) => `    - name: ${unit}.service\n      command: start\n`).join('');
 
 /** The URL settings of an etcd member. Its advertised addresses are reachable from every node. */
-const member = `    advertise-client-urls: http://$private_ipv4:2379
+const memberUrls = `    advertise-client-urls: http://$private_ipv4:2379
     initial-advertise-peer-urls: http://$private_ipv4:2380
     listen-client-urls: http://0.0.0.0:2379
     listen-peer-urls: http://$private_ipv4:2380
 `;
 
 /** The settings of a single-member cluster. The other nodes find the member by its hostname. */
-const alone = `    name: n1
+const singleMember = `    name: n1
     initial-cluster: n1=http://$private_ipv4:2380
-${member}`;
+${memberUrls}`;
 
 /** Configures fleet with optional machine metadata, and starts etcd2 and fleet. */
-const fleet = (metadata = ''): string => `  fleet:
+const fleetSection = (metadata = ''): string => `  fleet:
 ${metadata === '' ? '' : `    metadata: ${metadata}\n`}    public-ip: $private_ipv4
     agent_ttl: 10s
   units:
-${start('etcd2', 'fleet')}`;
+${startUnits('etcd2', 'fleet')}`;
 
 const plain = {
   central: `#cloud-config
@@ -84,8 +84,8 @@ const laptop = `#cloud-config
 # reach it has root access to the machine.
 coreos:
   etcd2:
-${alone}  units:
-${start('etcd2')}    - name: docker-tcp.socket
+${singleMember}  units:
+${startUnits('etcd2')}    - name: docker-tcp.socket
       command: start
       enable: true
       content: |
@@ -106,7 +106,7 @@ const dev = `#cloud-config
 coreos:
   etcd2:
     discovery: DISCOVERY_URL
-${member}${fleet()}`;
+${memberUrls}${fleetSection()}`;
 
 const easy = {
   central: `#cloud-config
@@ -114,8 +114,8 @@ const easy = {
 hostname: n1
 coreos:
   etcd2:
-${alone}  units:
-${start('etcd2')}`,
+${singleMember}  units:
+${startUnits('etcd2')}`,
   worker: `#cloud-config
 # For any number of machines. If the name n1 does not resolve, put its address in the URL.
 coreos:
@@ -123,7 +123,7 @@ coreos:
     proxy: on
     initial-cluster: n1=http://n1:2380
     listen-client-urls: http://0.0.0.0:2379
-${fleet()}`,
+${fleetSection()}`,
 } as const;
 
 const production = {
@@ -133,7 +133,7 @@ const production = {
 coreos:
   etcd2:
     discovery: DISCOVERY_URL
-${member}${fleet('role=central')}`,
+${memberUrls}${fleetSection('role=central')}`,
   worker: `#cloud-config
 # For any number of machines that run jobs. Use the same discovery token as the central machines.
 coreos:
@@ -141,7 +141,7 @@ coreos:
     proxy: on
     discovery: DISCOVERY_URL
     listen-client-urls: http://0.0.0.0:2379
-${fleet('role=worker')}`,
+${fleetSection('role=worker')}`,
 } as const;
 
 /** `plain` runs only etcd. The other presets are the architectures from CoreOS's guide. */

@@ -19,8 +19,8 @@ import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { systemErrorCode } from '@corral/kit';
 
-const headBytes = 96;
-const headPattern = /^#!.*\n\/\/ corral dev ([0-9a-f]{12})\n/;
+const headerBytes = 96;
+const headerPattern = /^#!.*\n\/\/ corral dev ([0-9a-f]{12})\n/;
 
 /**
  * Adds a header with the code's hash, and returns the resulting file text. The hash is 12 hex
@@ -33,36 +33,36 @@ export function stampCode(code: string): { readonly text: string; readonly hash:
 
 /** Returns the hash from a program's header, or undefined if the text was not stamped. */
 export function hashOf(text: string): string | undefined {
-  return headPattern.exec(text)?.[1];
+  return headerPattern.exec(text)?.[1];
 }
 
 /** Writes atomically, so that a process that starts the program sees either the old file or the new one. */
 export function writeProgram(path: string, text: string): void {
-  const staged = join(dirname(path), `.${basename(path)}.${process.pid}`);
-  writeFileSync(staged, text);
-  chmodSync(staged, 0o755);
-  renameSync(staged, path);
+  const tempPath = join(dirname(path), `.${basename(path)}.${process.pid}`);
+  writeFileSync(tempPath, text);
+  chmodSync(tempPath, 0o755);
+  renameSync(tempPath, path);
 }
 
-export function writeCode(folder: string, program: string, text: string): void {
-  mkdirSync(folder, { recursive: true });
-  writeProgram(pathOf(folder, program), text);
-  const link = linkOf(folder, program);
+export function writeCode(dir: string, program: string, text: string): void {
+  mkdirSync(dir, { recursive: true });
+  writeProgram(codePath(dir, program), text);
+  const link = linkPath(dir, program);
   mkdirSync(dirname(link), { recursive: true });
   rmSync(link, { force: true });
   symlinkSync(`../${program}.mjs`, link);
 }
 
-export function removeCode(folder: string, program: string): void {
-  for (const path of [linkOf(folder, program), pathOf(folder, program)]) {
+export function removeCode(dir: string, program: string): void {
+  for (const path of [linkPath(dir, program), codePath(dir, program)]) {
     rmSync(path, { force: true });
   }
 }
 
 /** Returns undefined if the node runs the installed program. */
-export function readCode(folder: string, program: string): string | undefined {
+export function readCode(dir: string, program: string): string | undefined {
   try {
-    return readFileSync(pathOf(folder, program), 'utf8');
+    return readFileSync(codePath(dir, program), 'utf8');
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return undefined;
     throw error;
@@ -70,43 +70,43 @@ export function readCode(folder: string, program: string): string | undefined {
 }
 
 /** Returns the hash of each program in `dir`. This is cheap enough to call for every status request. */
-export function listCode(folder: string): Readonly<Record<string, string>> {
-  const found: Record<string, string> = {};
-  for (const file of filesOf(folder)) {
+export function listCode(dir: string): Readonly<Record<string, string>> {
+  const hashes: Record<string, string> = {};
+  for (const file of listFiles(dir)) {
     const match = /^([^.].*)\.mjs$/.exec(file);
     if (match?.[1] === undefined) continue;
-    found[match[1]] = hashOf(headOf(join(folder, file))) ?? 'unknown';
+    hashes[match[1]] = hashOf(readHeader(join(dir, file))) ?? 'unknown';
   }
-  return found;
+  return hashes;
 }
 
 /** Returns the directory to put on the PATH, which links to each program under its command name. */
-export function codeBins(folder: string): string {
-  return join(folder, 'bin');
+export function codeBins(dir: string): string {
+  return join(dir, 'bin');
 }
 
-function linkOf(folder: string, program: string): string {
-  return join(codeBins(folder), program);
+function linkPath(dir: string, program: string): string {
+  return join(codeBins(dir), program);
 }
 
-function pathOf(folder: string, program: string): string {
-  return join(folder, `${program}.mjs`);
+function codePath(dir: string, program: string): string {
+  return join(dir, `${program}.mjs`);
 }
 
-function filesOf(folder: string): readonly string[] {
+function listFiles(dir: string): readonly string[] {
   try {
-    return readdirSync(folder).sort();
+    return readdirSync(dir).sort();
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return [];
     throw error;
   }
 }
 
-function headOf(path: string): string {
+function readHeader(path: string): string {
   const file = openSync(path, 'r');
   try {
-    const buffer = Buffer.alloc(headBytes);
-    return buffer.toString('utf8', 0, readSync(file, buffer, 0, headBytes, 0));
+    const buffer = Buffer.alloc(headerBytes);
+    return buffer.toString('utf8', 0, readSync(file, buffer, 0, headerBytes, 0));
   } finally {
     closeSync(file);
   }
@@ -116,10 +116,10 @@ function headOf(path: string): string {
  * Imports a program that the daemon runs in-process (discovery, and cloudinit at boot). Returns the
  * code in `dir` if there is any, and otherwise `installed`. Rejects if the code cannot be loaded.
  */
-export async function loadCode<T>(folder: string, program: string, installed: T): Promise<T> {
-  const text = readCode(folder, program);
+export async function loadCode<T>(dir: string, program: string, installed: T): Promise<T> {
+  const text = readCode(dir, program);
   if (text === undefined) return installed;
   // Node caches modules by URL, so the hash gives each version its own URL.
-  const url = pathToFileURL(join(folder, `${program}.mjs`));
+  const url = pathToFileURL(join(dir, `${program}.mjs`));
   return (await import(`${url.href}?${hashOf(text) ?? ''}`)) as T;
 }

@@ -11,9 +11,9 @@ import {
 } from '@corral/kit';
 import type { Environment } from '../runtime/provider.js';
 
-const names = programNamesIn('everywhere');
+const commandNames = programNamesIn('everywhere');
 /** Programs that are not put on the host's PATH, because the host has its own commands with these names. */
-const namesOnNodes = programNamesIn('process nodes');
+const nodeOnlyNames = programNamesIn('process nodes');
 
 /** The paths of Corral's programs, by the file name that each has on CoreOS. */
 export type OwnPrograms = Readonly<Record<string, string>>;
@@ -42,8 +42,8 @@ export type Installation = {
 /** Returns a string that changes whenever Corral's programs are reinstalled or rebuilt. */
 export function stateOf({ marks }: Pick<Installation, 'marks'>): string {
   const files = marks().map((file) => {
-    const facts = statSync(file, { throwIfNoEntry: false });
-    return `${file} ${facts?.ino} ${facts?.size} ${facts?.ctimeMs}`;
+    const stats = statSync(file, { throwIfNoEntry: false });
+    return `${file} ${stats?.ino} ${stats?.size} ${stats?.ctimeMs}`;
   });
   return files.join('\n');
 }
@@ -56,13 +56,13 @@ export function findInstallation(from: string = import.meta.dirname): Installati
 /** Throws ClusterError E_INSTALLATION if a program that nodes need is missing or not built. */
 export function requirePrograms(from: string = import.meta.dirname): void {
   const { programs } = findInstallation(from);
-  const missing = names.filter((name) => !isWhole(programs[name]));
+  const missing = commandNames.filter((name) => !isBuilt(programs[name]));
   if (missing.length === 0) return;
-  const top = findAbove(from, 'package-lock.json');
+  const root = findAbove(from, 'package-lock.json');
   const message = `this installation of Corral is incomplete: missing ${missing.join(', ')}`;
-  throw new ClusterError('E_INSTALLATION', `${message} in ${top ?? from}`, {
+  throw new ClusterError('E_INSTALLATION', `${message} in ${root ?? from}`, {
     details: { missing },
-    remedies: [top === undefined ? 'install Corral again' : `cd ${shellQuote(top)} && npm ci`],
+    remedies: [root === undefined ? 'install Corral again' : `cd ${shellQuote(root)} && npm ci`],
   });
 }
 
@@ -70,23 +70,23 @@ export function requirePrograms(from: string = import.meta.dirname): void {
  * Returns the environment for commands that run on the host. Its PATH starts with `firstDir`,
  * followed by Corral's programs.
  */
-export function machineEnvironment(base: Environment, first?: string): Environment {
+export function machineEnvironment(base: Environment, firstDir?: string): Environment {
   const { commands } = findInstallation();
-  const path = [first, commands, base['PATH']].filter((one) => one !== undefined).join(':');
+  const path = [firstDir, commands, base['PATH']].filter((dir) => dir !== undefined).join(':');
   return { ...base, PATH: path };
 }
 
 /** Finds the layout of the npm package, which has one file for each program. `npm run package` creates it. */
 function findPackage(from: string): Installation | undefined {
-  const files = [...names, ...namesOnNodes].map(
+  const files = [...commandNames, ...nodeOnlyNames].map(
     (name) => [name, join(from, 'programs', `${name}.mjs`)] as const,
   );
-  const there = files.filter(([, file]) => existsSync(file));
-  if (there.length === 0) return undefined;
+  const existing = files.filter(([, file]) => existsSync(file));
+  if (existing.length === 0) return undefined;
   return {
     folder: dirname(from),
-    programs: Object.fromEntries(there),
-    marks: () => there.map(([, file]) => file),
+    programs: Object.fromEntries(existing),
+    marks: () => existing.map(([, file]) => file),
     commands: join(from, 'bin'),
     keeper: join(from, 'keeper.js'),
     page: join(from, 'page.js'),
@@ -104,12 +104,12 @@ function findClone(from: string): Installation {
   const packages = join(from, '..', '..', '..', '..');
   const bins = join('node_modules', '.bin');
   const programs: Record<string, string> = {};
-  for (const { name, package: home, place } of builtinPrograms) {
+  for (const { name, package: packageName, place } of builtinPrograms) {
     if (place === 'component image' || place === 'installation') continue;
     // Do not rely on npm's links, which lack programs that were added after the last `npm ci`.
-    const file = join('packages', home, 'bin', `${name}.js`);
-    const folder = findAbove(from, file);
-    if (folder !== undefined) programs[name] = join(folder, file);
+    const file = join('packages', packageName, 'bin', `${name}.js`);
+    const root = findAbove(from, file);
+    if (root !== undefined) programs[name] = join(root, file);
   }
   const folder = findAbove(from, join(bins, 'etcd2'));
   return {
@@ -121,27 +121,27 @@ function findClone(from: string): Installation {
     doors: join(packages, 'cluster', 'dist', 'nodes', 'doors', 'doors.worker.js'),
     standIn: join(packages, 'kubernetes', 'dist', 'envtest', 'stand-in-main.js'),
     etcd: join(packages, 'kv-raft', 'bin', 'etcd.js'),
-    marks: () => (folder === undefined ? [] : buildMarks(folder)),
+    marks: () => (folder === undefined ? [] : listBuildInfoFiles(folder)),
   };
 }
 
 /** Lists the .tsbuildinfo files of all packages, because programs load modules from many of them. */
-function buildMarks(tree: string): readonly string[] {
-  return packageNames(tree).map((name) => join(tree, 'packages', name, 'dist', '.tsbuildinfo'));
+function listBuildInfoFiles(root: string): readonly string[] {
+  return packageNames(root).map((name) => join(root, 'packages', name, 'dist', '.tsbuildinfo'));
 }
 
 /** In a clone, a bin file is a stub that loads build output, so that output must exist too. */
-function isWhole(path: string | undefined): boolean {
+function isBuilt(path: string | undefined): boolean {
   if (path === undefined) return false;
-  const [, built] = /^(?:import|require)[ (]'(.+)'\)?;$/m.exec(readFileSync(path, 'utf8')) ?? [];
-  return built === undefined || existsSync(resolve(dirname(path), built));
+  const [, target] = /^(?:import|require)[ (]'(.+)'\)?;$/m.exec(readFileSync(path, 'utf8')) ?? [];
+  return target === undefined || existsSync(resolve(dirname(path), target));
 }
 
 /** Returns the nearest directory, at or above `from`, that contains `file`. */
 function findAbove(from: string, file: string): string | undefined {
-  for (let folder = from; ; folder = dirname(folder)) {
-    if (existsSync(join(folder, file))) return folder;
-    if (folder === dirname(folder)) return undefined;
+  for (let dir = from; ; dir = dirname(dir)) {
+    if (existsSync(join(dir, file))) return dir;
+    if (dir === dirname(dir)) return undefined;
   }
 }
 

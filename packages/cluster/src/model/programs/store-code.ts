@@ -6,7 +6,7 @@ import { join, relative } from 'node:path';
 import { builtinPrograms } from '@corral/kit';
 import type { Installation } from './installation.js';
 
-const store = builtinPrograms[0];
+const storeProgram = builtinPrograms[0];
 
 /**
  * Returns a hash of the installed code, as 12 hex digits. Returns undefined if Corral's etcd is not
@@ -15,7 +15,7 @@ const store = builtinPrograms[0];
 export function codeOfStore(installation: Installation): string | undefined {
   const hash = createHash('sha256');
   try {
-    const files = filesOf(installation);
+    const files = listBuildFiles(installation);
     if (files.length === 0) return undefined;
     for (const file of files) hash.update(readFileSync(file));
   } catch {
@@ -26,7 +26,7 @@ export function codeOfStore(installation: Installation): string | undefined {
 
 /** Returns the working tree that contains the installation, or undefined if there are no sources. */
 export function treeOf({ folder }: Installation): string | undefined {
-  const main = join(sourceOf(store.package), `${store.main}.ts`);
+  const main = join(packageSourceDir(storeProgram.package), `${storeProgram.main}.ts`);
   return folder !== undefined && existsSync(join(folder, main)) ? folder : undefined;
 }
 
@@ -35,20 +35,20 @@ export function treeOf({ folder }: Installation): string | undefined {
  * working tree. Returns undefined if there is none.
  */
 export function sourceSinceBuild(installation: Installation): string | undefined {
-  const folder = treeOf(installation);
-  if (folder === undefined) return undefined;
-  const built = filesOf(installation);
-  const isOfPackage = (file: string, name: string): boolean =>
-    file.startsWith(join(folder, 'packages', name, 'dist'));
-  for (const name of packagesOfStore(folder)) {
-    const made = built.find((file) => isOfPackage(file, name)) ?? built[0];
-    const since = made === undefined ? 0 : statSync(made).mtimeMs;
-    const sources = join(folder, sourceOf(name));
-    const changed = readdirSync(sources, { recursive: true, encoding: 'utf8' })
+  const tree = treeOf(installation);
+  if (tree === undefined) return undefined;
+  const buildFiles = listBuildFiles(installation);
+  const belongsToPackage = (file: string, name: string): boolean =>
+    file.startsWith(join(tree, 'packages', name, 'dist'));
+  for (const name of listStorePackages(tree)) {
+    const buildFile = buildFiles.find((file) => belongsToPackage(file, name)) ?? buildFiles[0];
+    const builtAt = buildFile === undefined ? 0 : statSync(buildFile).mtimeMs;
+    const sourceDir = join(tree, packageSourceDir(name));
+    const changed = readdirSync(sourceDir, { recursive: true, encoding: 'utf8' })
       .filter((file) => /\.tsx?$/.test(file))
-      .map((file) => join(sources, file))
-      .find((file) => statSync(file).mtimeMs > since);
-    if (changed !== undefined) return relative(folder, changed);
+      .map((file) => join(sourceDir, file))
+      .find((file) => statSync(file).mtimeMs > builtAt);
+    if (changed !== undefined) return relative(tree, changed);
   }
   return undefined;
 }
@@ -57,33 +57,33 @@ export function sourceSinceBuild(installation: Installation): string | undefined
  * Lists the files that change whenever the code does: the bundle in the npm package, or else the
  * .tsbuildinfo files of the store's packages.
  */
-function filesOf({ folder, programs }: Installation): readonly string[] {
-  const program = programs[store.name];
+function listBuildFiles({ folder, programs }: Installation): readonly string[] {
+  const program = programs[storeProgram.name];
   if (program === undefined || folder === undefined) return [];
   if (program.endsWith('.mjs')) {
     const bundle = program.replace(/\.mjs$/, '/main.cjs');
     return [existsSync(bundle) ? bundle : program];
   }
-  return packagesOfStore(folder)
+  return listStorePackages(folder)
     .map((name) => join(folder, 'packages', name, 'dist', '.tsbuildinfo'))
     .filter((file) => existsSync(file));
 }
 
 /** Returns the store's package and its transitive Corral dependencies. */
-function packagesOfStore(folder: string): readonly string[] {
-  const found = new Set<string>([store.package]);
-  for (const name of found) {
-    const manifest = readFileSync(join(folder, 'packages', name, 'package.json'), 'utf8');
+function listStorePackages(tree: string): readonly string[] {
+  const names = new Set<string>([storeProgram.package]);
+  for (const name of names) {
+    const manifest = readFileSync(join(tree, 'packages', name, 'package.json'), 'utf8');
     const { dependencies = {} } = JSON.parse(manifest) as {
       readonly dependencies?: Readonly<Record<string, string>>;
     };
-    for (const other of Object.keys(dependencies)) {
-      if (other.startsWith('@corral/')) found.add(other.slice('@corral/'.length));
+    for (const dependency of Object.keys(dependencies)) {
+      if (dependency.startsWith('@corral/')) names.add(dependency.slice('@corral/'.length));
     }
   }
-  return [...found];
+  return [...names];
 }
 
-function sourceOf(name: string): string {
+function packageSourceDir(name: string): string {
   return join('packages', name, 'src');
 }

@@ -6,7 +6,7 @@ import type { NodeEnd, NodeHandle } from './runtime.js';
 /** The same limit that systemd gives a machine to power off (JobTimeoutSec= in poweroff.target). */
 export const endLimitMs = 30 * 60_000;
 
-const lookMs = 3_000;
+const pollIntervalMs = 3_000;
 
 /** Receives warnings for the user who is waiting for a node to stop. */
 export type Tell = (text: string) => void;
@@ -14,36 +14,36 @@ export type Tell = (text: string) => void;
 /** `stop` must resolve when the node has stopped. */
 export async function endNode(
   node: NodeHandle,
-  end: () => Promise<NodeEnd>,
-  { clock, tell }: { readonly clock: Clock; readonly tell: Tell },
+  stop: () => Promise<NodeEnd>,
+  { clock, tell: warn }: { readonly clock: Clock; readonly tell: Tell },
 ): Promise<void> {
   const { name } = node.plan;
-  const over = new AbortController();
-  const watch = async (): Promise<void> => {
-    let told: string | undefined;
+  const finished = new AbortController();
+  const reportProgress = async (): Promise<void> => {
+    let reportedUnits: string | undefined;
     for (;;) {
-      await clock.sleep(lookMs, { signal: over.signal });
+      await clock.sleep(pollIntervalMs, { signal: finished.signal });
       const units = (await node.stopping()).join(' ');
-      over.signal.throwIfAborted();
-      if (units !== told)
-        tell(`${name} is waiting for ${units || 'its remaining processes'} to stop`);
-      told = units;
+      finished.signal.throwIfAborted();
+      if (units !== reportedUnits)
+        warn(`${name} is waiting for ${units || 'its remaining processes'} to stop`);
+      reportedUnits = units;
     }
   };
-  watch().catch(() => undefined);
+  reportProgress().catch(() => undefined);
   try {
-    for (const text of describeEnd(name, await end())) tell(text);
+    for (const text of describeKills(name, await stop())) warn(text);
   } finally {
-    over.abort();
+    finished.abort();
   }
 }
 
-function describeEnd(name: string, { killedUnits, isKilled }: NodeEnd): readonly string[] {
-  const lost = 'data that it had not yet written is lost';
+function describeKills(name: string, { killedUnits, isKilled }: NodeEnd): readonly string[] {
+  const dataLossText = 'data that it had not yet written is lost';
   return [
     ...killedUnits.map((unit) => {
-      return `${unit} on ${name} did not stop within its timeout (TimeoutStopSec=) and was killed: ${lost}`;
+      return `${unit} on ${name} did not stop within its timeout (TimeoutStopSec=) and was killed: ${dataLossText}`;
     }),
-    ...(isKilled ? [`${name} was killed before it had fully stopped: ${lost}`] : []),
+    ...(isKilled ? [`${name} was killed before it had fully stopped: ${dataLossText}`] : []),
   ];
 }

@@ -36,7 +36,7 @@ export interface ClusterProvider {
     home: string,
     spec: ClusterSpec,
     onStep: (step: Step) => void,
-    how?: PrepareOptions,
+    options?: PrepareOptions,
   ): Promise<void>;
   /**
    * Returns the image for the nodes: the one with this `name`, or else this installation's, which
@@ -45,7 +45,7 @@ export interface ClusterProvider {
   systemImage?(
     name: string | undefined,
     onStep: (step: Step) => void,
-    how?: PrepareOptions & { readonly mayBuild?: boolean },
+    options?: PrepareOptions & { readonly mayBuild?: boolean },
   ): Promise<string>;
   /**
    * Checks that the host has what the plan needs, before anything is created. Returns a summary
@@ -55,5 +55,5 @@ export interface ClusterProvider {
   /** Whether the cluster's nodes are running, even though no daemon is. */
   outlives(state: ClusterState): Promise<boolean>;
   /** Stops whatever an exited daemon left running. With `remove`, also deletes it. */
-  sweep(state: ClusterState, how: { readonly remove: boolean }): Promise<void>;
+  sweep(state: ClusterState, options: { readonly remove: boolean }): Promise<void>;
 }

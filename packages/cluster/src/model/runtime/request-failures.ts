@@ -6,7 +6,7 @@ import type { FailureKind } from '@corral/witness';
  * Excludes `late-start`, which does not target a request, and the kill faults, because only a
  * search knows which processes it may kill.
  */
-export type RequestFailureKind = Exclude<
+export type SupportedRequestFaultKind = Exclude<
   FailureKind<'etcd'>,
   'late-start' | 'killed-before' | 'killed-after'
 >;
@@ -22,7 +22,7 @@ export const requestFailureKinds = Object.keys({
   'no-leader': true,
   unavailable: true,
   overtaken: true,
-} satisfies Record<RequestFailureKind, true>) as readonly RequestFailureKind[];
+} satisfies Record<SupportedRequestFaultKind, true>) as readonly SupportedRequestFaultKind[];
 
 /** Fails the `count`th request from now whose name matches `name`. A `*` in the name matches any text. */
 export type FailureOrder = {
@@ -50,7 +50,7 @@ export type NextFailure = FailureOrder &
   };
 
 /** Makes the member at this client URL the leader, then kills it. */
-export type KillLeader = (member: string) => Promise<unknown>;
+export type KillLeader = (memberUrl: string) => Promise<unknown>;
 
 export interface RequestFailures {
   /**
@@ -62,7 +62,7 @@ export interface RequestFailures {
    * Registers a fault, and resolves when its request has arrived. The fault is active before any
    * later call resolves.
    */
-  failNext(order: FailureOrder): Promise<FailureOutcome>;
+  failNext(spec: FailureOrder): Promise<FailureOutcome>;
   /** Cancels the pending faults, which then resolve with a `problem`. */
   forget(): Promise<void>;
   /** Returns the number of open connections that are not eligible for faults. */

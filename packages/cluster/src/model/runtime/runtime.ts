@@ -110,7 +110,7 @@ export interface NodeHandle {
    * started. It uses the cloud-config from its last start. Resolves and throws as `start` does.
    * `onStopped` is called between the stop and the boot.
    */
-  reboot(onEnd?: (end: NodeEnd) => void): Promise<void>;
+  reboot(onStopped?: (result: NodeEnd) => void): Promise<void>;
   /** Sends SIGKILL to all processes of the node, which stays down until it is started. */
   kill(): Promise<void>;
   /** Sends SIGSTOP to all processes of the node. */
@@ -133,7 +133,7 @@ export interface NodeHandle {
    * does not come up (with the end of the etcd log), if the node is not running, or if it has no
    * such unit.
    */
-  restartUnit(unit: string, end?: 'stop' | 'kill'): Promise<void>;
+  restartUnit(unit: string, stopMode?: 'stop' | 'kill'): Promise<void>;
   /**
    * With `units: false`, the runtime may omit the units and the PID if they are expensive to get.
    * Use that for frequent polling.
@@ -208,7 +208,7 @@ export interface NodeRuntime {
    */
   probeLink(link: LinkName): Promise<LinkProbe>;
   /** Calls `onAction` with a node's name when a program on that node reboots it or powers it off. */
-  watchOrders?(onOrder: (node: string) => void): void;
+  watchOrders?(onAction: (node: string) => void): void;
   /** Takes over whatever a previous daemon left running. Does nothing if nodes cannot outlive their daemon. */
   adopt(): Promise<void>;
   /** Whether `close` can remove running nodes, so that they do not have to be stopped first. */

@@ -15,18 +15,18 @@ export const bootLimitMs = 120_000;
 export async function within<T>(
   clock: Clock,
   work: Promise<T>,
-  what: string,
+  description: string,
   signal: AbortSignal,
 ): Promise<T> {
   const stop = new AbortController();
-  const late = clock
+  const timeout = clock
     .sleep(bootLimitMs, { signal: AbortSignal.any([stop.signal, signal]) })
     .then(() => {
-      throw new ClusterError('E_TIMEOUT', `waited ${bootLimitMs / 1000} s for ${what}`);
+      throw new ClusterError('E_TIMEOUT', `waited ${bootLimitMs / 1000} s for ${description}`);
     });
-  late.catch(() => undefined);
+  timeout.catch(() => undefined);
   try {
-    return await Promise.race([work, late]);
+    return await Promise.race([work, timeout]);
   } finally {
     stop.abort(new Error('done'));
   }

@@ -2,7 +2,7 @@
 import { nameFlag } from './missing.js';
 import type { ClusterStatus } from './status.js';
 
-type Alarmed = Pick<ClusterStatus, 'name' | 'alarms'>;
+type AlarmStatus = Pick<ClusterStatus, 'name' | 'alarms'>;
 
 const effects: Readonly<Record<string, string>> = {
   NOSPACE: 'the store is full and rejects v3 writes',
@@ -10,12 +10,12 @@ const effects: Readonly<Record<string, string>> = {
 };
 
 /** Returns each kind of alarm once, although several members may have raised it. */
-export function alarmNames({ alarms = [] }: Alarmed): readonly string[] {
+export function alarmNames({ alarms = [] }: AlarmStatus): readonly string[] {
   return [...new Set(alarms.map(({ alarm }) => alarm))];
 }
 
 /** Returns one line for each kind, such as "alarm NOSPACE: the store is full and rejects v3 writes". */
-export function describeAlarms(status: Alarmed): readonly string[] {
+export function describeAlarms(status: AlarmStatus): readonly string[] {
   return alarmNames(status).map((name) => `alarm ${name}: ${effects[name] ?? 'raised by etcd'}`);
 }
 
@@ -23,22 +23,22 @@ export function describeAlarms(status: Alarmed): readonly string[] {
  * Returns the shell commands to run, in order, or none if there is no alarm. See maintenance.md in
  * the etcd 3.6 documentation.
  */
-export function clearAlarms(status: Alarmed): readonly string[] {
+export function clearAlarms(status: AlarmStatus): readonly string[] {
   const names = alarmNames(status);
   if (names.length === 0) return [];
   const etcdctl = `corral etcdctl${nameFlag(status.name)}`;
-  const freeSpace = [
+  const freeSpaceCommands = [
     `rev=$(${etcdctl} endpoint status -w fields | awk '/"Revision"/ {print $3; exit}')`,
     `${etcdctl} compaction "$rev"`,
     `${etcdctl} defrag`,
   ];
-  return [...(names.includes('NOSPACE') ? freeSpace : []), `${etcdctl} alarm disarm`];
+  return [...(names.includes('NOSPACE') ? freeSpaceCommands : []), `${etcdctl} alarm disarm`];
 }
 
 /** Tells the user what to do before running the commands from `clearAlarmCommands`. */
-export function alarmAdvice(status: Alarmed): string {
-  const first = alarmNames(status).includes('NOSPACE')
+export function alarmAdvice(status: AlarmStatus): string {
+  const firstStep = alarmNames(status).includes('NOSPACE')
     ? 'delete the keys that you do not need'
     : 'replace the member that raised it';
-  return `To clear it, ${first}, then run (if authentication is enabled, export ETCDCTL_USER=root:PASSWORD first):`;
+  return `To clear it, ${firstStep}, then run (if authentication is enabled, export ETCDCTL_USER=root:PASSWORD first):`;
 }

@@ -7,13 +7,13 @@ import type { NodeHandle, NodeState } from '../runtime/runtime.js';
 import { answers } from '../ask-stores/ask.js';
 import { storeUnit } from '../store-settings/store-unit.js';
 
-const logLines = 3;
+const logLineCount = 3;
 
 /** The error for an etcd that exited while its node was booting. `reason` should be a few words. */
-export async function startFailure(node: NodeHandle, why: string): Promise<ClusterError> {
+export async function startFailure(node: NodeHandle, reason: string): Promise<ClusterError> {
   const { name } = node.plan;
-  return new ClusterError('E_FAILED', `etcd2 on ${name} failed to start (${why})`, {
-    details: { node: name, log: await node.lastLogLines(logLines) },
+  return new ClusterError('E_FAILED', `etcd2 on ${name} failed to start (${reason})`, {
+    details: { node: name, log: await node.lastLogLines(logLineCount) },
     remedies: [lookInside(node)],
   });
 }
@@ -30,11 +30,11 @@ export function notPausable({ plan }: NodeHandle, state: NodeState): ClusterErro
 export async function unitFailure(
   node: NodeHandle,
   unit: string,
-  what: string,
+  problem: string,
 ): Promise<ClusterError> {
   const { name } = node.plan;
-  return new ClusterError('E_FAILED', `${unit} on ${name} ${what}`, {
-    details: { node: name, log: await node.lastLogLines(logLines, unit) },
+  return new ClusterError('E_FAILED', `${unit} on ${name} ${problem}`, {
+    details: { node: name, log: await node.lastLogLines(logLineCount, unit) },
     remedies: [lookInside(node)],
   });
 }
@@ -48,12 +48,12 @@ export async function explainTimeout(
   nodes: readonly NodeHandle[],
 ): Promise<unknown> {
   if (!(error instanceof ClusterError) || error.code !== 'E_TIMEOUT') return error;
-  const { node, why } = await findSlow(nodes);
+  const { node, why: reason } = await findBlockingNode(nodes);
   if (node === undefined) return error;
   const { name } = node.plan;
-  return new ClusterError('E_TIMEOUT', `${error.message}; ${why}`, {
+  return new ClusterError('E_TIMEOUT', `${error.message}; ${reason}`, {
     cause: error,
-    details: { node: name, log: await node.lastLogLines(logLines) },
+    details: { node: name, log: await node.lastLogLines(logLineCount) },
     remedies: [lookInside(node)],
   });
 }
@@ -62,20 +62,20 @@ export async function explainTimeout(
  * Returns the first node whose etcd is not running, or else the first that does not respond, or
  * else any node with etcd.
  */
-async function findSlow(
+async function findBlockingNode(
   nodes: readonly NodeHandle[],
 ): Promise<{ readonly node: NodeHandle | undefined; readonly why: string }> {
-  const withStore: NodeHandle[] = [];
+  const etcdNodes: NodeHandle[] = [];
   for (const node of nodes) {
     const { units } = await node.inspect();
     const store = units.find((unit) => unit.name === storeUnit);
     if (store === undefined && node.plan.role === 'worker') continue;
-    withStore.push(node);
+    etcdNodes.push(node);
     if (store?.state === 'active') continue;
-    const reason = store?.reason ?? store?.state ?? 'it was never started';
-    return { node, why: `the store on ${node.plan.name} is not ready (${reason})` };
+    const unitProblem = store?.reason ?? store?.state ?? 'it was never started';
+    return { node, why: `the store on ${node.plan.name} is not ready (${unitProblem})` };
   }
-  for (const node of withStore) {
+  for (const node of etcdNodes) {
     const [url] = node.clientUrls;
     if (url === undefined || (await answers(url))) continue;
     return {
@@ -83,7 +83,7 @@ async function findSlow(
       why: `the store on ${node.plan.name} is running, but did not respond within a second at ${url}`,
     };
   }
-  return { node: withStore[0], why: 'all stores are running and responding' };
+  return { node: etcdNodes[0], why: 'all stores are running and responding' };
 }
 
 /**
@@ -91,14 +91,20 @@ async function findSlow(
  * which retries and keeps the cluster on failure, is put before that remedy. Without it, the
  * remedies are dropped.
  */
-export function undoneError(error: unknown, again?: Remedy): unknown {
+export function undoneError(error: unknown, retryCommand?: Remedy): unknown {
   if (!(error instanceof ClusterError)) return error;
-  const [look, ...others] = error.remedies;
-  const isInside = 'node' in error.details || 'container' in error.details;
-  if (!isInside || look === undefined || !['E_FAILED', 'E_TIMEOUT'].includes(error.code))
+  const [inspectRemedy, ...otherRemedies] = error.remedies;
+  const isAboutNode = 'node' in error.details || 'container' in error.details;
+  if (
+    !isAboutNode ||
+    inspectRemedy === undefined ||
+    !['E_FAILED', 'E_TIMEOUT'].includes(error.code)
+  )
     return error;
   return error.withRemedies(
-    again === undefined ? [] : [joinRemedies([again, look], '; '), ...others],
+    retryCommand === undefined
+      ? []
+      : [joinRemedies([retryCommand, inspectRemedy], '; '), ...otherRemedies],
   );
 }
 

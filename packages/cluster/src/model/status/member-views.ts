@@ -15,27 +15,27 @@ export type MemberView = Pick<
 /** The view of a node that was not queried, or is not a member. */
 export const noView: MemberView = { raft: null, memberId: null };
 
-type AskedStore = Pick<StoreAdapter, 'members' | 'learners' | 'raft' | 'peerUrlOf'>;
-type Asked = Pick<
+type MemberQueries = Pick<StoreAdapter, 'members' | 'learners' | 'raft' | 'peerUrlOf'>;
+type QueriedNode = Pick<
   NodeStatus,
   'clientUrls' | 'memberId' | 'raft' | 'slowToAnswer' | 'waitsForQuorum'
 >;
 
 /** The same timeout as for a node's status request. */
-const listLimitMs = 1_000;
+const listTimeoutMs = 1_000;
 
 export class MemberViews {
   readonly #clock: Clock;
-  readonly #store: AskedStore;
+  readonly #store: MemberQueries;
   /** The last status that each member reported, by node name. */
-  readonly #last = new Map<string, RaftAnswer>();
+  readonly #lastStatus = new Map<string, RaftAnswer>();
   /**
    * The member IDs that nodes have reported. They identify a node that is down now, whose peer URL
    * may not match its address.
    */
-  readonly #own = new Set<string>();
+  readonly #nodeMemberIds = new Set<string>();
 
-  constructor(clock: Clock, store: AskedStore) {
+  constructor(clock: Clock, store: MemberQueries) {
     this.#clock = clock;
     this.#store = store;
   }
@@ -45,25 +45,27 @@ export class MemberViews {
    * marked as slow, not as down, and its followers' responses show whether it is the leader.
    */
   async ask(urls: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, MemberView>> {
-    const said = await Promise.all(
+    const results = await Promise.all(
       [...urls].map(
         async ([node, url]) => [node, await this.#store.raft(url, this.#clock)] as const,
       ),
     );
-    const answers = said.flatMap(([, answer]) => (typeof answer === 'string' ? [] : [answer]));
+    const responses = results.flatMap(([, response]) =>
+      typeof response === 'string' ? [] : [response],
+    );
     return new Map(
-      said.map(([node, answer]): [string, MemberView] => {
-        if (answer === 'none') return [node, noView];
-        const last = this.#last.get(node);
-        if (answer === 'late') return [node, viewOfSlow(last, answers)];
-        this.#last.set(node, answer);
-        const { memberId, role, term, commit, applied, learner, waitsForQuorum, alarms } = answer;
-        const more = learner === true ? { learner } : {};
+      results.map(([node, response]): [string, MemberView] => {
+        if (response === 'none') return [node, noView];
+        const last = this.#lastStatus.get(node);
+        if (response === 'late') return [node, inferSlowMemberView(last, responses)];
+        this.#lastStatus.set(node, response);
+        const { memberId, role, term, commit, applied, learner, waitsForQuorum, alarms } = response;
+        const learnerField = learner === true ? { learner } : {};
         return [
           node,
           {
             memberId,
-            raft: { role, term, commit, applied, ...more },
+            raft: { role, term, commit, applied, ...learnerField },
             ...(waitsForQuorum && { waitsForQuorum }),
             ...(alarms && { alarms }),
           },
@@ -75,26 +77,27 @@ export class MemberViews {
   /** Returns the members that do not run on a node of this cluster. The list is empty while no node responds. */
   async findOthers(
     plans: readonly NodePlan[],
-    nodes: readonly Asked[],
+    nodes: readonly QueriedNode[],
   ): Promise<readonly OtherMember[]> {
-    for (const { memberId } of nodes) if (memberId !== null) this.#own.add(memberId);
-    const url = newestOf(nodes)?.clientUrls[0];
+    for (const { memberId } of nodes) if (memberId !== null) this.#nodeMemberIds.add(memberId);
+    const url = findMostUpToDate(nodes)?.clientUrls[0];
     if (url === undefined) return [];
-    const list = await this.#store.members(url, listLimitMs);
+    const list = await this.#store.members(url, listTimeoutMs);
     if (list?.kind !== 'done') return [];
-    const others = list.value.filter(
+    const externalMembers = list.value.filter(
       (member) =>
-        !this.#own.has(member.id) && !plans.some((plan) => isMemberOf(plan, member, this.#store)),
+        !this.#nodeMemberIds.has(member.id) &&
+        !plans.some((plan) => isMemberOf(plan, member, this.#store)),
     );
-    if (others.length === 0) return [];
-    const [learners, answers] = await Promise.all([
-      this.#store.learners(url, listLimitMs),
-      Promise.all(others.map((member) => this.#askOther(member))),
+    if (externalMembers.length === 0) return [];
+    const [learners, responses] = await Promise.all([
+      this.#store.learners(url, listTimeoutMs),
+      Promise.all(externalMembers.map((member) => this.#queryExternal(member))),
     ]);
-    return others.map((member, i) => ({
+    return externalMembers.map((member, i) => ({
       ...member,
       ...(learners.includes(member.id) ? { learner: true } : {}),
-      raft: answers[i] ?? null,
+      raft: responses[i] ?? null,
     }));
   }
 
@@ -102,12 +105,12 @@ export class MemberViews {
    * Checks the ID in the response, because an address such as localhost may lead to a different
    * server from here.
    */
-  async #askOther({ id, clientUrls }: Member): Promise<OtherMember['raft']> {
-    const url = clientUrls.find((one) => one.startsWith('http://')) ?? clientUrls[0];
+  async #queryExternal({ id, clientUrls }: Member): Promise<OtherMember['raft']> {
+    const url = clientUrls.find((candidate) => candidate.startsWith('http://')) ?? clientUrls[0];
     if (url === undefined) return null;
-    const answer = await this.#store.raft(url, this.#clock).catch(() => 'none' as const);
-    if (typeof answer === 'string' || answer.memberId !== id) return null;
-    return { role: answer.role, term: answer.term };
+    const response = await this.#store.raft(url, this.#clock).catch(() => 'none' as const);
+    if (typeof response === 'string' || response.memberId !== id) return null;
+    return { role: response.role, term: response.term };
   }
 }
 
@@ -129,16 +132,19 @@ export function alarmsIn(views: ReadonlyMap<string, MemberView>): readonly Alarm
  * A slow member is taken to be the leader if others follow it, because followers get heartbeats
  * many times a second. Its last applied index is still valid as a lower bound.
  */
-function viewOfSlow(last: RaftAnswer | undefined, answers: readonly RaftAnswer[]): MemberView {
+function inferSlowMemberView(
+  last: RaftAnswer | undefined,
+  responses: readonly RaftAnswer[],
+): MemberView {
   const memberId = last?.memberId ?? null;
-  const followers = answers.filter(
+  const followers = responses.filter(
     ({ role, leaderId }) => role === 'follower' && leaderId === memberId,
   );
   if (last === undefined || followers.length === 0) {
     return { memberId, raft: null, slowToAnswer: true };
   }
-  const term = Math.max(...followers.map((one) => one.term));
-  const commit = Math.max(last.commit, ...followers.map((one) => one.commit));
+  const term = Math.max(...followers.map((follower) => follower.term));
+  const commit = Math.max(last.commit, ...followers.map((follower) => follower.commit));
   return {
     memberId,
     raft: { role: 'leader', term, commit, applied: last.applied },
@@ -158,9 +164,9 @@ export function isMemberOf(
 }
 
 /** The responsive node with the highest applied index has the most recent member list. */
-function newestOf(nodes: readonly Asked[]): Asked | undefined {
-  const answering = nodes.filter(
+function findMostUpToDate(nodes: readonly QueriedNode[]): QueriedNode | undefined {
+  const responsive = nodes.filter(
     ({ raft, slowToAnswer, waitsForQuorum }) => raft !== null && !slowToAnswer && !waitsForQuorum,
   );
-  return answering.sort((a, b) => (b.raft?.applied ?? 0) - (a.raft?.applied ?? 0))[0];
+  return responsive.sort((a, b) => (b.raft?.applied ?? 0) - (a.raft?.applied ?? 0))[0];
 }

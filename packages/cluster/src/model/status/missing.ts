@@ -26,7 +26,7 @@ export type QuorumView = {
 };
 
 /** If more heal commands than this are needed, `heal --all` is suggested instead. */
-const healedMax = 2;
+const healCommandsMax = 2;
 
 /**
  * Finds the largest group of central nodes that run, respond and can reach each other, or the
@@ -46,7 +46,7 @@ export function explainMissing(view: QuorumView): {
     .filter(({ name }) => !reachable.includes(name))
     .map((node) => ({
       node: node.name,
-      ...(slow.includes(node.name) ? slowness(view) : reasonOf(node, reachable, view)),
+      ...(slow.includes(node.name) ? explainSlow(view) : explainNode(node, reachable, view)),
     }));
   return { reachable, missing, slow };
 }
@@ -61,19 +61,19 @@ export function countReachable(view: QuorumView): {
   readonly isEnoughWithSlow: boolean;
 } {
   const { reachable, slow } = explainMissing(view);
-  const own = view.status.nodes.length;
-  const others = votersOf(
+  const nodeCount = view.status.nodes.length;
+  const externalVoters = votersOf(
     withOthers(view.status)
-      .slice(own)
+      .slice(nodeCount)
       .filter(({ raft }) => raft !== null),
   );
-  const up = [...reachable, ...others.map(({ name }) => name)];
+  const reachableNames = [...reachable, ...externalVoters.map(({ name }) => name)];
   const { total, noun } = countVoters(view.status);
-  const names = up.length === 0 ? '' : ` (${up.join(' ')})`;
+  const names = reachableNames.length === 0 ? '' : ` (${reachableNames.join(' ')})`;
   return {
-    words: `${up.length} of ${total} ${noun} reachable${names}`,
-    isEnough: up.length > total / 2,
-    isEnoughWithSlow: up.length + slow.length > total / 2,
+    words: `${reachableNames.length} of ${total} ${noun} reachable${names}`,
+    isEnough: reachableNames.length > total / 2,
+    isEnoughWithSlow: reachableNames.length + slow.length > total / 2,
   };
 }
 
@@ -83,8 +83,8 @@ export function countVoters(status: Pick<ClusterStatus, 'nodes' | 'otherMembers'
   readonly noun: 'central nodes' | 'voting members';
 } {
   const total = votersOf(withOthers(status)).length;
-  const isOwn = total === votersOf(status.nodes).length;
-  return { total, noun: isOwn ? 'central nodes' : 'voting members' };
+  const areAllCentral = total === votersOf(status.nodes).length;
+  return { total, noun: areAllCentral ? 'central nodes' : 'voting members' };
 }
 
 /** Like `explainMissing`, but also includes workers that are not running. */
@@ -92,7 +92,7 @@ export function explainAbsent(view: QuorumView): readonly MissingNode[] {
   const { reachable, missing } = explainMissing(view);
   const workers = view.status.nodes
     .filter(({ role, state }) => role === 'worker' && state !== 'running')
-    .map((node) => ({ node: node.name, ...reasonOf(node, reachable, view) }));
+    .map((node) => ({ node: node.name, ...explainNode(node, reachable, view) }));
   return [...missing, ...workers];
 }
 
@@ -101,14 +101,14 @@ export function explainAbsent(view: QuorumView): readonly MissingNode[] {
  * not be enough. Diagnostic commands follow it.
  */
 export function bringBack(missing: readonly MissingNode[], cluster: string): readonly Remedy[] {
-  const each = [...new Set(missing.map(({ remedy }) => remedy))];
-  const heals = each.filter((one) => one.startsWith('corral fault heal'));
-  const starts = each.filter((one) => one.startsWith('corral node start'));
-  const rest = each.filter((one) => !heals.includes(one) && !starts.includes(one));
-  const few: readonly Remedy[] =
-    heals.length > healedMax ? [`corral fault heal --all${nameFlag(cluster)}`] : heals;
-  const line = joinRemedies([...few, ...starts]);
-  return few.length + starts.length === 0 ? rest : [line, ...rest];
+  const remedies = [...new Set(missing.map(({ remedy }) => remedy))];
+  const heals = remedies.filter((remedy) => remedy.startsWith('corral fault heal'));
+  const starts = remedies.filter((remedy) => remedy.startsWith('corral node start'));
+  const rest = remedies.filter((remedy) => !heals.includes(remedy) && !starts.includes(remedy));
+  const healCommands: readonly Remedy[] =
+    heals.length > healCommandsMax ? [`corral fault heal --all${nameFlag(cluster)}`] : heals;
+  const line = joinRemedies([...healCommands, ...starts]);
+  return healCommands.length + starts.length === 0 ? rest : [line, ...rest];
 }
 
 /** Formats the time since a timestamp, such as "12 s", "5 min", "3 h" or "2 d". */
@@ -152,21 +152,21 @@ function largestGroup(view: QuorumView, central: readonly NodeStatus[]): readonl
   );
   const groups = new Map<string, string[]>();
   for (const { name } of alive) {
-    const joined = [...new Set(groups.values())].filter((group) =>
-      group.some((other) => cuts(view.faults, name, [other]).length === 0),
+    const connectedGroups = [...new Set(groups.values())].filter((group) =>
+      group.some((other) => findBlockingFaults(view.faults, name, [other]).length === 0),
     );
-    const group = [...joined.flat(), name];
+    const group = [...connectedGroups.flat(), name];
     for (const member of group) groups.set(member, group);
   }
   const { leader } = view.status;
-  const led = leader === null ? undefined : groups.get(leader);
+  const leaderGroup = leader === null ? undefined : groups.get(leader);
   const sorted = [...new Set(groups.values())].sort((a, b) => b.length - a.length);
-  const names = led ?? sorted[0] ?? [];
+  const names = leaderGroup ?? sorted[0] ?? [];
   return central.filter(({ name }) => names.includes(name));
 }
 
 /** Returns the faults that block a link between `node` and any of `others`, in either direction. */
-function cuts(
+function findBlockingFaults(
   faults: readonly FaultRecord[],
   node: string,
   others: readonly string[],
@@ -181,48 +181,48 @@ function cuts(
   );
 }
 
-function slowness({ status }: Pick<QuorumView, 'status'>): Omit<MissingNode, 'node'> {
+function explainSlow({ status }: Pick<QuorumView, 'status'>): Omit<MissingNode, 'node'> {
   return {
     why: 'is running, but is slow to respond',
     remedy: `corral wait --for ready${nameFlag(status.name)}`,
   };
 }
 
-function reasonOf(
+function explainNode(
   node: NodeStatus,
   reachable: readonly string[],
   { status, faults, wallTime }: QuorumView,
 ): Omit<MissingNode, 'node'> {
-  const n = nameFlag(status.name);
-  const own = faults.find(({ spec }) => 'node' in spec && spec.node === node.name);
+  const flag = nameFlag(status.name);
+  const nodeFault = faults.find(({ spec }) => 'node' in spec && spec.node === node.name);
   if (node.state !== 'running') {
-    if (own === undefined) {
-      return { why: node.state, remedy: `corral node start ${node.name}${n}` };
+    if (nodeFault === undefined) {
+      return { why: node.state, remedy: `corral node start ${node.name}${flag}` };
     }
-    const ago = age(own.since, wallTime);
+    const ago = age(nodeFault.since, wallTime);
     return {
-      why: `${node.state} ${ago} ago by fault #${own.id}`,
-      remedy: `corral fault heal ${own.id}${n}`,
+      why: `${node.state} ${ago} ago by fault #${nodeFault.id}`,
+      remedy: `corral fault heal ${nodeFault.id}${flag}`,
     };
   }
   if (node.raft === null && node.slowToAnswer !== true) {
     return {
       why: 'is running, but its store is not responding',
-      remedy: `corral logs ${node.name}${n}`,
+      remedy: `corral logs ${node.name}${flag}`,
     };
   }
-  const found = cuts(faults, node.name, reachable);
-  const [first] = found;
+  const blockingFaults = findBlockingFaults(faults, node.name, reachable);
+  const [first] = blockingFaults;
   if (first === undefined) {
-    if (node.raft === null) return slowness({ status });
-    return { why: 'is running, but has no leader', remedy: `corral logs ${node.name}${n}` };
+    if (node.raft === null) return explainSlow({ status });
+    return { why: 'is running, but has no leader', remedy: `corral logs ${node.name}${flag}` };
   }
-  const ids = found.map(({ id }) => `#${id}`).join(' and ');
+  const ids = blockingFaults.map(({ id }) => `#${id}`).join(' and ');
   return {
     why: `cut off ${age(first.since, wallTime)} ago by fault ${ids}`,
     remedy:
-      found.length === 1
-        ? `corral fault heal ${first.id}${n}`
-        : `corral fault heal ${node.name}${n}`,
+      blockingFaults.length === 1
+        ? `corral fault heal ${first.id}${flag}`
+        : `corral fault heal ${node.name}${flag}`,
   };
 }

@@ -116,16 +116,16 @@ export type ClusterStatus = {
 };
 
 /** The fields of a node that determine whether it counts toward a quorum. */
-type Stance = Pick<NodeStatus, 'role' | 'state' | 'waitsForQuorum'> & {
+type QuorumFields = Pick<NodeStatus, 'role' | 'state' | 'waitsForQuorum'> & {
   readonly raft: Pick<NonNullable<NodeStatus['raft']>, 'role' | 'term' | 'learner'> | null;
 };
-type Judged = Stance & Pick<NodeStatus, 'name' | 'faults' | 'slowToAnswer'>;
+type HealthFields = QuorumFields & Pick<NodeStatus, 'name' | 'faults' | 'slowToAnswer'>;
 
 /**
  * Returns the leader. If two nodes claim to lead, the one with the higher term does, and the other
  * has not noticed yet.
  */
-export function leaderOf<N extends Pick<Stance, 'state' | 'raft'>>(
+export function leaderOf<N extends Pick<QuorumFields, 'state' | 'raft'>>(
   nodes: readonly N[],
 ): N | undefined {
   const leaders = nodes.filter((node) => node.state === 'running' && node.raft?.role === 'leader');
@@ -133,21 +133,21 @@ export function leaderOf<N extends Pick<Stance, 'state' | 'raft'>>(
 }
 
 /** Returns the central nodes that count toward a majority, which are all except known learners. */
-export function votersOf<N extends Pick<Stance, 'role' | 'raft'>>(
+export function votersOf<N extends Pick<QuorumFields, 'role' | 'raft'>>(
   nodes: readonly N[],
 ): readonly N[] {
   return nodes.filter(({ role, raft }) => role === 'central' && raft?.learner !== true);
 }
 
 /** Returns the cluster's nodes, followed by the voting members that do not run on a node. */
-export function withOthers<N extends Judged>(status: {
+export function withOthers<N extends HealthFields>(status: {
   readonly nodes: readonly N[];
   readonly otherMembers?: readonly OtherMember[];
-}): readonly (N | Judged)[] {
-  const others = (status.otherMembers ?? []).filter(({ learner }) => learner !== true);
+}): readonly (N | HealthFields)[] {
+  const externalVoters = (status.otherMembers ?? []).filter(({ learner }) => learner !== true);
   return [
     ...status.nodes,
-    ...others.map(({ id, name, raft }): Judged => {
+    ...externalVoters.map(({ id, name, raft }): HealthFields => {
       const state = raft === null ? 'stopped' : 'running';
       return { name: name === '' ? id : name, role: 'central', state, raft, faults: [] };
     }),
@@ -155,7 +155,7 @@ export function withOthers<N extends Judged>(status: {
 }
 
 /** Returns the leader and the central nodes that follow it. The list is empty if there is no leader. */
-export function servingOf<N extends Stance>(nodes: readonly N[]): readonly N[] {
+export function servingOf<N extends QuorumFields>(nodes: readonly N[]): readonly N[] {
   const term = leaderOf(nodes)?.raft?.term;
   return nodes.filter(
     ({ role, state, raft, waitsForQuorum }) =>
@@ -188,25 +188,27 @@ export function haveApplied(
  * respond counts as neither healthy nor down.
  */
 export function judge(
-  own: readonly Judged[],
+  clusterNodes: readonly HealthFields[],
   otherMembers: readonly OtherMember[] = [],
   alarms: readonly Alarm[] = [],
 ): Pick<ClusterStatus, 'state' | 'tolerates'> {
-  const nodes = withOthers({ nodes: own, otherMembers });
+  const nodes = withOthers({ nodes: clusterNodes, otherMembers });
   const central = votersOf(nodes);
   const majority = majorityOf(central);
   const serving = votersOf(servingOf(nodes)).length;
-  if (own.every((node) => node.state === 'stopped')) return { state: 'stopped', tolerates: 0 };
+  if (clusterNodes.every((node) => node.state === 'stopped'))
+    return { state: 'stopped', tolerates: 0 };
   if (serving < majority) {
-    const isPossible = mayServe(central) >= majority;
-    return { state: isPossible ? 'degraded' : 'no-quorum', tolerates: 0 };
+    const mayHaveQuorum = countPossibleQuorum(central) >= majority;
+    return { state: mayHaveQuorum ? 'degraded' : 'no-quorum', tolerates: 0 };
   }
-  const isWhole = nodes.every(
+  const areAllHealthy = nodes.every(
     ({ state, raft, faults, slowToAnswer = false }) =>
       state === 'running' && raft?.role !== 'candidate' && faults.length === 0 && !slowToAnswer,
   );
   return {
-    state: isWhole && serving === central.length && alarms.length === 0 ? 'healthy' : 'degraded',
+    state:
+      areAllHealthy && serving === central.length && alarms.length === 0 ? 'healthy' : 'degraded',
     tolerates: serving - majority,
   };
 }
@@ -215,7 +217,7 @@ export function judge(
  * Whether a majority of the voters report that they lead or follow the same leader, so that writes
  * are possible.
  */
-export function hasQuorum(nodes: readonly Stance[]): boolean {
+export function hasQuorum(nodes: readonly QuorumFields[]): boolean {
   return votersOf(servingOf(nodes)).length >= majorityOf(votersOf(nodes));
 }
 
@@ -227,29 +229,29 @@ function majorityOf(central: readonly unknown[]): number {
  * Returns the size of the largest quorum that is possible if the members that timed out are
  * healthy. Returns 0 if there are no such members.
  */
-function mayServe(central: readonly Judged[]): number {
+function countPossibleQuorum(central: readonly HealthFields[]): number {
   const silent = central.filter(
     (node) => node.slowToAnswer === true && node.raft === null && !isCutOff(node, central),
   );
   if (silent.length === 0) return 0;
   // Count all followers of the latest term, since their leader may be one of the silent members.
-  const following = central.flatMap(({ state, raft }) =>
+  const terms = central.flatMap(({ state, raft }) =>
     state === 'running' && raft !== null && raft.role !== 'candidate' ? [raft.term] : [],
   );
-  const term = Math.max(...following);
-  return silent.length + following.filter((one) => one === term).length;
+  const term = Math.max(...terms);
+  return silent.length + terms.filter((otherTerm) => otherTerm === term).length;
 }
 
 /** Whether every link between this node and the other central nodes is blocked in at least one direction. */
-function isCutOff({ name, faults }: Judged, central: readonly Judged[]): boolean {
+function isCutOff({ name, faults }: HealthFields, central: readonly HealthFields[]): boolean {
   if (faults.includes('no-leader')) return true;
   const others = central.filter((node) => node.name !== name);
   return (
     others.length > 0 &&
     others.every((other) =>
       blockingKinds.some((kind) =>
-        [`${kind}:${name}>${other.name}`, `${kind}:${other.name}>${name}`].some((word) =>
-          faults.includes(word),
+        [`${kind}:${name}>${other.name}`, `${kind}:${other.name}>${name}`].some((label) =>
+          faults.includes(label),
         ),
       ),
     )
@@ -263,7 +265,7 @@ function isCutOff({ name, faults }: Judged, central: readonly Judged[]): boolean
  */
 export function isSettled(
   status: Pick<ClusterStatus, 'nodes' | 'leader' | 'otherMembers'>,
-  lost: string | undefined,
+  lostLeader: string | undefined,
 ): boolean {
   const members = withOthers(status);
   const central = votersOf(members);
@@ -275,17 +277,17 @@ export function isSettled(
     return leaderOf(members) === undefined;
   }
   const leader = status.leader ?? leaderOf(members.slice(status.nodes.length))?.name;
-  if (leader === undefined || leader === lost) return false;
+  if (leader === undefined || leader === lostLeader) return false;
   const serving = new Set(servingOf(members).map((node) => node.name));
   return alive.every((node) => {
     const { name } = node;
     if (node.faults.includes(`cut:${leader}>${name}`)) return !serving.has(name);
     // A node whose links are slow or refused, or that the leader cannot hear, may or may not be
     // following.
-    const hampered = node.faults.some(
+    const isImpaired = node.faults.some(
       (fault) => !fault.startsWith('cut:') || fault.endsWith(`>${leader}`),
     );
-    return hampered || serving.has(name);
+    return isImpaired || serving.has(name);
   });
 }
 
@@ -294,7 +296,7 @@ export function isSettled(
  * does not respond counts as running, since it may only be slow.
  */
 export function isElecting(status: {
-  readonly nodes: readonly Judged[];
+  readonly nodes: readonly HealthFields[];
   readonly otherMembers?: readonly OtherMember[];
   readonly state: ClusterStatus['state'];
 }): boolean {
@@ -302,8 +304,8 @@ export function isElecting(status: {
   const nodes = withOthers(status);
   const central = votersOf(nodes);
   const running = central.filter((node) => node.state === 'running');
-  const isOpen = state === 'no-quorum' || leaderOf(nodes) === undefined;
-  return isOpen && running.length > central.length / 2;
+  const lacksLeader = state === 'no-quorum' || leaderOf(nodes) === undefined;
+  return lacksLeader && running.length > central.length / 2;
 }
 
 /** Derives the status of a cluster without a daemon from its plan. */

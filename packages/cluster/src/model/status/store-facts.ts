@@ -4,20 +4,20 @@ import type { ClusterStatus } from './status.js';
 import { failoverOf } from '../store-settings/failover-setting.js';
 import { servesV3 } from '../store-settings/v3-setting.js';
 
-type StoreFacts = Pick<ClusterStatus, 'data' | 'etcd' | 'failover' | 'ports' | 'v3'>;
+type StoreInfo = Pick<ClusterStatus, 'data' | 'etcd' | 'failover' | 'ports' | 'v3'>;
 
 /** The status is requested often, and reading long cloud-configs is slow. */
-const known = new WeakMap<ClusterPlan, StoreFacts>();
+const cache = new WeakMap<ClusterPlan, StoreInfo>();
 
-export function storeFacts(plan: ClusterPlan): StoreFacts {
+export function storeFacts(plan: ClusterPlan): StoreInfo {
   const { data, etcd, ports } = plan;
-  const facts: StoreFacts = known.get(plan) ?? {
+  const info: StoreInfo = cache.get(plan) ?? {
     ...(etcd === undefined ? {} : { etcd }),
     ...(data === undefined ? {} : { data }),
     ...(ports === undefined ? {} : { ports }),
     ...(servesV3(plan) ? { v3: true } : {}),
     ...(failoverOf(plan) === 'quick' ? { failover: 'quick' as const } : {}),
   };
-  known.set(plan, facts);
-  return facts;
+  cache.set(plan, info);
+  return info;
 }

@@ -9,26 +9,26 @@ import type { ClusterStatus, NodeStatus } from './status.js';
 export function resolveTarget(status: ClusterStatus, target: string): NodeStatus {
   const { nodes, leader, name } = status;
   const exact = nodes.find((node) => node.name === target);
-  const byRole = exact === undefined ? nodeOfRole(status, target) : undefined;
-  const beginning = nodes.filter((node) => node.name.startsWith(target));
-  const found = exact ?? byRole ?? (beginning.length === 1 ? beginning[0] : undefined);
-  if (found !== undefined) return found;
+  const byRole = exact === undefined ? findByRole(status, target) : undefined;
+  const prefixMatches = nodes.filter((node) => node.name.startsWith(target));
+  const match = exact ?? byRole ?? (prefixMatches.length === 1 ? prefixMatches[0] : undefined);
+  if (match !== undefined) return match;
   const names = nodes.map((node) => node.name).join(' ');
-  const near = nodes.find(
+  const similar = nodes.find(
     (node) => node.name.at(-1) === target.at(-1) && node.name[0] === target[0],
   );
-  const meant = near === undefined ? '' : ` Did you mean ${near.name}?`;
+  const suggestion = similar === undefined ? '' : ` Did you mean ${similar.name}?`;
   const hint = target.includes(',')
     ? ' Specify a single node here.'
     : target === client
       ? ' "client" means the applications on this machine, and is only valid in link faults.'
-      : meant;
-  const what = roles.includes(target)
+      : suggestion;
+  const problem = roles.includes(target)
     ? `There is currently no ${target} in "${name}".`
     : `No node "${target}" in "${name}".`;
   throw new ClusterError(
     'E_UNKNOWN_NODE',
-    `${what}${hint} Nodes: ${names}; roles: leader(${leader ?? 'none'}) follower worker any`,
+    `${problem}${hint} Nodes: ${names}; roles: leader(${leader ?? 'none'}) follower worker any`,
     { remedies: status.state === 'stopped' ? [`corral start ${name}`] : [] },
   );
 }
@@ -36,10 +36,10 @@ export function resolveTarget(status: ClusterStatus, target: string): NodeStatus
 /** Returns the etcd addresses of the given nodes, or else of all central nodes. Throws ClusterError. */
 export function storesOf(
   status: ClusterStatus,
-  through: readonly string[] | undefined,
+  targets: readonly string[] | undefined,
 ): readonly StoreAddress[] {
   const nodes =
-    through?.map((target) => resolveTarget(status, target)) ??
+    targets?.map((target) => resolveTarget(status, target)) ??
     status.nodes.filter((node) => node.role === 'central');
   return nodes.map(({ name, clientUrls: [url] }) => {
     if (url !== undefined) return { name, url };
@@ -73,7 +73,7 @@ export function urlsForClients({
 /** The names that refer to whichever node currently has that role. */
 export const roles: readonly string[] = ['leader', 'follower', 'worker', 'any'];
 
-function nodeOfRole({ nodes, leader }: ClusterStatus, role: string): NodeStatus | undefined {
+function findByRole({ nodes, leader }: ClusterStatus, role: string): NodeStatus | undefined {
   const running = nodes.filter((node) => node.state === 'running');
   switch (role) {
     case 'leader':
@@ -81,13 +81,13 @@ function nodeOfRole({ nodes, leader }: ClusterStatus, role: string): NodeStatus 
     case 'worker':
       return running.find((node) => node.role === 'worker');
     case 'follower': {
-      const others = running.filter((node) => node.role === 'central' && node.name !== leader);
-      const followers = others.filter((node) => node.raft !== null);
+      const nonLeaders = running.filter((node) => node.role === 'central' && node.name !== leader);
+      const followers = nonLeaders.filter((node) => node.raft !== null);
       // Prefer a member without faults. A partitioned member follows no leader, and may not have
       // noticed yet.
-      const found = followers.find((node) => node.faults.length === 0) ?? followers[0];
+      const follower = followers.find((node) => node.faults.length === 0) ?? followers[0];
       // If the leader is known, assume that a slow member is a follower too.
-      return found ?? others.find((node) => leader !== null && node.slowToAnswer === true);
+      return follower ?? nonLeaders.find((node) => leader !== null && node.slowToAnswer === true);
     }
     case 'any':
       return running[0];

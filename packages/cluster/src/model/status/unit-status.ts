@@ -21,31 +21,36 @@ export type UnitStatus = {
  * waits to be restarted. A unit that is stopped, starting or stopping counts as skipped.
  */
 export function unitStatus({ name, state, detail, reason, warnings }: UnitFacts): UnitStatus {
-  const as = (word: UnitStatus['state'], why: string | undefined): UnitStatus => ({
+  const withState = (
+    mappedState: UnitStatus['state'],
+    explanation: string | undefined,
+  ): UnitStatus => ({
     name,
-    state: word,
-    ...(why === undefined ? {} : { reason: why }),
+    state: mappedState,
+    ...(explanation === undefined ? {} : { reason: explanation }),
     ...(warnings === undefined ? {} : { warnings }),
   });
   switch (state) {
     case 'active':
-      return as('active', reason);
+      return withState('active', reason);
     case 'reloading':
     case 'refreshing':
-      return as('active', reason ?? state);
+      return withState('active', reason ?? state);
     case 'failed':
-      return as('failed', reason ?? 'it failed');
+      return withState('failed', reason ?? 'it failed');
     case 'skipped':
-      return as('skipped', reason ?? 'it cannot run here');
+      return withState('skipped', reason ?? 'it cannot run here');
     case 'activating':
       return detail === 'restarting'
-        ? as('failed', reason ?? 'it exited and is being restarted')
-        : as('skipped', reason === undefined ? 'starting' : `starting: ${reason}`);
+        ? withState('failed', reason ?? 'it exited and is being restarted')
+        : withState('skipped', reason === undefined ? 'starting' : `starting: ${reason}`);
     case 'deactivating':
-      return as('skipped', 'stopping');
+      return withState('skipped', 'stopping');
     case 'inactive':
-      return detail === 'done' ? as('active', 'completed') : as('skipped', reason ?? 'stopped');
+      return detail === 'done'
+        ? withState('active', 'completed')
+        : withState('skipped', reason ?? 'stopped');
     default:
-      return as('skipped', reason ?? state);
+      return withState('skipped', reason ?? state);
   }
 }

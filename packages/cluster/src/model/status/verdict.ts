@@ -25,12 +25,13 @@ export function describeVerdict(view: VerdictView): Verdict {
   if (alarms.length === 0) return { title, words };
   if (title === 'NO QUORUM') return { title, words: [words, ...alarms].join(' · ') };
   // Drop "writes are possible", which would be misleading during an alarm.
-  const members = words.replace(/ · writes are possible$/, '');
+  const membersText = words.replace(/ · writes are possible$/, '');
   return {
     title: 'DEGRADED',
-    words: [...alarms, title === 'SLOW TO ANSWER' ? `slow to respond: ${members}` : members].join(
-      ' · ',
-    ),
+    words: [
+      ...alarms,
+      title === 'SLOW TO ANSWER' ? `slow to respond: ${membersText}` : membersText,
+    ].join(' · '),
   };
 }
 
@@ -43,12 +44,12 @@ function describeMembers(view: VerdictView): Verdict {
       return describeDegraded(view);
     case 'no-quorum': {
       const { words, isEnough, isEnoughWithSlow } = countReachable(view);
-      const why = isEnough
+      const consequence = isEnough
         ? 'an election is in progress'
         : isEnoughWithSlow
           ? 'there is currently no leader'
           : 'writes are impossible';
-      return { title: 'NO QUORUM', words: `${words} · ${why}` };
+      return { title: 'NO QUORUM', words: `${words} · ${consequence}` };
     }
     case 'stopped':
       return { title: 'STOPPED', words: status.name };
@@ -65,31 +66,36 @@ export function toleranceOf(status: ClusterStatus): string {
   const { tolerates } = status;
   const names = votersOf(withOthers(status)).map(({ name }) => name);
   const { total, noun } = countVoters(status);
-  const needed = tolerates === 0 ? `, since writes need ${names.join(' ')}` : '';
-  return `can lose ${tolerates} of ${total} ${noun}${needed}`;
+  const neededText = tolerates === 0 ? `, since writes need ${names.join(' ')}` : '';
+  return `can lose ${tolerates} of ${total} ${noun}${neededText}`;
 }
 
 /** Reports only what was observed, so members that are merely slow to respond are not described as missing. */
 function describeDegraded({ status, faults }: VerdictView): Verdict {
   const members = withOthers(status);
   const { total, noun } = countVoters(status);
-  const up = `${votersOf(servingOf(members)).length} of ${total} ${noun}`;
+  const servingText = `${votersOf(servingOf(members)).length} of ${total} ${noun}`;
   const slow = slowOf(status);
   if (slow.length === 0) {
-    const left =
+    const toleranceText =
       status.tolerates === 0
         ? 'one more failure loses quorum'
         : `can lose ${status.tolerates} more`;
-    return { title: 'DEGRADED', words: `${up} · ${left}` };
+    return { title: 'DEGRADED', words: `${servingText} · ${toleranceText}` };
   }
-  const writes = hasQuorum(members) ? 'writes are possible' : 'unknown whether writes are possible';
-  const others = members.filter(({ name }) => !slow.includes(name));
-  const isAllElse =
+  const writesText = hasQuorum(members)
+    ? 'writes are possible'
+    : 'unknown whether writes are possible';
+  const responsive = members.filter(({ name }) => !slow.includes(name));
+  const areOthersHealthy =
     faults.length === 0 &&
-    others.every(({ role, state, raft }) => state === 'running' && (role === 'worker' || raft));
-  return isAllElse
-    ? { title: 'SLOW TO ANSWER', words: `${slow.join(' ')} · ${writes}` }
-    : { title: 'DEGRADED', words: `${up} · slow to respond: ${slow.join(' ')} · ${writes}` };
+    responsive.every(({ role, state, raft }) => state === 'running' && (role === 'worker' || raft));
+  return areOthersHealthy
+    ? { title: 'SLOW TO ANSWER', words: `${slow.join(' ')} · ${writesText}` }
+    : {
+        title: 'DEGRADED',
+        words: `${servingText} · slow to respond: ${slow.join(' ')} · ${writesText}`,
+      };
 }
 
 /** Returns the names of the nodes whose members did not respond in time. */

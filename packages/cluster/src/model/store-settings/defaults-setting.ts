@@ -15,7 +15,9 @@ export const defaultsVariable = 'ETCD_DEFAULTS';
  */
 export function usualDefaults(node: NodePlan): '3.6' | undefined {
   const { from, variables } = storeSettings(node);
-  const isBuiltIn = presets.some((one) => node.cloudConfig.file === builtInName(node.role, one));
+  const isBuiltIn = presets.some(
+    (preset) => node.cloudConfig.file === builtInName(node.role, preset),
+  );
   const isDecided = variables.has(defaultsVariable) || (from === 'etcd2' && !isBuiltIn);
   return isDecided || !servesV3({ nodes: [node] }) ? undefined : '3.6';
 }

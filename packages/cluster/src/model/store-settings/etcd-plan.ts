@@ -20,21 +20,26 @@ export function planEtcd(
   const { from, variables } = storeSettings(node);
   if (from === undefined) return {};
   checkStoreUrls(node, variables);
-  const told = (name: string, usual: string): string =>
-    mapUrls(variables.get(name) ?? usual, node.address);
-  const clients = told('ETCD_LISTEN_CLIENT_URLS', 'http://0.0.0.0:2379');
+  const urlSetting = (name: string, fallback: string): string =>
+    mapUrls(variables.get(name) ?? fallback, node.address);
+  const clientUrls = urlSetting('ETCD_LISTEN_CLIENT_URLS', 'http://0.0.0.0:2379');
   // Disable discovery. A member would register its own address, which is not the one that its peers
   // must use.
-  const own = { ETCD_DISCOVERY: '', ETCD_DISCOVERY_SRV: '', ETCD_NAME: node.name };
+  const commonSettings = { ETCD_DISCOVERY: '', ETCD_DISCOVERY_SRV: '', ETCD_NAME: node.name };
   if (node.role === 'worker') {
-    const [first = ''] = clients.split(',');
-    return { ...own, ETCD_PROXY: 'on', ETCD_LISTEN_CLIENT_URLS: first, ETCD_INITIAL_CLUSTER: '' };
+    const [first = ''] = clientUrls.split(',');
+    return {
+      ...commonSettings,
+      ETCD_PROXY: 'on',
+      ETCD_LISTEN_CLIENT_URLS: first,
+      ETCD_INITIAL_CLUSTER: '',
+    };
   }
-  const members = central.map((one) => `${one.name}=${peerUrlOf(one)}`);
+  const members = central.map((member) => `${member.name}=${peerUrlOf(member)}`);
   return {
-    ...own,
-    ETCD_LISTEN_CLIENT_URLS: clients,
-    ETCD_ADVERTISE_CLIENT_URLS: clients,
+    ...commonSettings,
+    ETCD_LISTEN_CLIENT_URLS: clientUrls,
+    ETCD_ADVERTISE_CLIENT_URLS: clientUrls,
     ETCD_LISTEN_PEER_URLS: listenPeerUrls(node),
     ETCD_INITIAL_ADVERTISE_PEER_URLS: peerUrlOf(node),
     ETCD_INITIAL_CLUSTER: members.join(','),
@@ -48,8 +53,8 @@ export function planEtcd(
 
 /** Returns the peer URL by which the other members know this node. */
 export function peerUrlOf(node: NodePlan): string {
-  const [listened = ''] = listenPeerUrls(node).split(',');
-  const { protocol, port } = new URL(listened);
+  const [listenUrl = ''] = listenPeerUrls(node).split(',');
+  const { protocol, port } = new URL(listenUrl);
   return `${protocol}//${linkHost(node)}:${port}`;
 }
 
@@ -73,10 +78,10 @@ export function etcdCommand(
   const [url = ''] = nodeUrls(node).client;
   const members = nodes
     .filter(({ role }) => role === 'central')
-    .flatMap((one) =>
-      nodeUrls(one)
+    .flatMap((member) =>
+      nodeUrls(member)
         .client.slice(0, 1)
-        .map((client) => `${linkHost(one)}:${new URL(client).port}`),
+        .map((client) => `${linkHost(member)}:${new URL(client).port}`),
     );
   return [
     program,
@@ -98,15 +103,15 @@ export function hostsOf(
   node: string,
   nodes: readonly NodePlan[],
 ): readonly Host[] {
-  const own = nodes.find(({ name }) => name === node);
+  const self = nodes.find(({ name }) => name === node);
   return nodes.flatMap((other) => [
     { name: other.hostname, address: other.address },
     {
       name: linkName(other.name),
       address:
-        own === undefined || other === own
+        self === undefined || other === self
           ? other.address
-          : linkAddress(number, own.number, other.number),
+          : linkAddress(number, self.number, other.number),
     },
   ]);
 }

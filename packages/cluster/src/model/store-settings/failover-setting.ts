@@ -11,15 +11,15 @@ const variable = 'ETCD_FAILOVER';
 
 /** Returns the mode that was explicitly requested, or undefined if there is none. Added nodes get the same mode. */
 export function askedFailover({ nodes }: Pick<ClusterPlan, 'nodes'>): Failover | undefined {
-  const asked = nodes.map(({ environment }) => environment[variable]);
-  return failovers.find((one) => asked.includes(one));
+  const values = nodes.map(({ environment }) => environment[variable]);
+  return failovers.find((mode) => values.includes(mode));
 }
 
 /** Returns the mode in effect, including one that a cloud-config sets. */
 export function failoverOf({ etcd, nodes }: Pick<ClusterPlan, 'etcd' | 'nodes'>): Failover {
   const isQuick = (node: NodePlan): boolean => storeVariables(node)?.get(variable) === 'quick';
-  const isOfOurs = etcd === undefined;
-  return isOfOurs && nodes.some((node) => node.role === 'central' && isQuick(node))
+  const isCorralEtcd = etcd === undefined;
+  return isCorralEtcd && nodes.some((node) => node.role === 'central' && isQuick(node))
     ? 'quick'
     : 'etcd';
 }

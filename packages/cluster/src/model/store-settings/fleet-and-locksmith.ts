@@ -12,8 +12,8 @@ export const fleetSettingsPath = '/etc/fleet/fleet.conf';
  * know the node's role. The user's own files and options override these settings.
  */
 export function fleetSettings(node: NodePlan): string {
-  const [store] = nodeUrls(node).client;
-  const servers = store === undefined ? '' : `etcd_servers=${store}\n`;
+  const [endpoint] = nodeUrls(node).client;
+  const servers = endpoint === undefined ? '' : `etcd_servers=${endpoint}\n`;
   return `${servers}public_ip=${node.address}\ndefault_metadata=role=${node.role}\n`;
 }
 
@@ -25,7 +25,7 @@ export function locksmithSettings(node: NodePlan): CloudConfig['locksmith'] {
 
 /** Returns locksmith's environment variables for the node. The options in locksmithd's own unit override them. */
 export function lockVariables(node: NodePlan): Readonly<Record<string, string>> {
-  const [store] = nodeUrls(node).client;
+  const [endpoint] = nodeUrls(node).client;
   // Share locksmithd's settings with locksmithctl, except for the password, which not every program
   // on the node should see.
   const shared = locksmithSettings(node).flatMap(({ variable, value }) => {
@@ -33,7 +33,9 @@ export function lockVariables(node: NodePlan): Readonly<Record<string, string>> 
     return option === undefined ? [] : [[`LOCKSMITHCTL_${option}`, value] as const];
   });
   return {
-    ...(store === undefined ? {} : { LOCKSMITHD_ENDPOINT: store, LOCKSMITHCTL_ENDPOINT: store }),
+    ...(endpoint === undefined
+      ? {}
+      : { LOCKSMITHD_ENDPOINT: endpoint, LOCKSMITHCTL_ENDPOINT: endpoint }),
     ...Object.fromEntries(shared),
   };
 }

@@ -31,20 +31,24 @@ export function storeSettings(node: NodePlan): StoreSettings {
   const data = userDataOf(node);
   if (data.kind !== 'cloud-config') return { from: undefined, variables: new Map() };
   const { config } = data;
-  const variables = environmentOf(storeUnit, config, node);
-  if (config.etcd2.length > 0) return { from: 'etcd2', variables, ...flawOf(config, variables) };
-  const isAsked = config.units.some(
+  const variables = readUnitEnvironment(storeUnit, config, node);
+  if (config.etcd2.length > 0)
+    return { from: 'etcd2', variables, ...findDiscoveryProblem(config, variables) };
+  const isUnitStarted = config.units.some(
     ({ name, command, enable, mask }) =>
       storeUnits.includes(name) && !mask && (enable || /start/.test(command)),
   );
-  return { from: isAsked ? 'unit' : undefined, variables };
+  return { from: isUnitStarted ? 'unit' : undefined, variables };
 }
 
 /** An unfilled discovery URL is only a problem if no drop-in overrides it. */
-function flawOf({ discovery }: CloudConfig, variables: Variables): { readonly flaw?: string } {
-  const isRead =
+function findDiscoveryProblem(
+  { discovery }: CloudConfig,
+  variables: Variables,
+): { readonly flaw?: string } {
+  const isInEffect =
     discovery.kind === 'unfilled' && discovery.value === variables.get('ETCD_DISCOVERY');
-  return isRead ? { flaw: discovery.problem } : {};
+  return isInEffect ? { flaw: discovery.problem } : {};
 }
 
 /**
@@ -54,19 +58,20 @@ function flawOf({ discovery }: CloudConfig, variables: Variables): { readonly fl
 export function storeVariables(node: NodePlan): Variables | undefined {
   const { from, variables } = storeSettings(node);
   if (from === undefined) return undefined;
-  const more = { ...node.store, ...node.environment };
-  return new Map([...variables, ...Object.entries(more)].filter(([, value]) => value !== ''));
+  const overrides = { ...node.store, ...node.environment };
+  return new Map([...variables, ...Object.entries(overrides)].filter(([, value]) => value !== ''));
 }
 
 /** Returns the `Environment=` variables of a unit and its drop-ins, as they would be on the node. */
-function environmentOf(name: string, config: CloudConfig, node: NodePlan): Variables {
-  const lines = unitOf(name, config).list('Service', 'Environment');
+function readUnitEnvironment(name: string, config: CloudConfig, node: NodePlan): Variables {
+  const lines = loadUnit(name, config).list('Service', 'Environment');
   const values: Readonly<Record<string, string>> = {
     '%m': node.machineId,
     '%H': node.hostname,
     '%%': '%',
   };
-  const expand = (word: string): string => word.replace(/%./g, (one) => values[one] ?? one);
+  const expand = (word: string): string =>
+    word.replace(/%./g, (specifier) => values[specifier] ?? specifier);
   return new Map(
     lines.flatMap(({ value }) => ignoringErrors(() => parseEnvironment(value, expand))),
   );
@@ -80,27 +85,28 @@ export function storeFileVariables(node: NodePlan): Variables {
   const data = userDataOf(node);
   if (data.kind !== 'cloud-config') return new Map();
   const { config } = data;
-  const lines = unitOf(storeUnit, config).list('Service', 'EnvironmentFile');
-  const texts = lines.map(({ value }) => {
+  const lines = loadUnit(storeUnit, config).list('Service', 'EnvironmentFile');
+  const files = lines.map(({ value }) => {
     const path = value.replace(/^-/, '');
     return config.writeFiles.findLast((file) => file.path === path && file.encoding === '');
   });
-  return new Map(texts.flatMap((file) => parseEnvironmentFile(String(file?.content ?? ''))));
+  return new Map(files.flatMap((file) => parseEnvironmentFile(String(file?.content ?? ''))));
 }
 
-function unitOf(unit: string, config: CloudConfig): Unit {
+function loadUnit(unit: string, config: CloudConfig): Unit {
   const options = config.etcd2.map(({ variable, value }) => `Environment="${variable}=${value}"`);
-  const given = config.units.filter(({ name }) => name === unit);
-  const main = given.findLast(({ content }) => content !== '')?.content ?? shippedUnits[unit] ?? '';
+  const entries = config.units.filter(({ name }) => name === unit);
+  const main =
+    entries.findLast(({ content }) => content !== '')?.content ?? shippedUnits[unit] ?? '';
   const dropIns = [
     { name: '20-cloudinit.conf', content: ['[Service]', ...options].join('\n') },
-    ...given.flatMap((one) => one.dropIns),
+    ...entries.flatMap((entry) => entry.dropIns),
   ].sort((a, b) => (a.name < b.name ? -1 : 1));
-  const assignments = [main, ...dropIns.map(({ content }) => content)].flatMap(readable);
+  const assignments = [main, ...dropIns.map(({ content }) => content)].flatMap(parseLeniently);
   return new Unit(unit, assignments);
 }
 
-function readable(text: string): ReturnType<typeof parseUnitFile> {
+function parseLeniently(text: string): ReturnType<typeof parseUnitFile> {
   return [...ignoringErrors(() => parseUnitFile(text, ''))];
 }
 

@@ -16,17 +16,17 @@ export const storeDropInPath = `/etc/systemd/system/${storeUnit}.d/99-corral.con
 export function storeDropIn(
   { store, environment }: NodePlan,
   command: readonly string[] = [],
-  before = '',
+  preCommand = '',
 ): string {
   const values = Object.entries({ ...store, ...environment });
   if (values.length === 0) return '';
   // Run as the node's root, which is the user who runs Corral and owns the node's files. There may
   // be no other user ID.
-  const program =
+  const execLines =
     command.length === 0 ? '' : `User=root\nExecStart=\nExecStart=${command.join(' ')}\n`;
-  const first = before === '' ? '' : `ExecStartPre=${before}\n`;
+  const preLine = preCommand === '' ? '' : `ExecStartPre=${preCommand}\n`;
   const lines = values.map(
     ([name, value]) => `Environment=${quoteUnitFileWord(`${name}=${value}`)}\n`,
   );
-  return `[Service]\n${program}${first}${lines.join('')}`;
+  return `[Service]\n${execLines}${preLine}${lines.join('')}`;
 }

@@ -17,37 +17,38 @@ const urlVariables = {
   ETCD_ADVERTISE_CLIENT_URLS: false,
   ETCD_INITIAL_ADVERTISE_PEER_URLS: false,
 } as const;
-const variables = "$private_ipv4 and $public_ipv4 are the variables for the node's addresses";
+const addressVariablesHint =
+  "$private_ipv4 and $public_ipv4 are the variables for the node's addresses";
 
 /**
  * Validates the URLs before anything starts, because etcd2's own error would name a variable that
  * appears in no file. Throws ClusterError E_CLOUD_CONFIG with the line number.
  */
-export function checkStoreUrls(node: NodePlan, told: Variables): void {
-  for (const [variable, isOwn] of Object.entries(urlVariables)) {
-    for (const url of (told.get(variable) ?? '').split(',').map((one) => one.trim())) {
-      const found = url === '' ? undefined : mistakeIn(url, isOwn);
-      if (found === undefined) continue;
+export function checkStoreUrls(node: NodePlan, settings: Variables): void {
+  for (const [variable, isListenUrl] of Object.entries(urlVariables)) {
+    for (const url of (settings.get(variable) ?? '').split(',').map((part) => part.trim())) {
+      const problem = url === '' ? undefined : findUrlProblem(url, isListenUrl);
+      if (problem === undefined) continue;
       const option = variable.replace('ETCD_', '').toLowerCase().replaceAll('_', '-');
-      const message = `${placeOf(node, variable)}  ${option}: ${url} ${found.why}`;
-      throw new ClusterError('E_CLOUD_CONFIG', message, { remedies: [found.cure] });
+      const message = `${placeOf(node, variable)}  ${option}: ${url} ${problem.why}`;
+      throw new ClusterError('E_CLOUD_CONFIG', message, { remedies: [problem.cure] });
     }
   }
 }
 
-type Mistake = { readonly why: string; readonly cure: Remedy };
+type UrlProblem = { readonly why: string; readonly cure: Remedy };
 
-function mistakeIn(url: string, isOwn: boolean): Mistake | undefined {
+function findUrlProblem(url: string, isListenUrl: boolean): UrlProblem | undefined {
   const [, scheme, address = url, path = ''] = /^(\w+):\/\/([^/]*)(.*)$/s.exec(url) ?? [];
   if (scheme === undefined) return { why: 'has no scheme', cure: `use http://${url}` };
   if (scheme !== 'http' && scheme !== 'https') {
     return { why: `begins with ${scheme}://`, cure: 'etcd2 supports only http:// and https://' };
   }
   if (path !== '') return { why: 'has a path', cure: `use ${scheme}://${address}` };
-  if (!isOwn) return undefined;
+  if (!isListenUrl) return undefined;
   const variable = /\$\w+/.exec(address)?.[0];
   if (variable !== undefined)
-    return { why: `contains the unknown variable ${variable}`, cure: variables };
+    return { why: `contains the unknown variable ${variable}`, cure: addressVariablesHint };
   if (!/:\d+$/.test(address))
     return { why: 'has no port', cure: `use ${url}:2379, or :2380 for peers` };
   return URL.canParse(url)
@@ -70,18 +71,20 @@ export function mapUrls(value: string, address: string): string {
  * does not run etcd. Callers use the first client URL, so URLs without TLS come first.
  */
 export function nodeUrls(node: NodePlan): NodeUrls {
-  const told = storeVariables(node);
-  if (told === undefined) return { client: [], peer: [] };
-  const listed = (name: string, fallback: readonly string[]): readonly string[] => {
-    const urls = told.get(name)?.split(',') ?? fallback;
+  const settings = storeVariables(node);
+  if (settings === undefined) return { client: [], peer: [] };
+  const readUrls = (name: string, fallback: readonly string[]): readonly string[] => {
+    const urls = settings.get(name)?.split(',') ?? fallback;
     return [...new Set(urls.map((url) => mapUrls(url.trim(), node.address)))];
   };
-  const local = `http://${node.address}`;
-  const client = listed('ETCD_LISTEN_CLIENT_URLS', [`${local}:2379`, `${local}:4001`]);
+  const baseUrl = `http://${node.address}`;
+  const client = readUrls('ETCD_LISTEN_CLIENT_URLS', [`${baseUrl}:2379`, `${baseUrl}:4001`]);
   const isSecure = (url: string): boolean => url.startsWith('https:');
   return {
     client: [...client].sort((a, b) => Number(isSecure(a)) - Number(isSecure(b))),
-    peer: isProxy(node) ? [] : listed('ETCD_LISTEN_PEER_URLS', [`${local}:2380`, `${local}:7001`]),
+    peer: isProxy(node)
+      ? []
+      : readUrls('ETCD_LISTEN_PEER_URLS', [`${baseUrl}:2380`, `${baseUrl}:7001`]),
   };
 }
 
@@ -94,7 +97,7 @@ export function portsOf(urls: NodeUrls): readonly number[] {
   return [...new Set([...urls.client, ...urls.peer].map((url) => Number(new URL(url).port)))];
 }
 
-const host = /\/\/(\[[^\]]*\]|[^:/,\s]*)/;
+const hostPattern = /\/\/(\[[^\]]*\]|[^:/,\s]*)/;
 
 /** Parses the `name=url` pairs of an `initial-cluster` value. */
 export function membersOf(
@@ -109,9 +112,9 @@ export function membersOf(
 
 /** Replaces the nodes' names and hostnames in URLs with their addresses. */
 export function resolved(text: string, nodes: readonly NodePlan[]): string {
-  return text.replace(/\/\/([\w.-]+)/g, (whole, name: string) => {
-    const node = nodes.find((one) => one.name === name || one.hostname === name);
-    return node === undefined ? whole : `//${node.address}`;
+  return text.replace(/\/\/([\w.-]+)/g, (match, name: string) => {
+    const node = nodes.find((candidate) => candidate.name === name || candidate.hostname === name);
+    return node === undefined ? match : `//${node.address}`;
   });
 }
 
@@ -129,14 +132,14 @@ export function strangersIn(
   nodes: readonly NodePlan[],
   reader: NodePlan,
 ): readonly string[] {
-  const strange = urls.filter((url) => !nodes.some((node) => leadsTo(node, url, reader)));
-  return [...new Set(strange.map(hostOf))];
+  const foreignUrls = urls.filter((url) => !nodes.some((node) => leadsTo(node, url, reader)));
+  return [...new Set(foreignUrls.map(hostOf))];
 }
 
 export function withHost(url: string, address: string): string {
-  return url.trim().replace(host, `//${address}`);
+  return url.trim().replace(hostPattern, `//${address}`);
 }
 
 function hostOf(url: string): string {
-  return host.exec(url)?.[1] ?? url;
+  return hostPattern.exec(url)?.[1] ?? url;
 }

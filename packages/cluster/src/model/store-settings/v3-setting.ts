@@ -15,9 +15,9 @@ export function enablesV3({ nodes }: Pick<ClusterPlan, 'nodes'>): boolean {
 
 /** Whether all members serve the v3 API, including through their cloud-configs. A real etcd always does. */
 export function servesV3({ etcd, nodes }: Pick<ClusterPlan, 'etcd' | 'nodes'>): boolean {
-  const isOn = (node: NodePlan): boolean =>
+  const isEnabled = (node: NodePlan): boolean =>
     /^(1|t|T|true|TRUE|True)$/.test(storeVariables(node)?.get(variable) ?? '');
-  return etcd !== undefined || nodes.every((node) => node.role === 'worker' || isOn(node));
+  return etcd !== undefined || nodes.every((node) => node.role === 'worker' || isEnabled(node));
 }
 
 /** Returns the command that enables the v3 API without losing data. */

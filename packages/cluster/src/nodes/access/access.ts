@@ -76,9 +76,9 @@ export interface FileSide {
    * Symlinks are not followed. The stream fails with ClusterError E_FAILED if a file cannot be
    * read.
    */
-  pack(folder: string, name: string): Promise<Readable>;
+  pack(dir: string, name: string): Promise<Readable>;
   /** Extracts a tar archive into `dir`, which is created if needed. Preserves modes, but not owners. */
-  unpack(folder: string, archive: Readable): Promise<void>;
+  unpack(dir: string, archive: Readable): Promise<void>;
 }
 
 /** The parameters that the host's ssh client needs to connect to a node. */
@@ -111,9 +111,9 @@ export interface NodeAccess {
    * the signal number if it was killed, as shells do. Throws ClusterError E_FAILED if the node is
    * down, and E_PROGRAM_MISSING or E_PROGRAM_UNFIT if the program cannot be run.
    */
-  run(words: readonly string[], ends: Ends): Promise<number>;
+  run(args: readonly string[], stdio: Ends): Promise<number>;
   /** Runs a login shell and returns its exit code. */
-  shell(ends: Ends): Promise<number>;
+  shell(stdio: Ends): Promise<number>;
   /** Lists the units that have a log. */
   loggedUnits(): Promise<readonly string[]>;
   log(query: LogQuery): LogSource;

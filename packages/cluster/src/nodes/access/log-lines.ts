@@ -13,11 +13,11 @@ export type LogLine = {
  */
 export function timeOf(text: string): string | undefined {
   // Other programs may write timestamps too, but only the time zone of these formats is known.
-  const own = /^\{"time":"([^"]+)"/.exec(text)?.[1];
-  if (own !== undefined) return own;
+  const corralTime = /^\{"time":"([^"]+)"/.exec(text)?.[1];
+  if (corralTime !== undefined) return corralTime;
   // The format of etcd 3.4's first lines. The time is in UTC unless the node has another time zone.
-  const [, day, clock] = /^([\d-]{10}) ([\d:]{8}\.\d{3})\d{3} [A-Z] \| /.exec(text) ?? [];
-  if (day !== undefined) return `${day}T${clock}Z`;
+  const [, day, timeOfDay] = /^([\d-]{10}) ([\d:]{8}\.\d{3})\d{3} [A-Z] \| /.exec(text) ?? [];
+  if (day !== undefined) return `${day}T${timeOfDay}Z`;
   const [, iso, seconds] = /^\{"level":"\w+","ts":(?:"([^"]+)"|([\d.]+))/.exec(text) ?? [];
   const time = new Date(iso ?? Number(seconds) * 1_000);
   return Number.isNaN(time.getTime()) ? undefined : time.toISOString();
@@ -27,11 +27,11 @@ export function timeOf(text: string): string | undefined {
 export async function allOf(log: {
   next(): Promise<readonly LogLine[]>;
 }): Promise<readonly LogLine[]> {
-  const pieces: (readonly LogLine[])[] = [];
+  const batches: (readonly LogLine[])[] = [];
   for (;;) {
-    const piece = await log.next();
-    if (piece.length === 0) return pieces.flat();
-    pieces.push(piece);
+    const batch = await log.next();
+    if (batch.length === 0) return batches.flat();
+    batches.push(batch);
   }
 }
 
@@ -42,7 +42,7 @@ export async function allOf(log: {
 export function mergeByTime<Line extends LogLine>(
   logs: readonly (readonly Line[])[],
 ): readonly Line[] {
-  return mergePieces(logs, () => false).merged;
+  return mergeBatches(logs, () => false).merged;
 }
 
 /**
@@ -51,30 +51,30 @@ export function mergeByTime<Line extends LogLine>(
  * from each batch.
  */
 export function mergeToFirstEnd<Line extends LogLine>(
-  pieces: readonly (readonly Line[])[],
-): Merged<Line> {
-  return mergePieces(pieces, (piece, taken) => taken === piece.length);
+  batches: readonly (readonly Line[])[],
+): MergeResult<Line> {
+  return mergeBatches(batches, (batch, consumed) => consumed === batch.length);
 }
 
-type Merged<Line> = { readonly merged: readonly Line[]; readonly taken: readonly number[] };
+type MergeResult<Line> = { readonly merged: readonly Line[]; readonly taken: readonly number[] };
 
-function mergePieces<Line extends LogLine>(
-  pieces: readonly (readonly Line[])[],
-  isOver: (piece: readonly Line[], taken: number) => boolean,
-): Merged<Line> {
-  const taken = pieces.map(() => 0);
+function mergeBatches<Line extends LogLine>(
+  batches: readonly (readonly Line[])[],
+  shouldStop: (batch: readonly Line[], consumed: number) => boolean,
+): MergeResult<Line> {
+  const consumed = batches.map(() => 0);
   const merged: Line[] = [];
   for (;;) {
-    let first: { readonly line: Line; readonly index: number } | undefined;
-    for (let index = 0; index < pieces.length; index += 1) {
-      const line = pieces[index]?.[taken[index] ?? 0];
+    let oldest: { readonly line: Line; readonly index: number } | undefined;
+    for (let index = 0; index < batches.length; index += 1) {
+      const line = batches[index]?.[consumed[index] ?? 0];
       if (line === undefined) continue;
-      if (first === undefined || line.time < first.line.time) first = { line, index };
+      if (oldest === undefined || line.time < oldest.line.time) oldest = { line, index };
     }
-    if (first === undefined) return { merged, taken };
-    merged.push(first.line);
-    const count = (taken[first.index] ?? 0) + 1;
-    taken[first.index] = count;
-    if (isOver(pieces[first.index] ?? [], count)) return { merged, taken };
+    if (oldest === undefined) return { merged, taken: consumed };
+    merged.push(oldest.line);
+    const count = (consumed[oldest.index] ?? 0) + 1;
+    consumed[oldest.index] = count;
+    if (shouldStop(batches[oldest.index] ?? [], count)) return { merged, taken: consumed };
   }
 }

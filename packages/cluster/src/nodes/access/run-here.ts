@@ -12,7 +12,7 @@ import type { Environment } from '../../model/runtime/provider.js';
 import { nameFlag } from '../../model/status/missing.js';
 import type { NodeStatus } from '../../model/status/status.js';
 
-const silenceMs = 200;
+const drainCheckMs = 200;
 
 /**
  * Runs a program and returns its exit code, or 128 plus the signal number if it was killed, as
@@ -20,8 +20,8 @@ const silenceMs = 200;
  * `options.where` (such as "on n1").
  */
 export function runHere(
-  words: readonly string[],
-  ends: Ends,
+  args: readonly string[],
+  stdio: Ends,
   options: {
     readonly cwd: string;
     readonly env: Environment;
@@ -32,17 +32,21 @@ export function runHere(
     readonly isAlone?: boolean;
   },
 ): Promise<number> {
-  const [file = '', ...rest] = toSpawnableArgs([...(options.by ?? []), ...words]);
+  const [file = '', ...spawnArgs] = toSpawnableArgs([...(options.by ?? []), ...args]);
   return new Promise((resolve, reject) => {
-    const { stdin, stdout, stderr } = ends;
-    const child = spawn(file, rest, {
-      stdio: [stdin === undefined ? 'ignore' : shared(stdin), shared(stdout), shared(stderr)],
+    const { stdin, stdout, stderr } = stdio;
+    const child = spawn(file, spawnArgs, {
+      stdio: [
+        stdin === undefined ? 'ignore' : toStdioOption(stdin),
+        toStdioOption(stdout),
+        toStdioOption(stderr),
+      ],
       cwd: options.cwd,
       env: { ...options.env },
     });
     // A terminal sends SIGINT to its whole foreground process group, so the child has already
     // received it.
-    const unlisten = ends.onSignal?.((signal) => {
+    const unsubscribe = stdio.onSignal?.((signal) => {
       if (signal !== 'SIGINT') child.kill(signal);
     });
     // Ignore write errors, because a program may exit before it has read all its input.
@@ -51,11 +55,11 @@ export function runHere(
     child.stderr?.pipe(stderr, { end: false });
     if (options.isAlone === true) child.once('exit', () => letGo(child));
     child.once('error', (error) => {
-      unlisten?.();
+      unsubscribe?.();
       reject(programError(file, options.where, error));
     });
     child.once('close', (code, signal) => {
-      unlisten?.();
+      unsubscribe?.();
       resolve(signal === null ? (code ?? 0) : 128 + constants.signals[signal]);
     });
   });
@@ -63,12 +67,12 @@ export function runHere(
 
 /** Runs a program on the host. Corral's programs come first in the PATH. */
 export function runOnMachine(
-  words: readonly string[],
-  ends: Ends,
+  args: readonly string[],
+  stdio: Ends,
   environment: Environment,
 ): Promise<number> {
   const env = machineEnvironment(environment);
-  return runHere(words, ends, { cwd: '.', env, where: 'on this machine' });
+  return runHere(args, stdio, { cwd: '.', env, where: 'on this machine' });
 }
 
 /**
@@ -77,62 +81,64 @@ export function runOnMachine(
  * has unread output.
  */
 export function letGo(child: ChildProcess): void {
-  const outputs = [child.stdout, child.stderr].filter((one) => one !== null);
-  const look = (): void => {
-    if (outputs.some((one) => one.isPaused() || one.readableLength > 0)) wait();
-    else for (const one of outputs) one.destroy();
+  const outputs = [child.stdout, child.stderr].filter((output) => output !== null);
+  const closeIfDrained = (): void => {
+    if (outputs.some((output) => output.isPaused() || output.readableLength > 0)) scheduleCheck();
+    else for (const output of outputs) output.destroy();
   };
   // On a busy host the timer may fire before the pipes have been read. `setImmediate` runs the
   // check after the pending reads.
-  const wait = (): void => {
-    const timer = systemClock.setTimer(silenceMs, () => setImmediate(look));
+  const scheduleCheck = (): void => {
+    const timer = systemClock.setTimer(drainCheckMs, () => setImmediate(closeIfDrained));
     child.once('close', () => timer.cancel());
   };
-  wait();
+  scheduleCheck();
 }
 
 /** Converts a spawn error to a ClusterError. `location` is "on n1" or "on this machine". */
-export function programError(file: string, where: string, error: Error): ClusterError {
+export function programError(file: string, location: string, error: Error): ClusterError {
   const code = systemErrorCode(error);
   return code === 'ENOENT'
-    ? missingProgram(file, where, error)
-    : unfitProgram(file, where, code ?? error.message, error);
+    ? missingProgram(file, location, error)
+    : unfitProgram(file, location, code ?? error.message, error);
 }
 
-export function missingProgram(file: string, where: string, cause?: Error): ClusterError {
-  const message = `command ${file} not found ${where}`;
+export function missingProgram(file: string, location: string, cause?: Error): ClusterError {
+  const message = `command ${file} not found ${location}`;
   return new ClusterError('E_PROGRAM_MISSING', message, { cause });
 }
 
 export function unfitProgram(
   file: string,
-  where: string,
-  why: string,
+  location: string,
+  reason: string,
   cause?: Error,
 ): ClusterError {
-  return new ClusterError('E_PROGRAM_UNFIT', `${file} ${where} cannot be run: ${why}`, { cause });
+  return new ClusterError('E_PROGRAM_UNFIT', `${file} ${location} cannot be run: ${reason}`, {
+    cause,
+  });
 }
 
 /** The error for running a command on a node that is down or paused. */
 export function notRunning({ name, state }: NodeStatus, cluster: string): ClusterError {
-  const start = `corral node start ${name}${nameFlag(cluster)}` as const;
+  const startCommand = `corral node start ${name}${nameFlag(cluster)}` as const;
   return new ClusterError('E_FAILED', `${name} is ${state}: cannot run commands on it`, {
-    remedies: state === 'stopped' ? [start, `corral start ${cluster}`] : [start],
+    remedies: state === 'stopped' ? [startCommand, `corral start ${cluster}`] : [startCommand],
   });
 }
 
 /** Returns streams that collect a program's stdout and stderr in one string. Meant for short output. */
 export function keptOutput(): { readonly ends: Ends; readonly text: () => string } {
-  let said = '';
-  const sink = new PassThrough().on('data', (data: Buffer) => (said += data.toString()));
-  return { ends: { stdin: undefined, stdout: sink, stderr: sink }, text: () => said.trim() };
+  let output = '';
+  const sink = new PassThrough().on('data', (data: Buffer) => (output += data.toString()));
+  return { ends: { stdin: undefined, stdout: sink, stderr: sink }, text: () => output.trim() };
 }
 
 /**
  * Returns the stream's file descriptor if it has one (a file, pipe or terminal of this process), so
  * that a child can inherit it.
  */
-function shared(stream: Readable | Writable): number | 'pipe' {
+function toStdioOption(stream: Readable | Writable): number | 'pipe' {
   const { fd } = stream as { readonly fd?: unknown };
   return typeof fd === 'number' && fd >= 0 ? fd : 'pipe';
 }

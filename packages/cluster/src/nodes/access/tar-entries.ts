@@ -11,7 +11,7 @@ export function mapArchive(archive: Readable, change: (header: Header) => Header
   const reader = extract();
   const writer = pack();
   const out = new PassThrough();
-  const copied = (async () => {
+  const copying = (async () => {
     for await (const entry of reader) {
       // Clear the pax fields, which would override the changed values. The header already contains
       // their data.
@@ -24,7 +24,7 @@ export function mapArchive(archive: Readable, change: (header: Header) => Header
     out.destroy(error as Error);
   };
   pipeline(archive, reader).catch(fail);
-  copied.catch(fail);
+  copying.catch(fail);
   pipeline(writer, out).catch(fail);
   return out;
 }
@@ -34,23 +34,23 @@ export function mapArchive(archive: Readable, change: (header: Header) => Header
  * `onHeader` is called with each header before the consumer receives it. If it throws, the stream
  * fails at that point.
  */
-export function watchArchive(archive: Readable, look: (header: Header) => void): Readable {
-  return Readable.from(watched(archive, look), { objectMode: false });
+export function watchArchive(archive: Readable, onHeader: (header: Header) => void): Readable {
+  return Readable.from(streamInspected(archive, onHeader), { objectMode: false });
 }
 
 /** With a high-water mark of 0, the parser emits 'drain' once it has consumed everything written to it. */
-const watching = { highWaterMark: 0, allowUnknownFormat: true };
+const extractOptions = { highWaterMark: 0, allowUnknownFormat: true };
 
-async function* watched(
+async function* streamInspected(
   archive: Readable,
-  look: (header: Header) => void,
+  onHeader: (header: Header) => void,
 ): AsyncGenerator<Buffer, void> {
-  const reader = extract(watching);
+  const reader = extract(extractOptions);
   reader.on('entry', (header, content, next) => {
     content.on('error', () => undefined);
     content.once('end', next);
     try {
-      look(header);
+      onHeader(header);
       content.resume();
     } catch (error) {
       reader.destroy(error as Error);
@@ -58,9 +58,9 @@ async function* watched(
   });
   try {
     for await (const bytes of archive as AsyncIterable<Buffer>) {
-      const read = once(reader, 'drain').catch(unreadable);
+      const drained = once(reader, 'drain').catch(throwInvalidArchive);
       reader.write(bytes);
-      await read;
+      await drained;
       yield bytes;
     }
   } finally {
@@ -68,7 +68,7 @@ async function* watched(
   }
 }
 
-function unreadable(error: unknown): never {
+function throwInvalidArchive(error: unknown): never {
   if (error instanceof ClusterError) throw error;
   throw new ClusterError('E_FAILED', `not a valid tar archive: ${errorMessage(error)}`);
 }

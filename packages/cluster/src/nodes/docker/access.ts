@@ -25,16 +25,16 @@ import { leaf } from './container/node-container.js';
 import { sshPort } from './published.js';
 import { execForUser, isTerminal } from './inside/user-exec.js';
 
-const [notFound, notFit] = [127, 126];
-const enginePort = 2375;
+const [notFoundCode, notExecutableCode] = [127, 126];
+const dockerPort = 2375;
 /**
  * Looks up the program `$1` as shells do. Exits with 127 if it is missing, and with 126 if it is
  * not executable.
  */
-const lookUp =
+const lookupScript =
   'found=$(command -v -- "$1" 2>/dev/null) || exit 127; case $found in */*) ' +
   '[ -e "$found" ] || exit 127; { [ -x "$found" ] && [ ! -d "$found" ]; } || exit 126;; esac; ';
-const login = '[ ! -r /etc/profile.d/corral.sh ] || . /etc/profile.d/corral.sh; ';
+const profileScript = '[ ! -r /etc/profile.d/corral.sh ] || . /etc/profile.d/corral.sh; ';
 
 export class DockerAccess implements NodeAccess {
   readonly node: string;
@@ -49,34 +49,39 @@ export class DockerAccess implements NodeAccess {
     this.#options = options;
     this.node = node.name;
     this.logPlace = `corral logs ${node.name}${nameFlag(plan.name)}`;
-    const shared = {
+    const commonOptions = {
       node: node.name,
       isRunning: node.state === 'running',
-      container: () => this.#container(),
+      container: () => this.#getContainer(),
     };
-    this.files = new DockerFiles(shared);
+    this.files = new DockerFiles(commonOptions);
     this.#journal = new Journal({
-      ...shared,
+      ...commonOptions,
       labels: clusterLabels(keyOf(state)),
       docker: async () => (await this.#connect()).docker,
     });
   }
 
-  async run(words: readonly string[], ends: Ends): Promise<number> {
-    const code = await this.#exec(`${login}${lookUp}exec "$@"`, words, ends, '/');
-    if (code !== notFound && code !== notFit) return code;
+  async run(args: readonly string[], stdio: Ends): Promise<number> {
+    const code = await this.#exec(`${profileScript}${lookupScript}exec "$@"`, args, stdio, '/');
+    if (code !== notFoundCode && code !== notExecutableCode) return code;
     // Either the lookup or the program itself exited with 126 or 127. Repeat the lookup alone to
     // find out which.
-    const nobody = { ...ends, stdin: undefined };
-    const looked = await this.#exec(`${login}${lookUp}`, words.slice(0, 1), nobody, '/');
-    const where = `on ${this.node}`;
-    if (looked === notFound) throw missingProgram(words[0] ?? '', where);
-    if (looked === notFit) throw unfitProgram(words[0] ?? '', where, 'EACCES');
+    const withoutStdin = { ...stdio, stdin: undefined };
+    const lookupCode = await this.#exec(
+      `${profileScript}${lookupScript}`,
+      args.slice(0, 1),
+      withoutStdin,
+      '/',
+    );
+    const location = `on ${this.node}`;
+    if (lookupCode === notFoundCode) throw missingProgram(args[0] ?? '', location);
+    if (lookupCode === notExecutableCode) throw unfitProgram(args[0] ?? '', location, 'EACCES');
     return code;
   }
 
-  shell(ends: Ends): Promise<number> {
-    return this.#exec('exec "$@"', ['bash', '-l'], ends, '/root');
+  shell(stdio: Ends): Promise<number> {
+    return this.#exec('exec "$@"', ['bash', '-l'], stdio, '/root');
   }
 
   loggedUnits(): Promise<readonly string[]> {
@@ -93,68 +98,63 @@ export class DockerAccess implements NodeAccess {
 
   async ssh(): Promise<SshTarget> {
     const { state, plan, node } = this.#options;
-    const planned = plan.nodes.find(({ name }) => name === node.name);
-    const inside = planned === undefined ? 22 : sshPort(planned);
-    const port = await this.#published(inside, 'its sshd cannot be reached');
-    const folder = join(state.folder, 'ssh');
-    const key = join(folder, 'id_ed25519');
+    const nodePlan = plan.nodes.find(({ name }) => name === node.name);
+    const containerPort = nodePlan === undefined ? 22 : sshPort(nodePlan);
+    const port = await this.#findPublishedPort(containerPort, 'its sshd cannot be reached');
+    const sshDir = join(state.folder, 'ssh');
+    const keyFile = join(sshDir, 'id_ed25519');
     return {
       host: '127.0.0.1',
       port,
       user: 'core',
-      identityFile: existsSync(key) ? key : undefined,
-      knownHostsFile: join(folder, 'known_hosts'),
+      identityFile: existsSync(keyFile) ? keyFile : undefined,
+      knownHostsFile: join(sshDir, 'known_hosts'),
       // Include the container ID, because a node that was removed and added again has a new host key.
       alias: `${plan.name}.${node.name}.${(node.container ?? '').slice(0, 12)}`,
     };
   }
 
   async dockerHost(): Promise<string> {
-    const why = 'the node has no Docker daemon listening on it';
-    return `tcp://127.0.0.1:${await this.#published(enginePort, why)}`;
+    const reason = 'the node has no Docker daemon listening on it';
+    return `tcp://127.0.0.1:${await this.#findPublishedPort(dockerPort, reason)}`;
   }
 
   /**
    * Returns the port on 127.0.0.1 at which the node's `port` is published. Throws ClusterError
    * E_NODE_LACKS if it is not.
    */
-  async #published(port: number, why: string): Promise<number> {
+  async #findPublishedPort(port: number, reason: string): Promise<number> {
     const { node, plan } = this.#options;
     if (node.state !== 'running') throw notRunning(node, plan.name);
-    const { NetworkSettings: settings } = await (await this.#container()).inspect();
+    const { NetworkSettings: settings } = await (await this.#getContainer()).inspect();
     // dockerode's types omit that a port's bindings can be null.
     const ports: Readonly<Record<string, readonly { readonly HostPort: string }[] | null>> =
       settings.Ports;
     const [binding] = ports[`${port}/tcp`] ?? [];
     if (binding !== undefined) return Number(binding.HostPort);
-    const opens =
-      port === enginePort
-        ? ([`add a socket unit that listens on ${enginePort} to the node's cloud-config`] as const)
+    const dockerRemedies =
+      port === dockerPort
+        ? ([`add a socket unit that listens on ${dockerPort} to the node's cloud-config`] as const)
         : [];
     throw new ClusterError(
       'E_NODE_LACKS',
-      `port ${port} of ${node.name} is not published: ${why}`,
-      { remedies: [...opens, `corral shell ${node.name}${nameFlag(plan.name)}`] },
+      `port ${port} of ${node.name} is not published: ${reason}`,
+      { remedies: [...dockerRemedies, `corral shell ${node.name}${nameFlag(plan.name)}`] },
     );
   }
 
-  async #exec(
-    script: string,
-    words: readonly string[],
-    ends: Ends,
-    folder: string,
-  ): Promise<number> {
+  async #exec(script: string, args: readonly string[], stdio: Ends, cwd: string): Promise<number> {
     const { node, plan, environment } = this.#options;
     if (node.state !== 'running') throw notRunning(node, plan.name);
-    const tty = isTerminal(ends);
-    const own = { CORRAL_NAME: plan.name, CORRAL_NODE_NAME: node.name };
-    const term = tty ? { TERM: environment['TERM'] ?? 'xterm' } : {};
-    const line = [leaf, 'sh', '-c', script, 'corral', ...toSpawnableArgs(words)];
-    const container = await this.#container();
+    const tty = isTerminal(stdio);
+    const nodeVariables = { CORRAL_NAME: plan.name, CORRAL_NODE_NAME: node.name };
+    const termVariables = tty ? { TERM: environment['TERM'] ?? 'xterm' } : {};
+    const command = [leaf, 'sh', '-c', script, 'corral', ...toSpawnableArgs(args)];
+    const container = await this.#getContainer();
     try {
-      return await execForUser(container, line, ends, {
-        environment: { ...own, ...term },
-        folder,
+      return await execForUser(container, command, stdio, {
+        environment: { ...nodeVariables, ...termVariables },
+        folder: cwd,
         tty,
       });
     } catch (error) {
@@ -167,7 +167,7 @@ export class DockerAccess implements NodeAccess {
     }
   }
 
-  async #container(): Promise<Docker.Container> {
+  async #getContainer(): Promise<Docker.Container> {
     const { state } = this.#options;
     const { docker } = await this.#connect();
     return docker.getContainer(engineName(keyOf(state), this.node));

@@ -24,17 +24,22 @@ export async function chooseDockerPlan(
   plans: readonly ClusterPlan[],
   etcd?: RealEtcd,
 ): Promise<ChosenPlan> {
-  const taken = new Set([...(await takenNumbers(engine)), ...plans.map(({ number }) => number)]);
-  const number = numbersFrom(`${home}/${spec.name}`).find((one) => !taken.has(one));
+  const usedNumbers = new Set([
+    ...(await takenNumbers(engine)),
+    ...plans.map(({ number }) => number),
+  ]);
+  const number = numbersFrom(`${home}/${spec.name}`).find(
+    (candidate) => !usedNumbers.has(candidate),
+  );
   if (number === undefined) {
     throw new ClusterError('E_FAILED', 'all 249 networks for clusters are in use', {
       remedies: ['corral gc', 'docker network ls'],
     });
   }
-  const used = new Set(plans.flatMap((plan) => [...portsOfPlan(plan)]));
-  const given = await chooseShared(home, spec.name, used, etcd);
-  const { plan, warnings } = makePlan(spec, { ...given, number });
-  const nodes = await publishPorts(plan.nodes, used);
+  const usedPorts = new Set(plans.flatMap((plan) => [...portsOfPlan(plan)]));
+  const commonInputs = await chooseShared(home, spec.name, usedPorts, etcd);
+  const { plan, warnings } = makePlan(spec, { ...commonInputs, number });
+  const nodes = await publishPorts(plan.nodes, usedPorts);
   return { plan: { ...plan, nodes, ...placeOf(engine) }, warnings };
 }
 
@@ -54,22 +59,23 @@ export async function dockerPreflight(engine: Engine, plan: ClusterPlan): Promis
   checkCentralNodes(plan);
   const info = await readInfo(engine);
   checkControlGroups(engine.address, info);
-  const { DockerRootDir: root, CgroupVersion: cgroups = '1' } = info;
-  const free = engine.isLocal ? freeBytes(root) : undefined;
-  if (free !== undefined && free < freeBytesMin) {
+  const { DockerRootDir: root, CgroupVersion: cgroupVersion = '1' } = info;
+  const availableBytes = engine.isLocal ? readFreeBytes(root) : undefined;
+  if (availableBytes !== undefined && availableBytes < freeBytesMin) {
     throw new ClusterError(
       'E_DISK_LOW',
-      `only ${Math.round(free / 1048576)} MiB free in Docker's data ` +
+      `only ${Math.round(availableBytes / 1048576)} MiB free in Docker's data ` +
         `directory (${root}), ${freeBytesMin / 1048576} MiB required`,
       { remedies: ['corral gc  # removes leftovers of old clusters', 'docker system df'] },
     );
   }
-  const space = free === undefined ? '' : ` · ${Math.round(free / 2 ** 30)} GiB free`;
-  return `${engine.isPodman ? 'Podman' : 'Docker'} ${engine.version} · cgroup v${cgroups}${space}`;
+  const spaceText =
+    availableBytes === undefined ? '' : ` · ${Math.round(availableBytes / 2 ** 30)} GiB free`;
+  return `${engine.isPodman ? 'Podman' : 'Docker'} ${engine.version} · cgroup v${cgroupVersion}${spaceText}`;
 }
 
 /** Returns the free space of the file system at `path`, or undefined if it cannot be read. */
-function freeBytes(path: string): number | undefined {
+function readFreeBytes(path: string): number | undefined {
   try {
     const { bavail, bsize } = statfsSync(path);
     return bavail * bsize;

@@ -28,9 +28,9 @@ export type DockerDiscoveryOptions = {
   readonly clock: Clock;
 };
 
-const plainPort = 80;
+const httpPort = 80;
 
-type Made = {
+type Creation = {
   readonly authority: string;
   /** Resolves once the container exists. */
   readonly isThere: Promise<void>;
@@ -40,14 +40,14 @@ export class DockerDiscovery {
   readonly containerName: string;
   readonly devFolder: string;
   readonly #options: DockerDiscoveryOptions;
-  readonly #folders: MountedFolders;
-  #made: Promise<Made> | undefined;
+  readonly #mountedDirs: MountedFolders;
+  #creation: Promise<Creation> | undefined;
 
   constructor(options: DockerDiscoveryOptions) {
     this.#options = options;
     this.containerName = engineName(options.key, 'discovery');
-    this.#folders = new MountedFolders(join(options.folder, 'discovery'));
-    this.devFolder = this.#folders.dev;
+    this.#mountedDirs = new MountedFolders(join(options.folder, 'discovery'));
+    this.devFolder = this.#mountedDirs.dev;
   }
 
   /**
@@ -55,44 +55,47 @@ export class DockerDiscovery {
    * container has been created.
    */
   async authority(): Promise<string> {
-    return (await this.#current()).authority;
+    return (await this.#ensureCreation()).authority;
   }
 
-  #current(): Promise<Made> {
-    this.#made ??= this.#make();
-    this.#made.catch(() => (this.#made = undefined));
-    return this.#made;
+  #ensureCreation(): Promise<Creation> {
+    this.#creation ??= this.#startCreation();
+    this.#creation.catch(() => (this.#creation = undefined));
+    return this.#creation;
   }
 
   /** Starts creating the container with a new CA, or reuses the CA of the existing container. */
-  async #make(): Promise<Made> {
+  async #startCreation(): Promise<Creation> {
     const { engine, plan, clock } = this.#options;
-    const there = await this.look();
+    const existing = await this.look();
     // A container that never ran may have been left without its certificate, so replace it.
-    if (there?.State.Status === 'created') await removeContainer(engine, this.containerName);
-    else if (there !== undefined) {
-      return { authority: there.Config.Labels[authorityLabel] ?? '', isThere: Promise.resolve() };
+    if (existing?.State.Status === 'created') await removeContainer(engine, this.containerName);
+    else if (existing !== undefined) {
+      return {
+        authority: existing.Config.Labels[authorityLabel] ?? '',
+        isThere: Promise.resolve(),
+      };
     }
-    const { authority, server } = issueCertificates({
+    const { authority: caCert, server: serverCert } = issueCertificates({
       authorityName: `Corral ${plan.name}`,
       hosts: [publicHost],
       now: clock.wallTime(),
     });
-    const isThere = this.#create(authority, server);
-    isThere.catch(() => (this.#made = undefined));
-    return { authority, isThere };
+    const created = this.#create(caCert, serverCert);
+    created.catch(() => (this.#creation = undefined));
+    return { authority: caCert, isThere: created };
   }
 
-  async #create(authority: string, server: Certificate): Promise<void> {
-    const { engine, network } = this.#options;
+  async #create(caCert: string, serverCert: Certificate): Promise<void> {
+    const { engine, network: ensureNetwork } = this.#options;
     try {
-      this.#folders.make();
-      await this.#folders.give([
-        { path: '/etc/corral/discovery.crt', text: server.cert },
-        { path: '/etc/corral/discovery.key', text: server.key, mode: 0o600 },
+      this.#mountedDirs.make();
+      await this.#mountedDirs.give([
+        { path: '/etc/corral/discovery.crt', text: serverCert.cert },
+        { path: '/etc/corral/discovery.key', text: serverCert.key, mode: 0o600 },
       ]);
-      const options = await this.#containerOptions(authority);
-      await network();
+      const options = await this.#containerOptions(caCert);
+      await ensureNetwork();
       await createContainer(engine, options);
     } catch (error) {
       await removeContainer(engine, this.containerName);
@@ -102,33 +105,36 @@ export class DockerDiscovery {
 
   /** Waits until a container creation in progress has succeeded or failed. */
   async made(): Promise<void> {
-    await this.#made?.then(({ isThere }) => isThere).catch(() => undefined);
+    await this.#creation?.then(({ isThere: created }) => created).catch(() => undefined);
   }
 
   /** Starts the container, and resolves once the service passes its health check. */
   async start(): Promise<void> {
-    const { engine, plan, network, clock } = this.#options;
-    await Promise.all([network(), this.#current().then(({ isThere }) => isThere)]);
-    this.#folders.make();
+    const { engine, plan, network: ensureNetwork, clock } = this.#options;
+    await Promise.all([
+      ensureNetwork(),
+      this.#ensureCreation().then(({ isThere: created }) => created),
+    ]);
+    this.#mountedDirs.make();
     await engine.docker
       .getContainer(this.containerName)
       .start()
       .catch((error: unknown) => {
         if (statusOf(error) !== 304) throw discoveryError('started', error);
       });
-    const health = `http://127.0.0.1:${plan.discoveryPort}/health`;
-    const answers = async (): Promise<true | undefined> => {
-      if ((await ask(health))?.status === 200) return true;
+    const healthUrl = `http://127.0.0.1:${plan.discoveryPort}/health`;
+    const checkHealth = async (): Promise<true | undefined> => {
+      if ((await ask(healthUrl))?.status === 200) return true;
       const state = (await this.look())?.State;
       // Fail now, because Docker would restart a crashing container forever.
-      if (state?.Running !== true || state.Restarting) throw await this.#died();
+      if (state?.Running !== true || state.Restarting) throw await this.#startupError();
       return undefined;
     };
-    const what = 'the discovery service to respond';
-    await poll(answers, { clock, what, timeoutMs: bootLimitMs, intervalMs: 20 });
+    const description = 'the discovery service to respond';
+    await poll(checkHealth, { clock, what: description, timeoutMs: bootLimitMs, intervalMs: 20 });
   }
 
-  async #died(): Promise<ClusterError> {
+  async #startupError(): Promise<ClusterError> {
     const container = this.#options.engine.docker.getContainer(this.containerName);
     const log = await container.logs({ stdout: true, stderr: true, tail: 3 });
     // Without a TTY, Docker prefixes each log frame with an 8-byte header. Strip it.
@@ -162,21 +168,21 @@ export class DockerDiscovery {
     }
   }
 
-  async #containerOptions(authority: string): Promise<Docker.ContainerCreateOptions> {
+  async #containerOptions(caCert: string): Promise<Docker.ContainerCreateOptions> {
     const { key, plan, image } = this.#options;
-    const network = engineName(key, undefined);
+    const networkName = engineName(key, undefined);
     const tokens = [...new Set([plan.token, ...plan.publicTokens])];
     return {
       name: this.containerName,
       Image: await image(),
-      Labels: { ...clusterLabels(key), [authorityLabel]: authority },
+      Labels: { ...clusterLabels(key), [authorityLabel]: caCert },
       Entrypoint: ['/bin/sh', '-c', '. /usr/lib/corral/take-given; exec "$0" "$@"'],
       Cmd: [
         '/usr/bin/discovery-service',
         '--addr',
         '0.0.0.0:443',
         '--plain-addr',
-        `0.0.0.0:${plainPort}`,
+        `0.0.0.0:${httpPort}`,
         '--cert-file',
         '/etc/corral/discovery.crt',
         '--key-file',
@@ -186,18 +192,18 @@ export class DockerDiscovery {
         ...tokens.flatMap((token) => ['--token', `${token}=${plan.size}`]),
       ],
       StopSignal: 'SIGTERM',
-      ExposedPorts: { [`${plainPort}/tcp`]: {} },
+      ExposedPorts: { [`${httpPort}/tcp`]: {} },
       HostConfig: {
-        NetworkMode: network,
+        NetworkMode: networkName,
         RestartPolicy: { Name: 'unless-stopped' },
-        Mounts: this.#folders.mounts,
+        Mounts: this.#mountedDirs.mounts,
         PortBindings: {
-          [`${plainPort}/tcp`]: [{ HostIp: '127.0.0.1', HostPort: String(plan.discoveryPort) }],
+          [`${httpPort}/tcp`]: [{ HostIp: '127.0.0.1', HostPort: String(plan.discoveryPort) }],
         },
       },
       NetworkingConfig: {
         EndpointsConfig: {
-          [network]: {
+          [networkName]: {
             IPAMConfig: { IPv4Address: clusterNetwork(plan.number).discovery },
             Aliases: [publicHost],
           },
@@ -208,6 +214,6 @@ export class DockerDiscovery {
 }
 
 /** Builds the same errors as for a node, although the service is not one and only starts with its cluster. */
-function discoveryError(what: string, error: unknown): ClusterError {
-  return nodeError('the discovery service', what, error);
+function discoveryError(action: string, error: unknown): ClusterError {
+  return nodeError('the discovery service', action, error);
 }

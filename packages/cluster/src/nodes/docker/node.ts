@@ -47,8 +47,8 @@ import {
 import { nameFlag, replaceNode } from '../../model/status/missing.js';
 import { specOf, upCommand } from '../../model/make-plan/up-command.js';
 
-const endLateMs = 10_000;
-const logLateMs = 5_000;
+const exitTimeoutMs = 10_000;
+const logTimeoutMs = 5_000;
 
 export class DockerNode implements NodeHandle {
   readonly cluster: string;
@@ -58,32 +58,32 @@ export class DockerNode implements NodeHandle {
   readonly doorUrls: readonly string[];
   readonly containerName: string;
   readonly devFolder: string;
-  readonly #maker: NodeMaker;
+  readonly #factory: NodeMaker;
   readonly #options: DockerNodeOptions;
-  readonly #units: KnownUnits;
+  readonly #unitCache: KnownUnits;
   readonly #starts = new Starts(this);
   /** The pending creation, start or image change of the container. Stopping the node waits for it. */
-  #coming: Promise<unknown> = Promise.resolve();
-  #making: Promise<unknown> = Promise.resolve();
+  #containerOperation: Promise<unknown> = Promise.resolve();
+  #creation: Promise<unknown> = Promise.resolve();
   /** Whether a stop was requested since the last start. The Docker daemon may not have received it yet. */
-  #isUnwanted = false;
+  #isStopRequested = false;
 
   constructor(options: DockerNodeOptions) {
     this.#options = options;
-    this.#units = new KnownUnits(options.clock, () => this.exec(['/usr/lib/corral/units']));
+    this.#unitCache = new KnownUnits(options.clock, () => this.exec(['/usr/lib/corral/units']));
     this.cluster = options.key.name;
     this.plan = options.node;
-    this.#maker = new NodeMaker(options);
-    this.containerName = this.#maker.name;
-    this.devFolder = this.#maker.folders.dev;
+    this.#factory = new NodeMaker(options);
+    this.containerName = this.#factory.name;
+    this.devFolder = this.#factory.folders.dev;
     this.clientUrls = publishedUrls(options.node);
     this.peerUrls = nodeUrls(options.node).peer;
     this.doorUrls = doorUrls(options.plan, options.node);
   }
 
   start(): Promise<void> {
-    this.#isUnwanted = false;
-    return this.#starts.join((checkWanted) => this.#startNow(checkWanted));
+    this.#isStopRequested = false;
+    return this.#starts.join((throwIfCanceled) => this.#startNow(throwIfCanceled));
   }
 
   /**
@@ -91,73 +91,73 @@ export class DockerNode implements NodeHandle {
    * this for the on-failure restart policy.
    */
   async comeBack(): Promise<void> {
-    const facts = await this.#look();
-    if (facts !== undefined && isLeftDown(facts) && !this.#isUnwanted) await this.start();
+    const info = await this.#inspectContainer();
+    if (info !== undefined && isLeftDown(info) && !this.#isStopRequested) await this.start();
   }
 
   stop(): Promise<NodeEnd> {
-    this.#unwant();
+    this.#markStopRequested();
     return this.#stopNow();
   }
 
   async stopping(): Promise<readonly string[]> {
-    const words = ['--state=deactivating', '--plain', '--no-legend', '--no-pager'];
-    const { stdout } = await this.exec(['systemctl', 'list-units', ...words]);
+    const flags = ['--state=deactivating', '--plain', '--no-legend', '--no-pager'];
+    const { stdout } = await this.exec(['systemctl', 'list-units', ...flags]);
     return stdout.split('\n').flatMap((line) => line.split(' ', 1).filter(Boolean));
   }
 
-  reboot(onEnd?: (end: NodeEnd) => void): Promise<void> {
-    this.#isUnwanted = false;
-    return this.#starts.replace(async (checkWanted) => {
-      const end = await this.#stopNow();
-      onEnd?.(end);
-      checkWanted();
-      await this.#startNow(checkWanted);
+  reboot(onStopped?: (result: NodeEnd) => void): Promise<void> {
+    this.#isStopRequested = false;
+    return this.#starts.replace(async (throwIfCanceled) => {
+      const stopResult = await this.#stopNow();
+      onStopped?.(stopResult);
+      throwIfCanceled();
+      await this.#startNow(throwIfCanceled);
     });
   }
 
   async kill(): Promise<void> {
-    await this.#endStart();
-    const facts = await this.#look();
-    if (facts === undefined) return;
-    await this.#restartBy('no');
-    if (!facts.State.Running) return;
-    await this.#end('killed', () => this.#container.kill({ signal: 'SIGKILL' }));
+    await this.#cancelStart();
+    const info = await this.#inspectContainer();
+    if (info === undefined) return;
+    await this.#setRestartPolicy('no');
+    if (!info.State.Running) return;
+    await this.#runIfPresent('killed', () => this.#container.kill({ signal: 'SIGKILL' }));
     await this.#container.wait({ condition: 'not-running' }).catch(() => undefined);
   }
 
   async pause(): Promise<void> {
-    const { state } = await this.#state();
+    const { state } = await this.#readState();
     if (state !== 'running') throw notPausable(this, state);
     await this.#container.pause().catch((error: unknown) => {
-      throw this.#failed('paused', error);
+      throw this.#wrapError('paused', error);
     });
   }
 
   async useImage(image: string): Promise<void> {
-    await this.#endStart();
-    const facts = await this.#look(false);
-    if (facts === undefined && !this.#options.isNew()) {
-      throw containerGone(this.plan, this.#options.plan);
+    await this.#cancelStart();
+    const info = await this.#inspectContainer(false);
+    if (info === undefined && !this.#options.isNew()) {
+      throw containerGoneError(this.plan, this.#options.plan);
     }
-    if (facts?.State.Running === true) throw imageInUse(this);
+    if (info?.State.Running === true) throw imageInUseError(this);
     await requireNodeImage(this.#options.engine, image);
-    this.#maker.folders.make();
-    const isUnused = facts === undefined || facts.State.Status === 'created';
-    const changed = isUnused ? this.#maker.makeAnew(facts, image) : this.#changeImage(image);
-    this.#coming = changed;
-    await changed;
+    this.#factory.folders.make();
+    const neverRan = info === undefined || info.State.Status === 'created';
+    const imageChange = neverRan ? this.#factory.makeAnew(info, image) : this.#changeImage(image);
+    this.#containerOperation = imageChange;
+    await imageChange;
   }
 
-  async restartUnit(unit: string, end: 'stop' | 'kill' = 'stop'): Promise<void> {
-    const { state } = await this.#state();
+  async restartUnit(unit: string, mode: 'stop' | 'kill' = 'stop'): Promise<void> {
+    const { state } = await this.#readState();
     if (state !== 'running') {
       throw await unitFailure(this, unit, `cannot be restarted: the node is ${state}`);
     }
-    const result = await this.exec(['/bin/sh', '-c', restartScript, unit, end]);
-    this.#units.forget();
+    const result = await this.exec(['/bin/sh', '-c', restartScript, unit, mode]);
+    this.#unitCache.forget();
     if (result.code === 0) {
-      this.#units.keep(result.stdout);
+      this.#unitCache.keep(result.stdout);
       return;
     }
     throw await unitFailure(this, unit, `failed to start (${result.stderr.trim()})`);
@@ -168,22 +168,22 @@ export class DockerNode implements NodeHandle {
    * wait for a container that is starting.
    */
   async giveUp(): Promise<void> {
-    this.#unwant();
-    await this.#making.catch(() => undefined);
+    this.#markStopRequested();
+    await this.#creation.catch(() => undefined);
   }
 
   /** Completes or rolls back an interrupted image change. */
   async settle(): Promise<void> {
-    await settleImage(this.#place);
+    await settleImage(this.#containerRef);
   }
 
   /** Kills the node, and removes its container and its volume. */
   async remove(): Promise<void> {
-    await this.#endStart();
+    await this.#cancelStart();
     await this.settle();
-    const isThere = (await this.#look()) !== undefined;
-    if (isThere) await removeContainer(this.#options.engine, this.containerName);
-    await removeVolume(this.#options.engine, this.#maker.volume);
+    const exists = (await this.#inspectContainer()) !== undefined;
+    if (exists) await removeContainer(this.#options.engine, this.containerName);
+    await removeVolume(this.#options.engine, this.#factory.volume);
   }
 
   async replaceFile(path: string, text: string): Promise<void> {
@@ -194,26 +194,26 @@ export class DockerNode implements NodeHandle {
   }
 
   async inspect(options?: InspectOptions): Promise<NodeFacts> {
-    const { state, ...facts } = await this.#state();
-    if (options?.units === false) return { state, ...facts, pid: null, root: null, units: [] };
-    if (options?.fresh === true) this.#units.forget();
+    const { state, ...info } = await this.#readState();
+    if (options?.units === false) return { state, ...info, pid: null, root: null, units: [] };
+    if (options?.fresh === true) this.#unitCache.forget();
     // A paused node cannot be queried, so report the units' last known state.
-    const isTold = options?.asTold === true && this.#units.text !== '';
-    if (state === 'running' && !isTold) await this.#units.refresh();
-    const text = state === 'running' || state === 'paused' ? this.#units.text : '';
+    const useCachedUnits = options?.asTold === true && this.#unitCache.text !== '';
+    if (state === 'running' && !useCachedUnits) await this.#unitCache.refresh();
+    const text = state === 'running' || state === 'paused' ? this.#unitCache.text : '';
     const pid = mainPid(text, options?.pidOf ?? storeUnit);
     const { file } = this.plan.cloudConfig;
     const warnings = readUnapplied(text).map((failure) => placedIn(file, failure));
-    return { state, ...facts, pid, root: null, units: readUnits(text), warnings };
+    return { state, ...info, pid, root: null, units: readUnits(text), warnings };
   }
 
   async lastLogLines(count: number, unit = storeUnit): Promise<readonly string[]> {
     // Match `_SYSTEMD_UNIT`, because `-u` would include systemd's own messages about the unit.
-    const words = ['journalctl', '-q', '-o', 'cat', '-n', String(count), `_SYSTEMD_UNIT=${unit}`];
+    const args = ['journalctl', '-q', '-o', 'cat', '-n', String(count), `_SYSTEMD_UNIT=${unit}`];
     let text = '';
     // Limit the wait, because a node that is paused in the meantime only responds once it resumes.
-    await within(this.#options.clock, logLateMs, async () => {
-      text = (await this.exec(words)).stdout;
+    await within(this.#options.clock, logTimeoutMs, async () => {
+      text = (await this.exec(args)).stdout;
     });
     return text.split('\n').filter((line) => line !== '');
   }
@@ -222,8 +222,8 @@ export class DockerNode implements NodeHandle {
    * Runs a command in the node, through `leafWrapper` because the node may still be booting. Throws
    * ClusterError E_FAILED if the node is not running.
    */
-  exec(words: readonly string[], stdin?: string): Promise<ExecResult> {
-    return execIn(this.#options.engine, this.containerName, [leaf, ...words], stdin);
+  exec(args: readonly string[], stdin?: string): Promise<ExecResult> {
+    return execIn(this.#options.engine, this.containerName, [leaf, ...args], stdin);
   }
 
   run(script: string): Promise<ExecResult> {
@@ -231,119 +231,119 @@ export class DockerNode implements NodeHandle {
   }
 
   async isRunning(): Promise<boolean> {
-    return (await this.#state()).state === 'running';
+    return (await this.#readState()).state === 'running';
   }
 
   get #container(): Docker.Container {
     return this.#options.engine.docker.getContainer(this.containerName);
   }
 
-  get #place(): ContainerPlace {
+  get #containerRef(): ContainerPlace {
     const { engine, key, node } = this.#options;
     return { engine, key, node: node.name, name: this.containerName };
   }
 
   async #stopNow(): Promise<NodeEnd> {
-    await this.#coming.catch(() => undefined);
-    const facts = await this.#look();
-    if (facts === undefined) return endedWell;
-    await this.#restartBy('no');
-    if (!facts.State.Running) return endedWell;
-    if (facts.State.Paused) await this.#end('continued', () => this.#container.unpause());
+    await this.#containerOperation.catch(() => undefined);
+    const info = await this.#inspectContainer();
+    if (info === undefined) return endedWell;
+    await this.#setRestartPolicy('no');
+    if (!info.State.Running) return endedWell;
+    if (info.State.Paused) await this.#runIfPresent('continued', () => this.#container.unpause());
     return halt(this.#container, this.#options.clock).catch((error: unknown) => {
-      throw this.#failed('stopped', error);
+      throw this.#wrapError('stopped', error);
     });
   }
 
-  async #startNow(checkWanted: () => void): Promise<void> {
+  async #startNow(throwIfCanceled: () => void): Promise<void> {
     // Wait for an image change that may be in progress.
-    await this.#coming.catch(() => undefined);
+    await this.#containerOperation.catch(() => undefined);
     // Always recover from an interrupted image change, which can also affect a node that never started.
-    const facts = await this.#look(false);
-    if (facts?.State.Paused === true) {
+    const info = await this.#inspectContainer(false);
+    if (info?.State.Paused === true) {
       await this.#container.unpause().catch((error: unknown) => {
-        throw this.#failed('continued', error);
+        throw this.#wrapError('continued', error);
       });
       // Link rules that were set while the node was paused have not been applied to it yet.
       await this.#options.onContinued(this.plan);
       return;
     }
-    checkWanted();
-    const coming = this.#bringUp(facts, checkWanted);
-    this.#coming = coming;
-    const boot = await coming;
-    checkWanted();
+    throwIfCanceled();
+    const containerStart = this.#startContainer(info, throwIfCanceled);
+    this.#containerOperation = containerStart;
+    const bootReport = await containerStart;
+    throwIfCanceled();
     await this.#options.onStarted(this.plan);
     // There is no boot report if the node was already running or rebooted by itself. Query it with
     // `wait-ready` instead.
-    const ready =
-      (await boot?.told) ??
-      (await this.run('/usr/lib/corral/wait-ready').catch((why: unknown) => why));
-    this.#units.forget();
-    checkWanted();
-    await this.#checkReady(ready);
+    const readiness =
+      (await bootReport?.told) ??
+      (await this.run('/usr/lib/corral/wait-ready').catch((error: unknown) => error));
+    this.#unitCache.forget();
+    throwIfCanceled();
+    await this.#checkReady(readiness);
   }
 
-  async #bringUp(
-    facts: Docker.ContainerInspectInfo | undefined,
-    checkWanted: () => void,
+  async #startContainer(
+    info: Docker.ContainerInspectInfo | undefined,
+    throwIfCanceled: () => void,
   ): Promise<BootReport | undefined> {
-    if (facts?.State.Running === true) return undefined;
+    if (info?.State.Running === true) return undefined;
     // Recreate a container that never ran. It holds no data, and the files for its first start may
     // be gone.
-    const isUnused = facts?.State.Status === 'created';
-    if (facts === undefined && !this.#options.isNew()) {
-      throw containerGone(this.plan, this.#options.plan);
+    const neverRan = info?.State.Status === 'created';
+    if (info === undefined && !this.#options.isNew()) {
+      throw containerGoneError(this.plan, this.#options.plan);
     }
-    this.#maker.folders.make();
-    if (facts === undefined || isUnused) await (this.#making = this.#maker.makeAnew(facts));
+    this.#factory.folders.make();
+    if (info === undefined || neverRan) await (this.#creation = this.#factory.makeAnew(info));
     else {
-      await this.#restartBy('on-failure');
-      await this.#maker.giveAgain(this.#container);
+      await this.#setRestartPolicy('on-failure');
+      await this.#factory.giveAgain(this.#container);
     }
     // Creating the container is slow and starting it is slower, so check for cancellation in between.
-    checkWanted();
-    const tells = facts === undefined || tellsBootLabel in facts.Config.Labels;
-    const boot = tells ? await this.#listen() : undefined;
+    throwIfCanceled();
+    const reportsBoot = info === undefined || tellsBootLabel in info.Config.Labels;
+    const bootReport = reportsBoot ? await this.#attachBootReport() : undefined;
     await this.#container.start().catch((error: unknown) => {
-      boot?.close();
-      if (statusOf(error) !== 304) throw this.#failed('started', error);
+      bootReport?.close();
+      if (statusOf(error) !== 304) throw this.#wrapError('started', error);
     });
-    return boot;
+    return bootReport;
   }
 
-  #listen(): Promise<BootReport> {
+  #attachBootReport(): Promise<BootReport> {
     return listenToBoot(this.#options.engine, this.#container).catch((error: unknown) => {
-      throw this.#failed('started', error);
+      throw this.#wrapError('started', error);
     });
   }
 
   async #changeImage(image: string): Promise<void> {
-    await this.#restartBy('no');
-    await changeImage(this.#place, (name) => this.#maker.make(name, image)).catch(
+    await this.#setRestartPolicy('no');
+    await changeImage(this.#containerRef, (name) => this.#factory.make(name, image)).catch(
       (error: unknown) => {
-        throw this.#failed('switched to another image', error);
+        throw this.#wrapError('switched to another image', error);
       },
     );
   }
 
-  #unwant(): void {
-    this.#isUnwanted = true;
+  #markStopRequested(): void {
+    this.#isStopRequested = true;
     this.#starts.end();
   }
 
   /** Cancels a start in progress, and waits for its pending container operation to finish. */
-  async #endStart(): Promise<void> {
-    this.#unwant();
-    await this.#coming.catch(() => undefined);
+  async #cancelStart(): Promise<void> {
+    this.#markStopRequested();
+    await this.#containerOperation.catch(() => undefined);
   }
 
   /**
    * With the policy 'no', a node that was stopped on purpose stays down, even across a restart of
    * the Docker daemon.
    */
-  async #restartBy(policy: 'no' | 'on-failure'): Promise<void> {
-    await this.#end('given a restart policy', () =>
+  async #setRestartPolicy(policy: 'no' | 'on-failure'): Promise<void> {
+    await this.#runIfPresent('given a restart policy', () =>
       this.#container.update({ RestartPolicy: { Name: policy } }),
     );
   }
@@ -352,46 +352,48 @@ export class DockerNode implements NodeHandle {
    * Inspects the node's container. Returns undefined if there is none, or if the container with
    * that name does not belong to this cluster.
    */
-  async #look(isSettled = this.#options.isNew()): Promise<Docker.ContainerInspectInfo | undefined> {
+  async #inspectContainer(
+    skipRecovery = this.#options.isNew(),
+  ): Promise<Docker.ContainerInspectInfo | undefined> {
     try {
-      const facts = await this.#container.inspect();
-      return isOf(this.#options.key, facts.Config.Labels) ? facts : undefined;
+      const info = await this.#container.inspect();
+      return isOf(this.#options.key, info.Config.Labels) ? info : undefined;
     } catch (error) {
       if (statusOf(error) === 404) {
-        if (isSettled) return undefined;
-        await this.#coming.catch(() => undefined);
+        if (skipRecovery) return undefined;
+        await this.#containerOperation.catch(() => undefined);
         await this.settle();
-        return this.#look(true);
+        return this.#inspectContainer(true);
       }
-      throw this.#failed('inspected', error);
+      throw this.#wrapError('inspected', error);
     }
   }
 
-  async #state(): Promise<Pick<NodeFacts, 'state' | 'container' | 'image' | 'code'>> {
-    const facts = await this.#look();
-    if (facts === undefined) return { state: 'stopped', container: null };
-    const { Image: image } = facts.Config;
+  async #readState(): Promise<Pick<NodeFacts, 'state' | 'container' | 'image' | 'code'>> {
+    const info = await this.#inspectContainer();
+    if (info === undefined) return { state: 'stopped', container: null };
+    const { Image: image } = info.Config;
     // The tags of Corral's images are content hashes.
     const code = /:([0-9a-f]{12})$/.exec(image)?.[1];
-    return { state: nodeStateOf(facts.State), container: facts.Id, image, code };
+    return { state: nodeStateOf(info.State), container: info.Id, image, code };
   }
 
-  async #end(what: string, act: () => Promise<unknown>): Promise<void> {
+  async #runIfPresent(action: string, operation: () => Promise<unknown>): Promise<void> {
     try {
-      await act();
+      await operation();
     } catch (error) {
       // Ignore these statuses: the container is gone or has already stopped.
-      if (![304, 404, 409].includes(statusOf(error) ?? 0)) throw this.#failed(what, error);
+      if (![304, 404, 409].includes(statusOf(error) ?? 0)) throw this.#wrapError(action, error);
     }
   }
 
-  async #checkReady(ready: unknown): Promise<void> {
-    const result = ready as ExecResult;
-    const units = readUnits(ready instanceof Error ? '' : result.stdout);
+  async #checkReady(readiness: unknown): Promise<void> {
+    const result = readiness as ExecResult;
+    const units = readUnits(readiness instanceof Error ? '' : result.stdout);
     const store = units.find((unit) => unit.name === storeUnit);
-    const isLost = store !== undefined && /^(failed|.*activating)$/.test(store.state);
-    if (!(ready instanceof Error) && result.code === 0 && !isLost) {
-      this.#units.keep(result.stdout);
+    const isStoreDown = store !== undefined && /^(failed|.*activating)$/.test(store.state);
+    if (!(readiness instanceof Error) && result.code === 0 && !isStoreDown) {
+      this.#unitCache.keep(result.stdout);
       return;
     }
     if (store !== undefined && store.state !== 'active') {
@@ -400,24 +402,25 @@ export class DockerNode implements NodeHandle {
     const { name } = this.plan;
     // The command fails when its container exits, but Docker may report the exit only later. Wait
     // for that.
-    if (ready instanceof Error || result.code > 125) {
+    if (readiness instanceof Error || result.code > 125) {
       const { clock } = this.#options;
-      await within(clock, endLateMs, (abortSignal) => this.#container.wait({ abortSignal }));
+      await within(clock, exitTimeoutMs, (abortSignal) => this.#container.wait({ abortSignal }));
     }
-    const facts = await this.#look();
-    if (facts === undefined || nodeStateOf(facts.State) !== 'running') {
-      throw endedAtBoot(name, this.containerName, facts?.State.ExitCode);
+    const info = await this.#inspectContainer();
+    if (info === undefined || nodeStateOf(info.State) !== 'running') {
+      throw exitedDuringBootError(name, this.containerName, info?.State.ExitCode);
     }
-    const why = ready instanceof Error ? ready.message : `${result.stdout}${result.stderr}`.trim();
-    throw new ClusterError('E_FAILED', `${name} failed to boot: ${why}`, {
-      details: { node: name, log: why.split('\n').slice(-5) },
+    const reason =
+      readiness instanceof Error ? readiness.message : `${result.stdout}${result.stderr}`.trim();
+    throw new ClusterError('E_FAILED', `${name} failed to boot: ${reason}`, {
+      details: { node: name, log: reason.split('\n').slice(-5) },
       remedies: [lookInside(this)],
     });
   }
 
-  #failed(what: string, error: unknown): ClusterError {
+  #wrapError(action: string, error: unknown): ClusterError {
     if (error instanceof ClusterError) return error;
-    return nodeError(this.plan.name, what, error);
+    return nodeError(this.plan.name, action, error);
   }
 }
 
@@ -425,7 +428,7 @@ export class DockerNode implements NodeHandle {
  * The error for a node whose container is gone. It is not recreated, because a member with an empty
  * log could vote twice.
  */
-function containerGone(node: NodePlan, plan: ClusterPlan): ClusterError {
+function containerGoneError(node: NodePlan, plan: ClusterPlan): ClusterError {
   const { name } = node;
   return new ClusterError(
     'E_FAILED',
@@ -440,7 +443,7 @@ function containerGone(node: NodePlan, plan: ClusterPlan): ClusterError {
   );
 }
 
-function imageInUse({ plan, cluster }: NodeHandle): ClusterError {
+function imageInUseError({ plan, cluster }: NodeHandle): ClusterError {
   const { name } = plan;
   return new ClusterError('E_FAILED', `${name} is running: stop it before changing its image`, {
     details: { node: name },
@@ -448,7 +451,7 @@ function imageInUse({ plan, cluster }: NodeHandle): ClusterError {
   });
 }
 
-function endedAtBoot(name: string, container: string, code = -1): ClusterError {
+function exitedDuringBootError(name: string, container: string, code = -1): ClusterError {
   return new ClusterError('E_FAILED', `${name} exited during boot (exit code ${code})`, {
     details: { node: name, container },
     remedies: [

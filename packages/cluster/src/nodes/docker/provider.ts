@@ -29,19 +29,24 @@ export class DockerProvider implements ClusterProvider {
     const { chooseDockerPlan } = await import('./choose-plan.js');
     checkSpec(spec);
     const etcd = spec.store === 'etcd' ? await findEtcd(spec, this.#environment) : undefined;
-    const { belongings, namesOnEngine } = await import('./engine/clusters.js');
+    const { belongings: listResources, namesOnEngine: listClusterNames } =
+      await import('./engine/clusters.js');
     const engine = await this.#connect();
     const key = { home: canonicalPath(home), name: spec.name };
-    const found = await belongings(engine, clusterFilter(key));
+    const resources = await listResources(engine, clusterFilter(key));
     // A cluster that still has its state directory may have resources. The caller may be planning
     // its replacement.
-    const isLost = !new ClusterState(home, spec.name).exists;
-    if (isLost && Object.values(found).flat().length > 0) {
-      const isWhole = (await namesOnEngine(engine, key.home)).whole.includes(spec.name);
+    const lacksStateDir = !new ClusterState(home, spec.name).exists;
+    if (lacksStateDir && Object.values(resources).flat().length > 0) {
+      const isRecoverable = (await listClusterNames(engine, key.home)).whole.includes(spec.name);
       throw new ClusterError(
         'E_CLUSTER_EXISTS',
         `"${spec.name}" has no state directory, but still has Docker resources`,
-        { remedies: [isWhole ? 'corral ls  # recovers the cluster' : 'corral gc  # removes them'] },
+        {
+          remedies: [
+            isRecoverable ? 'corral ls  # recovers the cluster' : 'corral gc  # removes them',
+          ],
+        },
       );
     }
     return chooseDockerPlan(engine, key.home, spec, readPlans(home), etcd);
@@ -51,24 +56,25 @@ export class DockerProvider implements ClusterProvider {
     home: string,
     spec: ClusterSpec,
     onStep: (step: Step) => void,
-    how?: PrepareOptions,
+    options?: PrepareOptions,
   ): Promise<void> {
     const { buildImages, findNodeImage } = await import('@corral/images');
     const engine = await this.#connect();
     if ((await findNodeImage(engine)) !== undefined) return;
-    const { checkControlGroups, readInfo } = await import('./engine/control-groups.js');
-    checkControlGroups(engine.address, await readInfo(engine));
+    const { checkControlGroups: checkCgroups, readInfo: readEngineInfo } =
+      await import('./engine/control-groups.js');
+    checkCgroups(engine.address, await readEngineInfo(engine));
     // Validate the spec first, so that the user does not wait for an image build to learn of a
     // configuration error.
     await this.choose(home, spec);
     const environment = this.#environment;
-    await buildImages(engine, { targets: ['node'], environment, onStep, ...how });
+    await buildImages(engine, { targets: ['node'], environment, onStep, ...options });
   }
 
   async systemImage(
     name: string | undefined,
     onStep: (step: Step) => void,
-    { mayBuild = true, ...how }: PrepareOptions & { readonly mayBuild?: boolean } = {},
+    { mayBuild = true, ...options }: PrepareOptions & { readonly mayBuild?: boolean } = {},
   ): Promise<string> {
     const { buildImages, findNodeImage, nodeImageReference } = await import('@corral/images');
     const engine = await this.#connect();
@@ -80,15 +86,15 @@ export class DockerProvider implements ClusterProvider {
       return tags.find((tag) => /:[0-9a-f]{12}$/.test(tag)) ?? name;
     }
     if (mayBuild && (await findNodeImage(engine)) === undefined) {
-      await buildImages(engine, { targets: ['node'], onStep, ...how });
+      await buildImages(engine, { targets: ['node'], onStep, ...options });
     }
     return nodeImageReference();
   }
 
   async preflight(plan: ClusterPlan): Promise<string> {
     const { dockerPreflight } = await import('./choose-plan.js');
-    const text = await dockerPreflight(await this.#connect(), plan);
-    return plan.etcd === undefined ? text : `${text} · ${describeEtcd(plan.etcd)}`;
+    const summary = await dockerPreflight(await this.#connect(), plan);
+    return plan.etcd === undefined ? summary : `${summary} · ${describeEtcd(plan.etcd)}`;
   }
 
   async outlives(state: ClusterState): Promise<boolean> {

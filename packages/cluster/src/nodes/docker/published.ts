@@ -8,24 +8,24 @@ import { freePort } from '../machine/new-cluster.js';
 
 /** Returns the store's client ports, the ports of the cloud-config's socket units, and the sshd port. */
 export function portsToPublish(node: NodePlan): readonly number[] {
-  const store = nodeUrls(node).client.map((url) => Number(new URL(url).port));
-  return [...new Set([...store, ...socketPorts(node, () => true), sshPort(node)])];
+  const storePorts = nodeUrls(node).client.map((url) => Number(new URL(url).port));
+  return [...new Set([...storePorts, ...socketPorts(node, () => true), sshPort(node)])];
 }
 
 /** Returns the node's ssh port. It is 22 unless the cloud-config sets another one for sshd or `sshd.socket`. */
 export function sshPort(node: NodePlan): number {
-  const bySocket = socketPorts(node, (name) => name === 'sshd.socket').at(-1);
-  return sshdPort(node) ?? bySocket ?? 22;
+  const socketPort = socketPorts(node, (name) => name === 'sshd.socket').at(-1);
+  return sshdConfigPort(node) ?? socketPort ?? 22;
 }
 
 /**
  * Returns the port from `sshd_config`. Returns undefined unless the cloud-config starts
  * `sshd.service`, because socket activation ignores that setting.
  */
-function sshdPort(node: NodePlan): number | undefined {
-  const data = userDataOf(node);
-  if (data.kind !== 'cloud-config') return undefined;
-  const steps = planCloudConfig(data.config, {}, { onFailure: () => undefined });
+function sshdConfigPort(node: NodePlan): number | undefined {
+  const userData = userDataOf(node);
+  if (userData.kind !== 'cloud-config') return undefined;
+  const steps = planCloudConfig(userData.config, {}, { onFailure: () => undefined });
   const isStarted = steps.some(
     (step) =>
       step.kind === 'unit-command' &&
@@ -44,12 +44,12 @@ function sshdPort(node: NodePlan): number | undefined {
  * Returns the ports of the selected socket units, from lines such as `ListenStream=2375` or
  * `ListenStream=0.0.0.0:2375`. (systemd.socket(5))
  */
-function socketPorts(node: NodePlan, isWanted: (name: string) => boolean): readonly number[] {
-  const data = userDataOf(node);
-  const units = data.kind === 'cloud-config' ? data.config.units : [];
+function socketPorts(node: NodePlan, matchesName: (name: string) => boolean): readonly number[] {
+  const userData = userDataOf(node);
+  const units = userData.kind === 'cloud-config' ? userData.config.units : [];
   return units
-    .filter(({ name }) => name.endsWith('.socket') && isWanted(name))
-    .flatMap(({ content, dropIns }) => [content, ...dropIns.map((one) => one.content)])
+    .filter(({ name }) => name.endsWith('.socket') && matchesName(name))
+    .flatMap(({ content, dropIns }) => [content, ...dropIns.map((dropIn) => dropIn.content)])
     .flatMap((text) => [...text.matchAll(/^ListenStream=(?:.*:)?(\d{1,5})\s*$/gm)])
     .map((match) => Number(match[1]));
 }
@@ -65,18 +65,18 @@ export function portsOfPlan({ discoveryPort, nodes }: ClusterPlan): ReadonlySet<
  */
 export async function publishPorts(
   nodes: readonly NodePlan[],
-  taken: ReadonlySet<number>,
+  reserved: ReadonlySet<number>,
 ): Promise<readonly NodePlan[]> {
-  const used = new Set(taken);
-  const placed: NodePlan[] = [];
+  const usedPorts = new Set(reserved);
+  const publishedNodes: NodePlan[] = [];
   for (const node of nodes) {
     const published: Record<string, number> = {};
     for (const port of portsToPublish(node)) {
-      published[port] = await freePort(`${node.machineId}:${port}`, used);
+      published[port] = await freePort(`${node.machineId}:${port}`, usedPorts);
     }
-    placed.push({ ...node, published });
+    publishedNodes.push({ ...node, published });
   }
-  return placed;
+  return publishedNodes;
 }
 
 /** Returns the client URLs of a node's store as seen from the host. */

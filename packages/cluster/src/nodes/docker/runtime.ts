@@ -51,27 +51,27 @@ export class DockerRuntime implements NodeRuntime {
   readonly #options: DockerRuntimeOptions;
   readonly #discovery: DockerDiscovery;
   readonly #links: DockerLinks;
-  readonly #doors: Doors;
+  readonly #clientProxies: Doors;
   readonly #nodes = new Map<string, DockerNode>();
-  readonly #mayMake: Set<string>;
+  readonly #creatableNodes: Set<string>;
   /** The image that each added node is pinned to, by node name. */
-  readonly #givenImages = new Map<string, string | undefined>();
+  readonly #pinnedImages = new Map<string, string | undefined>();
   #events: { close(): void } | undefined;
   #plan: ClusterPlan;
   #image: Promise<string> | undefined;
   #network: Promise<void> | undefined;
-  #discoveryUp = false;
-  #onOrder: (node: string) => void = () => undefined;
+  #isDiscoveryUp = false;
+  #onShutdown: (node: string) => void = () => undefined;
 
   constructor(options: DockerRuntimeOptions) {
     this.#options = options;
     const { plan } = options;
     this.#plan = plan;
-    this.#mayMake = new Set(options.isNew ? plan.nodes.map(({ name }) => name) : []);
+    this.#creatableNodes = new Set(options.isNew ? plan.nodes.map(({ name }) => name) : []);
     const image = (): Promise<string> => this.#findImage();
-    const network = (): Promise<void> => this.#ensureNetwork();
-    this.#discovery = new DockerDiscovery({ ...options, image, network });
-    const isUp = (): boolean => this.#discoveryUp;
+    const ensureNetwork = (): Promise<void> => this.#ensureNetwork();
+    this.#discovery = new DockerDiscovery({ ...options, image, network: ensureNetwork });
+    const isUp = (): boolean => this.#isDiscoveryUp;
     this.discovery = {
       mayLag: true,
       devFolder: this.#discovery.devFolder,
@@ -80,11 +80,11 @@ export class DockerRuntime implements NodeRuntime {
       },
       start: () => this.#startDiscovery(),
       stop: async () => {
-        this.#discoveryUp = false;
+        this.#isDiscoveryUp = false;
         await this.#discovery.stop();
       },
     };
-    this.#doors = new Doors(options);
+    this.#clientProxies = new Doors(options);
     this.#links = new DockerLinks({
       plan,
       run: async (name, script) => {
@@ -95,41 +95,41 @@ export class DockerRuntime implements NodeRuntime {
   }
 
   get clients(): ClientSide {
-    return this.#doors;
+    return this.#clientProxies;
   }
 
   get requests(): RequestFailures {
-    return this.#doors;
+    return this.#clientProxies;
   }
 
   async place(node: NodePlan): Promise<NodePlan> {
     const { engine, key } = this.#options;
-    this.#givenImages.set(node.name, await commonImage(engine, key));
-    const [placed = node] = await publishPorts([node], portsOfPlan(this.#plan));
-    this.#mayMake.add(node.name);
-    return placed;
+    this.#pinnedImages.set(node.name, await commonImage(engine, key));
+    const [publishedNode = node] = await publishPorts([node], portsOfPlan(this.#plan));
+    this.#creatableNodes.add(node.name);
+    return publishedNode;
   }
 
   create(node: NodePlan): DockerNode {
-    const made = new DockerNode({
+    const dockerNode = new DockerNode({
       ...this.#options,
       node,
       nodes: () => this.#plan.nodes,
       image: () => this.#findImage(),
-      givenImage: this.#givenImages.get(node.name),
+      givenImage: this.#pinnedImages.get(node.name),
       network: () => this.#ensureNetwork(),
       authority: () => this.#discovery.authority(),
       publicKey: () => Promise.resolve(ensureSshKey(this.#options.folder).publicKey),
-      isNew: () => this.#mayMake.has(node.name),
+      isNew: () => this.#creatableNodes.has(node.name),
       onStarted: async ({ name }) => {
-        this.#mayMake.delete(name);
-        await this.#doors.setUp(name, true);
+        this.#creatableNodes.delete(name);
+        await this.#clientProxies.setUp(name, true);
         await this.#links.applyAgain(name);
       },
       onContinued: ({ name }) => this.#links.apply(name),
     });
-    this.#nodes.set(node.name, made);
-    return made;
+    this.#nodes.set(node.name, dockerNode);
+    return dockerNode;
   }
 
   async remove(node: NodeHandle): Promise<void> {
@@ -143,41 +143,41 @@ export class DockerRuntime implements NodeRuntime {
   }
 
   setPlan(plan: ClusterPlan): Promise<void> {
-    this.#events ??= this.#watchStarts();
+    this.#events ??= this.#watchEvents();
     this.#plan = plan;
     this.#links.setPlan(plan);
-    return this.#doors.setPlan(plan);
+    return this.#clientProxies.setPlan(plan);
   }
 
   async setLink(link: LinkName, rule: LinkRule): Promise<void> {
-    await this.#ownerOf(link).setRule(link, rule);
-    if (this.#doors.has(link)) await this.#links.setLossOfClients(link, rule.lossRatio);
+    await this.#linkController(link).setRule(link, rule);
+    if (this.#clientProxies.has(link)) await this.#links.setLossOfClients(link, rule.lossRatio);
   }
 
   resetLink(link: LinkName): Promise<void> {
-    return this.#ownerOf(link).reset(link);
+    return this.#linkController(link).reset(link);
   }
 
   probeLink(link: LinkName): Promise<LinkProbe> {
-    return this.#ownerOf(link).probe(link);
+    return this.#linkController(link).probe(link);
   }
 
-  watchOrders(onOrder: (node: string) => void): void {
-    this.#onOrder = onOrder;
+  watchOrders(onShutdown: (node: string) => void): void {
+    this.#onShutdown = onShutdown;
   }
 
   /** Takes over the running containers of a previous cluster daemon, and clears the link rules that it had set. */
   async adopt(): Promise<void> {
-    const { folder, plan } = this.#options;
-    const { publicKey, isNew } = ensureSshKey(folder);
-    this.#discoveryUp = (await this.#discovery.look())?.State.Running === true;
+    const { folder: clusterDir, plan } = this.#options;
+    const { publicKey, isNew: isNewKey } = ensureSshKey(clusterDir);
+    this.#isDiscoveryUp = (await this.#discovery.look())?.State.Running === true;
     await Promise.all([...this.#nodes.values()].map((node) => node.settle()));
     const running: DockerNode[] = [];
     for (const node of this.#nodes.values()) if (await node.isRunning()) running.push(node);
     const names = new Set(running.map((node) => node.plan.name));
-    await Promise.all([...names].map((name) => this.#doors.setUp(name, true)));
+    await Promise.all([...names].map((name) => this.#clientProxies.setUp(name, true)));
     await this.#links.clear(plan.nodes.filter((node) => names.has(node.name)));
-    if (!isNew) return;
+    if (!isNewKey) return;
     await Promise.all(
       running.map((node) =>
         node.exec(['sh', '-c', 'cat > /etc/corral/authorized_keys'], publicKey),
@@ -187,7 +187,7 @@ export class DockerRuntime implements NodeRuntime {
 
   async close(remove: boolean): Promise<void> {
     this.#events?.close();
-    await this.#doors.close();
+    await this.#clientProxies.close();
     // Wait for containers that are being created. Otherwise they could appear after the cleanup has
     // finished.
     await Promise.all([...this.#nodes.values()].map((node) => node.giveUp()));
@@ -196,25 +196,25 @@ export class DockerRuntime implements NodeRuntime {
     else await this.discovery.stop();
   }
 
-  #ownerOf(link: LinkName): Doors | DockerLinks {
-    return this.#doors.has(link) ? this.#doors : this.#links;
+  #linkController(link: LinkName): Doors | DockerLinks {
+    return this.#clientProxies.has(link) ? this.#clientProxies : this.#links;
   }
 
   async #startDiscovery(): Promise<void> {
     // Creating the network is slow, so start it now and prepare the rest in parallel.
     this.#ensureNetwork().catch(() => undefined);
     await this.#discovery.start();
-    this.#discoveryUp = true;
+    this.#isDiscoveryUp = true;
   }
 
   /**
    * Watches the Docker events. Reapplies a node's link rules after it reboots or the Docker daemon
    * restarts, because both clear them. Also starts the nodes that a Docker restart left down.
    */
-  #watchStarts(): { close(): void } {
+  #watchEvents(): { close(): void } {
     const { engine, key, clock, logger } = this.#options;
-    const openDoor = (node: string, isUp: boolean): void => {
-      this.#doors.setUp(node, isUp).catch((error: unknown) => {
+    const setProxyState = (node: string, isUp: boolean): void => {
+      this.#clientProxies.setUp(node, isUp).catch((error: unknown) => {
         logger.warn('cannot open the client proxy of a node', {
           node,
           error: errorMessage(error),
@@ -222,7 +222,7 @@ export class DockerRuntime implements NodeRuntime {
       });
     };
     const onStart = (node: string): void => {
-      openDoor(node, true);
+      setProxyState(node, true);
       this.#links.applyAgain(node).catch((error: unknown) => {
         logger.warn('cannot apply the link rules of a restarted node', {
           node,
@@ -231,7 +231,7 @@ export class DockerRuntime implements NodeRuntime {
       });
     };
     // Start all nodes concurrently, because etcd members wait for each other.
-    const onBack = (): void => {
+    const onReconnect = (): void => {
       for (const [node, handle] of this.#nodes) {
         handle.comeBack().catch((error: unknown) => {
           logger.warn('cannot restart a node that stopped with the Docker daemon', {
@@ -243,9 +243,9 @@ export class DockerRuntime implements NodeRuntime {
     };
     return watchStarts(engine, key, clock, {
       onStart,
-      onEnd: (node) => openDoor(node, false),
-      onOrder: (node) => this.#onOrder(node),
-      onBack,
+      onEnd: (node) => setProxyState(node, false),
+      onOrder: (node) => this.#onShutdown(node),
+      onBack: onReconnect,
     });
   }
 
@@ -257,15 +257,15 @@ export class DockerRuntime implements NodeRuntime {
   }
 
   #findImage(): Promise<string> {
-    this.#image ??= this.#lookForImage();
+    this.#image ??= this.#resolveImage();
     this.#image.catch(() => (this.#image = undefined));
     return this.#image;
   }
 
-  async #lookForImage(): Promise<string> {
+  async #resolveImage(): Promise<string> {
     const { engine, image } = this.#options;
-    const found = image ?? (await findNodeImage(engine));
-    if (found !== undefined) return found;
+    const reference = image ?? (await findNodeImage(engine));
+    if (reference !== undefined) return reference;
     throw new ClusterError('E_IMAGE_MISSING', 'the node image is not on this machine', {
       remedies: ['corral image build node', 'corral image load FILE.tar'],
     });

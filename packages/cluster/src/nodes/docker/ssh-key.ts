@@ -10,17 +10,17 @@ const algorithm = 'ssh-ed25519';
  * Returns the cluster's public key in authorized_keys format. `isNew` is true if this call
  * generated the key pair.
  */
-export function ensureSshKey(clusterFolder: string): {
+export function ensureSshKey(clusterDir: string): {
   readonly publicKey: string;
   readonly isNew: boolean;
 } {
-  const folder = join(clusterFolder, 'ssh');
-  const path = join(folder, 'id_ed25519');
+  const sshDir = join(clusterDir, 'ssh');
+  const path = join(sshDir, 'id_ed25519');
   if (existsSync(`${path}.pub`)) {
     return { publicKey: readFileSync(`${path}.pub`, 'utf8').trim(), isNew: false };
   }
   const { privateText, publicKey } = generateSshKey('corral');
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  mkdirSync(sshDir, { recursive: true, mode: 0o700 });
   writeFileSync(path, privateText, { mode: 0o600 });
   // Write the public key last, so that its presence implies that both files exist.
   writeFileSync(`${path}.pub`, `${publicKey}\n`, { mode: 0o644 });
@@ -33,43 +33,45 @@ export function generateSshKey(comment: string): {
   readonly publicKey: string;
 } {
   const jwk = generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' });
-  const open = Buffer.from(jwk.x ?? '', 'base64url');
+  const publicBytes = Buffer.from(jwk.x ?? '', 'base64url');
   const seed = Buffer.from(jwk.d ?? '', 'base64url');
-  const publicBlob = Buffer.concat([field(algorithm), field(open)]);
-  const check = randomBytes(4);
-  const secret = Buffer.concat([
-    check,
-    check,
+  const publicBlob = Buffer.concat([encodeString(algorithm), encodeString(publicBytes)]);
+  const checkBytes = randomBytes(4);
+  const privateSection = Buffer.concat([
+    checkBytes,
+    checkBytes,
     publicBlob,
-    field(Buffer.concat([seed, open])),
-    field(comment),
+    encodeString(Buffer.concat([seed, publicBytes])),
+    encodeString(comment),
   ]);
   const padding = Buffer.from(
-    Array.from({ length: (8 - (secret.length % 8)) % 8 }, (_, i) => i + 1),
+    Array.from({ length: (8 - (privateSection.length % 8)) % 8 }, (_, i) => i + 1),
   );
   const body = Buffer.concat([
     Buffer.from('openssh-key-v1\0'),
-    field('none'),
-    field('none'),
-    field(''),
-    number(1),
-    field(publicBlob),
-    field(Buffer.concat([secret, padding])),
+    encodeString('none'),
+    encodeString('none'),
+    encodeString(''),
+    encodeUint32(1),
+    encodeString(publicBlob),
+    encodeString(Buffer.concat([privateSection, padding])),
   ]);
   const lines = body.toString('base64').match(/.{1,70}/g) ?? [];
-  const [begin, end] = ['BEGIN', 'END'].map((word) => `-----${word} OPENSSH PRIVATE KEY-----`);
+  const [header, footer] = ['BEGIN', 'END'].map(
+    (marker) => `-----${marker} OPENSSH PRIVATE KEY-----`,
+  );
   return {
-    privateText: [begin, ...lines, end, ''].join('\n'),
+    privateText: [header, ...lines, footer, ''].join('\n'),
     publicKey: `${algorithm} ${publicBlob.toString('base64')} ${comment}`,
   };
 }
 
-function field(value: string | Buffer): Buffer {
+function encodeString(value: string | Buffer): Buffer {
   const bytes = Buffer.from(value);
-  return Buffer.concat([number(bytes.length), bytes]);
+  return Buffer.concat([encodeUint32(bytes.length), bytes]);
 }
 
-function number(value: number): Buffer {
+function encodeUint32(value: number): Buffer {
   const bytes = Buffer.alloc(4);
   bytes.writeUInt32BE(value);
   return bytes;

@@ -15,7 +15,7 @@ import type { Clock } from '@corral/kit';
 type Address = { readonly host: string; readonly port: number };
 
 /** The listen backlog. Linux queues one more connection than this. */
-const queueMax = 1;
+const backlog = 1;
 
 /**
  * How long to wait before treating a local connection attempt as dropped. The kernel responds at
@@ -26,31 +26,31 @@ export const silentMs = 150;
 /** Resolves once connection attempts to `address` hang. Returns a function that frees the address. */
 export async function listenDeaf(address: Address, clock: Clock): Promise<() => Promise<void>> {
   const server = createServer();
-  server.listen({ ...address, backlog: queueMax });
+  server.listen({ ...address, backlog });
   await once(server, 'listening');
-  const filling = Array.from({ length: queueMax + 1 }, () => connect(address));
-  const filled = Promise.all(filling.map((socket) => dialled(socket, clock)));
+  const fillerSockets = Array.from({ length: backlog + 1 }, () => connect(address));
+  const queueFilled = Promise.all(fillerSockets.map((socket) => waitForConnect(socket, clock)));
   // Node.js starts the connections in the next tick. Another program that connects before then
   // enters the queue, and believes that it is connected.
   await new Promise<void>((resolve) => process.nextTick(resolve));
-  let letGo = (): Promise<void> => Promise.resolve();
-  const leave = (): Promise<void> => {
-    for (const socket of filling) socket.destroy();
-    return letGo();
+  let release = (): Promise<void> => Promise.resolve();
+  const close = (): Promise<void> => {
+    for (const socket of fillerSockets) socket.destroy();
+    return release();
   };
   try {
-    const holder = hold(server);
-    letGo = holder.letGo;
-    await Promise.all([holder.started, filled]);
-    return leave;
+    const listenerProcess = moveToChildProcess(server);
+    release = listenerProcess.letGo;
+    await Promise.all([listenerProcess.started, queueFilled]);
+    return close;
   } catch (error) {
-    await leave();
+    await close();
     throw error;
   }
 }
 
 /** Resolves on connect, or after a timeout, which means that other connections have already filled the queue. */
-function dialled(socket: Socket, clock: Clock): Promise<void> {
+function waitForConnect(socket: Socket, clock: Clock): Promise<void> {
   return new Promise((resolve, reject) => {
     const timer = setPauseAwareTimer(clock, silentMs, resolve);
     socket.once('connect', resolve);
@@ -59,28 +59,28 @@ function dialled(socket: Socket, clock: Clock): Promise<void> {
   });
 }
 
-type Holder = { readonly started: Promise<unknown>; readonly letGo: () => Promise<void> };
+type ListenerProcess = { readonly started: Promise<unknown>; readonly letGo: () => Promise<void> };
 
 /** Passes the listening socket to a child process, which never accepts a connection. */
-function hold(server: Server): Holder {
+function moveToChildProcess(server: Server): ListenerProcess {
   try {
-    const holder = spawn('cat', { stdio: ['pipe', 'ignore', 'ignore', descriptorOf(server)] });
-    const gone = new Promise<void>((resolve) => {
-      holder.once('exit', () => resolve());
-      holder.once('error', () => resolve());
+    const child = spawn('cat', { stdio: ['pipe', 'ignore', 'ignore', getFileDescriptor(server)] });
+    const exited = new Promise<void>((resolve) => {
+      child.once('exit', () => resolve());
+      child.once('error', () => resolve());
     });
-    const letGo = (): Promise<void> => {
-      holder.kill('SIGKILL');
-      return gone;
+    const release = (): Promise<void> => {
+      child.kill('SIGKILL');
+      return exited;
     };
-    return { started: once(holder, 'spawn'), letGo };
+    return { started: once(child, 'spawn'), letGo: release };
   } finally {
     // Close this process's copy. The child has inherited the socket by now, unless spawning failed.
     server.close();
   }
 }
 
-function descriptorOf(server: Server): number {
+function getFileDescriptor(server: Server): number {
   const { _handle: handle } = server as unknown as { readonly _handle: { readonly fd: number } };
   return handle.fd;
 }

@@ -11,22 +11,22 @@ import type {
 import { WaitingFailures } from './waiting-failures.js';
 
 export class DoorWitness {
-  readonly #members: () => readonly string[];
+  readonly #memberUrls: () => readonly string[];
   readonly #killLeader: KillLeader;
-  #witness: LinkWitness | undefined;
-  readonly #waiting = new WaitingFailures();
+  #faultProxy: LinkWitness | undefined;
+  readonly #pendingFaults = new WaitingFailures();
 
   /** `memberUrls` returns the URLs that the client proxies forward to. */
-  constructor(members: () => readonly string[], killLeader: KillLeader) {
-    this.#members = members;
+  constructor(memberUrls: () => readonly string[], killLeader: KillLeader) {
+    this.#memberUrls = memberUrls;
     this.#killLeader = killLeader;
   }
 
   async load(): Promise<void> {
     const { LinkWitness } = await import('@corral/witness');
-    this.#witness ??= new LinkWitness({
+    this.#faultProxy ??= new LinkWitness({
       clock: systemClock,
-      members: this.#members,
+      members: this.#memberUrls,
       killLeader: this.#killLeader,
     });
   }
@@ -36,18 +36,18 @@ export class DoorWitness {
    * client. Returns undefined if the fault proxy is not loaded yet.
    */
   before(member: Socket, url: string): LocalEnd | undefined {
-    return this.#witness?.before(member, url);
+    return this.#faultProxy?.before(member, url);
   }
 
   /** Injects a request fault. Resolves when a matching request has arrived or the fault is canceled. */
-  failNext(order: FailureOrder): Promise<FailureOutcome> {
-    if (this.#witness !== undefined) return this.#waiting.ask(this.#witness, order);
+  failNext(fault: FailureOrder): Promise<FailureOutcome> {
+    if (this.#faultProxy !== undefined) return this.#pendingFaults.ask(this.#faultProxy, fault);
     return Promise.reject(
       new Error('cannot inject a request fault: the fault-injection proxy has not been started'),
     );
   }
 
   forget(): void {
-    this.#waiting.forget();
+    this.#pendingFaults.forget();
   }
 }

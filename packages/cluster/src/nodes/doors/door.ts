@@ -15,9 +15,9 @@ import { listenDeaf, silentMs } from './deaf-listener.js';
 export type DoorPlan = {
   readonly host: string;
   /** The ports that the proxy listens on, each with the address that it forwards to. */
-  readonly targets: readonly { readonly port: number; readonly to: Target }[];
+  readonly targets: readonly { readonly port: number; readonly to: Address }[];
 };
-type Target = { readonly host: string; readonly port: number };
+type Address = { readonly host: string; readonly port: number };
 
 export type DoorState = {
   /** Whether the node's store is serving. */
@@ -38,54 +38,56 @@ export type DoorSeams = {
 };
 
 /** How a port treats connection attempts: `open` accepts them, `deaf` lets them hang, and `shut` refuses them. */
-type Way = 'open' | 'deaf' | 'shut';
+type ListenerMode = 'open' | 'deaf' | 'shut';
 
 export class Door {
   readonly plan: DoorPlan;
-  readonly #seams: DoorSeams;
-  readonly #entries: readonly Entry[];
-  readonly #pairs = new Set<RelayedPair>();
-  readonly #unwatched = new Set<RelayedPair>();
+  readonly #dependencies: DoorSeams;
+  readonly #listeners: readonly PortListener[];
+  readonly #connections = new Set<RelayedPair>();
+  readonly #unwatchedConnections = new Set<RelayedPair>();
   /** The open client sockets. Some never send data, such as Corral's own probes. */
-  readonly #open = new Set<Socket>();
+  readonly #clientSockets = new Set<Socket>();
   #wasUsed = false;
   #state: DoorState = { isUp: false, there: passRule, back: passRule };
 
-  constructor(plan: DoorPlan, seams: DoorSeams) {
+  constructor(plan: DoorPlan, dependencies: DoorSeams) {
     this.plan = plan;
-    this.#seams = seams;
-    this.#entries = plan.targets.map(
-      ({ port, to }) =>
-        new Entry({ host: plan.host, port }, seams.clock, (accepted) => this.#pass(accepted, to)),
+    this.#dependencies = dependencies;
+    this.#listeners = plan.targets.map(
+      ({ port, to: address }) =>
+        new PortListener({ host: plan.host, port }, dependencies.clock, (accepted) =>
+          this.#relay(accepted, address),
+        ),
     );
   }
 
   /** The number of connections that bypass the fault proxy. */
   get unwatched(): number {
-    return this.#unwatched.size;
+    return this.#unwatchedConnections.size;
   }
 
   /** Whether a client has sent data through this proxy. */
   get isUsed(): boolean {
-    return this.#wasUsed || [...this.#open].some(({ bytesRead }) => bytesRead > 0);
+    return this.#wasUsed || [...this.#clientSockets].some(({ bytesRead }) => bytesRead > 0);
   }
 
   /** The URLs that this proxy forwards to. */
   get urls(): readonly string[] {
-    return this.plan.targets.map(({ to }) => urlOf(to));
+    return this.plan.targets.map(({ to: address }) => toUrl(address));
   }
 
   /** Applies `state`. Resolves once it is in effect for new connections. */
   async set(state: DoorState): Promise<void> {
     this.#state = state;
-    for (const pair of this.#pairs) pair.setRules(state.there, state.back);
-    const way = wayOf(state);
-    await Promise.all(this.#entries.map((entry) => entry.become(way)));
+    for (const connection of this.#connections) connection.setRules(state.there, state.back);
+    const mode = toListenerMode(state);
+    await Promise.all(this.#listeners.map((listener) => listener.become(mode)));
   }
 
   /** Resets both sides of every connection. */
   reset(): void {
-    for (const pair of this.#pairs) pair.reset();
+    for (const connection of this.#connections) connection.reset();
   }
 
   /** Probes the proxy with a bare TCP connect, because the protocol on the connection may be encrypted. */
@@ -93,52 +95,52 @@ export class Door {
     const { host, targets } = this.plan;
     return new Promise((resolve) => {
       const socket = connect({ host, port: targets[0]?.port ?? 0 });
-      const end = (result: LinkProbe): void => {
+      const finish = (result: LinkProbe): void => {
         timer.cancel();
         socket.destroy();
         resolve(result);
       };
-      const timer = setPauseAwareTimer(this.#seams.clock, silentMs, () => end('silent'));
-      socket.on('connect', () => end('passes'));
+      const timer = setPauseAwareTimer(this.#dependencies.clock, silentMs, () => finish('silent'));
+      socket.on('connect', () => finish('passes'));
       socket.on('error', (error) =>
-        end(systemErrorCode(error) === 'ECONNREFUSED' ? 'refused' : 'silent'),
+        finish(systemErrorCode(error) === 'ECONNREFUSED' ? 'refused' : 'silent'),
       );
     });
   }
 
   async close(): Promise<void> {
-    for (const pair of this.#pairs) pair.destroy();
-    await Promise.all(this.#entries.map((entry) => entry.become('shut')));
+    for (const connection of this.#connections) connection.destroy();
+    await Promise.all(this.#listeners.map((listener) => listener.become('shut')));
   }
 
-  #pass(accepted: Socket, to: Target): void {
-    this.#open.add(accepted);
+  #relay(accepted: Socket, address: Address): void {
+    this.#clientSockets.add(accepted);
     accepted.once('close', () => {
-      this.#open.delete(accepted);
+      this.#clientSockets.delete(accepted);
       this.#wasUsed ||= accepted.bytesRead > 0;
     });
-    const target = connect({ ...to, allowHalfOpen: true, noDelay: true });
+    const target = connect({ ...address, allowHalfOpen: true, noDelay: true });
     accepted.on('error', () => target.destroy());
     target.once('error', () => resetConnection(accepted));
     target.once('connect', () => {
       target.removeAllListeners('error');
       accepted.removeAllListeners('error');
-      const watched = this.#seams.watch(target, urlOf(to));
-      const ends = { accepted, target: watched ?? target, ...this.#seams };
-      const pair = new RelayedPair(ends, () => {
-        this.#pairs.delete(pair);
-        this.#unwatched.delete(pair);
+      const intercepted = this.#dependencies.watch(target, toUrl(address));
+      const options = { accepted, target: intercepted ?? target, ...this.#dependencies };
+      const connection = new RelayedPair(options, () => {
+        this.#connections.delete(connection);
+        this.#unwatchedConnections.delete(connection);
       });
-      this.#pairs.add(pair);
-      if (watched === undefined) this.#unwatched.add(pair);
-      pair.setRules(this.#state.there, this.#state.back);
-      pair.start();
+      this.#connections.add(connection);
+      if (intercepted === undefined) this.#unwatchedConnections.add(connection);
+      connection.setRules(this.#state.there, this.#state.back);
+      connection.start();
     });
   }
 }
 
 /** Formats the address as the URL by which the daemon knows the member. */
-function urlOf({ host, port }: Target): string {
+function toUrl({ host, port }: Address): string {
   return `http://${host}:${port}`;
 }
 
@@ -146,44 +148,44 @@ function urlOf({ host, port }: Target): string {
  * A cut in either direction makes connection attempts hang, because both a handshake and a refusal
  * need a round trip.
  */
-function wayOf({ isUp, there, back }: DoorState): Way {
-  if (there.cut || back.cut) return 'deaf';
-  return isUp && !there.refuse && !back.refuse ? 'open' : 'shut';
+function toListenerMode({ isUp, there: toNode, back: toClient }: DoorState): ListenerMode {
+  if (toNode.cut || toClient.cut) return 'deaf';
+  return isUp && !toNode.refuse && !toClient.refuse ? 'open' : 'shut';
 }
 
 /** The listener on one port of a client proxy. */
-class Entry {
-  readonly #address: Target;
+class PortListener {
+  readonly #address: Address;
   readonly #clock: Clock;
   readonly #onConnection: (accepted: Socket) => void;
-  #wanted: Way = 'shut';
-  #way: Way = 'shut';
-  #leave: () => Promise<void> = () => Promise.resolve();
-  #turning: Promise<void> = Promise.resolve();
+  #desiredMode: ListenerMode = 'shut';
+  #mode: ListenerMode = 'shut';
+  #closeListener: () => Promise<void> = () => Promise.resolve();
+  #transition: Promise<void> = Promise.resolve();
 
-  constructor(address: Target, clock: Clock, onConnection: (accepted: Socket) => void) {
+  constructor(address: Address, clock: Clock, onConnection: (accepted: Socket) => void) {
     this.#address = address;
     this.#clock = clock;
     this.#onConnection = onConnection;
   }
 
   /** Switches to `mode`. Transitions run one at a time, and a mode that has been superseded is skipped. */
-  become(way: Way): Promise<void> {
-    this.#wanted = way;
-    const turned = this.#turning.then(() => this.#turn());
-    this.#turning = turned.catch(() => undefined);
-    return turned;
+  become(mode: ListenerMode): Promise<void> {
+    this.#desiredMode = mode;
+    const transition = this.#transition.then(() => this.#applyMode());
+    this.#transition = transition.catch(() => undefined);
+    return transition;
   }
 
-  async #turn(): Promise<void> {
-    const way = this.#wanted;
-    if (way === this.#way) return;
-    await this.#leave();
-    this.#leave = () => Promise.resolve();
-    this.#way = 'shut';
-    if (way === 'open') this.#leave = await this.#listen();
-    if (way === 'deaf') this.#leave = await listenDeaf(this.#address, this.#clock);
-    this.#way = way;
+  async #applyMode(): Promise<void> {
+    const mode = this.#desiredMode;
+    if (mode === this.#mode) return;
+    await this.#closeListener();
+    this.#closeListener = () => Promise.resolve();
+    this.#mode = 'shut';
+    if (mode === 'open') this.#closeListener = await this.#listen();
+    if (mode === 'deaf') this.#closeListener = await listenDeaf(this.#address, this.#clock);
+    this.#mode = mode;
   }
 
   async #listen(): Promise<() => Promise<void>> {

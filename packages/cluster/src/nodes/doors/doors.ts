@@ -20,23 +20,23 @@ import type { DoorPlan, DoorState } from './door.js';
 import type { Answer, Order, Request, RouteWish, Wish } from './orders.js';
 import { planDoor } from './plan-door.js';
 
-type Waiting = {
+type PendingCall = {
   readonly resolve: (result: unknown) => void;
-  readonly reject: (why: Error) => void;
+  readonly reject: (error: Error) => void;
 };
 
-const shut: DoorState = { isUp: false, there: passRule, back: passRule };
+const initialState: DoorState = { isUp: false, there: passRule, back: passRule };
 
 export class Doors implements ClientSide, RequestFailures {
   readonly #logger: Logger;
   readonly #states = new Map<string, DoorState>();
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #pendingCalls = new Map<number, PendingCall>();
   #plan: ClusterPlan;
   /** Set once the fault proxy has been enabled by `watch`. */
   #killLeader: KillLeader | undefined;
   #ports: readonly number[] = [];
   #route: (() => readonly string[]) | undefined;
-  #thread: Worker | undefined;
+  #worker: Worker | undefined;
   #lastId = 0;
 
   constructor({ plan, logger }: { readonly plan: ClusterPlan; readonly logger: Logger }) {
@@ -47,18 +47,18 @@ export class Doors implements ClientSide, RequestFailures {
   /** Updates the proxies after nodes were added or removed. */
   async setPlan(plan: ClusterPlan): Promise<void> {
     const names = plan.nodes.map(({ name }) => name);
-    const gone = [...this.#states.keys()].filter((node) => !names.includes(node));
+    const removedNodes = [...this.#states.keys()].filter((node) => !names.includes(node));
     this.#plan = plan;
-    for (const node of gone) this.#states.delete(node);
+    for (const node of removedNodes) this.#states.delete(node);
     await Promise.all([
-      ...gone.map((node) => this.#tell({ kind: 'remove', node })),
-      ...names.map((node) => this.#change(node, {})),
+      ...removedNodes.map((node) => this.#send({ kind: 'remove', node })),
+      ...names.map((node) => this.#updateState(node, {})),
     ]);
   }
 
   /** Makes a node's proxy accept connections while its store is serving, and refuse them otherwise. */
   setUp(node: string, isUp: boolean): Promise<void> {
-    return this.#change(node, { isUp });
+    return this.#updateState(node, { isUp });
   }
 
   async servePorts(ports: readonly number[], route: () => readonly string[]): Promise<void> {
@@ -66,26 +66,26 @@ export class Doors implements ClientSide, RequestFailures {
     // to boot it.
     if (this.#ports.length > 0) return;
     this.#route = route;
-    await this.#tell({ kind: 'ports', ports }).catch((error: unknown) => {
+    await this.#send({ kind: 'ports', ports }).catch((error: unknown) => {
       throw new ClusterError('E_PORT_TAKEN', `cannot listen on --port: ${errorMessage(error)}`);
     });
     this.#ports = ports;
   }
 
   async isUsed(): Promise<boolean> {
-    const isUnseen = this.#plan.nodes.some((node) => {
+    const hasUnobservedClients = this.#plan.nodes.some((node) => {
       const urls = nodeUrls(node).client;
-      const hasDoor = this.#planOf(node.name) !== undefined;
-      return urls.some((url) => !hasDoor || url.startsWith('https:'));
+      const hasProxy = this.#findProxyPlan(node.name) !== undefined;
+      return urls.some((url) => !hasProxy || url.startsWith('https:'));
     });
-    return isUnseen || ((await this.#tell({ kind: 'used' })) as boolean);
+    return hasUnobservedClients || ((await this.#send({ kind: 'used' })) as boolean);
   }
 
   /** Whether the link connects clients to a node, as opposed to two nodes. */
   has({ from, to }: LinkName): boolean {
     // A cloud-config may have named a node "client".
-    const isNode = this.#plan.nodes.some(({ name }) => name === client);
-    return !isNode && (from === client || to === client);
+    const isNodeName = this.#plan.nodes.some(({ name }) => name === client);
+    return !isNodeName && (from === client || to === client);
   }
 
   /**
@@ -93,122 +93,125 @@ export class Doors implements ClientSide, RequestFailures {
    * the node has no client proxy.
    */
   async setRule(link: LinkName, rule: LinkRule): Promise<void> {
-    const node = nodeOf(link);
-    if (this.#planOf(node) === undefined)
-      throw new ClusterError('E_FAULT_UNAVAILABLE', noDoor(node));
-    return this.#change(node, link.from === client ? { there: rule } : { back: rule });
+    const node = nodeOnLink(link);
+    if (this.#findProxyPlan(node) === undefined)
+      throw new ClusterError('E_FAULT_UNAVAILABLE', noProxyMessage(node));
+    return this.#updateState(node, link.from === client ? { there: rule } : { back: rule });
   }
 
   async reset(link: LinkName): Promise<void> {
-    await this.#tell({ kind: 'reset', node: nodeOf(link) });
+    await this.#send({ kind: 'reset', node: nodeOnLink(link) });
   }
 
   async probe(link: LinkName): Promise<LinkProbe> {
-    return ((await this.#tell({ kind: 'probe', node: nodeOf(link) })) ?? 'refused') as LinkProbe;
+    return ((await this.#send({ kind: 'probe', node: nodeOnLink(link) })) ??
+      'refused') as LinkProbe;
   }
 
   async watch(killLeader: KillLeader): Promise<void> {
-    if (!this.#plan.nodes.some(({ name }) => this.#planOf(name) !== undefined)) {
+    if (!this.#plan.nodes.some(({ name }) => this.#findProxyPlan(name) !== undefined)) {
       const message =
         'cannot inject a request fault: clients connect to the members directly, without a client proxy';
       throw new ClusterError('E_FAULT_UNAVAILABLE', message);
     }
     this.#killLeader = killLeader;
-    await this.#tell({ kind: 'watch' });
+    await this.#send({ kind: 'watch' });
   }
 
-  async failNext(failure: FailureOrder): Promise<FailureOutcome> {
-    return (await this.#tell({ kind: 'fail', failure })) as FailureOutcome;
+  async failNext(fault: FailureOrder): Promise<FailureOutcome> {
+    return (await this.#send({ kind: 'fail', failure: fault })) as FailureOutcome;
   }
 
   async forget(): Promise<void> {
-    if (this.#killLeader !== undefined) await this.#tell({ kind: 'forget' });
+    if (this.#killLeader !== undefined) await this.#send({ kind: 'forget' });
   }
 
   async unwatched(): Promise<number> {
-    return (await this.#tell({ kind: 'unwatched' })) as number;
+    return (await this.#send({ kind: 'unwatched' })) as number;
   }
 
   async close(): Promise<void> {
-    const thread = this.#thread;
-    this.#thread = undefined;
-    thread?.removeAllListeners('exit');
-    await thread?.terminate();
+    const worker = this.#worker;
+    this.#worker = undefined;
+    worker?.removeAllListeners('exit');
+    await worker?.terminate();
   }
 
-  async #change(node: string, change: Partial<DoorState>): Promise<void> {
-    const state = { ...(this.#states.get(node) ?? shut), ...change };
+  async #updateState(node: string, change: Partial<DoorState>): Promise<void> {
+    const state = { ...(this.#states.get(node) ?? initialState), ...change };
     this.#states.set(node, state);
-    const plan = this.#planOf(node);
-    if (plan !== undefined) await this.#tell({ kind: 'set', node, plan, state });
+    const plan = this.#findProxyPlan(node);
+    if (plan !== undefined) await this.#send({ kind: 'set', node, plan, state });
   }
 
-  #planOf(node: string): DoorPlan | undefined {
-    const found = this.#plan.nodes.find(({ name }) => name === node);
-    return found === undefined ? undefined : planDoor(this.#plan, found);
+  #findProxyPlan(node: string): DoorPlan | undefined {
+    const nodePlan = this.#plan.nodes.find(({ name }) => name === node);
+    return nodePlan === undefined ? undefined : planDoor(this.#plan, nodePlan);
   }
 
-  #tell(order: Order): Promise<unknown> {
-    this.#thread ??= this.#start();
+  #send(command: Order): Promise<unknown> {
+    this.#worker ??= this.#startWorker();
     this.#lastId += 1;
-    const request: Request = { id: this.#lastId, order };
-    this.#thread.postMessage(request);
-    return new Promise((resolve, reject) => this.#waiting.set(request.id, { resolve, reject }));
+    const request: Request = { id: this.#lastId, order: command };
+    this.#worker.postMessage(request);
+    return new Promise((resolve, reject) =>
+      this.#pendingCalls.set(request.id, { resolve, reject }),
+    );
   }
 
-  #start(): Worker {
+  #startWorker(): Worker {
     // Do not inherit this process's Node.js options, because `--conditions` could make the worker
     // load different code.
-    const thread = new Worker(findInstallation().doors, { execArgv: [] });
-    let hasAnswered = false;
-    thread.on('message', (message: Answer | Wish | RouteWish) => {
+    const worker = new Worker(findInstallation().doors, { execArgv: [] });
+    let hasResponded = false;
+    worker.on('message', (message: Answer | Wish | RouteWish) => {
       if ('wantsRoute' in message) {
-        this.#tell({ kind: 'route', urls: this.#route?.() ?? [] }).catch(() => undefined);
+        this.#send({ kind: 'route', urls: this.#route?.() ?? [] }).catch(() => undefined);
         return;
       }
       if ('wish' in message) {
-        void this.#fulfil(message);
+        void this.#handleKillRequest(message);
         return;
       }
       const { id, result, error } = message;
-      hasAnswered = true;
-      const waiting = this.#waiting.get(id);
-      this.#waiting.delete(id);
-      if (error === undefined) waiting?.resolve(result);
-      else waiting?.reject(new Error(error));
+      hasResponded = true;
+      const call = this.#pendingCalls.get(id);
+      this.#pendingCalls.delete(id);
+      if (error === undefined) call?.resolve(result);
+      else call?.reject(new Error(error));
     });
-    thread.on('error', (error) => {
+    worker.on('error', (error) => {
       this.#logger.error('the client proxies failed', { error: errorMessage(error) });
     });
-    thread.on('exit', () => {
-      this.#thread = undefined;
-      for (const { reject } of this.#waiting.values())
+    worker.on('exit', () => {
+      this.#worker = undefined;
+      for (const { reject } of this.#pendingCalls.values())
         reject(new Error('the client proxies stopped'));
-      this.#waiting.clear();
+      this.#pendingCalls.clear();
       // Do not restart a worker that never responded, because it probably cannot start.
-      if (!hasAnswered) return;
-      if (this.#killLeader !== undefined) this.#tell({ kind: 'watch' }).catch(() => undefined);
-      this.#tell({ kind: 'ports', ports: this.#ports }).catch(() => undefined);
+      if (!hasResponded) return;
+      if (this.#killLeader !== undefined) this.#send({ kind: 'watch' }).catch(() => undefined);
+      this.#send({ kind: 'ports', ports: this.#ports }).catch(() => undefined);
       void this.setPlan(this.#plan).catch(() => undefined);
     });
-    return thread;
+    return worker;
   }
 
-  async #fulfil({ wish, toKill }: Wish): Promise<void> {
+  async #handleKillRequest({ wish: killId, toKill: memberUrl }: Wish): Promise<void> {
     let error: string | undefined;
     try {
-      await this.#killLeader?.(toKill);
-    } catch (why) {
-      error = errorMessage(why);
+      await this.#killLeader?.(memberUrl);
+    } catch (cause) {
+      error = errorMessage(cause);
     }
-    await this.#tell({ kind: 'killed', wish, error }).catch(() => undefined);
+    await this.#send({ kind: 'killed', wish: killId, error }).catch(() => undefined);
   }
 }
 
-function nodeOf({ from, to }: LinkName): string {
+function nodeOnLink({ from, to }: LinkName): string {
   return from === client ? to : from;
 }
 
-function noDoor(node: string): string {
+function noProxyMessage(node: string): string {
   return `${node} has no client proxy, so faults cannot be injected between it and clients`;
 }

@@ -9,85 +9,88 @@ import { DoorWitness } from './door-witness.js';
 import { serveLocalPorts } from './local-ports.js';
 import type { Answer, Order, Request, RouteWish, Wish } from './orders.js';
 
-const doors = new Map<string, Door>();
-const wishes = new Map<number, (error: string | undefined) => void>();
-let lastWish = 0;
-const routeWishes: ((urls: readonly string[]) => void)[] = [];
-const witness = new DoorWitness(() => [...doors.values()].flatMap(({ urls }) => urls), killLeader);
-const seams = {
+const proxies = new Map<string, Door>();
+const pendingKills = new Map<number, (error: string | undefined) => void>();
+let lastKillId = 0;
+const pendingRoutes: ((urls: readonly string[]) => void)[] = [];
+const faultProxy = new DoorWitness(
+  () => [...proxies.values()].flatMap(({ urls }) => urls),
+  killLeader,
+);
+const dependencies = {
   clock: systemClock,
   prng: randomPrng(),
-  watch: witness.before.bind(witness),
+  watch: faultProxy.before.bind(faultProxy),
 };
 
-async function obey(order: Order): Promise<unknown> {
-  switch (order.kind) {
+async function handleCommand(command: Order): Promise<unknown> {
+  switch (command.kind) {
     case 'set':
-      return (await place(order.node, order.plan)).set(order.state);
+      return (await ensureProxy(command.node, command.plan)).set(command.state);
     case 'remove': {
-      const door = doors.get(order.node);
-      doors.delete(order.node);
-      return door?.close();
+      const proxy = proxies.get(command.node);
+      proxies.delete(command.node);
+      return proxy?.close();
     }
     case 'reset':
     case 'probe':
-      return doors.get(order.node)?.[order.kind]();
+      return proxies.get(command.node)?.[command.kind]();
     case 'watch':
-      return witness.load();
+      return faultProxy.load();
     case 'fail':
-      return witness.failNext(order.failure);
+      return faultProxy.failNext(command.failure);
     case 'forget':
-      witness.forget();
+      faultProxy.forget();
       return undefined;
     case 'unwatched':
-      return [...doors.values()].reduce((sum, door) => sum + door.unwatched, 0);
+      return [...proxies.values()].reduce((sum, proxy) => sum + proxy.unwatched, 0);
     case 'used':
-      return [...doors.values()].some((door) => door.isUsed);
+      return [...proxies.values()].some((proxy) => proxy.isUsed);
     case 'ports':
-      return serveLocalPorts(order.ports, { ...seams, route });
+      return serveLocalPorts(command.ports, { ...dependencies, route });
     case 'route':
-      return routeWishes.shift()?.(order.urls);
+      return pendingRoutes.shift()?.(command.urls);
     case 'killed':
-      return wishes.get(order.wish)?.(order.error);
+      return pendingKills.get(command.wish)?.(command.error);
     default:
-      return order satisfies never;
+      return command satisfies never;
   }
 }
 
 /** Returns the node's proxy, and replaces it first if its plan has changed. */
-async function place(node: string, plan: DoorPlan): Promise<Door> {
-  const before = doors.get(node);
-  if (before !== undefined && isDeepStrictEqual(before.plan, plan)) return before;
-  const door = new Door(plan, seams);
-  doors.set(node, door);
-  await before?.close();
-  return door;
+async function ensureProxy(node: string, plan: DoorPlan): Promise<Door> {
+  const previous = proxies.get(node);
+  if (previous !== undefined && isDeepStrictEqual(previous.plan, plan)) return previous;
+  const proxy = new Door(plan, dependencies);
+  proxies.set(node, proxy);
+  await previous?.close();
+  return proxy;
 }
 
 /** Asks the daemon for the member URLs to try, because only the daemon knows the active faults. */
 function route(): Promise<readonly string[]> {
   parentPort?.postMessage({ wantsRoute: true } satisfies RouteWish);
-  return new Promise((resolve) => routeWishes.push(resolve));
+  return new Promise((resolve) => pendingRoutes.push(resolve));
 }
 
 /** Asks the daemon to kill the member at `memberUrl`. */
-function killLeader(toKill: string): Promise<void> {
-  lastWish += 1;
-  const wish = lastWish;
-  parentPort?.postMessage({ wish, toKill } satisfies Wish);
+function killLeader(memberUrl: string): Promise<void> {
+  lastKillId += 1;
+  const killId = lastKillId;
+  parentPort?.postMessage({ wish: killId, toKill: memberUrl } satisfies Wish);
   return new Promise((resolve, reject) => {
-    wishes.set(wish, (error) => {
-      wishes.delete(wish);
+    pendingKills.set(killId, (error) => {
+      pendingKills.delete(killId);
       if (error === undefined) resolve();
       else reject(new Error(error));
     });
   });
 }
 
-parentPort?.on('message', ({ id, order }: Request) => {
-  const answer = (value: Answer): void => parentPort?.postMessage(value);
-  obey(order).then(
-    (result) => answer({ id, result }),
-    (error: unknown) => answer({ id, error: errorMessage(error) }),
+parentPort?.on('message', ({ id, order: command }: Request) => {
+  const respond = (response: Answer): void => parentPort?.postMessage(response);
+  handleCommand(command).then(
+    (result) => respond({ id, result }),
+    (error: unknown) => respond({ id, error: errorMessage(error) }),
   );
 });

@@ -8,7 +8,7 @@ import type { Clock, Prng } from '@corral/kit';
 import { passRule } from '../../model/runtime/runtime.js';
 import { RelayedPair } from '../relay/relayed-pair.js';
 
-type Seams = {
+type Dependencies = {
   readonly clock: Clock;
   readonly prng: Prng;
   /** Returns the members' client URLs in order of preference. */
@@ -16,12 +16,15 @@ type Seams = {
 };
 
 /** Listens on `ports` until this thread exits. Throws the system error if a port cannot be bound. */
-export async function serveLocalPorts(ports: readonly number[], seams: Seams): Promise<void> {
+export async function serveLocalPorts(
+  ports: readonly number[],
+  dependencies: Dependencies,
+): Promise<void> {
   const listener = await Listener.open(ports.flatMap(localhostAddresses));
-  listener.serve((accepted) => void forward(accepted, seams));
+  listener.serve((accepted) => void forward(accepted, dependencies));
 }
 
-async function forward(accepted: Socket, { clock, prng, route }: Seams): Promise<void> {
+async function forward(accepted: Socket, { clock, prng, route }: Dependencies): Promise<void> {
   for (const url of await route()) {
     const { hostname, port } = new URL(url);
     const address = { host: unbracketHost(hostname), port: Number(port) };
@@ -31,9 +34,9 @@ async function forward(accepted: Socket, { clock, prng, route }: Seams): Promise
     } catch {
       continue;
     }
-    const pair = new RelayedPair({ accepted, target, clock, prng }, () => undefined);
-    pair.setRules(passRule, passRule);
-    pair.start();
+    const connection = new RelayedPair({ accepted, target, clock, prng }, () => undefined);
+    connection.setRules(passRule, passRule);
+    connection.start();
     return;
   }
   resetConnection(accepted);

@@ -5,7 +5,7 @@ import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { nodeUrls, withHost } from '../../model/store-settings/store-urls.js';
 import type { DoorPlan } from './door.js';
 
-type Cluster = Pick<ClusterPlan, 'runtime' | 'number'>;
+type ClusterInfo = Pick<ClusterPlan, 'runtime' | 'number'>;
 
 /**
  * Plans a node's client proxy. Returns undefined if the node has no store that is reachable from
@@ -13,16 +13,16 @@ type Cluster = Pick<ClusterPlan, 'runtime' | 'number'>;
  * setup.
  */
 export function planDoor(
-  cluster: Cluster,
+  cluster: ClusterInfo,
   node: NodePlan,
-  system: string = platform(),
+  platformName: string = platform(),
 ): DoorPlan | undefined {
-  if (system !== 'linux') return undefined;
+  if (platformName !== 'linux') return undefined;
   if (node.openDoor !== undefined) {
     const to = { host: node.address, port: portBehindOpenDoor };
     return { host: '0.0.0.0', targets: [{ port: node.openDoor.port, to }] };
   }
-  const ports = new Set(nodeUrls(node).client.map(portOf));
+  const ports = new Set(nodeUrls(node).client.map(parsePort));
   const targets = [...ports].flatMap((port) => {
     if (cluster.runtime === 'process') return [{ port, to: { host: node.address, port } }];
     const published = node.published?.[port];
@@ -32,16 +32,16 @@ export function planDoor(
 }
 
 /** Returns the client URLs that reach a node through its client proxy. */
-export function doorUrls(cluster: Cluster, node: NodePlan): readonly string[] {
+export function doorUrls(cluster: ClusterInfo, node: NodePlan): readonly string[] {
   if (node.openDoor !== undefined) return [openDoorUrl(node.openDoor)];
-  const door = planDoor(cluster, node);
-  return door === undefined
+  const proxyPlan = planDoor(cluster, node);
+  return proxyPlan === undefined
     ? []
     : nodeUrls(node)
-        .client.filter((url) => door.targets.some(({ port }) => port === portOf(url)))
-        .map((url) => withHost(url, door.host));
+        .client.filter((url) => proxyPlan.targets.some(({ port }) => port === parsePort(url)))
+        .map((url) => withHost(url, proxyPlan.host));
 }
 
-function portOf(url: string): number {
+function parsePort(url: string): number {
   return Number(new URL(url).port);
 }

@@ -4,34 +4,34 @@ import type { FailureOrder, FailureOutcome } from '../../model/runtime/request-f
 
 export type FailsNext = Pick<LinkWitness, 'failNext'>;
 
-const undone = 'the fault was healed before a matching request arrived';
+const canceledMessage = 'the fault was healed before a matching request arrived';
 
 export class WaitingFailures {
   /** One cancel function for each pending fault. */
-  readonly #waiting = new Set<() => void>();
+  readonly #cancelCallbacks = new Set<() => void>();
 
   /** Injects a request fault. Resolves when a matching request has arrived or the fault is canceled. */
-  ask(witness: FailsNext, { name, kind, count }: FailureOrder): Promise<FailureOutcome> {
+  ask(injector: FailsNext, { name, kind, count }: FailureOrder): Promise<FailureOutcome> {
     return new Promise((resolve) => {
-      const next = witness.failNext(name, kind, count);
-      const forget = (): void => {
-        if (next.cancel()) resolve({ hit: null, problem: undone });
+      const pending = injector.failNext(name, kind, count);
+      const cancel = (): void => {
+        if (pending.cancel()) resolve({ hit: null, problem: canceledMessage });
       };
-      this.#waiting.add(forget);
-      void next.came.then((seen) => {
-        this.#waiting.delete(forget);
-        resolve(outcomeOf(seen));
+      this.#cancelCallbacks.add(cancel);
+      void pending.came.then((request) => {
+        this.#cancelCallbacks.delete(cancel);
+        resolve(toOutcome(request));
       });
     });
   }
 
   forget(): void {
-    for (const forget of this.#waiting) forget();
-    this.#waiting.clear();
+    for (const cancel of this.#cancelCallbacks) cancel();
+    this.#cancelCallbacks.clear();
   }
 }
 
-function outcomeOf({ text, answer, failure, problem }: Seen): FailureOutcome {
-  const hit = failure === undefined ? null : { request: text, answer: answer ?? null };
+function toOutcome({ text, answer: response, failure: fault, problem }: Seen): FailureOutcome {
+  const hit = fault === undefined ? null : { request: text, answer: response ?? null };
   return { hit, problem: problem ?? null };
 }

@@ -29,8 +29,8 @@ export type RoleForecast = {
  * The number of central nodes that `up` boots by default. A file that sets a host name is checked
  * with one node instead.
  */
-const centralUsual = 3;
-const anyCluster = { number: 2, discoveryPort: 1, token: 'forecast-1', createdAt: '' };
+const defaultCentralCount = 3;
+const placeholderInputs = { number: 2, discoveryPort: 1, token: 'forecast-1', createdAt: '' };
 
 export function forecastRole(
   file: CloudConfigFile,
@@ -40,29 +40,29 @@ export function forecastRole(
   const spec = {
     name: 'forecast',
     runtime,
-    central: centralUsual,
+    central: defaultCentralCount,
     workers: 1,
     ignoreUnknown: false,
     cloudConfigs: { [role]: file },
   };
   try {
-    return forecast(setsHostname(file) ? { ...spec, central: 1 } : spec, role);
+    return dryRunSpec(setsHostname(file) ? { ...spec, central: 1 } : spec, role);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     return { warnings: [], settings: [], refusal: error };
   }
 }
 
-function forecast(spec: ClusterSpec, role: Role): RoleForecast {
-  const { plan, warnings } = makePlan(spec, anyCluster);
+function dryRunSpec(spec: ClusterSpec, role: Role): RoleForecast {
+  const { plan, warnings } = makePlan(spec, placeholderInputs);
   checkCentralNodes(plan);
   const nodes = plan.nodes.filter((node) => node.role === role);
   const findings = nodes.flatMap((node) => inspectCloudConfig(node, spec)).map(({ text }) => text);
-  const told = warnings.map(({ text }) => text).filter((text) => !findings.includes(text));
-  const ofProcesses = plan.runtime === 'process' ? nodes.flatMap(loopbackWarnings) : [];
+  const planWarnings = warnings.map(({ text }) => text).filter((text) => !findings.includes(text));
+  const processWarnings = plan.runtime === 'process' ? nodes.flatMap(loopbackWarnings) : [];
   const variables = nodes.flatMap(({ store = {} }) => Object.keys(store));
   return {
-    warnings: [...new Set([...told, ...ofProcesses])],
+    warnings: [...new Set([...planWarnings, ...processWarnings])],
     settings: [...new Set(variables)].map((name) =>
       name.replace('ETCD_', '').toLowerCase().replaceAll('_', '-'),
     ),
@@ -70,6 +70,6 @@ function forecast(spec: ClusterSpec, role: Role): RoleForecast {
 }
 
 function setsHostname({ text }: CloudConfigFile): boolean {
-  const data = parseUserData(text);
-  return data.kind === 'cloud-config' && data.config.hostname !== '';
+  const userData = parseUserData(text);
+  return userData.kind === 'cloud-config' && userData.config.hostname !== '';
 }

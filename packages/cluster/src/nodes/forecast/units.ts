@@ -15,7 +15,7 @@ const programs = Object.fromEntries(
   programNamesIn('everywhere', 'process nodes').map((name) => [name, name]),
 );
 const machineId = '0'.repeat(32);
-const ofUnits = /^\/(etc|run)\/systemd\//;
+const unitPathPattern = /^\/(etc|run)\/systemd\//;
 
 /** Dry-runs `steps`, the plan of a cloud-config, and returns the outcome for each unit. */
 export async function forecastUnits(
@@ -27,19 +27,19 @@ export async function forecastUnits(
     writeShippedUnits(root);
     writeShippedFiles(root, {});
     const commands: UnitCommand[] = [];
-    const place = rootTarget({ root });
+    const baseTarget = rootTarget({ root });
     const target: Target = {
-      ...place,
+      ...baseTarget,
       writeFile: ({ path, bytes, mode }) =>
-        place.writeFile({ path, bytes: shownBytes(path, bytes), mode, owner: '' }),
+        baseTarget.writeFile({ path, bytes: redactContents(path, bytes), mode, owner: '' }),
       command: (command, unit) => {
         commands.push({ command, unit });
         return Promise.resolve('done');
       },
     };
     const kinds: readonly Step['kind'][] = ['file', 'mask', 'unmask', 'enable', 'unit-command'];
-    const asked = steps.filter(({ kind }) => kinds.includes(kind));
-    await applyPlan(asked, target, { onFailure: () => undefined });
+    const relevantSteps = steps.filter(({ kind }) => kinds.includes(kind));
+    await applyPlan(relevantSteps, target, { onFailure: () => undefined });
     const specifiers = { hostname, machineId, bootId: machineId };
     const isOwnServer = (path: string): boolean => isServer(path, root, programs);
     return dryRunBoot({ root, mapping: { specifiers, isOwnServer } }, commands);
@@ -52,6 +52,6 @@ export async function forecastUnits(
  * Replaces the contents of files outside the systemd directories, which may hold secrets. The dry
  * run only checks whether such a file exists and is empty.
  */
-function shownBytes(path: string, bytes: Buffer): Buffer {
-  return ofUnits.test(path) ? bytes : Buffer.alloc(Math.min(1, bytes.length), '.');
+function redactContents(path: string, bytes: Buffer): Buffer {
+  return unitPathPattern.test(path) ? bytes : Buffer.alloc(Math.min(1, bytes.length), '.');
 }

@@ -8,12 +8,12 @@ import { startAgain } from '../../model/status/boot-failure.js';
  * A function that starts a node. It calls `throwIfCanceled` after each wait, which throws
  * ClusterError E_FAILED if the node was stopped in the meantime.
  */
-export type Start = (checkWanted: () => void) => Promise<void>;
+export type StartFunction = (throwIfCanceled: () => void) => Promise<void>;
 
-type Begun = {
+type StartAttempt = {
   readonly ended: Promise<void>;
   /** The start that superseded this one, if the node was rebooted. */
-  next?: Begun;
+  next?: StartAttempt;
 };
 
 export class Starts {
@@ -22,53 +22,53 @@ export class Starts {
    * Incremented each time the node is stopped, killed or rebooted. `#cancelReason` describes the
    * last such event.
    */
-  #ends = 0;
-  #how = '';
+  #generation = 0;
+  #cancelReason = '';
   /** The start in progress, if there is one. */
-  #current: Begun | undefined;
+  #current: StartAttempt | undefined;
 
   constructor(node: NodeHandle) {
     this.#node = node;
   }
 
   /** Runs `start`, or joins the start that is already in progress. */
-  join(start: Start): Promise<void> {
-    return settled(this.#current ?? this.#begin(start));
+  join(start: StartFunction): Promise<void> {
+    return waitForLastAttempt(this.#current ?? this.#launch(start));
   }
 
   /**
    * Cancels the start in progress and runs `start` instead, for a reboot. Callers that were waiting
    * get the result of the new start.
    */
-  replace(start: Start): Promise<void> {
-    const former = this.#current;
+  replace(start: StartFunction): Promise<void> {
+    const previous = this.#current;
     this.end();
-    const next = this.#begin(start);
-    if (former !== undefined) former.next = next;
-    return settled(next);
+    const next = this.#launch(start);
+    if (previous !== undefined) previous.next = next;
+    return waitForLastAttempt(next);
   }
 
   /** Cancels the start in progress, if there is one. */
-  end(how: 'ended' | 'stopped' | 'killed' = 'ended'): void {
-    this.#how = how;
-    this.#ends += 1;
+  end(reason: 'ended' | 'stopped' | 'killed' = 'ended'): void {
+    this.#cancelReason = reason;
+    this.#generation += 1;
     this.#current = undefined;
   }
 
-  #begin(start: Start): Begun {
-    const ends = this.#ends;
-    const ended = start(() => {
-      if (ends !== this.#ends) throw this.#unwanted();
+  #launch(start: StartFunction): StartAttempt {
+    const generation = this.#generation;
+    const done = start(() => {
+      if (generation !== this.#generation) throw this.#canceledError();
     }).finally(() => {
-      if (this.#current === begun) this.#current = undefined;
+      if (this.#current === attempt) this.#current = undefined;
     });
-    const begun: Begun = { ended };
-    this.#current = begun;
-    return begun;
+    const attempt: StartAttempt = { ended: done };
+    this.#current = attempt;
+    return attempt;
   }
 
-  #unwanted(): ClusterError {
-    const message = `${this.#node.plan.name} was ${this.#how} while it was starting`;
+  #canceledError(): ClusterError {
+    const message = `${this.#node.plan.name} was ${this.#cancelReason} while it was starting`;
     return new ClusterError('E_FAILED', message, {
       remedies: [startAgain(this.#node)],
     });
@@ -76,7 +76,7 @@ export class Starts {
 }
 
 /** Returns the result of the last attempt in the chain, because a unit may reboot the node while it is booting. */
-async function settled(begun: Begun): Promise<void> {
-  await begun.ended.catch(() => undefined);
-  return begun.next === undefined ? begun.ended : settled(begun.next);
+async function waitForLastAttempt(attempt: StartAttempt): Promise<void> {
+  await attempt.ended.catch(() => undefined);
+  return attempt.next === undefined ? attempt.ended : waitForLastAttempt(attempt.next);
 }

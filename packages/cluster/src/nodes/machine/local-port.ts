@@ -38,17 +38,17 @@ export function localPortError(port: number, cause: unknown): ClusterError {
       remedies: ['use port 1024 or higher with --port'],
     });
   }
-  const holder = findHolder('127.0.0.1', port) ?? findHolder('::1', port);
-  const who = holder === undefined ? 'another process' : `"${holder.name}", pid ${holder.pid}`;
+  const owner = findHolder('127.0.0.1', port) ?? findHolder('::1', port);
+  const ownerText = owner === undefined ? 'another process' : `"${owner.name}", pid ${owner.pid}`;
   return new ClusterError(
     'E_PORT_TAKEN',
-    `localhost port ${port} is in use by ${who}. Corral does not connect to it: it may be ` +
+    `localhost port ${port} is in use by ${ownerText}. Corral does not connect to it: it may be ` +
       'your own etcd, and test suites delete keys, sometimes all of them',
     {
       cause,
-      details: { port, pid: holder?.pid },
+      details: { port, pid: owner?.pid },
       remedies: [
-        holder === undefined ? 'free the port' : `stop pid ${holder.pid}`,
+        owner === undefined ? 'free the port' : `stop pid ${owner.pid}`,
         'use another port with --port; for a stopped cluster, run corral up NAME --port N',
       ],
     },

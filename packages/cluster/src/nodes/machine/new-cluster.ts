@@ -20,11 +20,11 @@ export function newToken(name: string): string {
 export async function chooseShared(
   home: string,
   name: string,
-  used: Set<number>,
+  usedPorts: Set<number>,
   etcd: RealEtcd | undefined,
 ): Promise<Omit<Parameters<typeof makePlan>[1], 'number'>> {
   return {
-    discoveryPort: await freePort(`${home}/${name}/discovery`, used),
+    discoveryPort: await freePort(`${home}/${name}/discovery`, usedPorts),
     token: newToken(name),
     createdAt: new Date(systemClock.wallTime()).toISOString(),
     etcd,
@@ -39,13 +39,13 @@ const portMax = 31_999;
  * Picks a free port and adds it to `usedPorts`. The same seed yields the same port if that port is
  * free. Throws ClusterError E_PORT_TAKEN.
  */
-export async function freePort(seed: string, used: Set<number>): Promise<number> {
+export async function freePort(seed: string, usedPorts: Set<number>): Promise<number> {
   const count = portMax - portMin + 1;
-  const first = createHash('sha256').update(seed).digest().readUInt32BE(0) % count;
+  const startOffset = createHash('sha256').update(seed).digest().readUInt32BE(0) % count;
   for (let i = 0; i < count; i += 1) {
-    const port = portMin + ((first + i) % count);
-    if (used.has(port) || !(await isFree('127.0.0.1', port))) continue;
-    used.add(port);
+    const port = portMin + ((startOffset + i) % count);
+    if (usedPorts.has(port) || !(await isFree('127.0.0.1', port))) continue;
+    usedPorts.add(port);
     return port;
   }
   throw new ClusterError(

@@ -12,16 +12,16 @@ import { holderOf, listenersAt } from './socket-holder.js';
 import type { SocketHolder } from './socket-holder.js';
 
 const freeBytesMin = 256 * 1024 * 1024;
-const looksMax = 10;
-const lookMs = 20;
+const listenAttemptsMax = 10;
+const listenRetryMs = 20;
 
 /** The properties of the host that the preflight checks, apart from its ports. */
-export type System = {
+export type HostSystem = {
   readonly platform: string;
   freeBytes(path: string): number;
 };
 
-export const thisSystem: System = {
+export const thisSystem: HostSystem = {
   platform: process.platform,
   freeBytes(path) {
     const { bavail, bsize } = statfsSync(path);
@@ -36,7 +36,7 @@ export const thisSystem: System = {
 export async function preflight(
   plan: ClusterPlan,
   home: string,
-  system: System = thisSystem,
+  system: HostSystem = thisSystem,
 ): Promise<string> {
   if (system.platform !== 'linux') {
     throw new ClusterError(
@@ -44,11 +44,11 @@ export async function preflight(
       `process nodes need Linux (or WSL2); this is ${system.platform}`,
     );
   }
-  const free = system.freeBytes(home);
-  if (free < freeBytesMin) {
+  const availableBytes = system.freeBytes(home);
+  if (availableBytes < freeBytesMin) {
     throw new ClusterError(
       'E_DISK_LOW',
-      `only ${Math.round(free / 1048576)} MiB free in the directory for ` +
+      `only ${Math.round(availableBytes / 1048576)} MiB free in the directory for ` +
         `clusters (${home}), ${freeBytesMin / 1048576} MiB required`,
       {
         remedies: [
@@ -59,93 +59,101 @@ export async function preflight(
     );
   }
   checkCentralNodes(plan);
-  let ports = 0;
-  for (const node of plan.nodes) ports += await requirePorts(node, '. Nothing was created');
+  let portCount = 0;
+  for (const node of plan.nodes) portCount += await requirePorts(node, '. Nothing was created');
   await requireFree('127.0.0.1', plan.discoveryPort);
-  return `node ${process.versions.node} · ${Math.round(free / 2 ** 30)} GiB free · ${ports + 1} ports free`;
+  return `node ${process.versions.node} · ${Math.round(availableBytes / 2 ** 30)} GiB free · ${portCount + 1} ports free`;
 }
 
 /**
  * Checks that a node's store can listen on its URLs, and returns their number. Otherwise throws a
  * ClusterError whose message ends with `messageSuffix`.
  */
-export async function requirePorts(node: NodePlan, then = ''): Promise<number> {
+export async function requirePorts(node: NodePlan, messageSuffix = ''): Promise<number> {
   const { client, peer } = nodeUrls(node);
   const urls = [...client, ...peer].map((url) => new URL(url));
   for (const { hostname, port } of urls) {
-    await tryListen(unbracketHost(hostname), Number(port), then);
+    await requireNodePort(unbracketHost(hostname), Number(port), messageSuffix);
   }
   return urls.length;
 }
 
 /** Whether this process can listen on the address. */
 export async function isFree(host: string, port: number): Promise<boolean> {
-  return (await listenError(host, port)) === undefined;
+  return (await tryListen(host, port)) === undefined;
 }
 
 /** Checks the port of the cluster's discovery service. Throws ClusterError E_PORT_TAKEN if it is not available. */
 export async function requireFree(host: string, port: number): Promise<void> {
-  const obstacle = await findObstacle(host, port);
-  if (obstacle === undefined) return;
-  const { error, holder } = obstacle;
-  const who =
-    holder === undefined ? error.message : `in use by "${holder.name}", pid ${holder.pid}`;
+  const failure = await findListenFailure(host, port);
+  if (failure === undefined) return;
+  const { error, holder: owner } = failure;
+  const ownerText =
+    owner === undefined ? error.message : `in use by "${owner.name}", pid ${owner.pid}`;
   throw new ClusterError(
     'E_PORT_TAKEN',
-    `the cluster's discovery service needs ${host}:${port}: ${who}`,
+    `the cluster's discovery service needs ${host}:${port}: ${ownerText}`,
     {
-      details: { host, port, pid: holder?.pid },
-      remedies: [holder === undefined ? 'free the port' : `stop pid ${holder.pid}`],
+      details: { host, port, pid: owner?.pid },
+      remedies: [owner === undefined ? 'free the port' : `stop pid ${owner.pid}`],
     },
   );
 }
 
-async function tryListen(host: string, port: number, then: string): Promise<void> {
-  const obstacle = await findObstacle(host, port);
-  if (obstacle === undefined) return;
-  const { error, holder } = obstacle;
+async function requireNodePort(host: string, port: number, messageSuffix: string): Promise<void> {
+  const failure = await findListenFailure(host, port);
+  if (failure === undefined) return;
+  const { error, holder: owner } = failure;
   if (systemErrorCode(error) === 'EACCES') {
-    throw new ClusterError('E_PORT_TAKEN', `port ${port} needs root: ${error.message}${then}`, {
-      remedies: ['use port 1024 or higher in the cloud-config'],
-    });
+    throw new ClusterError(
+      'E_PORT_TAKEN',
+      `port ${port} needs root: ${error.message}${messageSuffix}`,
+      {
+        remedies: ['use port 1024 or higher in the cloud-config'],
+      },
+    );
   }
   if (systemErrorCode(error) === 'EADDRNOTAVAIL') {
-    throw new ClusterError('E_CONFIG', `${host} is not an address of this machine${then}`, {
-      details: { host, port },
-      remedies: ['use $private_ipv4 or 0.0.0.0 in the cloud-config'],
-    });
+    throw new ClusterError(
+      'E_CONFIG',
+      `${host} is not an address of this machine${messageSuffix}`,
+      {
+        details: { host, port },
+        remedies: ['use $private_ipv4 or 0.0.0.0 in the cloud-config'],
+      },
+    );
   }
-  const who = holder === undefined ? 'another process' : `"${holder.name}", pid ${holder.pid}`;
+  const ownerText = owner === undefined ? 'another process' : `"${owner.name}", pid ${owner.pid}`;
   throw new ClusterError(
     'E_PORT_TAKEN',
-    `Port ${port} is in use by ${who}: cannot listen on ${host}:${port}${then}`,
+    `Port ${port} is in use by ${ownerText}: cannot listen on ${host}:${port}${messageSuffix}`,
     {
-      details: { host, port, pid: holder?.pid },
+      details: { host, port, pid: owner?.pid },
       remedies: [
-        ...(holder === undefined ? [] : ([`stop pid ${holder.pid}`] as const)),
+        ...(owner === undefined ? [] : ([`stop pid ${owner.pid}`] as const)),
         'use another port in the cloud-config',
       ],
     },
   );
 }
 
-type Obstacle = { readonly error: Error; readonly holder: SocketHolder | undefined };
+type ListenFailure = { readonly error: Error; readonly holder: SocketHolder | undefined };
 
 /**
  * Returns the reason why listening on the address fails, if it does. Retries on EADDRINUSE, because
  * another command that is looking for free ports binds each one briefly.
  */
-async function findObstacle(host: string, port: number): Promise<Obstacle | undefined> {
-  for (let looks = 1; ; looks += 1) {
-    const error = await listenError(host, port);
+async function findListenFailure(host: string, port: number): Promise<ListenFailure | undefined> {
+  for (let attempt = 1; ; attempt += 1) {
+    const error = await tryListen(host, port);
     if (error === undefined) return undefined;
-    const mayPass = systemErrorCode(error) === 'EADDRINUSE' && looks < looksMax;
-    if (!mayPass) return { error, holder: findHolder(host, port) };
-    await systemClock.sleep(lookMs);
+    const shouldRetry = systemErrorCode(error) === 'EADDRINUSE' && attempt < listenAttemptsMax;
+    if (!shouldRetry) return { error, holder: findHolder(host, port) };
+    await systemClock.sleep(listenRetryMs);
   }
 }
 
-function listenError(host: string, port: number): Promise<Error | undefined> {
+function tryListen(host: string, port: number): Promise<Error | undefined> {
   return new Promise((resolve) => {
     const server = createServer();
     server.once('error', resolve);

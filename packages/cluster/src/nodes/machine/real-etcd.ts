@@ -10,24 +10,24 @@ import { checkNames } from '../../model/store-settings/asked-settings.js';
 import { upCommand } from '../../model/make-plan/up-command.js';
 import type { Environment } from '../../model/runtime/provider.js';
 
-const oldest = { major: 3, minor: 4 };
-const usualPath = '/usr/local/bin:/usr/bin:/bin';
-const answerLimitMs = 10_000;
+const versionMin = { major: 3, minor: 4 };
+const defaultPath = '/usr/local/bin:/usr/bin:/bin';
+const execTimeoutMs = 10_000;
 
 /** Returns the first suitable etcd on PATH. Throws ClusterError E_UNSUPPORTED_SYSTEM if there is none. */
 export async function findEtcd(spec: ClusterSpec, { PATH }: Environment): Promise<RealEtcd> {
-  const unfit: string[] = [];
-  for (const file of programsOn(PATH ?? usualPath, 'etcd')) {
-    const found = await inspectEtcd(file);
-    if (typeof found !== 'string') {
-      if (spec.set !== undefined) await checkFlags(spec, found);
-      return found;
+  const rejections: string[] = [];
+  for (const file of findOnPath(PATH ?? defaultPath, 'etcd')) {
+    const result = await inspectEtcd(file);
+    if (typeof result !== 'string') {
+      if (spec.set !== undefined) await checkFlags(spec, result);
+      return result;
     }
-    unfit.push(`${file} ${found}`);
+    rejections.push(`${file} ${result}`);
   }
-  const { major, minor } = oldest;
-  const there = unfit.length === 0 ? 'none was found on PATH' : unfit.join(', ');
-  const message = `--store etcd needs a real etcd, ${major}.${minor} or later, on this machine: ${there}`;
+  const { major, minor } = versionMin;
+  const details = rejections.length === 0 ? 'none was found on PATH' : rejections.join(', ');
+  const message = `--store etcd needs a real etcd, ${major}.${minor} or later, on this machine: ${details}`;
   throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
     remedies: [
       'sudo apt-get install etcd-server  # on Debian and Ubuntu',
@@ -39,7 +39,7 @@ export async function findEtcd(spec: ClusterSpec, { PATH }: Environment): Promis
 
 /** Throws ClusterError E_CONFIG if the spec has a setting that this etcd does not support. */
 async function checkFlags(spec: ClusterSpec, { file, version }: RealEtcd): Promise<void> {
-  const options = { timeout: answerLimitMs, env: {} };
+  const options = { timeout: execTimeoutMs, env: {} };
   const { stdout } = await promisify(execFile)(file, ['--help'], options);
   const flags = [...stdout.matchAll(/^\s+--([\w-]+)/gm)].map(([, name = '']) => name);
   checkNames(spec, { flags, whose: `etcd ${version}` }, (set) => upCommand({ ...spec, set }));
@@ -67,40 +67,41 @@ export function describeEtcd({ file, version }: RealEtcd): string {
 
 /** Runs `etcd --version`. Returns the binary's details, or a string that says why it is unsuitable. */
 async function inspectEtcd(file: string): Promise<RealEtcd | string> {
-  let said: string;
+  let output: string;
   try {
-    const options = { timeout: answerLimitMs, env: {} };
-    said = (await promisify(execFile)(file, ['--version'], options)).stdout;
+    const options = { timeout: execTimeoutMs, env: {} };
+    output = (await promisify(execFile)(file, ['--version'], options)).stdout;
   } catch (error) {
     return `cannot be run (${errorMessage(error).split('\n')[0] ?? ''})`;
   }
   const [, version = '', major = '', minor = ''] =
-    /^etcd Version: ((\d+)\.(\d+)\.\S+)/m.exec(said) ?? [];
+    /^etcd Version: ((\d+)\.(\d+)\.\S+)/m.exec(output) ?? [];
   if (version === '') return 'is not etcd';
   // Corral's etcd does not report a real Go version.
-  if (!/^Go Version: go\d/m.test(said)) return "is Corral's etcd";
-  const isNew =
-    Number(major) > oldest.major ||
-    (Number(major) === oldest.major && Number(minor) >= oldest.minor);
-  return isNew ? { file, version } : `is ${version}`;
+  if (!/^Go Version: go\d/m.test(output)) return "is Corral's etcd";
+  const isRecentEnough =
+    Number(major) > versionMin.major ||
+    (Number(major) === versionMin.major && Number(minor) >= versionMin.minor);
+  return isRecentEnough ? { file, version } : `is ${version}`;
 }
 
 /**
  * Lists the executables called `name` on `path`. Each file appears once, even if PATH directories
  * are symlinks to each other.
  */
-function programsOn(path: string, name: string): readonly string[] {
-  const found = new Map<string, string>();
-  for (const folder of path.split(':').filter(isAbsolute)) {
-    if (basename(folder) === etcdShimDirectory) continue;
-    const file = join(folder, name);
+function findOnPath(path: string, name: string): readonly string[] {
+  const filesByRealPath = new Map<string, string>();
+  for (const dir of path.split(':').filter(isAbsolute)) {
+    if (basename(dir) === etcdShimDirectory) continue;
+    const file = join(dir, name);
     try {
       accessSync(file, constants.X_OK);
-      const real = realpathSync(file);
-      if (statSync(real).isFile() && !found.has(real)) found.set(real, file);
+      const realPath = realpathSync(file);
+      if (statSync(realPath).isFile() && !filesByRealPath.has(realPath))
+        filesByRealPath.set(realPath, file);
     } catch {
       // This directory has no such executable.
     }
   }
-  return [...found.values()];
+  return [...filesByRealPath.values()];
 }

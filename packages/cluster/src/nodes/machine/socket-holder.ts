@@ -22,22 +22,22 @@ export function holderOf(inodes: ReadonlySet<string>): SocketHolder | undefined 
 
 /** Returns the inodes of the sockets that listen on `port` at `host` or at the wildcard address. */
 export function listenersAt(host: string, port: number): ReadonlySet<string> {
-  const hex = port.toString(16).toUpperCase().padStart(4, '0');
+  const hexPort = port.toString(16).toUpperCase().padStart(4, '0');
   const inodes = new Set<string>();
-  const addresses = [/^0+$/, new RegExp(`^(0{16}FFFF0000)?${hexAddress(host)}$`)];
+  const addressPatterns = [/^0+$/, new RegExp(`^(0{16}FFFF0000)?${toProcAddress(host)}$`)];
   for (const table of ['/proc/net/tcp', '/proc/net/tcp6']) {
     for (const line of safely(() => readFileSync(table, 'utf8').split('\n')) ?? []) {
       const fields = line.trim().split(/\s+/);
-      const [address = '', heldPort] = (fields[1] ?? '').split(':');
-      if (heldPort !== hex || fields[3] !== '0A') continue;
-      if (addresses.some((pattern) => pattern.test(address))) inodes.add(fields[9] ?? '');
+      const [address = '', localPort] = (fields[1] ?? '').split(':');
+      if (localPort !== hexPort || fields[3] !== '0A') continue;
+      if (addressPatterns.some((pattern) => pattern.test(address))) inodes.add(fields[9] ?? '');
     }
   }
   return inodes;
 }
 
 /** Formats an IPv4 address as in /proc/net/tcp, in hex with the bytes reversed. (proc(5)) */
-function hexAddress(host: string): string {
+function toProcAddress(host: string): string {
   const bytes = host.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
   return bytes.reverse().join('').toUpperCase();
 }

@@ -45,37 +45,37 @@ export class ProcessAccess implements NodeAccess {
   readonly logPlace: string;
   readonly #options: AccessOptions;
   readonly #root: string;
-  readonly #logs: string;
+  readonly #logDir: string;
 
   constructor(options: AccessOptions) {
     const { state, node } = options;
     this.#options = options;
     this.node = node.name;
     this.#root = node.root ?? state.nodeRoot(node.name);
-    this.#logs = state.nodeLogs(node.name);
+    this.#logDir = state.nodeLogs(node.name);
     this.files = filesBelow(this.#root, `${node.name}:`);
     this.logPlace = this.#logFile(storeUnit);
   }
 
-  run(words: readonly string[], ends: Ends): Promise<number> {
-    return this.#run(words, ends, {});
+  run(args: readonly string[], stdio: Ends): Promise<number> {
+    return this.#run(args, stdio, {});
   }
 
   /** Runs the caller's $SHELL. The prompt starts with the node's name if the shell allows that. */
-  shell(ends: Ends): Promise<number> {
+  shell(stdio: Ends): Promise<number> {
     const shell = this.#options.environment['SHELL'] ?? '';
     const file = shell === '' ? '/bin/sh' : shell;
-    if (basename(file) !== 'bash') return this.#run([file], ends, { PS1: `[${this.node}] \\$ ` });
-    return this.#run([file, '--rcfile', this.#startFile()], ends, {});
+    if (basename(file) !== 'bash') return this.#run([file], stdio, { PS1: `[${this.node}] \\$ ` });
+    return this.#run([file, '--rcfile', this.#writeBashrc()], stdio, {});
   }
 
   loggedUnits(): Promise<readonly string[]> {
-    const files = existsSync(this.#logs) ? readdirSync(this.#logs) : [];
+    const files = existsSync(this.#logDir) ? readdirSync(this.#logDir) : [];
     return Promise.resolve(files.map((file) => basename(file, '.log')));
   }
 
-  log({ unit, ...past }: LogQuery): LogSource {
-    return new LogTail(this.node, this.#logFile(unit), past);
+  log({ unit, ...history }: LogQuery): LogSource {
+    return new LogTail(this.node, this.#logFile(unit), history);
   }
 
   lastLines(unit: string, count: number): Promise<readonly string[]> {
@@ -102,29 +102,29 @@ export class ProcessAccess implements NodeAccess {
   }
 
   #logFile(unit: string): string {
-    return join(this.#logs, `${unit}.log`);
+    return join(this.#logDir, `${unit}.log`);
   }
 
-  async #run(words: readonly string[], ends: Ends, more: Environment): Promise<number> {
+  async #run(args: readonly string[], stdio: Ends, extraEnv: Environment): Promise<number> {
     const { node, plan, environment } = this.#options;
     if (node.state !== 'running') throw notRunning(node, plan.name);
-    const own = layNodePrograms(this.#shellFolder(), findInstallation().programs);
+    const binDir = writeProgramWrappers(this.#ensureShellDir(), findInstallation().programs);
     const env = {
       ...machineEnvironment(
         withoutFleetctl(environment),
-        `${codeBins(devFolderOf(this.#root))}:${own}`,
+        `${codeBins(devFolderOf(this.#root))}:${binDir}`,
       ),
-      ...this.#ownEnvironment(),
-      ...more,
+      ...this.#nodeEnvironment(),
+      ...extraEnv,
     };
-    const view = await this.#view(words[0] ?? '', env, ends);
+    const sandbox = await this.#createSandbox(args[0] ?? '', env, stdio);
     try {
-      const by = view === undefined ? {} : { by: [...view.enter, '--'] };
-      const all = { ...env, ...fleetEnvironment(view === undefined ? this.#root : '/') };
-      const options = { cwd: this.#root, env: all, where: `on ${node.name}`, ...by };
-      return await runHere(words, ends, options);
+      const wrapper = sandbox === undefined ? {} : { by: [...sandbox.enter, '--'] };
+      const fullEnv = { ...env, ...fleetEnvironment(sandbox === undefined ? this.#root : '/') };
+      const options = { cwd: this.#root, env: fullEnv, where: `on ${node.name}`, ...wrapper };
+      return await runHere(args, stdio, options);
     } finally {
-      view?.kill();
+      sandbox?.kill();
     }
   }
 
@@ -132,25 +132,25 @@ export class ProcessAccess implements NodeAccess {
    * Creates namespaces that show the node's files. Returns undefined if the program exists only on
    * the host, or if the namespaces cannot be created.
    */
-  async #view(
+  async #createSandbox(
     program: string,
     environment: Environment,
     { stderr }: Ends,
   ): Promise<Holder | undefined> {
     const { node, plan, state } = this.#options;
-    const nodeFolder = dirname(this.#root);
-    const { folder: installed, programs } = findInstallation();
-    const person = {
+    const nodeDir = dirname(this.#root);
+    const { folder: installDir, programs } = findInstallation();
+    const user = {
       environment,
       folders: [
         state.folder,
         dirname(process.execPath),
-        ...(installed === undefined ? [] : [installed]),
+        ...(installDir === undefined ? [] : [installDir]),
       ],
     };
-    if (!isInView(program, nodeFolder, person)) return undefined;
-    const root = {
-      nodeFolder,
+    if (!isInView(program, nodeDir, user)) return undefined;
+    const rootPlan = {
+      nodeFolder: nodeDir,
       hostname: node.hostname,
       address: node.address,
       hosts: hostsOf(plan, node.name, plan.nodes),
@@ -160,7 +160,7 @@ export class ProcessAccess implements NodeAccess {
       authorityFile: authorityFileOf(state.folder),
     };
     try {
-      return await showNode(root, person);
+      return await showNode(rootPlan, user);
     } catch (error) {
       // Warn only on a terminal, because a script expects nothing but its program's output.
       if ('isTTY' in stderr && stderr.isTTY === true) {
@@ -175,33 +175,33 @@ export class ProcessAccess implements NodeAccess {
    * Returns the environment of the node's units. With it, Corral's programs connect to other nodes
    * through this node's links, so link faults affect them.
    */
-  #ownEnvironment(): Environment {
+  #nodeEnvironment(): Environment {
     const { plan, state, node } = this.#options;
-    const planned = plan.nodes.find((one) => one.name === node.name);
-    const own =
-      planned === undefined
+    const nodePlan = plan.nodes.find((candidate) => candidate.name === node.name);
+    const unitEnv =
+      nodePlan === undefined
         ? {}
-        : nodeEnvironment({ plan, node: planned, clusterFolder: state.folder });
+        : nodeEnvironment({ plan, node: nodePlan, clusterFolder: state.folder });
     return {
-      ...own,
+      ...unitEnv,
       [controlSocketEnvVar]: controlSocketOf(this.#root),
       CORRAL_NAME: plan.name,
       CORRAL_NODE_NAME: node.name,
     };
   }
 
-  #shellFolder(): string {
-    const folder = join(this.#options.state.folder, 'shell');
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    return folder;
+  #ensureShellDir(): string {
+    const dir = join(this.#options.state.folder, 'shell');
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
+    return dir;
   }
 
   /**
    * Writes an rcfile that sets the prompt after loading ~/.bashrc, so that the user's settings
    * cannot override it.
    */
-  #startFile(): string {
-    const path = join(this.#shellFolder(), 'bashrc');
+  #writeBashrc(): string {
+    const path = join(this.#ensureShellDir(), 'bashrc');
     writeFileSync(
       path,
       '[ -f ~/.bashrc ] && . ~/.bashrc\nPS1="[$CORRAL_NODE_NAME] ${PS1-\\\\$ }"\n',
@@ -216,13 +216,13 @@ export class ProcessAccess implements NodeAccess {
  * only added to the PATH of commands on a node, because some wrappers would shadow the host's own
  * programs.
  */
-function layNodePrograms(folder: string, programs: OwnPrograms): string {
-  const place = join(folder, 'bin');
-  const texts = Object.entries(programs).map(([name, file]) => {
-    const words = [process.execPath, file].map(shellQuote).join(' ');
-    return [name, `#!/bin/sh\nexec ${words} "$@"\n`] as const;
+function writeProgramWrappers(dir: string, programs: OwnPrograms): string {
+  const binDir = join(dir, 'bin');
+  const wrappers = Object.entries(programs).map(([name, file]) => {
+    const command = [process.execPath, file].map(shellQuote).join(' ');
+    return [name, `#!/bin/sh\nexec ${command} "$@"\n`] as const;
   });
-  const power = powerPrograms(join(place, 'systemctl'));
-  writePrograms(place, { ...power, ...Object.fromEntries(texts) });
-  return place;
+  const powerCommands = powerPrograms(join(binDir, 'systemctl'));
+  writePrograms(binDir, { ...powerCommands, ...Object.fromEntries(wrappers) });
+  return binDir;
 }

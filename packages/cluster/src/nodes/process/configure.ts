@@ -2,7 +2,7 @@
 // files and the cluster's settings, and then applies the user's cloud-config.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import * as installed from '@corral/cloudinit';
+import * as installedCloudinit from '@corral/cloudinit';
 import type { Supervisor, UnitCommand } from '@corral/units';
 import { loadCode } from '../../model/programs/code-files.js';
 import { addressed, placedIn } from '../../model/plan/cloud-config.js';
@@ -19,7 +19,7 @@ import type { ProcessNodeOptions } from './node-options.js';
 import { fleetDropIn, fleetDropInPath } from './environment/node-environment.js';
 import { writeBelow, writeShippedFiles, writeShippedUnits } from './shipped-system.js';
 
-export type Configured = {
+export type ConfigureResult = {
   /** The unit commands that the cloud-config requests. */
   readonly commands: readonly UnitCommand[];
   /** The parts of the cloud-config that could not be applied. */
@@ -29,16 +29,16 @@ export type Configured = {
 export async function configureNode(
   options: ProcessNodeOptions,
   supervisor: Supervisor,
-): Promise<Configured> {
+): Promise<ConfigureResult> {
   const { node, plan, programs, logger, root } = options;
   writeSkeleton(options);
   const { applyPlan, parseUserData, planCloudConfig, rootTarget } = await loadCode(
     devFolderOf(root),
     'coreos-cloudinit',
-    installed,
+    installedCloudinit,
   );
-  const data = parseUserData(addressed(node));
-  if (data.kind !== 'cloud-config') return { commands: [], failures: [] };
+  const userData = parseUserData(addressed(node));
+  if (userData.kind !== 'cloud-config') return { commands: [], failures: [] };
   const addresses = { privateIpv4: node.address, publicIpv4: node.address };
   // Collect the unit commands instead of running them, because they must follow the boot's own
   // start order.
@@ -47,7 +47,7 @@ export async function configureNode(
     root,
     units: {
       daemonReload: () => supervisor.daemonReload(),
-      enable: (unit, how) => supervisor.enable(unit, how),
+      enable: (unit, enableOptions) => supervisor.enable(unit, enableOptions),
       command: (command, unit) => {
         commands.push({ command, unit });
         return Promise.resolve('done');
@@ -57,7 +57,7 @@ export async function configureNode(
   const failures: string[] = [];
   // A failing step does not stop the others. Failures in planning have already been reported, so
   // ignore them here.
-  const steps = planCloudConfig(data.config, addresses, { onFailure: () => undefined });
+  const steps = planCloudConfig(userData.config, addresses, { onFailure: () => undefined });
   const onFailure = ({ message }: Error): void => {
     failures.push(placedIn(node.cloudConfig.file, message));
     logger.warn(message, { node: node.name });

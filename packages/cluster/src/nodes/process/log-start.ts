@@ -9,7 +9,7 @@ import { timeOf } from '../access/log-lines.js';
 export interface LogFile {
   stat(): Promise<{ readonly size: number; readonly ino: number }>;
   read(
-    piece: Buffer,
+    buffer: Buffer,
     offset: number,
     length: number,
     position: number,
@@ -23,29 +23,29 @@ export interface LogFile {
  */
 export type LogStart = { readonly offset: number; readonly time: string };
 
-const start: LogStart = { offset: 0, time: '' };
+const fileStart: LogStart = { offset: 0, time: '' };
 
-type Past = Pick<LogQuery, 'since' | 'last'>;
-type Last = NonNullable<Past['last']>;
+type HistoryOptions = Pick<LogQuery, 'since' | 'last'>;
+type Tail = NonNullable<HistoryOptions['last']>;
 
 export async function startOf(
   file: LogFile,
   size: number,
-  { since, last }: Past,
+  { since, last }: HistoryOptions,
 ): Promise<LogStart> {
-  const begin = since === undefined ? start : await firstSince(file, size, since);
-  if (last === undefined) return begin;
-  for (let bytes = endBytes; ; bytes *= 4) {
-    const isCut = size - bytes > begin.offset;
-    const from = isCut ? { offset: size - bytes, time: '' } : begin;
-    const starts = await fittingStarts(file, { from, size, isCut }, last);
+  const earliest = since === undefined ? fileStart : await seekToTime(file, size, since);
+  if (last === undefined) return earliest;
+  for (let windowBytes = endBytes; ; windowBytes *= 4) {
+    const startsMidLine = size - windowBytes > earliest.offset;
+    const from = startsMidLine ? { offset: size - windowBytes, time: '' } : earliest;
+    const starts = await findMatchingLineStarts(file, { from, size, isCut: startsMidLine }, last);
     // The last entry is the end of the last complete line, so it does not count as a line.
-    const found = starts.at(-1 - last.count) ?? (isCut ? undefined : starts[0]);
-    if (found !== undefined) return found;
+    const tailStart = starts.at(-1 - last.count) ?? (startsMidLine ? undefined : starts[0]);
+    if (tailStart !== undefined) return tailStart;
   }
 }
 
-type Range = {
+type ScanRange = {
   readonly from: LogStart;
   readonly size: number;
   /** Whether the range starts in the middle of a line. That partial line is skipped. */
@@ -53,64 +53,74 @@ type Range = {
 };
 
 /** Returns the start of each matching line, followed by the end of the last complete line. */
-async function fittingStarts(
+async function findMatchingLineStarts(
   file: LogFile,
-  { from, size, isCut }: Range,
-  { fits = () => true }: Last,
+  { from, size, isCut: startsMidLine }: ScanRange,
+  { fits: matches = () => true }: Tail,
 ): Promise<readonly LogStart[]> {
   const starts: LogStart[] = [];
   let { offset, time } = from;
-  let isPart = isCut;
-  for await (const { text, bytes } of linesOf(file, offset, size)) {
-    const before = time;
+  let isPartialLine = startsMidLine;
+  for await (const { text, bytes } of readLines(file, offset, size)) {
+    const previousTime = time;
     time = timeOf(text) ?? time;
-    if (!isPart && text !== '' && fits({ text, time })) starts.push({ offset, time: before });
-    isPart = false;
+    if (!isPartialLine && text !== '' && matches({ text, time }))
+      starts.push({ offset, time: previousTime });
+    isPartialLine = false;
     offset += bytes;
   }
-  return isPart ? [] : [...starts, { offset, time }];
+  return isPartialLine ? [] : [...starts, { offset, time }];
 }
 
 /**
  * Finds a position before which all lines are older than `since`. Uses binary search, because the
  * lines are in time order.
  */
-async function firstSince(file: LogFile, size: number, since: string): Promise<LogStart> {
+async function seekToTime(file: LogFile, size: number, since: string): Promise<LogStart> {
   let [low, high] = [0, size];
-  let before = '';
+  let previousTime = '';
   while (high - low > endBytes) {
     const middle = Math.floor((low + high) / 2);
-    const time = await firstTime(file, middle, Math.min(high, middle + endBytes));
-    if (time !== undefined && time < since) [low, before] = [middle, time];
+    const time = await findFirstTimestamp(file, middle, Math.min(high, middle + endBytes));
+    if (time !== undefined && time < since) [low, previousTime] = [middle, time];
     else high = middle;
   }
-  if (low === 0) return start;
+  if (low === 0) return fileStart;
   // Skip the partial line. Lines without a timestamp that follow it are no newer than
   // `previousTime`, the next timestamp in the file.
-  for await (const { bytes } of linesOf(file, low, size)) {
-    return { offset: low + bytes, time: before };
+  for await (const { bytes } of readLines(file, low, size)) {
+    return { offset: low + bytes, time: previousTime };
   }
-  return { offset: size, time: before };
+  return { offset: size, time: previousTime };
 }
 
-async function firstTime(file: LogFile, from: number, to: number): Promise<string | undefined> {
-  let isPart = true;
-  for await (const { text } of linesOf(file, from, to)) {
-    const time = isPart ? undefined : timeOf(text);
+async function findFirstTimestamp(
+  file: LogFile,
+  from: number,
+  to: number,
+): Promise<string | undefined> {
+  let isPartialLine = true;
+  for await (const { text } of readLines(file, from, to)) {
+    const time = isPartialLine ? undefined : timeOf(text);
     if (time !== undefined) return time;
-    isPart = false;
+    isPartialLine = false;
   }
   return undefined;
 }
 
 /** Yields the newline-terminated lines between two offsets. */
-async function* linesOf(file: LogFile, from: number, to: number): AsyncGenerator<SplitLine> {
+async function* readLines(file: LogFile, from: number, to: number): AsyncGenerator<SplitLine> {
   const splitter = new LineSplitter();
-  const piece = Buffer.alloc(Math.min(pieceBytes, to - from));
-  for (let at = from; at < to;) {
-    const { bytesRead } = await file.read(piece, 0, Math.min(piece.length, to - at), at);
+  const buffer = Buffer.alloc(Math.min(pieceBytes, to - from));
+  for (let position = from; position < to;) {
+    const { bytesRead } = await file.read(
+      buffer,
+      0,
+      Math.min(buffer.length, to - position),
+      position,
+    );
     if (bytesRead === 0) return;
-    at += bytesRead;
-    yield* splitter.push(piece.subarray(0, bytesRead));
+    position += bytesRead;
+    yield* splitter.push(buffer.subarray(0, bytesRead));
   }
 }

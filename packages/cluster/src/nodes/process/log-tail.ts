@@ -14,13 +14,13 @@ export class LogTail implements LogSource {
   readonly #path: string;
   readonly #open: (path: string) => Promise<LogFile>;
   /** Selects among the lines that exist at the first read. All later lines are returned. */
-  #past: Pick<LogQuery, 'since' | 'last'> | undefined;
+  #history: Pick<LogQuery, 'since' | 'last'> | undefined;
   #offset = 0;
   /**
    * The file's size when the current pass began. Data that is appended during the pass is left for
    * the next one.
    */
-  #end: number | undefined;
+  #snapshotSize: number | undefined;
   #inode: number | undefined;
   #splitter = new LineSplitter();
   #time = '';
@@ -28,12 +28,12 @@ export class LogTail implements LogSource {
   constructor(
     node: string,
     path: string,
-    past: Pick<LogQuery, 'since' | 'last'> = {},
+    history: Pick<LogQuery, 'since' | 'last'> = {},
     openFile: (path: string) => Promise<LogFile> = open,
   ) {
     this.node = node;
     this.#path = path;
-    this.#past = past;
+    this.#history = history;
     this.#open = openFile;
   }
 
@@ -44,30 +44,30 @@ export class LogTail implements LogSource {
 
   /** Returns the next batch of lines. A truncated or replaced file is read from its start. */
   async next(): Promise<readonly LogLine[]> {
-    const past = this.#past ?? {};
-    this.#past = undefined;
+    const history = this.#history ?? {};
+    this.#history = undefined;
     const file = await this.#open(this.#path).catch(() => undefined);
     if (file === undefined) return [];
     try {
       const { size, ino } = await file.stat();
       if (ino !== this.#inode || size < this.#offset) {
         this.#inode = ino;
-        this.#end = undefined;
+        this.#snapshotSize = undefined;
         this.#splitter = new LineSplitter();
-        ({ offset: this.#offset, time: this.#time } = await startOf(file, size, past));
+        ({ offset: this.#offset, time: this.#time } = await startOf(file, size, history));
       }
-      const end = (this.#end ??= size);
-      const piece = Buffer.alloc(Math.min(pieceBytes, end - this.#offset));
+      const end = (this.#snapshotSize ??= size);
+      const buffer = Buffer.alloc(Math.min(pieceBytes, end - this.#offset));
       while (this.#offset < end) {
-        const length = Math.min(piece.length, end - this.#offset);
-        const { bytesRead } = await file.read(piece, 0, length, this.#offset);
+        const length = Math.min(buffer.length, end - this.#offset);
+        const { bytesRead } = await file.read(buffer, 0, length, this.#offset);
         if (bytesRead === 0) break;
         this.#offset += bytesRead;
-        const lines = this.#splitter.push(piece.subarray(0, bytesRead));
-        const texts = lines.filter(({ text }) => text !== '');
-        if (texts.length > 0) return texts.map(({ text }) => this.#line(text));
+        const lines = this.#splitter.push(buffer.subarray(0, bytesRead));
+        const nonEmptyLines = lines.filter(({ text }) => text !== '');
+        if (nonEmptyLines.length > 0) return nonEmptyLines.map(({ text }) => this.#toLogLine(text));
       }
-      this.#end = undefined;
+      this.#snapshotSize = undefined;
       return [];
     } finally {
       await file.close();
@@ -84,7 +84,7 @@ export class LogTail implements LogSource {
    */
   remainder(): readonly LogLine[] {
     const text = this.#splitter.rest();
-    return text === '' ? [] : [this.#line(text)];
+    return text === '' ? [] : [this.#toLogLine(text)];
   }
 
   /** Drops the buffered partial line. The file itself is not kept open between calls. */
@@ -92,7 +92,7 @@ export class LogTail implements LogSource {
     this.#splitter = new LineSplitter();
   }
 
-  #line(text: string): LogLine {
+  #toLogLine(text: string): LogLine {
     this.#time = timeOf(text) ?? this.#time;
     return { node: this.node, text, time: this.#time };
   }

@@ -29,5 +29,5 @@ export type ProcessNodeOptions = {
   /** Called when one of the node's programs reboots it or powers it off. */
   readonly onOrder: () => void;
   /** Called when a service that other nodes connect to becomes available or stops. */
-  readonly onServing: (what: Dialled, up: boolean) => Promise<void>;
+  readonly onServing: (service: Dialled, isUp: boolean) => Promise<void>;
 };

@@ -70,21 +70,21 @@ export class ProcessNode implements NodeHandle {
   readonly #options: ProcessNodeOptions;
   #state: NodeState = 'stopped';
   /** The fingerprint of the installed programs when the node booted. */
-  #programs = '';
+  #bootFingerprint = '';
   /** The build that the store was last started with. */
-  #code: string | undefined;
+  #storeBuildId: string | undefined;
   /** The boot ID, in the format of systemd's %b specifier. */
   #bootId = '';
   readonly #starts = new Starts(this);
   /** Resolves once the links to this node reflect the last state change of its services. */
-  #opening: Promise<void> = Promise.resolve();
-  #ending: Promise<NodeEnd> | undefined;
+  #linkUpdate: Promise<void> = Promise.resolve();
+  #pendingShutdown: Promise<NodeEnd> | undefined;
   /** The parts of the cloud-config that could not be applied. */
-  #failures: readonly string[] = [];
-  readonly #holder: NodeHolder;
+  #configFailures: readonly string[] = [];
+  readonly #sandbox: NodeHolder;
   /** Created at the first start, once the node's environment is known. */
   #supervisor: Supervisor | undefined;
-  #control: Promise<CallServer | undefined> | undefined;
+  #controlServer: Promise<CallServer | undefined> | undefined;
 
   constructor(options: ProcessNodeOptions) {
     this.#options = options;
@@ -96,40 +96,40 @@ export class ProcessNode implements NodeHandle {
     this.clientUrls = urls.client;
     this.peerUrls = urls.peer;
     this.doorUrls = doorUrls(options.plan, options.node);
-    this.#holder = this.#createHolder();
+    this.#sandbox = this.#createSandbox();
   }
 
   async start(): Promise<void> {
     if (this.#state === 'paused') {
-      this.#goOn();
+      this.#resume();
       return;
     }
-    await this.#starts.join(async (checkWanted) => {
-      await this.#ending;
-      checkWanted();
-      if (this.#state !== 'running') await this.#boot(checkWanted);
+    await this.#starts.join(async (throwIfCanceled) => {
+      await this.#pendingShutdown;
+      throwIfCanceled();
+      if (this.#state !== 'running') await this.#boot(throwIfCanceled);
     });
   }
 
-  async #boot(checkWanted: () => void): Promise<void> {
+  async #boot(throwIfCanceled: () => void): Promise<void> {
     // Check the ports first, because a unit that fails to listen cannot say which process has the port.
     await requirePorts(this.plan);
-    checkWanted();
+    throwIfCanceled();
     this.#state = 'running';
-    this.#programs = this.#options.stateOfPrograms();
+    this.#bootFingerprint = this.#options.stateOfPrograms();
     this.#bootId = newBootId(this.#root);
     this.#supervisor ??= this.#createSupervisor();
-    this.#control ??= this.#openControl(this.#supervisor);
-    await this.#control;
+    this.#controlServer ??= this.#openControl(this.#supervisor);
+    await this.#controlServer;
     writeAccounts(this.#root);
     const { commands, failures } = await configureNode(this.#options, this.#supervisor);
-    this.#failures = failures;
-    checkWanted();
+    this.#configFailures = failures;
+    throwIfCanceled();
     await this.#supervisor.boot(commands, { urgent: storeUnit });
-    await this.#opening;
-    checkWanted();
+    await this.#linkUpdate;
+    throwIfCanceled();
     // Report a store that did not start now, because Restart=always would retry forever.
-    const store = this.#unit(storeUnit);
+    const store = this.#findUnit(storeUnit);
     const state = store?.state ?? 'inactive';
     if (state === 'active' || state === 'inactive') return;
     throw await startFailure(this, store?.reason ?? state);
@@ -137,38 +137,38 @@ export class ProcessNode implements NodeHandle {
 
   stop(): Promise<NodeEnd> {
     this.#starts.end('stopped');
-    return this.#end();
+    return this.#shutDown();
   }
 
   stopping(): Promise<readonly string[]> {
     return Promise.resolve(this.#supervisor?.stopping ?? []);
   }
 
-  reboot(onEnd?: (end: NodeEnd) => void): Promise<void> {
-    return this.#starts.replace(async (checkWanted) => {
-      const end = await this.#end();
-      onEnd?.(end);
-      checkWanted();
-      await this.#boot(checkWanted);
+  reboot(onStopped?: (result: NodeEnd) => void): Promise<void> {
+    return this.#starts.replace(async (throwIfCanceled) => {
+      const stopResult = await this.#shutDown();
+      onStopped?.(stopResult);
+      throwIfCanceled();
+      await this.#boot(throwIfCanceled);
     });
   }
 
   /** Stops the node gracefully. Concurrent callers wait for the same shutdown. */
-  #end(): Promise<NodeEnd> {
-    this.#goOn();
+  #shutDown(): Promise<NodeEnd> {
+    this.#resume();
     // A running node stays 'running' until its last process has exited.
     if (this.#state !== 'running') this.#state = 'stopped';
-    this.#ending ??= this.#endAll().finally(() => {
-      this.#ending = undefined;
+    this.#pendingShutdown ??= this.#stopAll().finally(() => {
+      this.#pendingShutdown = undefined;
     });
-    return this.#ending;
+    return this.#pendingShutdown;
   }
 
-  async #endAll(): Promise<NodeEnd> {
+  async #stopAll(): Promise<NodeEnd> {
     // Stop the units before closing the control socket, because they may call systemctl while stopping.
     const killedUnits = (await this.#supervisor?.stopAll()) ?? [];
     await this.#closeControl();
-    await this.#holder.end();
+    await this.#sandbox.end();
     const isKilled = this.#state === 'killed';
     if (!isKilled) this.#state = 'stopped';
     return { killedUnits, isKilled };
@@ -177,13 +177,13 @@ export class ProcessNode implements NodeHandle {
   async kill(): Promise<void> {
     this.#starts.end('killed');
     this.#state = 'killed';
-    await Promise.all([this.#closeControl(), this.#supervisor?.killAll(), this.#holder.end()]);
+    await Promise.all([this.#closeControl(), this.#supervisor?.killAll(), this.#sandbox.end()]);
   }
 
   pause(): Promise<void> {
-    if (this.#state !== 'running' || this.#ending !== undefined) {
+    if (this.#state !== 'running' || this.#pendingShutdown !== undefined) {
       return Promise.reject(
-        notPausable(this, this.#ending === undefined ? this.#state : 'stopped'),
+        notPausable(this, this.#pendingShutdown === undefined ? this.#state : 'stopped'),
       );
     }
     this.#state = 'paused';
@@ -191,22 +191,22 @@ export class ProcessNode implements NodeHandle {
     return Promise.resolve();
   }
 
-  async restartUnit(unit: string, end: 'stop' | 'kill' = 'stop'): Promise<void> {
+  async restartUnit(unit: string, mode: 'stop' | 'kill' = 'stop'): Promise<void> {
     const supervisor = this.#supervisor;
     if (this.#state !== 'running' || supervisor === undefined) {
       throw await unitFailure(this, unit, `cannot be restarted: the node is ${this.#state}`);
     }
-    if (this.#unit(unit) === undefined) throw await unitFailure(this, unit, 'does not exist');
+    if (this.#findUnit(unit) === undefined) throw await unitFailure(this, unit, 'does not exist');
     supervisor.resetFailed(unit);
-    if (end === 'kill') await supervisor.kill(unit);
+    if (mode === 'kill') await supervisor.kill(unit);
     const result = await supervisor.restart(unit);
     if (result === 'done') return;
-    const why = this.#unit(unit)?.reason ?? result;
-    throw await unitFailure(this, unit, `failed to start (${why})`);
+    const reason = this.#findUnit(unit)?.reason ?? result;
+    throw await unitFailure(this, unit, `failed to start (${reason})`);
   }
 
   hasInstalled(): boolean {
-    return this.#programs === this.#options.stateOfPrograms();
+    return this.#bootFingerprint === this.#options.stateOfPrograms();
   }
 
   replaceFile(path: string, text: string): Promise<void> {
@@ -221,8 +221,8 @@ export class ProcessNode implements NodeHandle {
       container: null,
       root: this.#root,
       units: this.#supervisor?.units() ?? [],
-      warnings: this.#failures,
-      code: this.#code,
+      warnings: this.#configFailures,
+      code: this.#storeBuildId,
     });
   }
 
@@ -232,20 +232,20 @@ export class ProcessNode implements NodeHandle {
   }
 
   #createSupervisor(): Supervisor {
-    const { plan, node, programs, nodeBinary, clock, logger, logFolder } = this.#options;
-    const { codeOfStore } = this.#options;
+    const { plan, node, programs, nodeBinary, clock, logger, logFolder: logDir } = this.#options;
+    const { codeOfStore: storeBuildId } = this.#options;
     const root = this.#root;
-    const place = { address: node.address, root, door: this.#toldDoor };
+    const location = { address: node.address, root, door: this.#advertisedProxyAddress };
     const baseEnvironment = this.#baseEnvironment();
     const bootId = (): string => this.#bootId;
-    const reach = new StoreReach({
+    const reachability = new StoreReach({
       urls: [...this.clientUrls, ...this.peerUrls],
       clock,
-      tell: (isReached) => this.#options.onServing('store', isReached),
+      tell: (isReachable) => this.#options.onServing('store', isReachable),
     });
     return new Supervisor({
       root,
-      logFolder,
+      logFolder: logDir,
       clock,
       logger: logger.child({ node: node.name }),
       mapping: {
@@ -258,30 +258,33 @@ export class ProcessNode implements NodeHandle {
           },
         },
         baseEnvironment,
-        mapEnvironment: (environment, folder) =>
-          tellDoor({ ...mapEnvironment(environment, place, folder), ...node.environment }, place),
+        mapEnvironment: (environment, cwd) =>
+          tellDoor(
+            { ...mapEnvironment(environment, location, cwd), ...node.environment },
+            location,
+          ),
         passOn: (environment, path) =>
           isOwn(path, root, programs)
             ? ownEnvironment(environment, { ...baseEnvironment, ...node.environment })
             : { ...environment },
-        mapWords: (words, folder, { path, environment }) => {
-          const isOurs = isServer(path, root, programs, words);
-          const all = isOurs ? withDefaults(words, path, environment) : words;
-          return mapFlags(all, place, folder);
+        mapWords: (args, cwd, { path, environment }) => {
+          const isBuiltin = isServer(path, root, programs, args);
+          const fullArgs = isBuiltin ? withDefaults(args, path, environment) : args;
+          return mapFlags(fullArgs, location, cwd);
         },
         resolveExecutable: (path) => resolveExecutable(path, root, programs, nodeBinary),
         isOwnServer: (path) => isServer(path, root, programs),
-        inside: this.#insideMapping(),
+        inside: this.#createChrootMapping(),
       },
-      processes: new UnitProcesses(this.#holder, this.#mark),
+      processes: new UnitProcesses(this.#sandbox, this.#markerEnvironment),
       onChange: (unit, state) => {
         // Record the build before the process starts, because a rebuild may replace the program
         // while it runs.
-        const starts = unit === storeUnit && state === 'activating';
-        if (starts && plan.etcd === undefined) this.#code = codeOfStore();
-        if (unit === storeUnit) this.#opening = reach.follow(state);
+        const isStoreStarting = unit === storeUnit && state === 'activating';
+        if (isStoreStarting && plan.etcd === undefined) this.#storeBuildId = storeBuildId();
+        if (unit === storeUnit) this.#linkUpdate = reachability.follow(state);
         if (unit === 'fleet.service') {
-          this.#opening = this.#options.onServing('fleet', state === 'active');
+          this.#linkUpdate = this.#options.onServing('fleet', state === 'active');
         }
       },
     });
@@ -306,8 +309,8 @@ export class ProcessNode implements NodeHandle {
       files: openUnitFiles(this.#root),
       logs: openUnitLogs(this.#options.logFolder),
       power: {
-        reboot: () => this.#begin('reboots', () => this.reboot()),
-        turnOff: () => this.#begin('powers off', () => this.stop()),
+        reboot: () => this.#schedulePowerAction('reboots', () => this.reboot()),
+        turnOff: () => this.#schedulePowerAction('powers off', () => this.stop()),
       },
     };
     const path = controlSocketOf(this.#root);
@@ -326,12 +329,14 @@ export class ProcessNode implements NodeHandle {
    * Handles a reboot or poweroff request from one of the node's programs. The action is deferred,
    * so that the program gets its response before it is stopped.
    */
-  #begin(what: string, act: () => Promise<unknown>): Promise<void> {
-    const { node, clock, logger, onOrder } = this.#options;
-    onOrder();
-    logger.info(`the node ${what} at the request of one of its processes`, { node: node.name });
+  #schedulePowerAction(description: string, action: () => Promise<unknown>): Promise<void> {
+    const { node, clock, logger, onOrder: onShutdown } = this.#options;
+    onShutdown();
+    logger.info(`the node ${description} at the request of one of its processes`, {
+      node: node.name,
+    });
     clock.setTimer(0, () => {
-      act().catch((error: unknown) => {
+      action().catch((error: unknown) => {
         logger.warn(errorMessage(error), { node: node.name });
       });
     });
@@ -339,26 +344,26 @@ export class ProcessNode implements NodeHandle {
   }
 
   async #closeControl(): Promise<void> {
-    const control = this.#control;
-    this.#control = undefined;
+    const control = this.#controlServer;
+    this.#controlServer = undefined;
     await (await control)?.close();
   }
 
-  #insideMapping(): ChrootMapping {
-    const { node, programs, machinePath, clusterFolder } = this.#options;
+  #createChrootMapping(): ChrootMapping {
+    const { node, programs, machinePath: hostPath, clusterFolder: clusterDir } = this.#options;
     return insideMapping({
       root: this.#root,
       programs,
-      holder: this.#holder,
+      holder: this.#sandbox,
       translate: {
-        PATH: { from: machinePath, to: nodePath },
-        SSL_CERT_FILE: { from: authorityFileOf(clusterFolder), to: `${ownPlace}/ca.pem` },
+        PATH: { from: hostPath, to: nodePath },
+        SSL_CERT_FILE: { from: authorityFileOf(clusterDir), to: `${ownPlace}/ca.pem` },
         [controlSocketEnvVar]: { from: controlSocketOf(this.#root), to: defaultControlSocketPath },
       },
       mapUrls: (environment) =>
         tellDoor(
           { ...mapAddresses(environment, node.address), ...node.environment },
-          { address: node.address, door: this.#toldDoor },
+          { address: node.address, door: this.#advertisedProxyAddress },
         ),
     });
   }
@@ -367,18 +372,26 @@ export class ProcessNode implements NodeHandle {
    * The client proxy address that a central node advertises. Workers have none, because an etcd
    * proxy returns the members' URLs.
    */
-  get #toldDoor(): string | undefined {
+  get #advertisedProxyAddress(): string | undefined {
     const { plan, node } = this.#options;
     return node.role === 'central' ? doorAddress(plan, node) : undefined;
   }
 
-  #createHolder(): NodeHolder {
-    const { plan, node, nodes, refusals, overlays, clusterFolder, programs, nodeBinary } =
-      this.#options;
-    return new NodeHolder({
-      refusals,
+  #createSandbox(): NodeHolder {
+    const {
+      plan,
+      node,
+      nodes,
+      refusals: namespaceSupport,
       overlays,
-      environment: this.#mark,
+      clusterFolder: clusterDir,
+      programs,
+      nodeBinary,
+    } = this.#options;
+    return new NodeHolder({
+      refusals: namespaceSupport,
+      overlays,
+      environment: this.#markerEnvironment,
       plan: () => ({
         nodeFolder: dirname(this.#root),
         hostname: node.hostname,
@@ -387,32 +400,32 @@ export class ProcessNode implements NodeHandle {
         etcd: plan.etcd?.file,
         programs,
         nodeBinary,
-        authorityFile: authorityFileOf(clusterFolder),
+        authorityFile: authorityFileOf(clusterDir),
       }),
     });
   }
 
-  get #mark(): Record<string, string> {
-    const { clusterFolder, node } = this.#options;
-    return { [markVariable]: `${clusterFolder}#${node.name}` };
+  get #markerEnvironment(): Record<string, string> {
+    const { clusterFolder: clusterDir, node } = this.#options;
+    return { [markVariable]: `${clusterDir}#${node.name}` };
   }
 
-  #goOn(): void {
+  #resume(): void {
     this.#supervisor?.signalAll('SIGCONT');
     if (this.#state === 'paused') this.#state = 'running';
   }
 
-  #unit(name: string): UnitState | undefined {
+  #findUnit(name: string): UnitState | undefined {
     return this.#supervisor?.units().find((unit) => unit.name === name);
   }
 
   /** Returns the environment variables that every unit of the node receives. */
   #baseEnvironment(): Record<string, string> {
-    const { machinePath, discoveryProxy } = this.#options;
+    const { machinePath: hostPath, discoveryProxy } = this.#options;
     return {
-      PATH: machinePath,
+      PATH: hostPath,
       HOME: '/root',
-      ...this.#mark,
+      ...this.#markerEnvironment,
       ETCD_DISCOVERY_PROXY: discoveryProxy(),
       [controlSocketEnvVar]: controlSocketOf(this.#root),
       ...nodeEnvironment(this.#options),

@@ -5,21 +5,21 @@ import { connect, createServer } from 'node:net';
 import type { Server } from 'node:net';
 
 /** The command that creates a cluster (`maker`) holds the number until the daemon (`keeper`) locks it. */
-type Holder = 'maker' | 'keeper';
+type LockOwner = 'maker' | 'keeper';
 
 /** Acquires the lock and returns its server, or undefined if another process holds it. */
-export function claimNumber(number: number, holder: Holder): Promise<Server | undefined> {
+export function claimNumber(number: number, owner: LockOwner): Promise<Server | undefined> {
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());
     server.unref();
     server.once('error', () => resolve(undefined));
-    server.listen({ path: nameOf(number, holder) }, () => resolve(server));
+    server.listen({ path: lockSocketName(number, owner) }, () => resolve(server));
   });
 }
 
 export function hasKeeperAt(number: number): Promise<boolean> {
   return new Promise((resolve) => {
-    const socket = connect({ path: nameOf(number, 'keeper') });
+    const socket = connect({ path: lockSocketName(number, 'keeper') });
     socket.once('error', () => resolve(false));
     socket.once('connect', () => {
       socket.destroy();
@@ -32,6 +32,6 @@ export function hasKeeperAt(number: number): Promise<boolean> {
  * Pads the name to the maximum length, because Node.js 20 pads shorter names with zeros and later
  * versions do not.
  */
-function nameOf(number: number, holder: Holder): string {
-  return `\0corral-addresses-127.${number}-${holder}`.padEnd(108, '.');
+function lockSocketName(number: number, owner: LockOwner): string {
+  return `\0corral-addresses-127.${number}-${owner}`.padEnd(108, '.');
 }

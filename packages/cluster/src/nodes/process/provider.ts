@@ -20,7 +20,7 @@ import { loopbackWarnings } from '../../model/make-plan/loopback.js';
 
 export class ProcessProvider implements ClusterProvider {
   readonly #environment: Environment;
-  #claimed: Server | undefined;
+  #numberLock: Server | undefined;
 
   /** The PATH in `environment` is searched for an etcd binary. */
   constructor(environment: Environment = {}) {
@@ -32,26 +32,26 @@ export class ProcessProvider implements ClusterProvider {
     checkSpec(spec);
     const etcd = spec.store === 'etcd' ? await findEtcd(spec, this.#environment) : undefined;
     const plans = readPlans(home);
-    const taken = new Set(plans.map((plan) => plan.number));
-    const ports = new Set(plans.map((plan) => plan.discoveryPort));
-    const given = await chooseShared(home, spec.name, ports, etcd);
+    const usedNumbers = new Set(plans.map((plan) => plan.number));
+    const usedPorts = new Set(plans.map((plan) => plan.discoveryPort));
+    const commonInputs = await chooseShared(home, spec.name, usedPorts, etcd);
     for (const number of numbersFrom(`${home}/${spec.name}`)) {
-      const candidate = makePlan(spec, { ...given, number });
-      if (taken.has(number) || !(await this.#claim(number))) continue;
-      const told = new Set(candidate.plan.nodes.flatMap(loopbackWarnings));
-      const warnings = [...candidate.warnings, ...[...told].map((text) => ({ text }))];
+      const candidate = makePlan(spec, { ...commonInputs, number });
+      if (usedNumbers.has(number) || !(await this.#tryLockNumber(number))) continue;
+      const loopbackTexts = new Set(candidate.plan.nodes.flatMap(loopbackWarnings));
+      const warnings = [...candidate.warnings, ...[...loopbackTexts].map((text) => ({ text }))];
       return { ...candidate, warnings };
     }
     throw new ClusterError('E_FAILED', 'all 249 cluster numbers are in use');
   }
 
   /** Locks a cluster number. Returns false if a cluster in another home uses it. */
-  async #claim(number: number): Promise<boolean> {
+  async #tryLockNumber(number: number): Promise<boolean> {
     this.release();
     // Only Linux has abstract sockets. The preflight rejects other systems later.
     if (process.platform !== 'linux') return true;
-    this.#claimed = await claimNumber(number, 'maker');
-    if (this.#claimed === undefined || (await hasKeeperAt(number))) return false;
+    this.#numberLock = await claimNumber(number, 'maker');
+    if (this.#numberLock === undefined || (await hasKeeperAt(number))) return false;
     // Older daemons take no lock, so also check the first node's peer port. If an unrelated address
     // is blocked too, a wildcard listener has the port, and the preflight reports it.
     return (
@@ -61,8 +61,8 @@ export class ProcessProvider implements ClusterProvider {
   }
 
   release(): void {
-    this.#claimed?.close();
-    this.#claimed = undefined;
+    this.#numberLock?.close();
+    this.#numberLock = undefined;
   }
 
   /** Does nothing, because process nodes need no image. */
@@ -72,10 +72,10 @@ export class ProcessProvider implements ClusterProvider {
 
   async preflight(plan: ClusterPlan, home: string): Promise<string> {
     requirePrograms();
-    const text = await preflight(plan, home);
-    if (plan.etcd === undefined) return text;
+    const summary = await preflight(plan, home);
+    if (plan.etcd === undefined) return summary;
     await requireNameSpaces(plan);
-    return `${text} · ${describeEtcd(plan.etcd)}`;
+    return `${summary} · ${describeEtcd(plan.etcd)}`;
   }
 
   outlives(): Promise<boolean> {

@@ -45,11 +45,11 @@ export class ProcessRuntime implements NodeRuntime {
   readonly #options: ProcessRuntimeOptions;
   readonly #discovery: ClusterDiscovery;
   readonly #links: Links;
-  readonly #doors: Doors;
-  readonly #refusals = new Refusals();
+  readonly #clientProxies: Doors;
+  readonly #namespaceSupport = new Refusals();
   readonly #nodes = new Map<string, ProcessNode>();
   #plan: ClusterPlan;
-  #onOrder: (node: string) => void = () => undefined;
+  #onShutdown: (node: string) => void = () => undefined;
 
   constructor(options: ProcessRuntimeOptions) {
     this.#options = options;
@@ -58,19 +58,19 @@ export class ProcessRuntime implements NodeRuntime {
     this.#discovery = new ClusterDiscovery({ ...options, folder: state.folder });
     this.discovery = this.#discovery;
     this.#links = new Links({ plan, clock, prng });
-    this.#doors = new Doors(options);
+    this.#clientProxies = new Doors(options);
   }
 
   get clients(): ClientSide {
-    return this.#doors;
+    return this.#clientProxies;
   }
 
   get requests(): RequestFailures {
-    return this.#doors;
+    return this.#clientProxies;
   }
 
   notes(): readonly string[] {
-    const { reason } = this.#refusals;
+    const { reason } = this.#namespaceSupport;
     if (reason === undefined) return [];
     return [
       "units are not isolated from this machine: executables in the node's directory run with " +
@@ -80,35 +80,35 @@ export class ProcessRuntime implements NodeRuntime {
 
   /** Adds the new node to the other nodes' hosts files, because they must resolve its name before it starts. */
   place(node: NodePlan): Promise<NodePlan> {
-    this.#tellNames([...this.#plan.nodes, node]);
+    this.#updateHostsFiles([...this.#plan.nodes, node]);
     return Promise.resolve(node);
   }
 
   create(node: NodePlan): NodeHandle {
     const { state, logger, plan } = this.#options;
     mkdirSync(state.nodeFolder(node.name), { recursive: true });
-    const created = new ProcessNode({
+    const processNode = new ProcessNode({
       ...this.#options,
       node,
       plan,
       nodes: () => this.#plan.nodes,
-      refusals: this.#refusals,
+      refusals: this.#namespaceSupport,
       root: state.nodeRoot(node.name),
       logFolder: state.nodeLogs(node.name),
       clusterFolder: state.folder,
       discoveryProxy: () => this.#discovery.proxyAddress,
-      onOrder: () => this.#onOrder(node.name),
-      onServing: async (what, up) => {
+      onOrder: () => this.#onShutdown(node.name),
+      onServing: async (service, isUp) => {
         await Promise.all([
-          this.#links.setUp(node.name, what, up),
-          ...(what === 'store' ? [this.#doors.setUp(node.name, up)] : []),
+          this.#links.setUp(node.name, service, isUp),
+          ...(service === 'store' ? [this.#clientProxies.setUp(node.name, isUp)] : []),
         ]).catch((error: unknown) => {
           logger.error('cannot open a link', { node: node.name, error: errorMessage(error) });
         });
       },
     });
-    this.#nodes.set(node.name, created);
-    return created;
+    this.#nodes.set(node.name, processNode);
+    return processNode;
   }
 
   async remove(node: NodeHandle): Promise<void> {
@@ -120,25 +120,25 @@ export class ProcessRuntime implements NodeRuntime {
 
   setPlan(plan: ClusterPlan): Promise<void> {
     this.#plan = plan;
-    this.#tellNames(plan.nodes);
-    this.#placeDoors(plan);
+    this.#updateHostsFiles(plan.nodes);
+    this.#updateClientProxies(plan);
     return this.#links.setPlan(plan);
   }
 
   setLink(link: LinkName, rule: LinkRule): Promise<void> {
-    return this.#ownerOf(link).setRule(link, rule);
+    return this.#linkController(link).setRule(link, rule);
   }
 
   async resetLink(link: LinkName): Promise<void> {
-    await this.#ownerOf(link).reset(link);
+    await this.#linkController(link).reset(link);
   }
 
   probeLink(link: LinkName): Promise<LinkProbe> {
-    return this.#ownerOf(link).probe(link);
+    return this.#linkController(link).probe(link);
   }
 
-  watchOrders(onOrder: (node: string) => void): void {
-    this.#onOrder = onOrder;
+  watchOrders(onShutdown: (node: string) => void): void {
+    this.#onShutdown = onShutdown;
   }
 
   /** There is nothing to adopt, because process nodes exit with their daemon. */
@@ -148,23 +148,23 @@ export class ProcessRuntime implements NodeRuntime {
 
   async close(): Promise<void> {
     this.#links.close();
-    await this.#doors.close();
+    await this.#clientProxies.close();
     await this.#discovery.stop();
   }
 
-  #ownerOf(link: LinkName): Doors | Links {
-    return this.#doors.has(link) ? this.#doors : this.#links;
+  #linkController(link: LinkName): Doors | Links {
+    return this.#clientProxies.has(link) ? this.#clientProxies : this.#links;
   }
 
   /** Updates the client proxies in the background. A starting node waits for its own proxy separately. */
-  #placeDoors(plan: ClusterPlan): void {
-    this.#doors.setPlan(plan).catch((error: unknown) => {
+  #updateClientProxies(plan: ClusterPlan): void {
+    this.#clientProxies.setPlan(plan).catch((error: unknown) => {
       const { logger } = this.#options;
       logger.error('cannot open the client proxies', { error: errorMessage(error) });
     });
   }
 
-  #tellNames(nodes: readonly NodePlan[]): void {
+  #updateHostsFiles(nodes: readonly NodePlan[]): void {
     for (const node of this.#nodes.values()) node.writeHosts(nodes);
   }
 }

@@ -56,8 +56,8 @@ export function writeShippedUnits(root: string): void {
 }
 
 /** Writes the standard system files and `nodeFiles`. Existing files are not overwritten. */
-export function writeShippedFiles(root: string, more: Readonly<Record<string, string>>): void {
-  writeMissing(root, { ...shippedFiles, ...more });
+export function writeShippedFiles(root: string, nodeFiles: Readonly<Record<string, string>>): void {
+  writeMissing(root, { ...shippedFiles, ...nodeFiles });
 }
 
 function writeMissing(root: string, files: Readonly<Record<string, string>>): void {
@@ -78,7 +78,7 @@ export function writeBelow(root: string, path: string, text: string): void {
 
 /** Replaces a file under `root` atomically. */
 export function replaceBelow(root: string, path: string, text: string): void {
-  const staged = `${path}.new`;
-  writeBelow(root, staged, text);
-  renameSync(resolveInRoot(root, staged), resolveInRoot(root, path));
+  const tempPath = `${path}.new`;
+  writeBelow(root, tempPath, text);
+  renameSync(resolveInRoot(root, tempPath), resolveInRoot(root, path));
 }

@@ -11,27 +11,28 @@ export type Leftover = {
 };
 
 /** Returns the processes of the cluster in `dir`, and of all clusters under it. */
-export function findLeftovers(folder: string): readonly Leftover[] {
-  const found: Leftover[] = [];
-  if (!hasProcFs()) return found;
+export function findLeftovers(dir: string): readonly Leftover[] {
+  const leftovers: Leftover[] = [];
+  if (!hasProcFs()) return leftovers;
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name) || Number(name) === process.pid) continue;
-    const mark = readMark(name);
-    if (mark === undefined) continue;
-    const [clusterFolder = '', node = ''] = mark.split('#');
-    const wanted = clusterFolder === folder || clusterFolder.startsWith(`${folder}/`);
-    if (wanted && isAlive(Number(name))) found.push({ pid: Number(name), clusterFolder, node });
+    const marker = readMarker(name);
+    if (marker === undefined) continue;
+    const [clusterDir = '', node = ''] = marker.split('#');
+    const isInDir = clusterDir === dir || clusterDir.startsWith(`${dir}/`);
+    if (isInDir && isAlive(Number(name)))
+      leftovers.push({ pid: Number(name), clusterFolder: clusterDir, node });
   }
-  return found;
+  return leftovers;
 }
 
 /** Returns the processes that were started with `dir` as TMPDIR. */
-export function findUsers(folder: string): readonly { readonly pid: number }[] {
+export function findUsers(dir: string): readonly { readonly pid: number }[] {
   if (!hasProcFs()) return [];
   return readdirSync('/proc').flatMap((name) => {
     const pid = Number(name);
     if (!/^\d+$/.test(name) || pid === process.pid) return [];
-    return readEnvironment(name).includes(`TMPDIR=${folder}`) && isAlive(pid) ? [{ pid }] : [];
+    return readEnvironment(name).includes(`TMPDIR=${dir}`) && isAlive(pid) ? [{ pid }] : [];
   });
 }
 
@@ -45,9 +46,9 @@ export function killLeftovers(leftovers: readonly { readonly pid: number }[]): v
   }
 }
 
-function readMark(pid: string): string | undefined {
-  const mark = readEnvironment(pid).find((one) => one.startsWith(`${markVariable}=`));
-  return mark?.slice(markVariable.length + 1);
+function readMarker(pid: string): string | undefined {
+  const marker = readEnvironment(pid).find((variable) => variable.startsWith(`${markVariable}=`));
+  return marker?.slice(markVariable.length + 1);
 }
 
 /** Reads a process's environment. Returns an empty list if the process has exited or belongs to another user. */

@@ -18,35 +18,35 @@ export class Direction {
   readonly #clock: Clock;
   readonly #prng: Prng;
   #rule: LinkRule = passRule;
-  #isFree = true;
+  #isPassthrough = true;
   /** The chunks that are waiting for delivery. An undefined chunk marks the end of the stream. */
   #queue: { readonly due: number; readonly chunk: Buffer | undefined }[] = [];
   #queuedBytes = 0;
   /** The time at which a throttled link finishes sending the bytes received so far. */
   #throttledUntil = 0;
   #timer: Timer | undefined;
-  #blocked = false;
+  #isBlocked = false;
 
-  constructor(ends: { from: End; to: End; clock: Clock; prng: Prng }) {
-    this.#from = ends.from;
-    this.#to = ends.to;
-    this.#clock = ends.clock;
-    this.#prng = ends.prng;
+  constructor(options: { from: End; to: End; clock: Clock; prng: Prng }) {
+    this.#from = options.from;
+    this.#to = options.to;
+    this.#clock = options.clock;
+    this.#prng = options.prng;
   }
 
   start(): void {
     this.#from.on('data', (chunk: Buffer) => this.#push(chunk));
     this.#from.on('end', () => this.#push(undefined));
     this.#to.on('drain', () => {
-      this.#blocked = false;
+      this.#isBlocked = false;
       this.#flush();
     });
-    this.#adjust();
+    this.#updateBackpressure();
   }
 
   setRule(rule: LinkRule): void {
     this.#rule = rule;
-    this.#isFree =
+    this.#isPassthrough =
       !rule.cut && rule.delayMs === 0 && rule.jitterMs === 0 && rule.bytesPerSecond === undefined;
     this.#flush();
   }
@@ -55,37 +55,42 @@ export class Direction {
     this.#timer?.cancel();
   }
 
-  #adjust(): void {
-    const full = this.#queuedBytes >= queuedBytesMax;
-    if (this.#rule.cut || this.#blocked || full) this.#from.pause();
+  #updateBackpressure(): void {
+    const isFull = this.#queuedBytes >= queuedBytesMax;
+    if (this.#rule.cut || this.#isBlocked || isFull) this.#from.pause();
     else this.#from.resume();
   }
 
   #push(chunk: Buffer | undefined): void {
     // The fast path for most chunks: no rule applies and nothing is queued.
-    if (chunk !== undefined && this.#isFree && this.#queue.length === 0 && !this.#blocked) {
-      this.#blocked = !this.#to.write(chunk);
-      if (this.#blocked) this.#adjust();
+    if (
+      chunk !== undefined &&
+      this.#isPassthrough &&
+      this.#queue.length === 0 &&
+      !this.#isBlocked
+    ) {
+      this.#isBlocked = !this.#to.write(chunk);
+      if (this.#isBlocked) this.#updateBackpressure();
       return;
     }
     const { delayMs, jitterMs, bytesPerSecond } = this.#rule;
     const now = this.#clock.now();
     const bytes = chunk?.length ?? 0;
     if (bytesPerSecond !== undefined) {
-      const takesMs = (bytes / bytesPerSecond) * 1000;
-      this.#throttledUntil = Math.max(now, this.#throttledUntil) + takesMs;
+      const transmitMs = (bytes / bytesPerSecond) * 1000;
+      this.#throttledUntil = Math.max(now, this.#throttledUntil) + transmitMs;
     }
     const delay = delayMs + (jitterMs === 0 ? 0 : this.#prng.next() * jitterMs);
-    const passed = bytesPerSecond === undefined ? now : this.#throttledUntil;
-    const last = this.#queue.at(-1)?.due ?? 0;
-    this.#queue.push({ due: Math.max(last, passed + delay), chunk });
+    const sentAt = bytesPerSecond === undefined ? now : this.#throttledUntil;
+    const lastDue = this.#queue.at(-1)?.due ?? 0;
+    this.#queue.push({ due: Math.max(lastDue, sentAt + delay), chunk });
     this.#queuedBytes += bytes;
     this.#flush();
   }
 
   #flush(): void {
     this.#timer?.cancel();
-    while (!this.#rule.cut && !this.#blocked) {
+    while (!this.#rule.cut && !this.#isBlocked) {
       const [next] = this.#queue;
       if (next === undefined) break;
       const waitMs = next.due - this.#clock.now();
@@ -96,8 +101,8 @@ export class Direction {
       this.#queue.shift();
       this.#queuedBytes -= next.chunk?.length ?? 0;
       if (next.chunk === undefined) this.#to.end();
-      else this.#blocked = !this.#to.write(next.chunk);
+      else this.#isBlocked = !this.#to.write(next.chunk);
     }
-    this.#adjust();
+    this.#updateBackpressure();
   }
 }

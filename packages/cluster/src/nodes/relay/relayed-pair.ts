@@ -9,13 +9,16 @@ export class RelayedPair {
   readonly #forward: Direction;
   readonly #backward: Direction;
   readonly #sockets: readonly [End, End];
-  readonly #onGone: () => void;
-  #gone = false;
+  readonly #onClose: () => void;
+  #isClosed = false;
 
-  constructor(ends: { accepted: End; target: End; clock: Clock; prng: Prng }, onGone: () => void) {
-    const { accepted, target, clock, prng } = ends;
+  constructor(
+    options: { accepted: End; target: End; clock: Clock; prng: Prng },
+    onClose: () => void,
+  ) {
+    const { accepted, target, clock, prng } = options;
     this.#sockets = [accepted, target];
-    this.#onGone = onGone;
+    this.#onClose = onClose;
     this.#forward = new Direction({ from: accepted, to: target, clock, prng });
     this.#backward = new Direction({ from: target, to: accepted, clock, prng });
     for (const socket of this.#sockets) {
@@ -44,10 +47,10 @@ export class RelayedPair {
   }
 
   #onSocketClosed(): void {
-    if (this.#gone || !this.#sockets.every((socket) => socket.destroyed)) return;
-    this.#gone = true;
+    if (this.#isClosed || !this.#sockets.every((socket) => socket.destroyed)) return;
+    this.#isClosed = true;
     this.#forward.stop();
     this.#backward.stop();
-    this.#onGone();
+    this.#onClose();
   }
 }

@@ -9,27 +9,25 @@ import { components, findComponent } from '../../../src/keeper/dev/components.js
 import { TypeChecker } from '../../../src/client/dev/type-check.js';
 import { smallTree } from '../../keeper/dev/tree.js';
 
-const store = findComponent('kv-raft');
-const own = findTree(import.meta.dirname);
+const storeComponent = findComponent('kv-raft');
+const repoRoot = findTree(import.meta.dirname);
 /** The export that the daemon uses from each component that it runs in-process. */
-const libraries: Readonly<Record<string, string>> = {
+const libraryExports: Readonly<Record<string, string>> = {
   cloudinit: 'applyPlan',
   'discovery-service': 'startDiscoveryService',
 };
 
-function run(folder: string, program: string, text: string, ...words: string[]): string {
-  writeCode(folder, program, text);
-  const { stdout, stderr } = spawnSync(
-    process.execPath,
-    [join(folder, `${program}.mjs`), ...words],
-    { encoding: 'utf8' },
-  );
+function runProgram(dir: string, program: string, text: string, ...args: string[]): string {
+  writeCode(dir, program, text);
+  const { stdout, stderr } = spawnSync(process.execPath, [join(dir, `${program}.mjs`), ...args], {
+    encoding: 'utf8',
+  });
   return stdout + stderr;
 }
 
 describe('building a component', () => {
   it('bundles the sources of the given tree into one runnable file', async () => {
-    const { folder, write } = smallTree();
+    const { folder: dir, write } = smallTree();
     write(
       'packages/kv-raft/src/main.ts',
       `import { greeting } from '@corral/kit';\nimport { place } from '@corral/kit/testing';\n` +
@@ -37,53 +35,53 @@ describe('building a component', () => {
     );
     write('packages/kv-raft/src/word.ts', `export const word = 'small' satisfies string;\n`);
 
-    const built = await buildComponent(store, folder);
+    const bundle = await buildComponent(storeComponent, dir);
 
-    expect(run(join(folder, 'node'), 'etcd2', built.text)).toBe('hello small tests\n');
-    expect(built.modules).toBeGreaterThanOrEqual(5);
+    expect(runProgram(join(dir, 'node'), 'etcd2', bundle.text)).toBe('hello small tests\n');
+    expect(bundle.modules).toBeGreaterThanOrEqual(5);
   });
 
   it('transpiles syntax that Node lacks, such as using declarations', async () => {
-    const { folder, write } = smallTree();
+    const { folder: dir, write } = smallTree();
     write(
       'packages/kv-raft/src/main.ts',
       `{\n  using file = { [Symbol.dispose]: () => console.log('closed') };\n  console.log(typeof file);\n}\n`,
     );
 
-    const built = await buildComponent(store, folder);
+    const bundle = await buildComponent(storeComponent, dir);
 
-    expect(run(join(folder, 'node'), 'etcd2', built.text)).toBe('object\nclosed\n');
+    expect(runProgram(join(dir, 'node'), 'etcd2', bundle.text)).toBe('object\nclosed\n');
   });
 
   it('derives the hash from the code, and builds reproducibly', async () => {
-    const { folder, write } = smallTree();
+    const { folder: dir, write } = smallTree();
 
-    const first = await buildComponent(store, folder);
+    const first = await buildComponent(storeComponent, dir);
     write('packages/kit/src/greeting.ts', `export const greeting: string = 'good day';\n`);
-    const second = await buildComponent(store, folder);
+    const second = await buildComponent(storeComponent, dir);
     write('packages/kit/src/greeting.ts', `export const greeting: string = 'hello';\n`);
-    const third = await buildComponent(store, folder);
+    const third = await buildComponent(storeComponent, dir);
 
     expect(second.hash).not.toBe(first.hash);
     expect(third.text).toBe(first.text);
   });
 
   it('rejects an oversized package.json', async () => {
-    const { folder, write } = smallTree();
+    const { folder: dir, write } = smallTree();
     write('packages/kit/package.json', '{}'.padEnd(1024 * 1024 + 1));
 
-    await expect(buildComponent(store, folder)).rejects.toThrow(
+    await expect(buildComponent(storeComponent, dir)).rejects.toThrow(
       /kit\/package\.json: larger than the limit of 1 MiB/,
     );
   });
 
   it('builds despite type errors', async () => {
-    const { folder, write } = smallTree();
+    const { folder: dir, write } = smallTree();
     write('packages/kit/src/greeting.ts', `export const greeting: number = 'hello';\n`);
 
-    const built = await buildComponent(store, folder);
+    const bundle = await buildComponent(storeComponent, dir);
 
-    expect(run(join(folder, 'node'), 'etcd2', built.text, 'you')).toBe('hello you\n');
+    expect(runProgram(join(dir, 'node'), 'etcd2', bundle.text, 'you')).toBe('hello you\n');
   });
 
   it.each([
@@ -106,21 +104,21 @@ describe('building a component', () => {
       1,
       'is not exported by',
     ],
-  ])('reports the file and line of a source that %s', async (_name, text, line, why) => {
-    const { folder, write } = smallTree();
+  ])('reports the file and line of a source that %s', async (_name, text, line, message) => {
+    const { folder: dir, write } = smallTree();
     write('packages/kit/src/greeting.ts', text);
 
-    const failure = await buildComponent(store, folder).catch((error: unknown) => error);
+    const error = await buildComponent(storeComponent, dir).catch((thrown: unknown) => thrown);
 
-    expect(failure).toMatchObject({ code: 'E_DEV_BUILD', exitCode: 1 });
-    expect(String(failure)).toContain('kv-raft failed to build: packages/kit/src/greeting.ts:');
-    expect(failure).toMatchObject({
+    expect(error).toMatchObject({ code: 'E_DEV_BUILD', exitCode: 1 });
+    expect(String(error)).toContain('kv-raft failed to build: packages/kit/src/greeting.ts:');
+    expect(error).toMatchObject({
       details: {
         problems: [
           {
             file: 'packages/kit/src/greeting.ts',
             line,
-            message: expect.stringContaining(why) as string,
+            message: expect.stringContaining(message) as string,
           },
         ],
       },
@@ -128,28 +126,28 @@ describe('building a component', () => {
   });
 
   it('rejects a component that is missing from the tree', async () => {
-    const { folder } = smallTree();
+    const { folder: dir } = smallTree();
 
-    const failure = buildComponent(findComponent('etcdctl'), folder);
+    const build = buildComponent(findComponent('etcdctl'), dir);
 
-    await expect(failure).rejects.toMatchObject({ code: 'E_DEV_BUILD' });
+    await expect(build).rejects.toMatchObject({ code: 'E_DEV_BUILD' });
   });
 });
 
 describe('the components of this repository', () => {
-  it.each(components.map((one) => [one.name, one] as const))(
+  it.each(components.map((component) => [component.name, component] as const))(
     'builds %s, which runs as a program and, if a library, loads without starting',
-    async (name, one) => {
+    async (name, component) => {
       // Write the bundle under node_modules, because vitest transforms files loaded from anywhere
       // else, which is slow.
-      const folder = join(smallTree().folder, 'node_modules');
+      const dir = join(smallTree().folder, 'node_modules');
 
-      const { text } = await buildComponent(one, own);
+      const { text } = await buildComponent(component, repoRoot);
 
-      expect(run(folder, one.program, text, '--help')).toMatch(/usage|options|flags/i);
-      const library = libraries[name];
-      if (library === undefined) return;
-      expect(await loadCode<object>(folder, one.program, {})).toHaveProperty(library);
+      expect(runProgram(dir, component.program, text, '--help')).toMatch(/usage|options|flags/i);
+      const exportName = libraryExports[name];
+      if (exportName === undefined) return;
+      expect(await loadCode<object>(dir, component.program, {})).toHaveProperty(exportName);
     },
   );
 
@@ -161,8 +159,8 @@ describe('the components of this repository', () => {
     ['coreos-cloudinit', 'cloudinit'],
     ['discovery', 'discovery-service'],
     ['fleet', 'fleetd'],
-  ])('resolves the alias %s to %s', (word, name) => {
-    expect(findComponent(word).name).toBe(name);
+  ])('resolves the alias %s to %s', (alias, name) => {
+    expect(findComponent(alias).name).toBe(name);
   });
 
   it('lists the valid components when given an unknown name', () => {
@@ -174,24 +172,24 @@ describe('the components of this repository', () => {
 
 describe('finding the working tree', () => {
   it('finds the root from a subdirectory and throws outside a tree', () => {
-    const { folder } = smallTree();
+    const { folder: dir } = smallTree();
 
-    expect(findTree(join(folder, 'packages/kit/src'))).toBe(folder);
-    expect(() => findTree(join(folder, '..'))).toThrow(/is not inside a Corral working tree/);
+    expect(findTree(join(dir, 'packages/kit/src'))).toBe(dir);
+    expect(() => findTree(join(dir, '..'))).toThrow(/is not inside a Corral working tree/);
     expect(() => findTree('/nowhere')).toThrow(expect.objectContaining({ code: 'E_DEV_TREE' }));
   });
 });
 
 describe('type checking', () => {
   it('reports errors with their location and cancels a superseded check', async () => {
-    const { folder, write } = smallTree();
-    using checker = new TypeChecker(store, folder, { isAwaited: true });
+    const { folder: dir, write } = smallTree();
+    using checker = new TypeChecker(storeComponent, dir, { isAwaited: true });
 
-    const [overtaken, before] = await Promise.all([checker.check(), checker.check()]);
+    const [superseded, before] = await Promise.all([checker.check(), checker.check()]);
     write('packages/kit/src/greeting.ts', `\nexport const greeting: number = 'hello';\n`);
     const after = await checker.check();
 
-    expect(overtaken).toEqual({ state: 'canceled' });
+    expect(superseded).toEqual({ state: 'canceled' });
     expect(before).toEqual({ state: 'checked', problems: [] });
     expect(after).toMatchObject({
       state: 'checked',
@@ -207,9 +205,9 @@ describe('type checking', () => {
   });
 
   it('reports the reason when the check cannot run', async () => {
-    const { folder } = smallTree();
-    rmSync(join(folder, 'tsconfig.base.json'));
-    using checker = new TypeChecker(store, folder, { isAwaited: true });
+    const { folder: dir } = smallTree();
+    rmSync(join(dir, 'tsconfig.base.json'));
+    using checker = new TypeChecker(storeComponent, dir, { isAwaited: true });
 
     const report = await checker.check();
 

@@ -10,14 +10,14 @@ import { smallTree } from '../../keeper/dev/tree.js';
  * Watches `dirs` and records the changed paths. `next()` waits for a new change, and resolves at
  * once if one has arrived since the previous call.
  */
-function watching(folders: readonly string[]): {
+function recordChanges(dirs: readonly string[]): {
   next(): Promise<void>;
   readonly paths: readonly string[];
 } {
   const paths: string[] = [];
-  let taken = 0;
+  let consumedCount = 0;
   let wake = (): void => undefined;
-  const watcher = watchSources(folders, (path) => {
+  const watcher = watchSources(dirs, (path) => {
     paths.push(path);
     wake();
   });
@@ -25,49 +25,49 @@ function watching(folders: readonly string[]): {
   return {
     paths,
     async next() {
-      while (paths.length <= taken) await new Promise<void>((resolve) => (wake = resolve));
-      taken = paths.length;
+      while (paths.length <= consumedCount) await new Promise<void>((resolve) => (wake = resolve));
+      consumedCount = paths.length;
     },
   };
 }
 
 describe('watching sources', () => {
   it('covers the src directory of every package', () => {
-    const { folder } = smallTree();
+    const { folder: dir } = smallTree();
 
-    expect([...sourceFolders(folder)].sort()).toEqual([
-      join(folder, 'packages/kit/src'),
-      join(folder, 'packages/kv-raft/src'),
+    expect([...sourceFolders(dir)].sort()).toEqual([
+      join(dir, 'packages/kit/src'),
+      join(dir, 'packages/kv-raft/src'),
     ]);
   });
 
   it('reports files that are written, replaced, created or removed', async () => {
-    const { folder, write } = smallTree();
-    const changes = watching(sourceFolders(folder));
+    const { folder: dir, write } = smallTree();
+    const changes = recordChanges(sourceFolders(dir));
     const file = 'packages/kit/src/greeting.ts';
 
     write(file, 'export const greeting = 1;\n');
     await changes.next();
     write('packages/kit/greeting.new', 'export const greeting = 2;\n');
-    renameSync(join(folder, 'packages/kit/greeting.new'), join(folder, file));
+    renameSync(join(dir, 'packages/kit/greeting.new'), join(dir, file));
     await changes.next();
     // Write the same path again. A watch on the file itself would not have survived the rename.
     write(file, 'export const greeting = 3;\n');
     await changes.next();
     write('packages/kit/src/added.ts', 'export const added = 1;\n');
     await changes.next();
-    rmSync(join(folder, 'packages/kit/src/added.ts'));
+    rmSync(join(dir, 'packages/kit/src/added.ts'));
     await changes.next();
 
     expect(new Set(changes.paths)).toEqual(
-      new Set([join(folder, file), join(folder, 'packages/kit/src/added.ts')]),
+      new Set([join(dir, file), join(dir, 'packages/kit/src/added.ts')]),
     );
   });
 
   it('reports changes in directories that are created later', async () => {
-    const { folder, write } = smallTree();
-    const changes = watching(sourceFolders(folder));
-    mkdirSync(join(folder, 'packages/kit/src/deep/er'), { recursive: true });
+    const { folder: dir, write } = smallTree();
+    const changes = recordChanges(sourceFolders(dir));
+    mkdirSync(join(dir, 'packages/kit/src/deep/er'), { recursive: true });
     write('packages/kit/src/marker.ts', '');
     await changes.next();
 
@@ -77,8 +77,8 @@ describe('watching sources', () => {
   });
 
   it('ignores editor temporary files and non-source files', async () => {
-    const { folder, write } = smallTree();
-    const changes = watching(sourceFolders(folder));
+    const { folder: dir, write } = smallTree();
+    const changes = recordChanges(sourceFolders(dir));
 
     for (const name of ['.greeting.ts.swp', 'greeting.ts~', '4913', '#greeting.ts#', 'notes.md']) {
       write(`packages/kit/src/${name}`, 'x');
@@ -86,75 +86,75 @@ describe('watching sources', () => {
     write('packages/kit/src/greeting.ts', 'export const greeting = 1;\n');
     await changes.next();
 
-    expect(new Set(changes.paths)).toEqual(new Set([join(folder, 'packages/kit/src/greeting.ts')]));
+    expect(new Set(changes.paths)).toEqual(new Set([join(dir, 'packages/kit/src/greeting.ts')]));
   });
 });
 
 describe('coalescing changes', () => {
-  function coalescer(clock: ManualClock) {
-    const ends: (() => void)[] = [];
+  function createCoalescer(clock: ManualClock) {
+    const runResolvers: (() => void)[] = [];
     let runs = 0;
-    const made = new Coalescer({
+    const coalescer = new Coalescer({
       clock,
       quietMs: 20,
       run: () => {
         runs += 1;
-        return new Promise<void>((resolve) => ends.push(resolve));
+        return new Promise<void>((resolve) => runResolvers.push(resolve));
       },
     });
-    return { made, end: () => ends.shift()?.(), runs: () => runs };
+    return { made: coalescer, end: () => runResolvers.shift()?.(), runs: () => runs };
   }
 
   it('runs once, after a quiet period that follows the last change', async () => {
     const clock = new ManualClock();
-    const { made, runs } = coalescer(clock);
+    const { made: coalescer, runs } = createCoalescer(clock);
 
     for (let i = 0; i < 3; i += 1) {
-      made.poke();
+      coalescer.poke();
       await clock.advance(19);
     }
-    const early = runs();
+    const runsBeforeQuiet = runs();
     await clock.advance(1);
 
-    expect([early, runs()]).toEqual([0, 1]);
+    expect([runsBeforeQuiet, runs()]).toEqual([0, 1]);
   });
 
   it('queues one more run for changes that arrive during a run', async () => {
     const clock = new ManualClock();
-    const { made, end, runs } = coalescer(clock);
-    made.poke();
+    const { made: coalescer, end, runs } = createCoalescer(clock);
+    coalescer.poke();
     await clock.advance(20);
 
-    made.poke();
+    coalescer.poke();
     await clock.advance(50);
-    made.poke();
+    coalescer.poke();
     await clock.advance(50);
-    const during = runs();
+    const runsDuringFirst = runs();
     end();
     await clock.advance(20);
-    const after = runs();
+    const runsAfterFirst = runs();
     end();
     await clock.advance(100);
 
-    expect([during, after, runs()]).toEqual([1, 2, 2]);
+    expect([runsDuringFirst, runsAfterFirst, runs()]).toEqual([1, 2, 2]);
   });
 
   it('waits for the current run on close and starts no new ones', async () => {
     const clock = new ManualClock();
-    const { made, end, runs } = coalescer(clock);
+    const { made: coalescer, end, runs } = createCoalescer(clock);
     let closed = false;
-    made.poke();
+    coalescer.poke();
     await clock.advance(20);
-    made.poke();
+    coalescer.poke();
 
-    const closing = made.close().then(() => (closed = true));
+    const closing = coalescer.close().then(() => (closed = true));
     await clock.advance(100);
-    const early = closed;
+    const closedDuringRun = closed;
     end();
     await closing;
-    made.poke();
+    coalescer.poke();
     await clock.advance(100);
 
-    expect([early, closed, runs()]).toEqual([false, true, 1]);
+    expect([closedDuringRun, closed, runs()]).toEqual([false, true, 1]);
   });
 });

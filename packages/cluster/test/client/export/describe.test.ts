@@ -4,15 +4,15 @@ import { describeForExport } from '../../../src/client/export/describe.js';
 import { makePlan } from '../../../src/model/make-plan/plan.js';
 import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 
-const given = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '' };
+const planInputs = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '' };
 
-function planned(change: Partial<ClusterSpec> = {}): ClusterPlan {
+function createPlan(overrides: Partial<ClusterSpec> = {}): ClusterPlan {
   const spec = { name: 'x', central: 1, workers: 1, cloudConfigs: {}, ignoreUnknown: true };
-  return makePlan({ ...spec, ...change }, given).plan;
+  return makePlan({ ...spec, ...overrides }, planInputs).plan;
 }
 
 it('keeps node names, roles and ports, but drops host addresses', () => {
-  const cluster = describeForExport(planned());
+  const cluster = describeForExport(createPlan());
 
   expect(cluster).toMatchObject({
     token: 'tok',
@@ -26,7 +26,7 @@ it('keeps node names, roles and ports, but drops host addresses', () => {
   expect(JSON.stringify(cluster)).not.toContain('127.7.');
 });
 
-const text = `#cloud-config
+const cloudConfig = `#cloud-config
 coreos:
   etcd2:
     heartbeat-interval: 200
@@ -43,7 +43,11 @@ coreos:
 
 it('exports cloud-config settings and TLS files, and lists machine-only parts', () => {
   const set = { 'max-txn-ops': 9 };
-  const plan = planned({ workers: 0, cloudConfigs: { central: { file: 'c.yaml', text } }, set });
+  const plan = createPlan({
+    workers: 0,
+    cloudConfigs: { central: { file: 'c.yaml', text: cloudConfig } },
+    set,
+  });
   const cluster = describeForExport(plan);
 
   // The cloud-config's `initial-cluster-token` is ignored, because several clusters may share it.
@@ -66,24 +70,30 @@ it('exports cloud-config settings and TLS files, and lists machine-only parts', 
     'port 7001 on n1',
   ]);
 
-  const forEtcd = describeForExport(plan, { store: 'etcd' });
-  expect(forEtcd.store).toMatchObject({ servesV2: true, servesV3: true });
-  expect(forEtcd.nodes[0]?.settings).toEqual({
+  const etcdCluster = describeForExport(plan, { store: 'etcd' });
+  expect(etcdCluster.store).toMatchObject({ servesV2: true, servesV3: true });
+  expect(etcdCluster.nodes[0]?.settings).toEqual({
     ETCD_HEARTBEAT_INTERVAL: '200',
     ETCD_MAX_TXN_OPS: '9',
   });
-  expect(forEtcd.omissions.map(({ what }) => what)).toEqual(['ETCD_DEBUG on n1']);
+  expect(etcdCluster.omissions.map(({ what }) => what)).toEqual(['ETCD_DEBUG on n1']);
 });
 
 it('separates explicitly requested settings from those in the cloud-config', () => {
   const set = { 'max-txn-ops': 9, 'auth-token': 'simple', 'watch-history': 5000 };
-  const plan = planned({ cloudConfigs: { central: { file: 'c.yaml', text } }, set });
-  const askedOf = (store: 'corral' | 'etcd') =>
+  const plan = createPlan({
+    cloudConfigs: { central: { file: 'c.yaml', text: cloudConfig } },
+    set,
+  });
+  const requestedSettings = (store: 'corral' | 'etcd') =>
     describeForExport(plan, { store }).nodes.map(({ asked }) => asked);
 
-  const both = { ETCD_MAX_TXN_OPS: '9', ETCD_AUTH_TOKEN: 'simple' };
-  expect(askedOf('corral')).toEqual([{ ...both, ETCD_WATCH_HISTORY: '5000' }, {}]);
-  expect(askedOf('etcd')).toEqual([both, {}]);
+  const sharedSettings = { ETCD_MAX_TXN_OPS: '9', ETCD_AUTH_TOKEN: 'simple' };
+  expect(requestedSettings('corral')).toEqual([
+    { ...sharedSettings, ETCD_WATCH_HISTORY: '5000' },
+    {},
+  ]);
+  expect(requestedSettings('etcd')).toEqual([sharedSettings, {}]);
 });
 
 it('treats a setting that refers to a file on the node as machine-only', () => {
@@ -94,7 +104,7 @@ it('treats a setting that refers to a file on the node as machine-only', () => {
 `;
   const central = { file: 'c.yaml', text: `#cloud-config\ncoreos:\n${unit}` };
   const { machineParts, omissions } = describeForExport(
-    planned({ workers: 0, cloudConfigs: { central } }),
+    createPlan({ workers: 0, cloudConfigs: { central } }),
   );
 
   expect(machineParts.map(({ what }) => what)).toContain('ETCD_AUTH_TOKEN on n1');
@@ -105,8 +115,8 @@ it.each([
   ['3.6.5', undefined],
   ['3.7.0', true],
   ['4.0.0', true],
-])('sets lacksDiscovery for etcd %s to %s', (version, lacks) => {
-  const plan = { ...planned(), etcd: { version } } as ClusterPlan;
+])('sets lacksDiscovery for etcd %s to %s', (version, expected) => {
+  const plan = { ...createPlan(), etcd: { version } } as ClusterPlan;
 
-  expect(describeForExport(plan).store.lacksDiscovery).toBe(lacks);
+  expect(describeForExport(plan).store.lacksDiscovery).toBe(expected);
 });

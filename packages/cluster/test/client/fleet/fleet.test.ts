@@ -8,7 +8,10 @@ import { serve } from '../../support/serve.js';
 const plan = planOf({ name: 'a' });
 
 /** Returns a `Fleet` whose store responds to every request with status 400. */
-async function unfitFleet(): Promise<{ readonly fleet: Fleet; readonly asked: () => number }> {
+async function createFailingFleet(): Promise<{
+  readonly fleet: Fleet;
+  readonly asked: () => number;
+}> {
   let count = 0;
   const { url } = await serve((_request, response) => {
     count += 1;
@@ -16,25 +19,25 @@ async function unfitFleet(): Promise<{ readonly fleet: Fleet; readonly asked: ()
   });
   const { nodes, ...status } = stoppedStatus(plan);
   const clientUrls = [url];
-  const running = nodes.map((node) => ({ ...node, state: 'running' as const, clientUrls }));
-  const host = { plan, status: () => Promise.resolve({ ...status, nodes: running }) };
+  const runningNodes = nodes.map((node) => ({ ...node, state: 'running' as const, clientUrls }));
+  const host = { plan, status: () => Promise.resolve({ ...status, nodes: runningNodes }) };
   return { fleet: new Fleet(host), asked: () => count };
 }
 
 it('keeps polling for a unit until the timeout', async () => {
-  const { fleet, asked } = await unfitFleet();
+  const { fleet, asked: requestCount } = await createFailingFleet();
 
-  const waited = fleet.waitFor('web', 'running', { within: '1s' });
+  const wait = fleet.waitFor('web', 'running', { within: '1s' });
 
-  await expect(waited).rejects.toMatchObject({ code: 'E_TIMEOUT' });
-  await expect(waited).rejects.toThrow(
+  await expect(wait).rejects.toMatchObject({ code: 'E_TIMEOUT' });
+  await expect(wait).rejects.toThrow(
     /now: the store is not responding: .+ responded with status 400: not now/,
   );
-  expect(asked()).toBeGreaterThan(4);
+  expect(requestCount()).toBeGreaterThan(4);
 });
 
 it('reports a store error as a ClusterError', async () => {
-  const { fleet } = await unfitFleet();
+  const { fleet } = await createFailingFleet();
 
   await expect(fleet.start('web', '[Service]\nExecStart=/bin/a\n')).rejects.toMatchObject({
     name: 'ClusterError',

@@ -5,12 +5,16 @@ import { describe, expect, it } from 'vitest';
 import { describeUnit, fleetStatus, isInState } from '../../../src/client/fleet/units.js';
 import type { FleetNode, FleetUnit } from '../../../src/client/fleet/units.js';
 
-const idOf = (node: string): string => `${node}${'0'.repeat(30)}`;
+const toMachineId = (node: string): string => `${node}${'0'.repeat(30)}`;
 const nodes: readonly FleetNode[] = ['n1', 'w1'].map((name) => {
-  return { name, machineId: idOf(name), state: 'running' };
+  return { name, machineId: toMachineId(name), state: 'running' };
 });
 
-function snapshotOf(target: string | undefined, text = '', more: Partial<Job> = {}): Snapshot {
+function createSnapshot(
+  target: string | undefined,
+  text = '',
+  overrides: Partial<Job> = {},
+): Snapshot {
   const name = 'web.service';
   const file = unitFile(parseUnitText(`[Service]\nExecStart=/bin/a\n[X-Fleet]\n${text}`));
   const job: Job = {
@@ -21,16 +25,16 @@ function snapshotOf(target: string | undefined, text = '', more: Partial<Job> = 
     target,
     launchedOn: target,
     startRequest: undefined,
-    ...more,
+    ...overrides,
   };
   const machines = nodes.map(({ machineId: id }) => {
-    const about = { publicIp: '', metadata: new Map(), isEngineDisabled: false, version: '' };
-    return [id, { id, ...about }] as const;
+    const machineInfo = { publicIp: '', metadata: new Map(), isEngineDisabled: false, version: '' };
+    return [id, { id, ...machineInfo }] as const;
   });
-  const reported = target === undefined ? [] : [target];
-  const states = reported.map((machineId) => {
-    const words = { loadState: 'loaded', activeState: 'active', subState: 'running', hash: '' };
-    return [machineId, { unit: name, machineId, ...words }] as const;
+  const reportingMachines = target === undefined ? [] : [target];
+  const states = reportingMachines.map((machineId) => {
+    const unitState = { loadState: 'loaded', activeState: 'active', subState: 'running', hash: '' };
+    return [machineId, { unit: name, machineId, ...unitState }] as const;
   });
   return {
     machines: new Map(machines),
@@ -41,15 +45,15 @@ function snapshotOf(target: string | undefined, text = '', more: Partial<Job> = 
   };
 }
 
-function unitIn(snapshot: Snapshot, on = nodes): FleetUnit {
-  const [unit] = fleetStatus(snapshot, on).units;
+function getUnit(snapshot: Snapshot, fleetNodes = nodes): FleetUnit {
+  const [unit] = fleetStatus(snapshot, fleetNodes).units;
   if (unit === undefined) throw new Error('there is no unit');
   return unit;
 }
 
 describe('fleet unit status', () => {
   it('places a unit on the node with the matching machine ID', () => {
-    const unit = unitIn(snapshotOf(idOf('w1')));
+    const unit = getUnit(createSnapshot(toMachineId('w1')));
 
     expect(unit).toEqual({
       name: 'web.service',
@@ -60,23 +64,23 @@ describe('fleet unit status', () => {
   });
 
   it('does not place a unit on a killed node, despite the registry', () => {
-    const killed = nodes.map((node) =>
+    const nodesAfterKill = nodes.map((node) =>
       node.name === 'w1' ? { ...node, state: 'killed' as const } : node,
     );
 
-    const unit = unitIn(snapshotOf(idOf('w1')), killed);
+    const unit = getUnit(createSnapshot(toMachineId('w1')), nodesAfterKill);
 
     expect(isInState(unit, 'running')).toBe(false);
     expect(describeUnit(unit)).toBe(
       'web.service is not on any node: its node w1 is killed. fleet will reschedule it once it detects this',
     );
-    expect(fleetStatus(snapshotOf(undefined), killed).nodes).toEqual(['n1']);
+    expect(fleetStatus(createSnapshot(undefined), nodesAfterKill).nodes).toEqual(['n1']);
   });
 
   it('explains for each node why a unit cannot be scheduled', () => {
-    const { why } = unitIn(snapshotOf(undefined, 'MachineMetadata=disk=ssd\n'));
+    const { why: reason } = getUnit(createSnapshot(undefined, 'MachineMetadata=disk=ssd\n'));
 
-    expect(why).toMatch(/^no machine can run it\. n1, w1: MachineMetadata= requires disk=ssd/);
+    expect(reason).toMatch(/^no machine can run it\. n1, w1: MachineMetadata= requires disk=ssd/);
   });
 
   it.each<[TargetState, string | undefined, string, boolean]>([
@@ -87,10 +91,10 @@ describe('fleet unit status', () => {
     ['inactive', undefined, 'inactive', true],
   ])(
     'with target state %s on node %s, isInState(%s) returns %s',
-    (targetState, node, state, wanted) => {
-      const target = node === undefined ? undefined : idOf(node);
+    (targetState, node, state, expected) => {
+      const target = node === undefined ? undefined : toMachineId(node);
 
-      expect(isInState(unitIn(snapshotOf(target, '', { targetState })), state)).toBe(wanted);
+      expect(isInState(getUnit(createSnapshot(target, '', { targetState })), state)).toBe(expected);
     },
   );
 });

@@ -10,7 +10,7 @@ import { MemoryRuntime } from '../../support/memory-runtime.js';
 import { planOf } from '../../support/plan.js';
 import { serve } from '../../support/serve.js';
 
-function world(
+function createFixture(
   clock: Clock = systemClock,
   etcd?: RealEtcd,
 ): {
@@ -24,7 +24,7 @@ function world(
   const controller = new Controller({
     plan,
     runtime,
-    writePlan: (changed) => plans.push(changed),
+    writePlan: (newPlan) => plans.push(newPlan),
     clock,
     prng: seededPrng(1),
     logger: new RecordingLog(),
@@ -34,7 +34,7 @@ function world(
 
 describe('Controller', () => {
   it('reports every planned node as stopped before the boot', async () => {
-    const { controller } = world();
+    const { controller } = createFixture();
 
     const status = await controller.status();
 
@@ -48,7 +48,7 @@ describe('Controller', () => {
   });
 
   it('fails the boot with the error of a node that cannot start', async () => {
-    const { controller, runtime } = world();
+    const { controller, runtime } = createFixture();
     runtime.nodes.get('n2')!.startError = new Error('etcd2 of n2 does not start');
     const steps: unknown[] = [];
 
@@ -60,7 +60,7 @@ describe('Controller', () => {
   });
 
   it('rejects an aborted boot with the abort reason', async () => {
-    const { controller } = world();
+    const { controller } = createFixture();
     const abort = new AbortController();
     // In-memory nodes never elect a leader, so the boot would keep waiting unless it is aborted.
     const booting = controller.boot((event) => {
@@ -81,8 +81,8 @@ describe('Controller', () => {
       { file: '/usr/bin/etcd', version: '3.4.23' },
       'stopped',
     ],
-  ])('starts %s', async (_what, etcd, state) => {
-    const { controller, runtime } = world(systemClock, etcd);
+  ])('starts %s', async (_label, etcd, state) => {
+    const { controller, runtime } = createFixture(systemClock, etcd);
     const abort = new AbortController();
     const booting = controller.boot((event) => {
       const { name } = event as { readonly name: string };
@@ -96,7 +96,7 @@ describe('Controller', () => {
   });
 
   it('clears the node fault on a manual start, but keeps link faults', async () => {
-    const { controller, runtime } = world();
+    const { controller, runtime } = createFixture();
     for (const node of runtime.nodes.values()) await node.start();
     await controller.inject({ kind: 'kill', node: 'n1' }, 0);
     await controller.inject({ kind: 'cut', links: [{ from: 'n1', to: 'n2' }] }, 0);
@@ -108,7 +108,7 @@ describe('Controller', () => {
   });
 
   it('reports a unit as active, or as skipped on a stopped node', async () => {
-    const { controller, runtime } = world();
+    const { controller, runtime } = createFixture();
     await runtime.nodes.get('n1')!.start();
 
     const [n1, n2] = (await controller.status()).nodes;
@@ -119,11 +119,11 @@ describe('Controller', () => {
 
   it('marks an unresponsive member as slow, unless it was paused meanwhile', async () => {
     const clock = new ManualClock();
-    const { controller, runtime } = world(clock);
-    const asked = new Set<string>();
+    const { controller, runtime } = createFixture(clock);
+    const requestedPaths = new Set<string>();
     const { url } = await serve(({ url = '' }) => {
-      asked.add(url);
-      if (asked.size < 2) return;
+      requestedPaths.add(url);
+      if (requestedPaths.size < 2) return;
       void runtime.nodes.get('n2')!.pause();
       void clock.advance(1_000);
     });
@@ -145,7 +145,7 @@ describe('Controller', () => {
   });
 
   it('lists the existing nodes when given an unknown node', async () => {
-    const { controller } = world();
+    const { controller } = createFixture();
 
     await expect(controller.act('n9', 'stop')).rejects.toMatchObject({
       code: 'E_UNKNOWN_NODE',
@@ -154,7 +154,7 @@ describe('Controller', () => {
   });
 
   it('rolls back a worker that fails to start, and frees its name', async () => {
-    const { controller, runtime, plans } = world();
+    const { controller, runtime, plans } = createFixture();
     const create = runtime.create.bind(runtime);
     runtime.create = (plan) => {
       const node = create(plan);
@@ -171,7 +171,7 @@ describe('Controller', () => {
   });
 
   it('clears the faults of a removed node', async () => {
-    const { controller, runtime } = world();
+    const { controller, runtime } = createFixture();
     for (const node of runtime.nodes.values()) await node.start();
     await controller.inject({ kind: 'kill', node: 'w1' }, 0);
     await controller.inject({ kind: 'cut', links: [{ from: 'w1', to: 'n1' }] }, 0);
@@ -183,78 +183,80 @@ describe('Controller', () => {
   });
 
   it('starts stopped nodes, and killed ones only when the whole cluster is down', async () => {
-    const { controller, runtime } = world();
+    const { controller, runtime } = createFixture();
     const states = (): string => [...runtime.nodes.values()].map(({ state }) => state).join(' ');
-    const start = async (): Promise<string> => {
-      const told: unknown[] = [];
-      await controller.startThoseOff((event) => told.push(event), new AbortController().signal);
-      return (told.at(-1) as { readonly text: string } | undefined)?.text ?? 'nothing';
+    const startStoppedNodes = async (): Promise<string> => {
+      const events: unknown[] = [];
+      await controller.startThoseOff((event) => events.push(event), new AbortController().signal);
+      return (events.at(-1) as { readonly text: string } | undefined)?.text ?? 'nothing';
     };
     for (const name of ['n1', 'n3']) await runtime.nodes.get(name)!.start();
     await controller.inject({ kind: 'kill', node: 'n1' }, 0);
 
-    const some = await start();
-    const during = states();
+    const startedFirst = await startStoppedNodes();
+    const statesAfterFirst = states();
     for (const node of runtime.nodes.values()) await node.stop();
-    const all = await start();
+    const startedSecond = await startStoppedNodes();
 
-    expect([some, during]).toEqual(['n2 w1', 'killed running running running']);
-    expect([all, states()]).toEqual(['n1 n2 n3 w1', 'running running running running']);
+    expect([startedFirst, statesAfterFirst]).toEqual(['n2 w1', 'killed running running running']);
+    expect([startedSecond, states()]).toEqual(['n1 n2 n3 w1', 'running running running running']);
     expect(controller.faults.list()).toEqual([]);
-    expect(await start()).toBe('nothing');
+    expect(await startStoppedNodes()).toBe('nothing');
   });
 
   it('stops workers before members during a graceful shutdown', async () => {
-    const { controller, runtime } = world();
+    const { controller, runtime } = createFixture();
     for (const node of runtime.nodes.values()) await node.start();
     const worker = runtime.nodes.get('w1')!;
     worker.slowUnits = ['db.service'];
-    const said: string[] = [];
+    const messages: string[] = [];
     const states = (): readonly string[] => [...runtime.nodes.values()].map(({ state }) => state);
 
-    const down = controller.shutdown({ orderly: true, remove: false }, (text) => said.push(text));
+    const shutdown = controller.shutdown({ orderly: true, remove: false }, (text) =>
+      messages.push(text),
+    );
     await expect.poll(() => worker.isStopping).toBe(true);
-    const during = states();
+    const statesWhileStopping = states();
     worker.release({ killedUnits: ['db.service'], isKilled: false });
-    await down;
+    await shutdown;
 
-    expect(during).toEqual(['running', 'running', 'running', 'running']);
-    expect(said).toEqual([expect.stringMatching(/^db\.service on w1 .*was killed/)]);
+    expect(statesWhileStopping).toEqual(['running', 'running', 'running', 'running']);
+    expect(messages).toEqual([expect.stringMatching(/^db\.service on w1 .*was killed/)]);
     expect(new Set(states())).toEqual(new Set(['killed']));
   });
 
   it('cuts a graceful shutdown short on killAll', async () => {
-    const { controller, runtime } = world();
+    const { controller, runtime } = createFixture();
     for (const node of runtime.nodes.values()) await node.start();
     runtime.nodes.get('w1')!.slowUnits = ['db.service'];
-    const down = controller.shutdown({ orderly: true, remove: false });
+    const shutdown = controller.shutdown({ orderly: true, remove: false });
     await expect.poll(() => runtime.nodes.get('w1')!.isStopping).toBe(true);
 
     await controller.killAll();
 
-    await expect(down).resolves.toBeUndefined();
+    await expect(shutdown).resolves.toBeUndefined();
   });
 
   it('does not count slow unit shutdown against the boot timeout of a reboot', async () => {
     const clock = new ManualClock();
-    const { controller, runtime } = world(clock);
+    const { controller, runtime } = createFixture(clock);
     const node = runtime.nodes.get('n1')!;
     await node.start();
     node.slowUnits = ['db.service'];
-    const said: string[] = [];
+    const messages: string[] = [];
 
-    const reboot = controller.act('n1', 'reboot', (text) => said.push(text));
+    const reboot = controller.act('n1', 'reboot', (text) => messages.push(text));
     await expect.poll(() => node.isStopping).toBe(true);
     await clock.advance(10 * 60_000);
     node.release(endedWell);
     await reboot;
 
-    expect(said).toEqual(['n1 is waiting for db.service to stop']);
+    expect(messages).toEqual(['n1 is waiting for db.service to stop']);
     expect(node.state).toBe('running');
   });
 
   it('stops every node and closes the runtime on shutdown', async () => {
-    const { controller, runtime } = world();
+    const { controller, runtime } = createFixture();
     for (const node of runtime.nodes.values()) await node.start();
 
     await controller.shutdown({ orderly: true, remove: false });

@@ -9,15 +9,15 @@ import { MemoryRuntime } from '../../support/memory-runtime.js';
 import { planOf } from '../../support/plan.js';
 import { serve } from '../../support/serve.js';
 
-async function world() {
+async function createFixture() {
   const runtime = new MemoryRuntime();
   const clock = new ManualClock({ wallTime: 1_000 });
-  const told: object[] = [];
+  const events: object[] = [];
   const controller = new Controller({
     plan: planOf({ name: 'm', central: 3, workers: 1 }),
     runtime,
     writePlan: () => undefined,
-    tell: (happening, at = clock.wallTime()) => told.push({ ...happening, at }),
+    tell: (event, time = clock.wallTime()) => events.push({ ...event, at: time }),
     clock,
     prng: seededPrng(1),
     logger: new RecordingLog(),
@@ -25,34 +25,34 @@ async function world() {
   for (const node of runtime.nodes.values()) await node.start();
   const node = runtime.nodes.get('w1')!;
   node.slowUnits = ['db.service'];
-  return { runtime, clock, controller, told, node };
+  return { runtime, clock, controller, told: events, node };
 }
 
 it('timestamps a node fault with the start of its injection', async () => {
-  const { controller, clock, told, node } = await world();
+  const { controller, clock, told: events, node } = await createFixture();
 
   const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
   await clock.advance(300);
   node.release(endedWell);
   await stopping;
 
-  expect(told).toMatchObject([{ kind: 'fault', at: 1_000 }]);
+  expect(events).toMatchObject([{ kind: 'fault', at: 1_000 }]);
 });
 
 it.each([
   [{ kind: 'discovery' } as const],
   [{ kind: 'reset', links: [{ from: 'n1', to: 'n2' }] } as const],
 ])('timestamps the fault %j with the start of its injection', async (spec) => {
-  const { controller, runtime, clock, told } = await world();
+  const { controller, runtime, clock, told: events } = await createFixture();
   runtime.discovery.stop = runtime.resetLink = () => clock.sleep(40);
 
   await Promise.all([controller.inject(spec, 0), clock.advance(40)]);
 
-  expect(told).toMatchObject([{ kind: 'fault', at: 1_000 }]);
+  expect(events).toMatchObject([{ kind: 'fault', at: 1_000 }]);
 });
 
 it('ends a replaced fault at the time that its replacement starts', async () => {
-  const { controller, clock, told, node } = await world();
+  const { controller, clock, told: events, node } = await createFixture();
   await controller.inject({ kind: 'pause', node: 'w1' }, 0);
   await clock.advance(100);
 
@@ -61,7 +61,7 @@ it('ends a replaced fault at the time that its replacement starts', async () => 
   node.release(endedWell);
   await stopping;
 
-  expect(told).toMatchObject([
+  expect(events).toMatchObject([
     { kind: 'fault', fault: 1, at: 1_000 },
     { kind: 'healed', fault: 1, at: 1_100 },
     { kind: 'fault', fault: 2, at: 1_100 },
@@ -69,7 +69,7 @@ it('ends a replaced fault at the time that its replacement starts', async () => 
 });
 
 it('never ends a fault before its start, even if an earlier injection replaces it', async () => {
-  const { controller, clock, told, node } = await world();
+  const { controller, clock, told: events, node } = await createFixture();
 
   const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
   await clock.advance(100);
@@ -78,7 +78,7 @@ it('never ends a fault before its start, even if an earlier injection replaces i
   node.release(endedWell);
   await stopping;
 
-  expect(told).toMatchObject([
+  expect(events).toMatchObject([
     { kind: 'fault', fault: 1, at: 1_100 },
     { kind: 'healed', fault: 1, at: 1_100 },
     { kind: 'fault', fault: 2, at: 1_000 },
@@ -86,7 +86,7 @@ it('never ends a fault before its start, even if an earlier injection replaces i
 });
 
 it('never ends a fault before it was reinstated by a failed heal', async () => {
-  const { controller, clock, told, node } = await world();
+  const { controller, clock, told: events, node } = await createFixture();
   await controller.inject({ kind: 'kill', node: 'w1' }, 0);
   node.startError = new Error('stopped while it started');
 
@@ -97,7 +97,7 @@ it('never ends a fault before it was reinstated by a failed heal', async () => {
   node.release(endedWell);
   await stopping;
 
-  expect(told.slice(2)).toMatchObject([
+  expect(events.slice(2)).toMatchObject([
     { kind: 'fault', fault: 1, at: 1_100 },
     { kind: 'healed', fault: 1, at: 1_100 },
     { kind: 'fault', fault: 2, at: 1_000 },
@@ -105,7 +105,7 @@ it('never ends a fault before it was reinstated by a failed heal', async () => {
 });
 
 it('timestamps an added node with the start of the operation', async () => {
-  const { controller, runtime, clock, told } = await world();
+  const { controller, runtime, clock, told: events } = await createFixture();
   const { url } = await serve((_request, response) => {
     void clock.advance(300).then(() => response.end('{"action":"set","node":{"key":"/a"}}'));
   });
@@ -119,20 +119,20 @@ it('timestamps an added node with the start of the operation', async () => {
   await controller.addNode('worker');
 
   expect(clock.wallTime()).toBeGreaterThan(1_000);
-  expect(told).toEqual([
+  expect(events).toEqual([
     { kind: 'member', node: 'w2', role: 'worker', change: 'added', at: 1_000 },
   ]);
 });
 
 it('timestamps a removed node with the start of the operation', async () => {
-  const { controller, clock, told, node } = await world();
+  const { controller, clock, told: events, node } = await createFixture();
 
   const removing = controller.removeNode('w1');
   await clock.advance(300);
   node.release(endedWell);
   await removing;
 
-  expect(told).toEqual([
+  expect(events).toEqual([
     { kind: 'member', node: 'w1', role: 'worker', change: 'removed', at: 1_000 },
   ]);
 });

@@ -12,10 +12,10 @@ import { makePlan } from '../../../src/model/make-plan/plan.js';
 import { MemoryRuntime } from '../../support/memory-runtime.js';
 import type { MemoryNode } from '../../support/memory-runtime.js';
 
-const given = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
+const planInputs = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
 const wallTime = Date.UTC(2026, 0, 1);
 
-async function world(): Promise<{
+async function createFixture(): Promise<{
   readonly runtime: MemoryRuntime;
   readonly clock: ManualClock;
   readonly faults: Faults;
@@ -27,20 +27,20 @@ async function world(): Promise<{
   const clock = new ManualClock({ wallTime });
   const log = new RecordingLog();
   const spec = { name: 'm', central: 3, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
-  const { plan } = makePlan(spec, given);
+  const { plan } = makePlan(spec, planInputs);
   for (const node of plan.nodes) await runtime.create(node).start();
   await runtime.discovery.start();
-  const handle = (name: string): MemoryNode => {
+  const getNode = (name: string): MemoryNode => {
     const node = runtime.nodes.get(name);
     if (node !== undefined) return node;
     throw new ClusterError('E_UNKNOWN_NODE', name);
   };
-  const start = (name: string): Promise<void> => handle(name).start();
+  const start = (name: string): Promise<void> => getNode(name).start();
   const faults = new Faults({
     runtime,
     clock,
     logger: log,
-    handle,
+    handle: getNode,
     start,
     linksOfMembers: () => linksOfMembers(plan),
   });
@@ -56,102 +56,102 @@ async function world(): Promise<{
 
 describe('Faults', () => {
   it('keeps a node fault active and listed until it is healed', async () => {
-    const { faults, states } = await world();
+    const { faults, states } = await createFixture();
 
-    const killed = await faults.inject({ kind: 'kill', node: 'n1' }, 0);
+    const killRecord = await faults.inject({ kind: 'kill', node: 'n1' }, 0);
     await faults.inject({ kind: 'pause', node: 'n2' }, 0);
     await faults.inject({ kind: 'stop', node: 'n3' }, 0);
-    const during = states();
-    const words = ['n1', 'n2', 'n3'].map((node) => faults.wordsOf(node));
+    const faultyStates = states();
+    const labels = ['n1', 'n2', 'n3'].map((node) => faults.wordsOf(node));
     await faults.healAll();
 
-    expect(killed).toEqual({
+    expect(killRecord).toEqual({
       id: 1,
       spec: { kind: 'kill', node: 'n1' },
       since: '2026-01-01T00:00:00.000Z',
       until: null,
     });
-    expect(during).toBe('killed paused stopped');
-    expect(words).toEqual([['kill'], ['pause'], ['stop']]);
+    expect(faultyStates).toBe('killed paused stopped');
+    expect(labels).toEqual([['kill'], ['pause'], ['stop']]);
     expect(states()).toBe('running running running');
     expect(faults.list()).toEqual([]);
   });
 
   it('reports a pending injection on a node, even after a concurrent one finishes', async () => {
-    const { faults, runtime } = await world();
+    const { faults, runtime } = await createFixture();
     const node = runtime.nodes.get('n1')!;
     node.slowUnits = ['db.service'];
 
     const stopping = faults.inject({ kind: 'stop', node: 'n1' }, 0);
     await faults.inject({ kind: 'kill', node: 'n1' }, 0);
-    const during = ['n1', 'n2'].map((name) => faults.isBreaking(name));
+    const isBreaking = ['n1', 'n2'].map((name) => faults.isBreaking(name));
     node.release(endedWell);
     await stopping;
 
-    expect(during).toEqual([true, false]);
+    expect(isBreaking).toEqual([true, false]);
     expect(faults.isBreaking('n1')).toBe(false);
   });
 
   it('accepts "client" as a link endpoint, for injecting and for healing', async () => {
-    const { faults, rule } = await world();
+    const { faults, rule } = await createFixture();
 
     await faults.inject({ kind: 'cut', links: linksBetween(['client'], ['n1', 'n2']) }, 0);
-    const during = rule('client>n1')?.cut;
-    const words = faults.wordsOf('n1');
+    const wasCut = rule('client>n1')?.cut;
+    const labels = faults.wordsOf('n1');
     await faults.healNode('n1');
-    const left = faults.list().map(({ spec }) => ('links' in spec ? spec.links : []));
+    const remainingLinks = faults.list().map(({ spec }) => ('links' in spec ? spec.links : []));
     await faults.healNode('client');
 
-    expect(during).toBe(true);
-    expect(words).toEqual(['cut:client>n1', 'cut:n1>client']);
-    expect(left).toEqual([linksBetween(['client'], ['n2'])]);
+    expect(wasCut).toBe(true);
+    expect(labels).toEqual(['cut:client>n1', 'cut:n1>client']);
+    expect(remainingLinks).toEqual([linksBetween(['client'], ['n2'])]);
     expect(faults.list()).toEqual([]);
     expect(rule('client>n2')?.cut).toBe(false);
   });
 
   it('heals only the expired fault when its duration ends', async () => {
-    const { faults, clock, rule, states } = await world();
+    const { faults, clock, rule, states } = await createFixture();
     await faults.inject({ kind: 'kill', node: 'n3' }, 0);
-    const cut = await faults.inject(
+    const cutRecord = await faults.inject(
       { kind: 'cut', links: linksBetween(['n1'], ['n2'], { oneWay: true }) },
       5_000,
     );
 
     await clock.advance(4_999);
-    const before = rule('n1>n2');
+    const ruleBeforeExpiry = rule('n1>n2');
     await clock.advance(1);
 
-    expect(cut?.until).toBe('2026-01-01T00:00:05.000Z');
-    expect(before?.cut).toBe(true);
+    expect(cutRecord?.until).toBe('2026-01-01T00:00:05.000Z');
+    expect(ruleBeforeExpiry?.cut).toBe(true);
     expect(rule('n1>n2')?.cut).toBe(false);
     expect(states()).toBe('running running killed');
     expect(faults.list().map(({ spec }) => spec.kind)).toEqual(['kill']);
   });
 
   it('verifies a fault while it is active, and counts that time toward its duration', async () => {
-    const { faults, clock, runtime, rule } = await world();
+    const { faults, clock, runtime, rule } = await createFixture();
     const probe = runtime.probeLink.bind(runtime);
-    const cutFor = async (proofMs: number): Promise<unknown> => {
+    const injectCut = async (probeMs: number): Promise<unknown> => {
       runtime.probeLink = async (link) => {
-        await clock.advance(proofMs);
+        await clock.advance(probeMs);
         return probe(link);
       };
       const links = [{ from: 'n1', to: 'n2' }];
       const record = await faults.inject({ kind: 'cut', links }, 2_000);
-      const proven = rule('n1>n2')?.cut;
-      const leftMs = Date.parse(record?.until ?? '') - clock.wallTime();
-      await clock.advance(leftMs);
-      return { proven, leftMs, after: rule('n1>n2')?.cut };
+      const wasCut = rule('n1>n2')?.cut;
+      const remainingMs = Date.parse(record?.until ?? '') - clock.wallTime();
+      await clock.advance(remainingMs);
+      return { proven: wasCut, leftMs: remainingMs, after: rule('n1>n2')?.cut };
     };
 
-    expect(await cutFor(500)).toEqual({ proven: true, leftMs: 1_500, after: false });
+    expect(await injectCut(500)).toEqual({ proven: true, leftMs: 1_500, after: false });
     // If the probe takes longer than the fault's duration, the fault ends as soon as the probe has
     // finished.
-    expect(await cutFor(3_000)).toEqual({ proven: true, leftMs: 0, after: false });
+    expect(await injectCut(3_000)).toEqual({ proven: true, leftMs: 0, after: false });
   });
 
   it('cancels the expiry timer of a manually healed fault', async () => {
-    const { faults, clock, states } = await world();
+    const { faults, clock, states } = await createFixture();
     await faults.inject({ kind: 'kill', node: 'n1' }, 1_000);
     await faults.heal(1);
     await faults.inject({ kind: 'kill', node: 'n1' }, 0);
@@ -163,7 +163,7 @@ describe('Faults', () => {
   });
 
   it('logs a failed automatic heal and keeps the fault', async () => {
-    const { faults, clock, log, runtime } = await world();
+    const { faults, clock, log, runtime } = await createFixture();
     await faults.inject({ kind: 'kill', node: 'n1' }, 1_000);
     runtime.nodes.get('n1')!.startError = new Error('no such program');
 
@@ -179,7 +179,7 @@ describe('Faults', () => {
   });
 
   it('replaces an earlier fault on the same node', async () => {
-    const { faults, clock, states } = await world();
+    const { faults, clock, states } = await createFixture();
     await faults.inject({ kind: 'pause', node: 'n1' }, 1_000);
     await faults.inject({ kind: 'kill', node: 'n1' }, 0);
 
@@ -190,7 +190,7 @@ describe('Faults', () => {
   });
 
   it('keeps the existing fault when an injection fails', async () => {
-    const { faults, states } = await world();
+    const { faults, states } = await createFixture();
     await faults.inject({ kind: 'kill', node: 'n1' }, 0);
 
     await expect(faults.inject({ kind: 'pause', node: 'n1' }, 0)).rejects.toThrow('n1 is killed');
@@ -200,7 +200,7 @@ describe('Faults', () => {
   });
 
   it('rejects an unknown node or unavailable kind without side effects', async () => {
-    const { faults, runtime } = await world();
+    const { faults, runtime } = await createFixture();
     const links = [{ from: 'n1', to: 'n9' }];
 
     await expect(faults.inject({ kind: 'cut', links }, 0)).rejects.toMatchObject({
@@ -217,27 +217,32 @@ describe('Faults', () => {
 
 describe('link faults', () => {
   it('combines faults on one link and heals each separately', async () => {
-    const { faults, rule } = await world();
+    const { faults, rule } = await createFixture();
     const links = [{ from: 'n1', to: 'n2' }];
     const slow = { kind: 'slow', links, delayMs: 10, jitterMs: 1 } as const;
     await faults.inject({ ...slow, bytesPerSecond: 500 }, 0);
     await faults.inject({ ...slow, bytesPerSecond: 300 }, 0);
     await faults.inject({ kind: 'cut', links }, 0);
 
-    const all = rule('n1>n2');
+    const combinedRule = rule('n1>n2');
     await faults.heal(3);
-    const slowed = rule('n1>n2');
+    const slowRule = rule('n1>n2');
     await faults.heal(1);
 
-    expect(all).toMatchObject({ cut: true, delayMs: 20, jitterMs: 2, bytesPerSecond: 300 });
-    expect(slowed).toMatchObject({ cut: false, delayMs: 20 });
+    expect(combinedRule).toMatchObject({
+      cut: true,
+      delayMs: 20,
+      jitterMs: 2,
+      bytesPerSecond: 300,
+    });
+    expect(slowRule).toMatchObject({ cut: false, delayMs: 20 });
     expect(rule('n1>n2')).toMatchObject({ cut: false, delayMs: 10, bytesPerSecond: 300 });
     expect(faults.wordsOf('n2')).toEqual(['slow:n1>n2']);
     expect(faults.wordsOf('n3')).toEqual([]);
   });
 
   it('heals the links of one node without affecting the others', async () => {
-    const { faults, rule } = await world();
+    const { faults, rule } = await createFixture();
     await faults.inject({ kind: 'cut', links: linksBetween(['n1'], ['n2', 'n3']) }, 0);
     await faults.inject({ kind: 'kill', node: 'n2' }, 0);
 
@@ -250,25 +255,25 @@ describe('link faults', () => {
   });
 
   it('cuts all links between members for the duration of no-leader', async () => {
-    const { faults, clock, runtime } = await world();
-    const cuts = (): number => [...runtime.rules.values()].filter(({ cut }) => cut).length;
+    const { faults, clock, runtime } = await createFixture();
+    const countCuts = (): number => [...runtime.rules.values()].filter(({ cut }) => cut).length;
 
     const record = await faults.inject({ kind: 'no-leader' }, 5_000);
-    const during = [cuts(), faults.wordsOf('n2')];
+    const whileActive = [countCuts(), faults.wordsOf('n2')];
     await clock.advance(4_999);
-    const late = cuts();
+    const cutsBeforeExpiry = countCuts();
     await clock.advance(1);
 
     expect(record).toMatchObject({
       spec: { kind: 'no-leader' },
       until: '2026-01-01T00:00:05.000Z',
     });
-    expect([...during, late, cuts()]).toEqual([6, ['no-leader'], 6, 0]);
+    expect([...whileActive, cutsBeforeExpiry, countCuts()]).toEqual([6, ['no-leader'], 6, 0]);
     expect(faults.list()).toEqual([]);
   });
 
   it('ends no-leader entirely when one node is healed, but keeps other cuts', async () => {
-    const { faults, rule } = await world();
+    const { faults, rule } = await createFixture();
     await faults.inject({ kind: 'cut', links: [{ from: 'n1', to: 'n2' }] }, 0);
     await faults.inject({ kind: 'no-leader' }, 0);
 
@@ -283,22 +288,22 @@ describe('link faults', () => {
   });
 
   it('resets open connections for refuse and reset, but keeps only refuse active', async () => {
-    const { faults, runtime, rule } = await world();
+    const { faults, runtime, rule } = await createFixture();
     const links = [{ from: 'n1', to: 'n2' }];
 
-    const once = await faults.inject({ kind: 'reset', links }, 0);
-    const after = rule('n1>n2');
+    const resetRecord = await faults.inject({ kind: 'reset', links }, 0);
+    const ruleAfterReset = rule('n1>n2');
     await faults.inject({ kind: 'refuse', links }, 0);
 
-    expect(once).toBeUndefined();
-    expect(after).toBeUndefined();
+    expect(resetRecord).toBeUndefined();
+    expect(ruleAfterReset).toBeUndefined();
     expect(rule('n1>n2')?.refuse).toBe(true);
     expect(runtime.resets).toEqual(['n1>n2', 'n1>n2']);
     expect(faults.list().length).toBe(1);
   });
 
   it('rolls back and reports a fault that has no effect', async () => {
-    const { faults, runtime, rule } = await world();
+    const { faults, runtime, rule } = await createFixture();
     runtime.broken.add('n1>n2');
 
     await expect(
@@ -310,7 +315,7 @@ describe('link faults', () => {
   });
 
   it('forgets the link faults of a removed node', async () => {
-    const { faults } = await world();
+    const { faults } = await createFixture();
     await faults.inject({ kind: 'cut', links: linksBetween(['n1', 'n3'], ['n2']) }, 0);
 
     faults.forgetLinks('n2');

@@ -11,12 +11,12 @@ import { planOf } from '../../support/plan.js';
 import { serve } from '../../support/serve.js';
 
 const plan = planOf({ name: 'm', central: 3 });
-const coming = planAddedNode(plan, 'central');
+const newNode = planAddedNode(plan, 'central');
 
 /** Returns the status of a healthy cluster whose members all have the client URL `url`. */
-function healthy(url: string, of = plan): ClusterStatus {
+function healthyStatus(url: string, clusterPlan = plan): ClusterStatus {
   const raft = { role: 'leader', term: 2, commit: 1, applied: 1 } as const;
-  const stopped = stoppedStatus(of);
+  const stopped = stoppedStatus(clusterPlan);
   const nodes = stopped.nodes.map((node) => ({
     ...node,
     state: 'running' as const,
@@ -43,19 +43,19 @@ describe('adding a member', () => {
         });
       }
     });
-    const status = healthy(url);
+    const status = healthyStatus(url);
     // The status has no member IDs, so the members can only come from the members API.
     const nodes = status.nodes.map((node) => ({ ...node, memberId: null }));
 
     const view = { status: { ...status, nodes }, faults: [], wallTime: 0 };
-    const environment = await announceMember(coming, view, v2Adapter);
+    const environment = await announceMember(newNode, view, v2Adapter);
 
-    const own = environment['ETCD_INITIAL_ADVERTISE_PEER_URLS'] ?? '';
+    const peerUrl = environment['ETCD_INITIAL_ADVERTISE_PEER_URLS'] ?? '';
     expect(environment['ETCD_INITIAL_CLUSTER']?.split(',')).toEqual([
       'one=http://10.0.0.1:2380',
       'dead=http://10.0.0.2:2380',
       'c=http://10.0.0.3:2380',
-      `n4=${own}`,
+      `n4=${peerUrl}`,
     ]);
     expect(environment['ETCD_NAME']).toBe('n4');
   });
@@ -64,94 +64,103 @@ describe('adding a member', () => {
     const text = '#cloud-config\ncoreos:\n  etcd2:\n    listen-peer-urls: http://0.0.0.0:12380\n';
     const cloudConfigs = { central: { file: 'own.yaml', text } };
     const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
-    const real = planOf({ name: 'm', central: 3, cloudConfigs }, { etcd });
+    const etcdPlan = planOf({ name: 'm', central: 3, cloudConfigs }, { etcd });
     const { url } = await serve((request, response) => {
       const isList = request.url?.endsWith('list') === true;
       response.end(isList ? '{"members":[]}' : '{"member":{"ID":"4"}}');
     });
-    const view = { status: healthy(url), faults: [], wallTime: 0 };
+    const view = { status: healthyStatus(url), faults: [], wallTime: 0 };
 
-    expect(await announceMember(planAddedNode(real, 'central'), view, v3Adapter)).toMatchObject({
-      ETCD_INITIAL_ADVERTISE_PEER_URLS: 'http://n4.corral:12380',
-      ETCD_LISTEN_PEER_URLS: `http://${coming.address}:12380`,
-    });
+    expect(await announceMember(planAddedNode(etcdPlan, 'central'), view, v3Adapter)).toMatchObject(
+      {
+        ETCD_INITIAL_ADVERTISE_PEER_URLS: 'http://n4.corral:12380',
+        ETCD_LISTEN_PEER_URLS: `http://${newNode.address}:12380`,
+      },
+    );
   });
 
   it('suggests starting the stopped member when the cluster rejects the request', async () => {
-    const refuse: RequestListener = (_request, response) => {
+    const rejectAll: RequestListener = (_request, response) => {
       response.writeHead(500).end('etcdserver: unhealthy cluster');
     };
-    const status = healthy((await serve(refuse)).url);
+    const status = healthyStatus((await serve(rejectAll)).url);
     const nodes = status.nodes.map((node) =>
       node.name === 'n2' ? { ...node, state: 'stopped' as const, raft: null } : node,
     );
     const view = { status: { ...status, nodes }, faults: [], wallTime: 0 };
 
-    await expect(announceMember(coming, view, v2Adapter)).rejects.toMatchObject({
+    await expect(announceMember(newNode, view, v2Adapter)).rejects.toMatchObject({
       message: 'the cluster refused a new member: etcdserver: unhealthy cluster',
       remedies: ['corral node start n2 -n m'],
     });
   });
 
   it('retries while the running members have not been connected long enough', async () => {
-    const refusal = [500, '{"message":"unhealthy cluster: 1 connected for five seconds"}'] as const;
-    const { asked } = await announce([[200, '{"members":[]}']], [refusal, refusal]);
+    const rejection = [
+      500,
+      '{"message":"unhealthy cluster: 1 connected for five seconds"}',
+    ] as const;
+    const { asked: requests } = await addMember([[200, '{"members":[]}']], [rejection, rejection]);
 
     const post = 'POST /v2/members';
-    expect(asked).toEqual([post, post, post, 'GET /v2/members']);
+    expect(requests).toEqual([post, post, post, 'GET /v2/members']);
   });
 
   /**
    * Adds n4 through a fake members API, and returns the requests that the API received. The API
    * first sends `rejections`, then accepts n4 with the ID `d4`, then sends `laterResponses`.
    */
-  async function announce(
-    turns: readonly (readonly [status: number, body: string])[],
-    refusals: typeof turns = [],
+  async function addMember(
+    laterResponses: readonly (readonly [status: number, body: string])[],
+    rejections: typeof laterResponses = [],
   ): Promise<{ readonly asked: readonly string[]; readonly error: unknown }> {
-    const asked: string[] = [];
-    const answers = [...refusals, [201, '{"id":"d4","name":"","peerURLs":[]}'] as const, ...turns];
+    const requests: string[] = [];
+    const responses = [
+      ...rejections,
+      [201, '{"id":"d4","name":"","peerURLs":[]}'] as const,
+      ...laterResponses,
+    ];
     const { url } = await serve((request, response) => {
-      const [status, body] = answers[asked.length] ?? [500, 'too many requests'];
-      asked.push(`${request.method ?? ''} ${request.url ?? ''}`);
+      const [status, body] = responses[requests.length] ?? [500, 'too many requests'];
+      requests.push(`${request.method ?? ''} ${request.url ?? ''}`);
       response.writeHead(status).end(body);
     });
-    const view = { status: healthy(url), faults: [], wallTime: 0 };
-    const error: unknown = await announceMember(coming, view, v2Adapter).catch(
-      (why: unknown) => why,
+    const view = { status: healthyStatus(url), faults: [], wallTime: 0 };
+    const error: unknown = await announceMember(newNode, view, v2Adapter).catch(
+      (thrown: unknown) => thrown,
     );
-    return { asked, error };
+    return { asked: requests, error };
   }
 
   /** Listing or removing members fails only after all three members have sent this response. */
   const busy = [503, 'busy'] as const;
 
   it('removes the new member again when the members cannot be listed', async () => {
-    const { asked, error } = await announce([busy, busy, busy, [204, '']]);
+    const { asked: requests, error } = await addMember([busy, busy, busy, [204, '']]);
 
-    expect(asked.at(-1)).toBe('DELETE /v2/members/d4');
+    expect(requests.at(-1)).toBe('DELETE /v2/members/d4');
     expect(error).toMatchObject({
       message: "n4 cannot join: failed to list the cluster's members: busy",
     });
   });
 
   it('reports a leftover member and how to remove it when the rollback fails', async () => {
-    const { error } = await announce([busy, busy, busy, busy, busy, busy]);
+    const { error } = await addMember([busy, busy, busy, busy, busy, busy]);
 
     expect(error).toMatchObject({
       code: 'E_FAILED',
       message:
         "n4 cannot join: failed to list the cluster's members: busy. A member at " +
-        `http://${coming.address}:2380 is still registered, but will never start`,
+        `http://${newNode.address}:2380 is still registered, but will never start`,
       remedies: ['corral etcdctl -n m member remove d4'],
     });
   });
 
   it('tries another member when one fails to list the members', async () => {
-    const { asked, error } = await announce([busy, [200, '{"members":[]}']]);
+    const { asked: requests, error } = await addMember([busy, [200, '{"members":[]}']]);
 
-    expect(error).toMatchObject({ ETCD_INITIAL_CLUSTER: `n4=http://${coming.address}:2380` });
-    expect(asked).toEqual(['POST /v2/members', 'GET /v2/members', 'GET /v2/members']);
+    expect(error).toMatchObject({ ETCD_INITIAL_CLUSTER: `n4=http://${newNode.address}:2380` });
+    expect(requests).toEqual(['POST /v2/members', 'GET /v2/members', 'GET /v2/members']);
   });
 });
 
@@ -160,36 +169,38 @@ describe('removing a member', () => {
    * Removes n3 from a cluster of `central` members while n2 is down. The fake API rejects the first
    * two rounds of requests, as a cluster does right after a boot.
    */
-  async function dismissBeside(central: number): Promise<string> {
-    const { nodes: plans, ...more } = planOf({ name: 'm', central });
-    const leaving = plans[2]!;
-    const members = [{ id: 'c', name: 'n3', peerURLs: [v2Adapter.peerUrlOf(leaving)] }];
-    let refusals = 2 * (central - 2);
+  async function removeWithMemberDown(central: number): Promise<string> {
+    const { nodes: nodePlans, ...rest } = planOf({ name: 'm', central });
+    const leavingNode = nodePlans[2]!;
+    const members = [{ id: 'c', name: 'n3', peerURLs: [v2Adapter.peerUrlOf(leavingNode)] }];
+    let rejectionsLeft = 2 * (central - 2);
     const { url } = await serve((request, response) => {
       if (request.method === 'GET') response.end(JSON.stringify({ members }));
-      else if (refusals-- > 0) response.writeHead(500).end('{"message":"unhealthy cluster"}');
+      else if (rejectionsLeft-- > 0) response.writeHead(500).end('{"message":"unhealthy cluster"}');
       else response.writeHead(204).end();
     });
-    const status = healthy(url, { ...more, nodes: plans });
+    const status = healthyStatus(url, { ...rest, nodes: nodePlans });
     const nodes = status.nodes.map((node) =>
       node.name === 'n2' ? { ...node, state: 'stopped' as const, raft: null } : node,
     );
     const view = { status: { ...status, nodes }, faults: [], wallTime: 0 };
-    return dismissMember(leaving, view, v2Adapter).then(
+    return dismissMember(leavingNode, view, v2Adapter).then(
       () => 'removed',
       (error: unknown) => (error as Error).message,
     );
   }
 
   it('retries with another member down only if a quorum would remain', async () => {
-    expect(await dismissBeside(5)).toBe('removed');
-    expect(await dismissBeside(3)).toBe('the cluster refused to remove n3: unhealthy cluster');
+    expect(await removeWithMemberDown(5)).toBe('removed');
+    expect(await removeWithMemberDown(3)).toBe(
+      'the cluster refused to remove n3: unhealthy cluster',
+    );
   });
 
   it('fails when the members cannot be listed to confirm the membership', async () => {
     const { url } = await serve((_request, response) => response.writeHead(503).end('busy'));
 
-    const view = { status: healthy(url), faults: [], wallTime: 0 };
+    const view = { status: healthyStatus(url), faults: [], wallTime: 0 };
 
     await expect(dismissMember(plan.nodes[2]!, view, v2Adapter)).rejects.toMatchObject({
       code: 'E_FAILED',

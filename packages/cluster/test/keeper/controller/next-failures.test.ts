@@ -4,45 +4,45 @@ import { expect, it } from 'vitest';
 import { NextFailures } from '../../../src/keeper/controller/next-failures.js';
 import { MemoryRequests } from '../../support/memory-runtime.js';
 
-const order = { name: 'Put /jobs/*', kind: 'refused', count: 1 } as const;
+const faultRequest = { name: 'Put /jobs/*', kind: 'refused', count: 1 } as const;
 const { signal } = new AbortController();
 
-function failuresOf() {
+function createFixture() {
   const [requests, clock] = [new MemoryRequests(), new ManualClock()];
-  const failures = new NextFailures({ requests, clock, killLeader: () => Promise.resolve() });
-  return { requests, clock, failures };
+  const faults = new NextFailures({ requests, clock, killLeader: () => Promise.resolve() });
+  return { requests, clock, failures: faults };
 }
 
 it('resolves a waiting caller as soon as the fault hits a request', async () => {
-  const { requests, failures } = failuresOf();
-  const { id } = await failures.ask(order);
+  const { requests, failures: faults } = createFixture();
+  const { id } = await faults.ask(faultRequest);
   const hit = { request: 'Put /jobs/1', answer: null };
 
-  const looked = failures.look(id, 1_000, signal);
+  const status = faults.look(id, 1_000, signal);
   requests.end({ hit, problem: null });
 
-  expect(await looked).toEqual({ id, ...order, hit, problem: null, unwatched: 2 });
+  expect(await status).toEqual({ id, ...faultRequest, hit, problem: null, unwatched: 2 });
 });
 
 it('reports no hit when the timeout expires', async () => {
-  const { clock, failures } = failuresOf();
-  const { id } = await failures.ask(order);
+  const { clock, failures: faults } = createFixture();
+  const { id } = await faults.ask(faultRequest);
 
-  const looked = failures.look(id, 1_000, signal);
+  const status = faults.look(id, 1_000, signal);
   await clock.advance(1_000);
 
-  expect(await looked).toMatchObject({ hit: null, problem: null });
+  expect(await status).toMatchObject({ hit: null, problem: null });
 });
 
 it('evicts a finished fault at the limit, but never a pending one', async () => {
-  const { failures } = failuresOf();
-  for (let i = 0; i < 1_000; i += 1) await failures.ask(order);
-  await expect(failures.ask(order)).rejects.toThrow('1000 are already waiting');
+  const { failures: faults } = createFixture();
+  for (let i = 0; i < 1_000; i += 1) await faults.ask(faultRequest);
+  await expect(faults.ask(faultRequest)).rejects.toThrow('1000 are already waiting');
 
   // In the fake runtime, this ends only the most recent fault.
-  await failures.forget();
-  await failures.ask(order);
+  await faults.forget();
+  await faults.ask(faultRequest);
 
-  expect(await failures.look(1_000, 0, signal)).toBeUndefined();
-  expect(await failures.look(1, 0, signal)).toMatchObject({ problem: null });
+  expect(await faults.look(1_000, 0, signal)).toBeUndefined();
+  expect(await faults.look(1, 0, signal)).toMatchObject({ problem: null });
 });

@@ -20,7 +20,7 @@ import { temporaryFolder } from '../../support/folder.js';
 import { planOf } from '../../support/plan.js';
 
 /** A clock that advances as soon as something sleeps on it. */
-class EagerClock extends ManualClock {
+class AutoAdvancingClock extends ManualClock {
   override sleep(delayMs: number): Promise<void> {
     return this.advance(delayMs);
   }
@@ -35,7 +35,7 @@ class FakeNode extends MemoryNode {
   onLook: () => Promise<void> = () => Promise.resolve();
   /** Whether the store process has crashed. It stays down until its unit is restarted. */
   crashed = false;
-  #looks = 0;
+  #inspectCount = 0;
 
   override async start(): Promise<void> {
     this.onEvent(`start ${this.plan.name}`);
@@ -47,28 +47,28 @@ class FakeNode extends MemoryNode {
     return super.stop();
   }
 
-  override async restartUnit(unit: string, end?: 'stop' | 'kill'): Promise<void> {
-    this.onEvent(`${end === 'kill' ? 'kill and ' : ''}restart ${unit} ${this.plan.name}`);
-    this.#looks = 0;
+  override async restartUnit(unit: string, stopMode?: 'stop' | 'kill'): Promise<void> {
+    this.onEvent(`${stopMode === 'kill' ? 'kill and ' : ''}restart ${unit} ${this.plan.name}`);
+    this.#inspectCount = 0;
     this.crashed = false;
     await super.restartUnit(unit);
   }
 
   override async inspect(): Promise<NodeFacts> {
     await this.onLook();
-    const facts = await super.inspect();
-    this.#looks += 1;
-    const isDead = this.code?.includes('dies') === true && this.#looks > 1;
-    return isDead ? { ...facts, pid: null } : facts;
+    const info = await super.inspect();
+    this.#inspectCount += 1;
+    const isDead = this.code?.includes('dies') === true && this.#inspectCount > 1;
+    return isDead ? { ...info, pid: null } : info;
   }
 }
 
 export class FakeCluster {
   readonly events: string[] = [];
   readonly told: RollEvent[] = [];
-  readonly clock = new EagerClock();
+  readonly clock = new AutoAdvancingClock();
   readonly #nodes: readonly FakeNode[];
-  readonly #stop = new AbortController();
+  readonly #abortController = new AbortController();
   leader = 'n1';
   /** For each slow member, the number of status polls for which it stays slow. */
   readonly slow = new Map<string, number>();
@@ -85,9 +85,9 @@ export class FakeCluster {
   }
 
   static async start(central = 3, workers = 2): Promise<FakeCluster> {
-    const home = temporaryFolder();
+    const dir = temporaryFolder();
     const plan = planOf({ name: 'm', central, workers });
-    const nodes = plan.nodes.map((node: NodePlan) => new FakeNode(node, home));
+    const nodes = plan.nodes.map((node: NodePlan) => new FakeNode(node, dir));
     const cluster = new FakeCluster(plan, nodes);
     for (const node of nodes) {
       await node.start();
@@ -97,9 +97,9 @@ export class FakeCluster {
   }
 
   node(name: string): FakeNode {
-    const found = this.#nodes.find(({ plan }) => plan.name === name);
-    if (found === undefined) throw new Error(`no ${name}`);
-    return found;
+    const node = this.#nodes.find(({ plan }) => plan.name === name);
+    if (node === undefined) throw new Error(`no ${name}`);
+    return node;
   }
 
   /** Installs and runs `code` on a node, then clears the recorded events. */
@@ -111,19 +111,19 @@ export class FakeCluster {
 
   /** The cluster as a rollout's dependencies. */
   get world(): RollWorld {
-    let known = new Map<string, NodeStatus['state']>();
+    let lastStates = new Map<string, NodeStatus['state']>();
     return {
       handle: (name) => this.node(name),
       status: async () => {
         const status = await this.status();
-        known = new Map(status.nodes.map(({ name, state }) => [name, state]));
+        lastStates = new Map(status.nodes.map(({ name, state }) => [name, state]));
         return status;
       },
       look: async () => {
         const status = await this.status();
-        const nodes = status.nodes.map((one) => ({
-          ...one,
-          state: known.get(one.name) ?? one.state,
+        const nodes = status.nodes.map((node) => ({
+          ...node,
+          state: lastStates.get(node.name) ?? node.state,
         }));
         return { ...status, nodes };
       },
@@ -131,7 +131,7 @@ export class FakeCluster {
       orders: (name) => this.orders.get(name) ?? 0,
       emit: (event) => this.told.push(event),
       clock: this.clock,
-      signal: this.#stop.signal,
+      signal: this.#abortController.signal,
     };
   }
 
@@ -146,19 +146,19 @@ export class FakeCluster {
   }
 
   interrupt(): void {
-    this.#stop.abort();
+    this.#abortController.abort();
   }
 
   async status(): Promise<ClusterStatus> {
     const nodes = await Promise.all(this.#nodes.map((node) => this.#nodeStatus(node)));
-    const split = this.#nodes.some(({ code }) => code?.includes('splits'));
-    const leads = !split && nodes.some((node) => node.raft?.role === 'leader');
+    const isLeaderless = this.#nodes.some(({ code }) => code?.includes('splits'));
+    const hasLeader = !isLeaderless && nodes.some((node) => node.raft?.role === 'leader');
     return {
       schema: 1,
       name: 'm',
       runtime: 'process',
       ...judge(nodes),
-      leader: leads ? this.leader : null,
+      leader: hasLeader ? this.leader : null,
       discovery: null,
       nodes,
       timings: { total: 0, steps: [] },
@@ -175,24 +175,24 @@ export class FakeCluster {
 
   async #nodeStatus(node: FakeNode): Promise<NodeStatus> {
     const { plan, code } = node;
-    const facts = await MemoryNode.prototype.inspect.call(node);
-    const isUp = facts.pid !== null && facts.state === 'running' && !node.crashed;
+    const info = await MemoryNode.prototype.inspect.call(node);
+    const isUp = info.pid !== null && info.state === 'running' && !node.crashed;
     const isMember = plan.role === 'central' && isUp;
-    const split = this.#nodes.some((one) => one.code?.includes('splits'));
-    const role = split ? 'candidate' : plan.name === this.leader ? 'leader' : 'follower';
+    const isLeaderless = this.#nodes.some((other) => other.code?.includes('splits'));
+    const role = isLeaderless ? 'candidate' : plan.name === this.leader ? 'leader' : 'follower';
     const applied = code?.includes('lags') === true ? 3 : 40;
-    const slowFor = this.slow.get(plan.name) ?? 0;
-    this.slow.set(plan.name, slowFor - 1);
-    const isSlow = isMember && slowFor > 0;
+    const slowPollsLeft = this.slow.get(plan.name) ?? 0;
+    this.slow.set(plan.name, slowPollsLeft - 1);
+    const isSlow = isMember && slowPollsLeft > 0;
     return nodeStatus(plan.name, {
       role: plan.role,
-      state: facts.state,
+      state: info.state,
       clientUrls: node.clientUrls,
-      pid: facts.pid,
+      pid: info.pid,
       ...(isSlow ? { slowToAnswer: true } : {}),
       raft: isMember && !isSlow ? { role, term: 2, commit: 40, applied } : null,
       units: [
-        { name: 'etcd2.service', state: facts.pid === null ? 'failed' : 'active' },
+        { name: 'etcd2.service', state: info.pid === null ? 'failed' : 'active' },
         { name: 'fleet.service', state: 'active' },
       ],
     });

@@ -3,9 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { listCode, stampCode } from '../../../src/model/programs/code-files.js';
 import { FakeCluster } from './fake-cluster.js';
 
-const good = stampCode('good');
+const goodCode = stampCode('good');
 
-function codes(cluster: FakeCluster, ...names: readonly string[]): readonly (string | undefined)[] {
+function codeHashes(
+  cluster: FakeCluster,
+  ...names: readonly string[]
+): readonly (string | undefined)[] {
   return names.map((name) => listCode(cluster.node(name).devFolder)['etcd2']);
 }
 
@@ -23,9 +26,9 @@ describe('rolling out code', () => {
       'restart etcd2.service n1',
     ]);
     expect(report.nodes.map(({ node, was, now }) => [node, was, now])).toEqual(
-      ['w1', 'w2', 'n2', 'n3', 'n1'].map((name) => [name, null, good.hash]),
+      ['w1', 'w2', 'n2', 'n3', 'n1'].map((name) => [name, null, goodCode.hash]),
     );
-    expect(cluster.node('n2').code).toBe(good.text);
+    expect(cluster.node('n2').code).toBe(goodCode.text);
   });
 
   it('reports each step with the old and new code hashes', async () => {
@@ -34,12 +37,12 @@ describe('rolling out code', () => {
 
     await cluster.roll('good', ['n2', 'n3']);
 
-    const before = stampCode('before').hash;
+    const oldHash = stampCode('before').hash;
     expect(cluster.told.map((event) => ('text' in event ? event.text : event.name))).toEqual([
       'n2',
-      `${before} → ${good.hash} · follower, term 2, applied 40`,
+      `${oldHash} → ${goodCode.hash} · follower, term 2, applied 40`,
       'n3',
-      `installed code → ${good.hash} · follower, term 2, applied 40`,
+      `installed code → ${goodCode.hash} · follower, term 2, applied 40`,
     ]);
   });
 
@@ -49,7 +52,11 @@ describe('rolling out code', () => {
     await cluster.roll('good', ['n1', 'w1']);
 
     expect(cluster.events).toEqual(['restart etcd2.service w1', 'restart etcd2.service n1']);
-    expect(codes(cluster, 'w1', 'n1', 'n2')).toEqual([good.hash, good.hash, undefined]);
+    expect(codeHashes(cluster, 'w1', 'n1', 'n2')).toEqual([
+      goodCode.hash,
+      goodCode.hash,
+      undefined,
+    ]);
   });
 
   it('does not restart a node that already runs the code', async () => {
@@ -61,8 +68,8 @@ describe('rolling out code', () => {
     expect(cluster.events).toEqual(['restart etcd2.service n2', 'restart etcd2.service n1']);
     expect(nodes.find(({ node }) => node === 'n3')).toEqual({
       node: 'n3',
-      was: good.hash,
-      now: good.hash,
+      was: goodCode.hash,
+      now: goodCode.hash,
       ms: 0,
     });
   });
@@ -72,16 +79,16 @@ describe('rolling out code', () => {
     await cluster.node('n3').kill();
 
     const report = await cluster.roll('good');
-    const named = cluster.roll('other', ['n2', 'n3']);
+    const namedRollout = cluster.roll('other', ['n2', 'n3']);
 
     expect(report.skipped).toEqual([{ node: 'n3', why: 'is killed' }]);
     expect(cluster.told).toContainEqual({ kind: 'warning', text: 'n3 is killed: skipped' });
-    await expect(named).rejects.toMatchObject({
+    await expect(namedRollout).rejects.toMatchObject({
       code: 'E_FAILED',
       message: 'n3 is killed; no node was changed',
       remedies: ['corral node start n3 -n m'],
     });
-    expect(codes(cluster, 'n2', 'n3')).toEqual([good.hash, undefined]);
+    expect(codeHashes(cluster, 'n2', 'n3')).toEqual([goodCode.hash, undefined]);
   });
 
   it('refuses to start without a quorum', async () => {
@@ -90,7 +97,7 @@ describe('rolling out code', () => {
     await cluster.node('n2').kill();
 
     await expect(cluster.roll('good')).rejects.toMatchObject({ code: 'E_NO_QUORUM' });
-    expect(codes(cluster, 'n1')).toEqual([undefined]);
+    expect(codeHashes(cluster, 'n1')).toEqual([undefined]);
   });
 
   it('warns that writes block when the only member restarts', async () => {
@@ -111,7 +118,7 @@ describe('rolling out code', () => {
     const { nodes } = await cluster.roll('good');
 
     expect(nodes.map(({ node }) => node)).toEqual(['n2']);
-    expect(codes(cluster, 'n2', 'n3')).toEqual([good.hash, undefined]);
+    expect(codeHashes(cluster, 'n2', 'n3')).toEqual([goodCode.hash, undefined]);
   });
 
   // A graceful stop of fleetd would also stop its units.
@@ -147,19 +154,19 @@ describe('rolling out unhealthy code', () => {
     ['exits after starting', '// dies', /its store exited again/],
     ['never catches up', '// lags', /it has applied the log only up to index 3 of 40 after 10 s/],
     ['finds no leader', '// splits', /it has no leader after 10 s/],
-  ])('rolls back the node and touches no other when the code %s', async (_name, code, why) => {
+  ])('rolls back the node and touches no other when the code %s', async (_name, code, message) => {
     const cluster = await FakeCluster.start(3, 0);
     await cluster.give('n2', 'before');
 
-    const failure = await cluster.roll(code).catch((error: unknown) => error);
+    const error = await cluster.roll(code).catch((thrown: unknown) => thrown);
 
-    const before = stampCode('before');
-    expect(failure).toMatchObject({ code: 'E_DEV_WORSE', exitCode: 1 });
-    expect(String(failure)).toMatch(why);
-    expect(String(failure)).toContain(`n2 was rolled back to ${before.hash}`);
+    const oldCode = stampCode('before');
+    expect(error).toMatchObject({ code: 'E_DEV_WORSE', exitCode: 1 });
+    expect(String(error)).toMatch(message);
+    expect(String(error)).toContain(`n2 was rolled back to ${oldCode.hash}`);
     expect(cluster.events).toEqual(['restart etcd2.service n2', 'restart etcd2.service n2']);
-    expect(cluster.node('n2').code).toBe(before.text);
-    expect(codes(cluster, 'n1', 'n3')).toEqual([undefined, undefined]);
+    expect(cluster.node('n2').code).toBe(oldCode.text);
+    expect(codeHashes(cluster, 'n1', 'n3')).toEqual([undefined, undefined]);
     expect((await cluster.status()).state).toBe('healthy');
   });
 
@@ -175,27 +182,25 @@ describe('rolling out unhealthy code', () => {
   it('reports the last log lines of the new code', async () => {
     const cluster = await FakeCluster.start(3, 0);
 
-    const failure = await cluster
+    const error = await cluster
       .roll("console.error('boom'); process.exit(1)")
-      .catch((error: unknown) => error);
+      .catch((thrown: unknown) => thrown);
 
-    expect(failure).toMatchObject({ details: { node: 'n2', log: ['boom'] } });
-    expect(String(failure)).toContain('n2 was rolled back to the installed code');
+    expect(error).toMatchObject({ details: { node: 'n2', log: ['boom'] } });
+    expect(String(error)).toContain('n2 was rolled back to the installed code');
   });
 
   it('rolls back a worker that fails a read', async () => {
     const cluster = await FakeCluster.start();
     cluster.silent.add('w1');
 
-    const failure = await cluster.roll('good').catch((error: unknown) => error);
+    const error = await cluster.roll('good').catch((thrown: unknown) => thrown);
 
-    expect(String(failure)).toContain(
+    expect(String(error)).toContain(
       'failed the health check on w1: its store is not responding after 10 s',
     );
-    expect(String(failure)).toContain(
-      'w1 was rolled back to the installed code, but is not healthy',
-    );
-    expect(codes(cluster, 'w1', 'w2')).toEqual([undefined, undefined]);
+    expect(String(error)).toContain('w1 was rolled back to the installed code, but is not healthy');
+    expect(codeHashes(cluster, 'w1', 'w2')).toEqual([undefined, undefined]);
   });
 
   it('also rolls back an already updated node that crashed meanwhile', async () => {
@@ -207,22 +212,22 @@ describe('rolling out unhealthy code', () => {
       if (cluster.events.length === 3) cluster.node('n2').crashed = true;
     };
 
-    const failure = await cluster.roll('good').catch((error: unknown) => error);
+    const error = await cluster.roll('good').catch((thrown: unknown) => thrown);
 
-    expect(String(failure)).toMatch(
+    expect(String(error)).toMatch(
       /failed the health check on n4: the cluster is degraded, can lose 1 \(it was/,
     );
-    expect(String(failure)).toMatch(
+    expect(String(error)).toMatch(
       /n2 was rolled back to the installed code, n4 was rolled back to the installed code/,
     );
-    expect(String(failure)).toContain('n3 kept the new code');
+    expect(String(error)).toContain('n3 kept the new code');
     expect(cluster.events.slice(3)).toEqual([
       'restart etcd2.service n2',
       'restart etcd2.service n4',
     ]);
-    expect(codes(cluster, 'n2', 'n3', 'n4', 'n5')).toEqual([
+    expect(codeHashes(cluster, 'n2', 'n3', 'n4', 'n5')).toEqual([
       undefined,
-      good.hash,
+      goodCode.hash,
       undefined,
       undefined,
     ]);
@@ -237,12 +242,12 @@ describe('rolling out unhealthy code', () => {
       if (cluster.events.length === 2) cluster.node('n2').crashed = true;
     };
 
-    const failure = await cluster.roll('good').catch((error: unknown) => error);
+    const error = await cluster.roll('good').catch((thrown: unknown) => thrown);
 
-    expect(String(failure)).toContain(
+    expect(String(error)).toContain(
       'failed the health check on n3: the cluster is degraded, can lose 0 (it was degraded, can lose 1)',
     );
-    expect(codes(cluster, 'n1', 'n2', 'n3', 'n4')).toEqual(Array(4).fill(undefined));
+    expect(codeHashes(cluster, 'n1', 'n2', 'n3', 'n4')).toEqual(Array(4).fill(undefined));
   });
 });
 
@@ -258,7 +263,7 @@ describe('rolling out on a busy host', () => {
 
     const { nodes } = await cluster.roll('good', ['n2']);
 
-    expect(nodes.map(({ node, now }) => [node, now])).toEqual([['n2', good.hash]]);
+    expect(nodes.map(({ node, now }) => [node, now])).toEqual([['n2', goodCode.hash]]);
   });
 
   it('counts a slow member as healthy in the state before the rollout', async () => {
@@ -289,11 +294,11 @@ describe('removing rolled-out code', () => {
     const cluster = await FakeCluster.start(3, 0);
     await cluster.give('n2', 'good');
     const n2 = cluster.node('n2');
-    let looks = 0;
+    let inspectCount = 0;
     n2.onLook = async () => {
-      looks += 1;
+      inspectCount += 1;
       // The first inspection finds the process to monitor, so restart it during the second.
-      if (looks !== 2) return;
+      if (inspectCount !== 2) return;
       cluster.orders.set('n2', 1);
       await n2.restartUnit('etcd2.service');
     };
@@ -301,7 +306,7 @@ describe('removing rolled-out code', () => {
     const { nodes } = await cluster.roll(undefined);
 
     expect(nodes.filter(({ was }) => was !== null).map(({ node }) => node)).toEqual(['n2']);
-    expect(looks).toBe(3);
+    expect(inspectCount).toBe(3);
   });
 
   it('works on killed nodes and without a quorum', async () => {
@@ -313,7 +318,7 @@ describe('removing rolled-out code', () => {
 
     await cluster.roll(undefined);
 
-    expect(codes(cluster, 'n1', 'n2', 'n3')).toEqual([undefined, undefined, undefined]);
+    expect(codeHashes(cluster, 'n1', 'n2', 'n3')).toEqual([undefined, undefined, undefined]);
     expect(cluster.events).toEqual(['restart etcd2.service n1']);
     expect((await cluster.node('n2').inspect()).state).toBe('killed');
   });

@@ -4,19 +4,19 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { temporaryFolder } from '../../support/folder.js';
 
-export type SmallTree = {
+export type TestTree = {
   readonly folder: string;
   readonly write: (path: string, text: string) => void;
 };
 
-const manifest = (name: string, exports: unknown): string =>
+const formatManifest = (name: string, exports: unknown): string =>
   JSON.stringify({ name: `@corral/${name}`, type: 'module', exports });
 
-export function smallTree(): SmallTree {
-  const folder = temporaryFolder();
+export function smallTree(): TestTree {
+  const dir = temporaryFolder();
   const write = (path: string, text: string): void => {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), text);
+    mkdirSync(dirname(join(dir, path)), { recursive: true });
+    writeFileSync(join(dir, path), text);
   };
   const options = {
     target: 'ES2023',
@@ -28,7 +28,7 @@ export function smallTree(): SmallTree {
   write('package.json', '{ "type": "module" }');
   write(
     'packages/kit/package.json',
-    manifest('kit', {
+    formatManifest('kit', {
       '.': { '@corral/source': './src/index.ts' },
       './testing': { '@corral/source': './src/testing/index.ts' },
     }),
@@ -36,10 +36,10 @@ export function smallTree(): SmallTree {
   write('packages/kit/src/index.ts', `export { greeting } from './greeting.js';\n`);
   write('packages/kit/src/greeting.ts', `export const greeting: string = 'hello';\n`);
   write('packages/kit/src/testing/index.ts', `export const place = 'tests';\n`);
-  write('packages/kv-raft/package.json', manifest('kv-raft', {}));
+  write('packages/kv-raft/package.json', formatManifest('kv-raft', {}));
   write(
     'packages/kv-raft/src/main.ts',
     `import { greeting } from '@corral/kit';\nconsole.log(greeting, process.argv[2]);\n`,
   );
-  return { folder, write };
+  return { folder: dir, write };
 }

@@ -3,15 +3,15 @@ import { describe, expect, it } from 'vitest';
 import { electionsOf, outageBegin, readSteps } from '../../../src/keeper/observe/elections.js';
 import type { ClusterEvent } from '../../../src/model/news/news.js';
 
-const at = (ms: number): number => Date.parse('2026-01-01T00:00:00Z') + ms;
-const names = new Map([
+const timestamp = (ms: number): number => Date.parse('2026-01-01T00:00:00Z') + ms;
+const namesById = new Map([
   ['a1', 'n1'],
   ['b2', 'n2'],
 ]);
-const nameOf = (id: string): string | undefined => names.get(id);
+const findName = (id: string): string | undefined => namesById.get(id);
 
-function own(ms: number, msg: string, fields: Readonly<Record<string, unknown>>): string {
-  const time = new Date(at(ms)).toISOString();
+function logLine(ms: number, msg: string, fields: Readonly<Record<string, unknown>>): string {
+  const time = new Date(timestamp(ms)).toISOString();
   return JSON.stringify({ time, level: 'info', msg, pkg: 'etcdserver', ...fields });
 }
 
@@ -20,89 +20,99 @@ describe('elections in member logs', () => {
     const n2 = readSteps(
       'n2',
       [
-        own(900, 'peer is gone', { peer: 'a1' }),
-        own(1_000, 'lost leader', { term: 2, leader: 'a1' }),
-        own(1_002, 'stands for election', { term: 3 }),
-        own(1_009, 'leader elected', { term: 3, leader: 'b2', role: 'leader' }),
+        logLine(900, 'peer is gone', { peer: 'a1' }),
+        logLine(1_000, 'lost leader', { term: 2, leader: 'a1' }),
+        logLine(1_002, 'stands for election', { term: 3 }),
+        logLine(1_009, 'leader elected', { term: 3, leader: 'b2', role: 'leader' }),
       ],
-      nameOf,
+      findName,
     );
     // Timestamps in different logs are skewed by the time that it takes to write a line.
     const n3 = readSteps(
       'n3',
       [
-        own(1_010, 'votes', { term: 3, candidate: 'b2' }),
-        own(1_011, 'leader elected', { term: 3, leader: 'b2', role: 'follower' }),
+        logLine(1_010, 'votes', { term: 3, candidate: 'b2' }),
+        logLine(1_011, 'leader elected', { term: 3, leader: 'b2', role: 'follower' }),
       ],
-      nameOf,
+      findName,
     );
 
-    expect(electionsOf([...n3, ...n2], { at: at(0), leader: 'n1', term: 2 })).toEqual([
+    expect(electionsOf([...n3, ...n2], { at: timestamp(0), leader: 'n1', term: 2 })).toEqual([
       {
         kind: 'election',
-        at: at(1_009),
+        at: timestamp(1_009),
         term: 3,
         leader: 'n2',
         before: 'n1',
         steps: [
-          { at: at(1_000), node: 'n2', did: 'lost-leader', about: 'n1' },
-          { at: at(1_002), node: 'n2', did: 'stood' },
-          { at: at(1_009), node: 'n2', did: 'won' },
-          { at: at(1_010), node: 'n3', did: 'voted', about: 'n2' },
+          { at: timestamp(1_000), node: 'n2', did: 'lost-leader', about: 'n1' },
+          { at: timestamp(1_002), node: 'n2', did: 'stood' },
+          { at: timestamp(1_009), node: 'n2', did: 'won' },
+          { at: timestamp(1_010), node: 'n3', did: 'voted', about: 'n2' },
         ],
       },
     ]);
   });
 
   it('infers a killed first leader from the logs of its followers', () => {
-    const follows = (ms: number, term: number, leader: string, leaderName: string): string =>
-      own(ms, 'leader elected', { term, leader, leaderName, role: 'follower' });
+    const followerLogLine = (
+      ms: number,
+      term: number,
+      leader: string,
+      leaderName: string,
+    ): string => logLine(ms, 'leader elected', { term, leader, leaderName, role: 'follower' });
     const n2 = readSteps(
       'n2',
       [
-        follows(102, 2, 'd4', 'n4'),
-        own(9_000, 'lost leader', { term: 2, leader: 'd4', leaderName: 'n4' }),
-        own(9_002, 'stands for election', { term: 3 }),
-        own(9_009, 'leader elected', { term: 3, leader: 'b2', role: 'leader' }),
+        followerLogLine(102, 2, 'd4', 'n4'),
+        logLine(9_000, 'lost leader', { term: 2, leader: 'd4', leaderName: 'n4' }),
+        logLine(9_002, 'stands for election', { term: 3 }),
+        logLine(9_009, 'leader elected', { term: 3, leader: 'b2', role: 'leader' }),
       ],
-      nameOf,
+      findName,
     );
     const n3 = readSteps(
       'n3',
-      [follows(101, 2, 'd4', 'n4'), follows(9_010, 3, 'b2', 'n2')],
-      nameOf,
+      [followerLogLine(101, 2, 'd4', 'n4'), followerLogLine(9_010, 3, 'b2', 'n2')],
+      findName,
     );
 
-    const unseen = { at: 0, leader: null, term: 0 };
-    expect(electionsOf([...n2, ...n3], unseen)).toMatchObject([
-      { at: at(101), term: 2, leader: 'n4', before: null, steps: [{ node: 'n4', did: 'won' }] },
-      { at: at(9_009), term: 3, leader: 'n2', before: 'n4', steps: { length: 3 } },
+    const noKnownLeader = { at: 0, leader: null, term: 0 };
+    expect(electionsOf([...n2, ...n3], noKnownLeader)).toMatchObject([
+      {
+        at: timestamp(101),
+        term: 2,
+        leader: 'n4',
+        before: null,
+        steps: [{ node: 'n4', did: 'won' }],
+      },
+      { at: timestamp(9_009), term: 3, leader: 'n2', before: 'n4', steps: { length: 3 } },
     ]);
     // The first election is ignored if it precedes the given start time, as after a cluster restart.
-    expect(electionsOf([...n2, ...n3], { ...unseen, at: at(5_000) })).toMatchObject([
+    expect(electionsOf([...n2, ...n3], { ...noKnownLeader, at: timestamp(5_000) })).toMatchObject([
       { leader: 'n2', before: null },
     ]);
     // No election is reported yet without the winner's own log, which may arrive after the others.
-    expect(electionsOf(n3, unseen)).toEqual([]);
+    expect(electionsOf(n3, noKnownLeader)).toEqual([]);
   });
 
   it('omits leader losses that are unrelated to the election', () => {
     const n2 = [
-      own(1_000, 'lost leader', { term: 2, leader: 'a1' }),
-      own(5_000, 'leader elected', { term: 2, leader: 'a1', role: 'follower' }),
-      own(9_000, 'votes', { term: 3, candidate: 'c3' }),
+      logLine(1_000, 'lost leader', { term: 2, leader: 'a1' }),
+      logLine(5_000, 'leader elected', { term: 2, leader: 'a1', role: 'follower' }),
+      logLine(9_000, 'votes', { term: 3, candidate: 'c3' }),
     ];
     const n3 = [
-      own(8_999, 'lost leader', { term: 2, leader: 'a1' }),
-      own(9_005, 'leader elected', { term: 3, leader: 'c3', role: 'leader' }),
+      logLine(8_999, 'lost leader', { term: 2, leader: 'a1' }),
+      logLine(9_005, 'leader elected', { term: 3, leader: 'c3', role: 'leader' }),
     ];
     // n4 is still partitioned from the others.
-    const n4 = [own(2_000, 'lost leader', { term: 2, leader: 'a1' })];
-    const said = Object.entries({ n2, n3, n4 }).flatMap(([name, lines]) =>
-      readSteps(name, lines, nameOf),
+    const n4 = [logLine(2_000, 'lost leader', { term: 2, leader: 'a1' })];
+    const allSteps = Object.entries({ n2, n3, n4 }).flatMap(([name, lines]) =>
+      readSteps(name, lines, findName),
     );
 
-    const [election] = electionsOf(said, { at: at(0), leader: 'n1', term: 2 });
+    const [election] = electionsOf(allSteps, { at: timestamp(0), leader: 'n1', term: 2 });
     expect(election?.steps.map(({ node, did }) => `${node} ${did}`)).toEqual([
       'n3 lost-leader',
       'n2 voted',
@@ -111,21 +121,21 @@ describe('elections in member logs', () => {
   });
 
   it('parses the log format of etcd 3.4', () => {
-    const line = (text: string): string => `2026-01-01 00:00:01.234567 I | raft: ${text}`;
+    const etcdLogLine = (text: string): string => `2026-01-01 00:00:01.234567 I | raft: ${text}`;
     const steps = readSteps(
       'n1',
       [
-        line('a1 became candidate at term 3'),
-        line(
+        etcdLogLine('a1 became candidate at term 3'),
+        etcdLogLine(
           'a1 [logterm: 2, index: 9, vote: 0] cast MsgVote for b2 [logterm: 2, index: 9] at term 3',
         ),
-        line('raft.node: a1 lost leader b2 at term 3'),
-        line('raft.node: a1 elected leader b2 at term 3'),
-        line('raft.node: a1 changed leader from b2 to c3 at term 3'),
-        line('a1 became leader at term 3'),
+        etcdLogLine('raft.node: a1 lost leader b2 at term 3'),
+        etcdLogLine('raft.node: a1 elected leader b2 at term 3'),
+        etcdLogLine('raft.node: a1 changed leader from b2 to c3 at term 3'),
+        etcdLogLine('a1 became leader at term 3'),
         'an unrelated line',
       ],
-      nameOf,
+      findName,
     );
 
     expect(steps.map(({ did, about, term }) => [did, about, term])).toEqual([
@@ -136,59 +146,66 @@ describe('elections in member logs', () => {
       ['follows', 'c3', 3],
       ['won', undefined, 3],
     ]);
-    expect(steps[0]!.at).toBe(at(1_234));
+    expect(steps[0]!.at).toBe(timestamp(1_234));
   });
 });
 
 describe('the start of an outage', () => {
-  const central = ['n1', 'n2', 'n3'];
-  const steps = [{ at: at(1_020), node: 'n2', did: 'lost-leader' } as const];
-  const election = { before: 'n1', steps, at: at(1_040) };
-  const event = (spec: Extract<ClusterEvent, { kind: 'fault' }>['spec']): ClusterEvent => ({
+  const members = ['n1', 'n2', 'n3'];
+  const steps = [{ at: timestamp(1_020), node: 'n2', did: 'lost-leader' } as const];
+  const election = { before: 'n1', steps, at: timestamp(1_040) };
+  const faultEvent = (spec: Extract<ClusterEvent, { kind: 'fault' }>['spec']): ClusterEvent => ({
     kind: 'fault',
     fault: 1,
     spec,
     id: 1,
-    at: at(1_000),
+    at: timestamp(1_000),
   });
-  const cut = (...to: readonly string[]): ClusterEvent =>
-    event({ kind: 'cut', links: to.map((name) => ({ from: name, to: 'n1' })) });
+  const cutLeaderFrom = (...to: readonly string[]): ClusterEvent =>
+    faultEvent({ kind: 'cut', links: to.map((name) => ({ from: name, to: 'n1' })) });
 
   it.each([
-    ['the leader is killed', event({ kind: 'kill', node: 'n1' }), 1_000],
-    ['a follower is killed', event({ kind: 'kill', node: 'n3' }), 1_020],
-    ['the leader is cut off from all', cut('n2', 'n3'), 1_000],
-    ['the leader keeps a majority', cut('n2'), 1_020],
-  ])('is the time of the fault or else of the leader loss when %s', (_what, fault, begin) => {
-    expect(outageBegin(election, [fault], central)).toBe(at(begin));
+    ['the leader is killed', faultEvent({ kind: 'kill', node: 'n1' }), 1_000],
+    ['a follower is killed', faultEvent({ kind: 'kill', node: 'n3' }), 1_020],
+    ['the leader is cut off from all', cutLeaderFrom('n2', 'n3'), 1_000],
+    ['the leader keeps a majority', cutLeaderFrom('n2'), 1_020],
+  ])('is the time of the fault or else of the leader loss when %s', (_label, fault, startMs) => {
+    expect(outageBegin(election, [fault], members)).toBe(timestamp(startMs));
   });
 
   it('ignores a graceful stop, during which the leader keeps serving', () => {
-    const stopped = { ...event({ kind: 'stop', node: 'n1' }), tookMs: 500 };
+    const stopEvent = { ...faultEvent({ kind: 'stop', node: 'n1' }), tookMs: 500 };
 
-    expect(outageBegin(election, [stopped], central)).toBe(at(1_020));
+    expect(outageBegin(election, [stopEvent], members)).toBe(timestamp(1_020));
   });
 
   it('ignores a fault that was already healed', () => {
     const spec = { kind: 'pause', node: 'n1' } as const;
-    const paused = event(spec);
-    const healed = { kind: 'healed', fault: 1, spec, id: 2, at: at(1_010) } as const;
+    const paused = faultEvent(spec);
+    const healed = { kind: 'healed', fault: 1, spec, id: 2, at: timestamp(1_010) } as const;
 
-    expect(outageBegin(election, [paused, healed], central)).toBe(at(1_020));
+    expect(outageBegin(election, [paused, healed], members)).toBe(timestamp(1_020));
   });
 
   it('uses the earlier fault while its replacement is still being injected', () => {
     const spec = { kind: 'pause', node: 'n1' } as const;
-    const slow = { at: at(1_010), tookMs: 400 };
-    const healed = { kind: 'healed', fault: 1, spec, id: 2, ...slow } as const;
-    const killed = { ...event({ kind: 'kill', node: 'n1' }), fault: 2, id: 3, ...slow };
+    const slowTiming = { at: timestamp(1_010), tookMs: 400 };
+    const healed = { kind: 'healed', fault: 1, spec, id: 2, ...slowTiming } as const;
+    const killEvent = {
+      ...faultEvent({ kind: 'kill', node: 'n1' }),
+      fault: 2,
+      id: 3,
+      ...slowTiming,
+    };
 
-    expect(outageBegin(election, [event(spec), healed, killed], central)).toBe(at(1_000));
+    expect(outageBegin(election, [faultEvent(spec), healed, killEvent], members)).toBe(
+      timestamp(1_000),
+    );
   });
 
   it('is the moment at which the leader loses its majority', () => {
-    const losses = [500, 1_020, 1_030].map((ms) => ({ ...steps[0]!, at: at(ms) }));
+    const losses = [500, 1_020, 1_030].map((ms) => ({ ...steps[0]!, at: timestamp(ms) }));
 
-    expect(outageBegin({ ...election, steps: losses }, [], central)).toBe(at(1_020));
+    expect(outageBegin({ ...election, steps: losses }, [], members)).toBe(timestamp(1_020));
   });
 });

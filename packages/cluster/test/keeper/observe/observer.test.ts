@@ -10,7 +10,7 @@ import { judge } from '../../../src/model/status/status.js';
 import { node } from '../../support/node-status.js';
 
 /** A monitor over three fake members, whose status, logs and metrics the test controls. */
-class World {
+class Fixture {
   readonly clock = new ManualClock();
   readonly logs = new Map<string, string[]>();
   readonly heard: string[] = [];
@@ -23,7 +23,7 @@ class World {
   breaking = '';
   slowMs = 0;
   readonly rates: Rates[] = [];
-  #held: Promise<void> | undefined;
+  #statusGate: Promise<void> | undefined;
   readonly observer = new Observer({
     clock: this.clock,
     logger: new RecordingLog(),
@@ -31,9 +31,9 @@ class World {
     sights: {
       status: async () => {
         const status = this.#status();
-        const held = this.#held;
-        this.#held = undefined;
-        await held;
+        const gate = this.#statusGate;
+        this.#statusGate = undefined;
+        await gate;
         return status;
       },
       faults: () => [],
@@ -59,20 +59,20 @@ class World {
   /** Delays the response to the next status poll until the returned function is called. */
   hold(): () => void {
     let release = (): void => undefined;
-    this.#held = new Promise<void>((resolve) => (release = resolve));
+    this.#statusGate = new Promise<void>((resolve) => (release = resolve));
     return () => release();
   }
 
   /** Starts a watcher and returns a function that stops it. */
   async watch(after?: number): Promise<() => void> {
-    const left = new AbortController();
-    const emit = (news: ClusterNews): void => {
-      this.heard.push(words(news));
-      if (news.kind === 'rates') this.rates.push(news.rates);
+    const abortController = new AbortController();
+    const emit = (update: ClusterNews): void => {
+      this.heard.push(formatUpdate(update));
+      if (update.kind === 'rates') this.rates.push(update.rates);
     };
-    void this.observer.watch({ after }, emit, left.signal);
+    void this.observer.watch({ after }, emit, abortController.signal);
     await this.clock.advance(0);
-    return () => left.abort();
+    return () => abortController.abort();
   }
 
   #status(): ClusterStatus {
@@ -99,149 +99,152 @@ class World {
   }
 }
 
-function words(news: ClusterNews): string {
-  if (news.kind === 'status') return `status ${news.status.state}`;
-  if (news.kind === 'rates') return `${news.rates.writesPerSecond} writes/s`;
-  if (news.kind === 'missed') return 'missed';
-  const { event } = news;
+function formatUpdate(update: ClusterNews): string {
+  if (update.kind === 'status') return `status ${update.status.state}`;
+  if (update.kind === 'rates') return `${update.rates.writesPerSecond} writes/s`;
+  if (update.kind === 'missed') return 'missed';
+  const { event } = update;
   if (event.kind === 'election') return `${event.leader} after ${event.before}`;
   return event.kind === 'node' ? `${event.node} ${event.state}` : event.kind;
 }
 
 describe('cluster monitor', () => {
   it('sends the status, then past events, then each change', async () => {
-    const world = new World();
-    world.elect('n1');
-    world.observer.tell({ kind: 'order', node: 'n2', action: 'restart' });
+    const fixture = new Fixture();
+    fixture.elect('n1');
+    fixture.observer.tell({ kind: 'order', node: 'n2', action: 'restart' });
 
-    const leave = await world.watch(0);
-    expect(world.heard.splice(0)).toEqual(['status healthy', 'order', 'n1 after null']);
+    const unwatch = await fixture.watch(0);
+    expect(fixture.heard.splice(0)).toEqual(['status healthy', 'order', 'n1 after null']);
 
-    world.writes = 50;
-    world.elect('n2');
-    world.down.add('n3');
-    await world.clock.advance(2_000);
-    expect(world.heard.splice(0)).toEqual([
+    fixture.writes = 50;
+    fixture.elect('n2');
+    fixture.down.add('n3');
+    await fixture.clock.advance(2_000);
+    expect(fixture.heard.splice(0)).toEqual([
       'n3 stopped',
       'status degraded',
       'n2 after n1',
       '25 writes/s',
     ]);
-    leave();
+    unwatch();
   });
 
   it('reports only the fault, not the node stop that it causes', async () => {
-    const world = new World();
-    const leave = await world.watch();
-    world.heard.length = 0;
+    const fixture = new Fixture();
+    const unwatch = await fixture.watch();
+    fixture.heard.length = 0;
 
-    world.down.add('n3');
-    world.breaking = 'n3';
-    await world.clock.advance(1_000);
-    world.breaking = '';
-    world.observer.tell({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n3' } });
+    fixture.down.add('n3');
+    fixture.breaking = 'n3';
+    await fixture.clock.advance(1_000);
+    fixture.breaking = '';
+    fixture.observer.tell({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n3' } });
 
-    world.down.add('n2');
-    const release = world.hold();
-    await world.clock.advance(1_000);
-    world.observer.tell({ kind: 'fault', fault: 2, spec: { kind: 'kill', node: 'n2' } });
+    fixture.down.add('n2');
+    const release = fixture.hold();
+    await fixture.clock.advance(1_000);
+    fixture.observer.tell({ kind: 'fault', fault: 2, spec: { kind: 'kill', node: 'n2' } });
     release();
-    await world.clock.advance(1_000);
+    await fixture.clock.advance(1_000);
 
-    expect(world.heard.filter((one) => /fault|stopped/.test(one))).toEqual(['fault', 'fault']);
-    leave();
+    expect(fixture.heard.filter((update) => /fault|stopped/.test(update))).toEqual([
+      'fault',
+      'fault',
+    ]);
+    unwatch();
   });
 
   it('reports only the fault even if stopping the node took a long time', async () => {
-    const world = new World();
-    const leave = await world.watch();
-    const began = world.clock.wallTime();
-    await world.clock.advance(60_000);
+    const fixture = new Fixture();
+    const unwatch = await fixture.watch();
+    const startTime = fixture.clock.wallTime();
+    await fixture.clock.advance(60_000);
 
-    world.down.add('n2');
-    const release = world.hold();
-    await world.clock.advance(1_000);
+    fixture.down.add('n2');
+    const release = fixture.hold();
+    await fixture.clock.advance(1_000);
     const spec = { kind: 'stop', node: 'n2' } as const;
-    world.observer.tell({ kind: 'fault', fault: 1, spec }, began);
+    fixture.observer.tell({ kind: 'fault', fault: 1, spec }, startTime);
     release();
-    await world.clock.advance(1_000);
+    await fixture.clock.advance(1_000);
 
-    expect(world.observer.log.all.filter(({ kind }) => kind !== 'election')).toMatchObject([
-      { kind: 'fault', at: began, tookMs: 61_000 },
+    expect(fixture.observer.log.all.filter(({ kind }) => kind !== 'election')).toMatchObject([
+      { kind: 'fault', at: startTime, tookMs: 61_000 },
     ]);
-    leave();
+    unwatch();
   });
 
   it('computes rates over the polling interval, even with slow responses', async () => {
-    const world = new World();
-    const leave = await world.watch();
-    await world.clock.advance(2_000);
-    world.writes = 50;
-    world.slowMs = 300;
-    await world.clock.advance(4_000);
-    leave();
+    const fixture = new Fixture();
+    const unwatch = await fixture.watch();
+    await fixture.clock.advance(2_000);
+    fixture.writes = 50;
+    fixture.slowMs = 300;
+    await fixture.clock.advance(4_000);
+    unwatch();
 
-    const [first, second] = world.rates;
+    const [first, second] = fixture.rates;
     const seconds = (second!.at - first!.at) / 1_000;
     expect(second!.writesPerSecond * seconds).toBeCloseTo(50);
   });
 
   it('shares one poll among watchers and stops polling without any', async () => {
-    const world = new World();
-    world.elect('n1');
-    const [first, second] = [await world.watch(), await world.watch()];
-    await world.clock.advance(5_000);
-    const both = world.looks;
-    first();
-    second();
-    await world.clock.advance(5_000);
+    const fixture = new Fixture();
+    fixture.elect('n1');
+    const [unwatchFirst, unwatchSecond] = [await fixture.watch(), await fixture.watch()];
+    await fixture.clock.advance(5_000);
+    const pollsWhileWatching = fixture.looks;
+    unwatchFirst();
+    unwatchSecond();
+    await fixture.clock.advance(5_000);
 
-    expect(both).toBeLessThanOrEqual(12);
-    expect(world.looks).toBe(both);
+    expect(pollsWhileWatching).toBeLessThanOrEqual(12);
+    expect(fixture.looks).toBe(pollsWhileWatching);
   });
 
   it('replays past events in time order with safe resume IDs', async () => {
-    const world = new World();
-    world.observer.tell({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n1' } });
-    await world.clock.advance(10);
-    world.elect('n2');
-    await world.clock.advance(10);
-    world.observer.tell({ kind: 'healed', fault: 1, spec: { kind: 'kill', node: 'n1' } });
+    const fixture = new Fixture();
+    fixture.observer.tell({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n1' } });
+    await fixture.clock.advance(10);
+    fixture.elect('n2');
+    await fixture.clock.advance(10);
+    fixture.observer.tell({ kind: 'healed', fault: 1, spec: { kind: 'kill', node: 'n1' } });
 
-    const leave = await world.watch(0);
-    leave();
-    const seen = world.heard.slice(1);
-    const [fault, healed, election] = world.observer.log.all.map(({ id }) => id);
+    const unwatch = await fixture.watch(0);
+    unwatch();
+    const replayed = fixture.heard.slice(1);
+    const [fault, healed, election] = fixture.observer.log.all.map(({ id }) => id);
 
-    expect(seen).toEqual(['fault', 'n2 after null', 'healed']);
-    expect(newsInOrder(world.observer.log.all)).toMatchObject([
+    expect(replayed).toEqual(['fault', 'n2 after null', 'healed']);
+    expect(newsInOrder(fixture.observer.log.all)).toMatchObject([
       { event: { id: fault } },
       // The election was logged last and has the highest ID. Resuming from that ID would skip the
       // `healed` event.
       { event: { id: election }, resume: fault },
       { event: { id: healed } },
     ]);
-    const { events } = await world.observer.past(0, true);
+    const { events } = await fixture.observer.past(0, true);
     expect(events.map(({ kind }) => kind)).toEqual(['fault', 'election', 'healed']);
   });
 
   it('resumes after the last event ID that a watcher received', async () => {
-    const world = new World();
-    world.elect('n1');
-    world.observer.tell({ kind: 'rollout', text: 'other code' });
-    const { id } = world.observer.log.all[0]!;
-    world.observer.tell({ kind: 'order', node: 'n2', action: 'stop' });
-    world.heard.length = 0;
+    const fixture = new Fixture();
+    fixture.elect('n1');
+    fixture.observer.tell({ kind: 'rollout', text: 'other code' });
+    const { id } = fixture.observer.log.all[0]!;
+    fixture.observer.tell({ kind: 'order', node: 'n2', action: 'stop' });
+    fixture.heard.length = 0;
 
-    (await world.watch(id))();
-    expect(world.heard.splice(0)).toEqual(['status healthy', 'order', 'n1 after null']);
+    (await fixture.watch(id))();
+    expect(fixture.heard.splice(0)).toEqual(['status healthy', 'order', 'n1 after null']);
 
     // An ID from an earlier run of the cluster is reported as missed events. Such an ID can also be
     // too high, if the clock was set back since.
-    for (const unknown of [id - 5, id + 5_000]) {
-      world.heard.length = 0;
-      (await world.watch(unknown))();
-      expect(world.heard).toEqual([
+    for (const unknownId of [id - 5, id + 5_000]) {
+      fixture.heard.length = 0;
+      (await fixture.watch(unknownId))();
+      expect(fixture.heard).toEqual([
         'status healthy',
         'missed',
         'rollout',
@@ -252,64 +255,64 @@ describe('cluster monitor', () => {
   });
 
   it('does not report nodes that stop and start during a cluster change', async () => {
-    const world = new World();
-    const leave = await world.watch();
-    world.isChanging = true;
-    world.down.add('n3');
-    await world.clock.advance(1_000);
-    world.isChanging = false;
-    world.down.delete('n3');
-    await world.clock.advance(1_000);
-    expect(world.heard.filter((one) => one.startsWith('n3'))).toEqual([]);
+    const fixture = new Fixture();
+    const unwatch = await fixture.watch();
+    fixture.isChanging = true;
+    fixture.down.add('n3');
+    await fixture.clock.advance(1_000);
+    fixture.isChanging = false;
+    fixture.down.delete('n3');
+    await fixture.clock.advance(1_000);
+    expect(fixture.heard.filter((update) => update.startsWith('n3'))).toEqual([]);
 
-    world.down.add('n3');
-    await world.clock.advance(1_000);
-    expect(world.heard).toContain('n3 stopped');
-    leave();
+    fixture.down.add('n3');
+    await fixture.clock.advance(1_000);
+    expect(fixture.heard).toContain('n3 stopped');
+    unwatch();
   });
 
   it('includes a just-finished election in a query while a watcher is active', async () => {
-    const world = new World();
-    world.elect('n1');
-    const leave = await world.watch();
-    await world.clock.advance(10);
-    world.elect('n2');
+    const fixture = new Fixture();
+    fixture.elect('n1');
+    const unwatch = await fixture.watch();
+    await fixture.clock.advance(10);
+    fixture.elect('n2');
 
-    const { events } = await world.observer.past(0, true);
-    leave();
+    const { events } = await fixture.observer.past(0, true);
+    unwatch();
     expect(events.map((event) => event.kind === 'election' && event.leader)).toEqual(['n1', 'n2']);
   });
 
   it('does not duplicate node commands that ran while nothing was polling', async () => {
-    const world = new World();
-    world.elect('n1');
-    world.observer.tell({ kind: 'order', node: 'n3', action: 'stop' });
-    world.down.add('n3');
-    await world.observer.past(0, true);
-    world.observer.tell({ kind: 'order', node: 'n3', action: 'start' });
-    world.down.delete('n3');
-    await world.clock.advance(600_000);
+    const fixture = new Fixture();
+    fixture.elect('n1');
+    fixture.observer.tell({ kind: 'order', node: 'n3', action: 'stop' });
+    fixture.down.add('n3');
+    await fixture.observer.past(0, true);
+    fixture.observer.tell({ kind: 'order', node: 'n3', action: 'start' });
+    fixture.down.delete('n3');
+    await fixture.clock.advance(600_000);
 
-    const { events } = await world.observer.past(0, true);
+    const { events } = await fixture.observer.past(0, true);
     expect(events.map(({ kind }) => kind)).toEqual(['order', 'election', 'order']);
   });
 
   it('does not let a stale poll overwrite a newer one', async () => {
-    const world = new World();
-    world.elect('n1');
-    await world.observer.past(0, true);
-    const release = world.hold();
-    const old = world.observer.past(0, true);
-    await world.clock.advance(0);
-    world.down.add('n3');
-    const next = world.observer.past(0, true);
-    await world.clock.advance(0);
+    const fixture = new Fixture();
+    fixture.elect('n1');
+    await fixture.observer.past(0, true);
+    const release = fixture.hold();
+    const olderPoll = fixture.observer.past(0, true);
+    await fixture.clock.advance(0);
+    fixture.down.add('n3');
+    const newerPoll = fixture.observer.past(0, true);
+    await fixture.clock.advance(0);
     release();
-    await Promise.all([old, next]);
+    await Promise.all([olderPoll, newerPoll]);
 
-    const told = world.observer.log.all.flatMap((event) =>
+    const nodeEvents = fixture.observer.log.all.flatMap((event) =>
       event.kind === 'node' ? [`${event.node} ${event.state}`] : [],
     );
-    expect(told).toEqual(['n3 stopped']);
+    expect(nodeEvents).toEqual(['n3 stopped']);
   });
 });

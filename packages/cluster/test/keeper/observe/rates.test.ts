@@ -2,10 +2,10 @@
 import { expect, it } from 'vitest';
 import { ratesOf, readCounters } from '../../../src/keeper/observe/rates.js';
 
-function member(
+function memberCounters(
   writes: number,
-  fast: number,
-  slow: number,
+  fastCount: number,
+  slowCount: number,
   isLeader = false,
 ): ReturnType<typeof readCounters> {
   return readCounters(
@@ -14,44 +14,44 @@ function member(
       '# TYPE etcd_debugging_store_writes_total counter',
       `etcd_debugging_store_writes_total{action="set"} ${writes}`,
       'etcd_debugging_store_writes_total{action="delete"} 1',
-      `etcd_server_proposal_durations_seconds_bucket{le="0.001"} ${fast}`,
-      `etcd_server_proposal_durations_seconds_bucket{le="0.002"} ${fast + slow}`,
-      `etcd_server_proposal_durations_seconds_bucket{le="+Inf"} ${fast + slow}`,
+      `etcd_server_proposal_durations_seconds_bucket{le="0.001"} ${fastCount}`,
+      `etcd_server_proposal_durations_seconds_bucket{le="0.002"} ${fastCount + slowCount}`,
+      `etcd_server_proposal_durations_seconds_bucket{le="+Inf"} ${fastCount + slowCount}`,
     ].join('\n'),
   );
 }
 
 it('takes the write rate from the leader and the latency from all members', () => {
-  const before = {
+  const previous = {
     at: 1_000,
     members: new Map([
-      ['n1', member(100, 50, 0)],
-      ['n2', member(80, 0, 0, true)],
+      ['n1', memberCounters(100, 50, 0)],
+      ['n2', memberCounters(80, 0, 0, true)],
     ]),
   };
-  const now = {
+  const current = {
     at: 3_000,
     members: new Map([
-      ['n1', member(310, 150, 0)],
-      ['n2', member(280, 0, 100, true)],
+      ['n1', memberCounters(310, 150, 0)],
+      ['n2', memberCounters(280, 0, 100, true)],
     ]),
   };
 
-  expect(ratesOf(before, now)).toEqual({
+  expect(ratesOf(previous, current)).toEqual({
     writesPerSecond: 100,
     writeMs: { p50: 1, p99: 1.98 },
   });
 });
 
 it('ignores the counters of restarted and new members', () => {
-  const before = { at: 0, members: new Map([['n1', member(100, 50, 0)]]) };
-  const now = {
+  const previous = { at: 0, members: new Map([['n1', memberCounters(100, 50, 0)]]) };
+  const current = {
     at: 1_000,
     members: new Map([
-      ['n1', member(7, 7, 0)],
-      ['n2', member(300, 0, 0)],
+      ['n1', memberCounters(7, 7, 0)],
+      ['n2', memberCounters(300, 0, 0)],
     ]),
   };
 
-  expect(ratesOf(before, now)).toEqual({ writesPerSecond: 0, writeMs: null });
+  expect(ratesOf(previous, current)).toEqual({ writesPerSecond: 0, writeMs: null });
 });

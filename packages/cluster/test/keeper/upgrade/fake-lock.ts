@@ -10,7 +10,7 @@ export class FakeLock implements GroupLock {
   readonly #nodes: readonly NodePlan[];
   readonly #emit: (event: string) => void;
   #holder: { readonly id: string; readonly reason: string } | undefined;
-  #refusalsLeft = Infinity;
+  #rejectionsLeft = Infinity;
 
   constructor(nodes: readonly NodePlan[], emit: (event: string) => void) {
     this.#nodes = nodes;
@@ -28,27 +28,27 @@ export class FakeLock implements GroupLock {
   }
 
   /** Makes the holder release the lock after this many rejected attempts. */
-  releaseAfter(refusals: number): void {
-    this.#refusalsLeft = refusals;
+  releaseAfter(rejections: number): void {
+    this.#rejectionsLeft = rejections;
   }
 
   async lock(id: string, reason: string): Promise<LockResult> {
     if (this.#holder?.id === id) return { kind: 'held' };
     if (this.#holder !== undefined) {
       this.onFull();
-      this.#refusalsLeft -= 1;
-      if (this.#refusalsLeft === 0) await this.unlock(this.#holder.id);
+      this.#rejectionsLeft -= 1;
+      if (this.#rejectionsLeft === 0) await this.unlock(this.#holder.id);
       return { kind: 'full', available: 0, etcdIndex: 0 };
     }
     this.#holder = { id, reason };
-    this.#emit(`lock ${this.#nameOf(id)}`);
+    this.#emit(`lock ${this.#findName(id)}`);
     return { kind: 'taken' };
   }
 
   unlock(id: string): Promise<boolean> {
     if (this.#holder?.id !== id) return Promise.resolve(false);
     this.#holder = undefined;
-    this.#emit(`unlock ${this.#nameOf(id)}`);
+    this.#emit(`unlock ${this.#findName(id)}`);
     return Promise.resolve(true);
   }
 
@@ -63,7 +63,7 @@ export class FakeLock implements GroupLock {
     });
   }
 
-  #nameOf(id: string): string {
+  #findName(id: string): string {
     return this.#nodes.find(({ machineId }) => machineId === id)?.name ?? id;
   }
 }

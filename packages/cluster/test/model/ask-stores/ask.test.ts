@@ -13,28 +13,28 @@ import { serve } from '../../support/serve.js';
  * Starts a server that responds to the first request on each connection, and drops the connection
  * on the second.
  */
-async function forgetful(): Promise<{ readonly url: string; readonly got: string[] }> {
-  const served = new WeakSet<Socket>();
-  const got: string[] = [];
+async function startOneShotServer(): Promise<{ readonly url: string; readonly got: string[] }> {
+  const usedSockets = new WeakSet<Socket>();
+  const methods: string[] = [];
   const { url } = await serve((request, response) => {
-    got.push(request.method ?? '');
-    if (served.has(request.socket)) request.socket.destroy();
+    methods.push(request.method ?? '');
+    if (usedSockets.has(request.socket)) request.socket.destroy();
     else response.end('well');
-    served.add(request.socket);
+    usedSockets.add(request.socket);
   });
-  return { url: `${url}/`, got };
+  return { url: `${url}/`, got: methods };
 }
 
 it('retries a read on a stale connection, but sends a write only once', async () => {
-  const { url, got } = await forgetful();
+  const { url, got: methods } = await startOneShotServer();
 
   expect((await ask(url))?.body).toBe('well');
   expect((await ask(url))?.body).toBe('well');
-  expect(got).toEqual(['GET', 'GET', 'GET']);
+  expect(methods).toEqual(['GET', 'GET', 'GET']);
 
-  got.length = 0;
+  methods.length = 0;
   expect((await ask(url, { method: 'PUT', body: 'value=1' }))?.body).toBe('well');
-  expect(got).toEqual(['PUT']);
+  expect(methods).toEqual(['PUT']);
 });
 
 it('returns "none" when nothing is listening', async () => {

@@ -28,19 +28,21 @@ it('does not replay deleted keys to a watch from the current revision', async ()
   });
   const post = (path: string, body: object): Promise<Response> =>
     fetch(`${store.clientUrl}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });
-  const app = { key: base64('app/'), range_end: base64('app0') };
+  const appRange = { key: base64('app/'), range_end: base64('app0') };
   await post('kv/put', { key: base64('app/old') });
 
   await emptyStore([store.clientUrl]);
 
-  const listed = (await (await post('kv/range', app)).json()) as { header: { revision: string } };
-  const { revision: start_revision } = listed.header;
-  const watch = await post('watch', { create_request: { ...app, start_revision } });
+  const rangeResponse = (await (await post('kv/range', appRange)).json()) as {
+    header: { revision: string };
+  };
+  const { revision: start_revision } = rangeResponse.header;
+  const watch = await post('watch', { create_request: { ...appRange, start_revision } });
   await post('kv/put', { key: base64('app/new') });
-  let news = '';
-  for await (const part of watch.body!.pipeThrough(new TextDecoderStream())) {
-    news += part;
-    if (news.includes(base64('app/new'))) break;
+  let received = '';
+  for await (const chunk of watch.body!.pipeThrough(new TextDecoderStream())) {
+    received += chunk;
+    if (received.includes(base64('app/new'))) break;
   }
-  expect(news).not.toContain(base64('app/old'));
+  expect(received).not.toContain(base64('app/old'));
 });

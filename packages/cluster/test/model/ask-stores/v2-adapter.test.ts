@@ -10,7 +10,7 @@ import { MemberViews } from '../../../src/model/status/member-views.js';
 import { v2Adapter } from '../../../src/model/ask-stores/v2-adapter.js';
 import { serve } from '../../support/serve.js';
 
-type Raft = {
+type RaftStatus = {
   readonly id: string;
   readonly term: number;
   readonly commit: number;
@@ -21,33 +21,33 @@ type Raft = {
   readonly alarms?: readonly object[];
 };
 
-const deposed = { id: 'a1', term: 4, commit: 12, leader: 'b2', role: 'follower' };
-const usual = { applied: 11, serves: true, learners: [], alarms: [] };
+const deposedLeader = { id: 'a1', term: 4, commit: 12, leader: 'b2', role: 'follower' };
+const defaultFields = { applied: 11, serves: true, learners: [], alarms: [] };
 
 /**
  * Starts a fake member that does not respond while `isHeld` is set. `nextRequest()` resolves when
  * the next request arrives.
  */
-async function startMember(raft: Raft): Promise<{
+async function startMember(raft: RaftStatus): Promise<{
   readonly url: string;
-  raft: Raft;
+  raft: RaftStatus;
   isHeld: boolean;
   readonly asked: () => Promise<void>;
   readonly close: () => void;
 }> {
-  let onAsked: (() => void) | undefined;
-  const server = await serve((_question, answer) => {
-    onAsked?.();
-    if (!member.isHeld) answer.end(JSON.stringify({ ...usual, ...member.raft }));
+  let onRequest: (() => void) | undefined;
+  const server = await serve((_request, response) => {
+    onRequest?.();
+    if (!member.isHeld) response.end(JSON.stringify({ ...defaultFields, ...member.raft }));
   });
-  const asked = (): Promise<void> => new Promise((resolve) => (onAsked = resolve));
-  const member = { ...server, raft, isHeld: false, asked };
+  const nextRequest = (): Promise<void> => new Promise((resolve) => (onRequest = resolve));
+  const member = { ...server, raft, isHeld: false, asked: nextRequest };
   return member;
 }
 
 describe('querying the Raft status of a member', () => {
   it('reports a deposed leader as a follower of the new term', async () => {
-    const { url } = await startMember(deposed);
+    const { url } = await startMember(deposedLeader);
 
     expect(await v2Adapter.raft(url)).toEqual({
       role: 'follower',
@@ -60,14 +60,14 @@ describe('querying the Raft status of a member', () => {
   });
 
   it('reports a learner', async () => {
-    const { url } = await startMember({ ...deposed, learners: ['a1'] });
+    const { url } = await startMember({ ...deposedLeader, learners: ['a1'] });
 
     expect(await v2Adapter.raft(url)).toMatchObject({ role: 'follower', learner: true });
   });
 
   it('reports alarms and that the member is waiting for a quorum', async () => {
     const alarms = [{ alarm: 'NOSPACE', memberId: 'b2' }];
-    const { url } = await startMember({ ...deposed, leader: null, serves: false, alarms });
+    const { url } = await startMember({ ...deposedLeader, leader: null, serves: false, alarms });
 
     expect(await v2Adapter.raft(url)).toMatchObject({
       role: 'candidate',
@@ -103,49 +103,49 @@ describe('querying the Raft status of a member', () => {
 
   it('distinguishes a slow member from an unreachable one', async () => {
     const clock = new ManualClock();
-    const member = await startMember(deposed);
+    const member = await startMember(deposedLeader);
     member.isHeld = true;
-    const asked = member.asked();
+    const requestReceived = member.asked();
 
-    const late = v2Adapter.raft(member.url, clock);
-    await asked;
+    const lateResult = v2Adapter.raft(member.url, clock);
+    await requestReceived;
     await clock.advance(1_000);
     member.close();
-    const gone = await v2Adapter.raft(member.url, clock);
+    const closedResult = await v2Adapter.raft(member.url, clock);
 
-    expect([await late, gone]).toEqual(['late', 'none']);
+    expect([await lateResult, closedResult]).toEqual(['late', 'none']);
   });
 
   it('accepts a response that arrived while the event loop was blocked', async () => {
     // The fake member runs in a worker thread, so it can respond while this thread is blocked.
-    const shared = new Int32Array(new SharedArrayBuffer(8));
-    const worker = new Worker(answeringThread, { eval: true, workerData: shared });
+    const flags = new Int32Array(new SharedArrayBuffer(8));
+    const worker = new Worker(serverWorkerSource, { eval: true, workerData: flags });
     onTestFinished(() => void worker.terminate());
     const [port] = (await once(worker, 'message')) as [number];
-    const due: (() => void)[] = [];
+    const timerCallbacks: (() => void)[] = [];
     const clock: Clock = {
       ...systemClock,
       setTimer: (_ms, callback) => {
-        due.push(callback);
+        timerCallbacks.push(callback);
         return { cancel: () => undefined };
       },
     };
 
-    const looking = v2Adapter.raft(`http://127.0.0.1:${port}`, clock);
+    const query = v2Adapter.raft(`http://127.0.0.1:${port}`, clock);
     await once(worker, 'message');
     // Fire the timeout as a real one would fire: in the timers phase, before the event loop polls
     // its sockets.
     await new Promise<void>((resolve) => {
       systemClock.setTimer(0, () => {
-        Atomics.store(shared, 0, 1);
-        Atomics.notify(shared, 0);
-        Atomics.wait(shared, 1, 0);
-        for (const callback of due) callback();
+        Atomics.store(flags, 0, 1);
+        Atomics.notify(flags, 0);
+        Atomics.wait(flags, 1, 0);
+        for (const callback of timerCallbacks) callback();
         resolve();
       });
     });
 
-    expect(await looking).toMatchObject({ memberId: 'c3' });
+    expect(await query).toMatchObject({ memberId: 'c3' });
   });
 });
 
@@ -153,7 +153,7 @@ describe('querying the Raft status of a member', () => {
  * A server that posts its port, and then a message when a request arrives. It responds once flag 0
  * is set, and then sets flag 1.
  */
-const answeringThread = `
+const serverWorkerSource = `
   const { parentPort, workerData: shared } = require('node:worker_threads');
   const server = require('node:http').createServer((question, answer) => {
     parentPort.postMessage('asked');
@@ -169,39 +169,39 @@ const answeringThread = `
 describe('querying several members', () => {
   it('keeps a slow leader as leader only while its followers confirm it', async () => {
     const clock = new ManualClock();
-    const leads = { id: 'a1', term: 4, commit: 12, leader: 'a1', role: 'leader' };
-    const follows = { ...leads, role: 'follower' };
-    const n1 = await startMember(leads);
-    const n2 = await startMember({ ...follows, id: 'b2' });
-    const n3 = await startMember({ ...follows, id: 'c3' });
+    const leaderStatus = { id: 'a1', term: 4, commit: 12, leader: 'a1', role: 'leader' };
+    const followerStatus = { ...leaderStatus, role: 'follower' };
+    const n1 = await startMember(leaderStatus);
+    const n2 = await startMember({ ...followerStatus, id: 'b2' });
+    const n3 = await startMember({ ...followerStatus, id: 'c3' });
     const urls = new Map(Object.entries({ n1: n1.url, n2: n2.url, n3: n3.url }));
     const views = new MemberViews(clock, v2Adapter);
     await views.ask(urls);
-    const lookWithoutAnswer = async (): Promise<unknown[]> => {
-      const asked = Promise.all([n1.asked(), n2.asked(), n3.asked()]);
-      const looking = views.ask(urls);
-      await asked;
+    const queryUntilTimeout = async (): Promise<unknown[]> => {
+      const requestsReceived = Promise.all([n1.asked(), n2.asked(), n3.asked()]);
+      const query = views.ask(urls);
+      await requestsReceived;
       await clock.advance(1_000);
-      return [...(await looking).values()];
+      return [...(await query).values()];
     };
 
     n1.isHeld = true;
     n3.isHeld = true;
     n2.raft = { ...n2.raft, commit: 15 };
-    const led = await lookWithoutAnswer();
+    const viewsWithLeader = await queryUntilTimeout();
     n2.raft = { ...n2.raft, term: 5, leader: null, role: 'candidate' };
-    const [leaderless] = await lookWithoutAnswer();
+    const [viewAfterElection] = await queryUntilTimeout();
 
-    const slow = { raft: null, slowToAnswer: true };
-    expect(led).toEqual([
+    const slowView = { raft: null, slowToAnswer: true };
+    expect(viewsWithLeader).toEqual([
       {
         memberId: 'a1',
         raft: { role: 'leader', term: 4, commit: 15, applied: 11 },
         slowToAnswer: true,
       },
       { memberId: 'b2', raft: { role: 'follower', term: 4, commit: 15, applied: 11 } },
-      { ...slow, memberId: 'c3' },
+      { ...slowView, memberId: 'c3' },
     ]);
-    expect(leaderless).toEqual({ ...slow, memberId: 'a1' });
+    expect(viewAfterElection).toEqual({ ...slowView, memberId: 'a1' });
   });
 });

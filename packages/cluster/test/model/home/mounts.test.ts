@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { fstab } from '../../../src/model/home/mounts.js';
 import { mapFlags } from '../../../src/nodes/process/environment/mapping.js';
 
-const table = `21 1 8:1 / / rw,relatime - ext4 /dev/a rw
+const mountInfo = `21 1 8:1 / / rw,relatime - ext4 /dev/a rw
 22 21 0:5 / /dev rw,nosuid,noexec - devtmpfs dev rw
 23 21 0:6 / /home/a\\040b rw,nosuid,nodev - ext4 /dev/b rw
 `;
@@ -16,7 +16,7 @@ it('repeats the source restrictions on read-only mounts and escapes spaces', () 
       { kind: 'bind', from: '/dev/null', to: '/r/null', readOnly: false },
       { kind: 'tmpfs', to: '/r/shm', options: 'mode=1777' },
     ],
-    table,
+    mountInfo,
   );
 
   expect(text).toBe(
@@ -28,10 +28,10 @@ it('repeats the source restrictions on read-only mounts and escapes spaces', () 
 });
 
 it('makes mounts nested in a read-only directory read-only too', () => {
-  const below = `24 22 0:7 / /dev/a/b rw,nosuid - tmpfs t rw\n25 22 0:8 / /dev/a rw - tmpfs t rw\n`;
+  const nestedMounts = `24 22 0:7 / /dev/a/b rw,nosuid - tmpfs t rw\n25 22 0:8 / /dev/a rw - tmpfs t rw\n`;
   const text = fstab(
     [{ kind: 'bind', from: '/dev', to: '/r/dev', readOnly: true, deep: true }],
-    table + below,
+    mountInfo + nestedMounts,
   );
 
   expect(text).toBe(
@@ -42,7 +42,7 @@ it('makes mounts nested in a read-only directory read-only too', () => {
 });
 
 it('maps paths and listen addresses in flags to those of the node', () => {
-  const words = [
+  const pathFlags = [
     '--data-dir=/var/lib/x',
     '-wal-dir',
     '/wal',
@@ -53,9 +53,11 @@ it('maps paths and listen addresses in flags to those of the node', () => {
     '--backup-dir',
     '-x/../../out',
   ];
-  const urls = ['--listen-client-urls=http://0.0.0.0:1', '--proxy=on'];
+  const otherFlags = ['--listen-client-urls=http://0.0.0.0:1', '--proxy=on'];
 
-  expect(mapFlags([...words, ...urls], { address: '127.9.0.1', root: '/state/root' })).toEqual([
+  expect(
+    mapFlags([...pathFlags, ...otherFlags], { address: '127.9.0.1', root: '/state/root' }),
+  ).toEqual([
     '--data-dir=/state/root/var/lib/x',
     '-wal-dir',
     '/state/root/wal',

@@ -5,20 +5,20 @@ import { expect, it } from 'vitest';
 import { removeTree } from '../../../src/model/home/remove-tree.js';
 import { temporaryFolder } from '../../support/folder.js';
 
-it.each(['', '/home/user'])('refuses to remove a directory with a mount at "%s"', (place) => {
-  const folder = temporaryFolder();
-  mkdirSync(join(folder, 'home', 'user'), { recursive: true });
-  writeFileSync(join(folder, 'file'), '');
-  const table = (path: string): string => `21 1 8:1 / ${path} rw - ext4 /dev/a rw\n`;
+it.each(['', '/home/user'])('refuses to remove a directory with a mount at "%s"', (mountPath) => {
+  const dir = temporaryFolder();
+  mkdirSync(join(dir, 'home', 'user'), { recursive: true });
+  writeFileSync(join(dir, 'file'), '');
+  const mountInfo = (path: string): string => `21 1 8:1 / ${path} rw - ext4 /dev/a rw\n`;
 
-  expect(() => removeTree(folder, table(folder + place))).toThrow(
+  expect(() => removeTree(dir, mountInfo(dir + mountPath))).toThrow(
     expect.objectContaining({
-      message: `${folder} cannot be removed: ${folder}${place} is mounted there`,
+      message: `${dir} cannot be removed: ${dir}${mountPath} is mounted there`,
       remedies: ['run the command on the host, not on the node'],
     }),
   );
-  expect(existsSync(join(folder, 'file'))).toBe(true);
+  expect(existsSync(join(dir, 'file'))).toBe(true);
 
-  removeTree(folder, table(`${folder}-other`));
-  expect(existsSync(folder)).toBe(false);
+  removeTree(dir, mountInfo(`${dir}-other`));
+  expect(existsSync(dir)).toBe(false);
 });

@@ -9,7 +9,7 @@ import { planOf } from '../../support/plan.js';
 
 const plan = planOf({ name: 'demo' }, { token: 'tok', createdAt: '2026-01-01T00:00:00Z' });
 
-function newState(): { readonly home: string; readonly state: ClusterState } {
+function createState(): { readonly home: string; readonly state: ClusterState } {
   const home = temporaryFolder();
   const state = new ClusterState(home, 'demo');
   state.writePlan(plan);
@@ -18,7 +18,7 @@ function newState(): { readonly home: string; readonly state: ClusterState } {
 
 describe('the cluster state directory', () => {
   it('stores the plan and leaves no temporary files', () => {
-    const { state } = newState();
+    const { state } = createState();
 
     expect(state.readPlan()).toEqual(plan);
     expect(readdirSync(state.folder)).toEqual(['plan.json']);
@@ -27,7 +27,7 @@ describe('the cluster state directory', () => {
   it.each(['', '{', '{}', '[]', '{"schema":2,"nodes":[]}'])(
     'reports the plan file %j as corrupt',
     (text) => {
-      const { state } = newState();
+      const { state } = createState();
       writeFileSync(join(state.folder, 'plan.json'), text);
 
       expect(() => state.readPlan()).toThrow(
@@ -44,10 +44,10 @@ describe('the cluster state directory', () => {
   );
 
   it('allocates addresses for a new cluster despite a corrupt plan of another', async () => {
-    const { home, state } = newState();
+    const { home, state } = createState();
     writeFileSync(join(state.folder, 'plan.json'), '');
 
-    const chosen = await new ProcessProvider().choose(home, {
+    const allocation = await new ProcessProvider().choose(home, {
       name: 'other',
       central: 1,
       workers: 0,
@@ -55,16 +55,16 @@ describe('the cluster state directory', () => {
       ignoreUnknown: false,
     });
 
-    expect(chosen.plan.name).toBe('other');
+    expect(allocation.plan.name).toBe('other');
   });
 
   it('distinguishes its plan from that of a recreated cluster', () => {
-    const { state } = newState();
-    const later = { ...plan, createdAt: '2026-01-02T00:00:00Z' };
+    const { state } = createState();
+    const recreatedPlan = { ...plan, createdAt: '2026-01-02T00:00:00Z' };
 
-    const [own, other] = [state.holds(plan), state.holds(later)];
+    const [holdsOriginal, holdsRecreated] = [state.holds(plan), state.holds(recreatedPlan)];
     state.remove();
 
-    expect([own, other, state.holds(plan)]).toEqual([true, false, false]);
+    expect([holdsOriginal, holdsRecreated, state.holds(plan)]).toEqual([true, false, false]);
   });
 });

@@ -5,7 +5,7 @@ import { asUnfitFolder } from '../../../src/model/home/unfit-folder.js';
 
 const home = '/var/lib/corral';
 
-function refused(code: string, path: string): Error {
+function createFsError(code: string, path: string): Error {
   return Object.assign(new Error(`${code}: refused`), { code, path });
 }
 
@@ -15,14 +15,18 @@ it.each([
   ['EROFS', '/var/lib', 'E_FOLDER_UNFIT', 'CORRAL_HOME'],
   ['ENOSPC', '/var/lib/corral/clusters/a/plan.json', 'E_DISK_LOW', 'CORRAL_HOME'],
   ['EACCES', join(tmpdir(), 'corral-a'), 'E_FOLDER_UNFIT', 'TMPDIR'],
-])('maps %s on %s to %s and suggests setting %s', (code, path, id, variable) => {
-  expect(asUnfitFolder(refused(code, path), home)).toMatchObject({
-    code: id,
+])('maps %s on %s to %s and suggests setting %s', (code, path, expectedCode, variable) => {
+  expect(asUnfitFolder(createFsError(code, path), home)).toMatchObject({
+    code: expectedCode,
     message: expect.stringContaining(`Set ${variable} to use another directory`) as string,
   });
 });
 
-it.each([refused('EACCES', '/etc/shadow'), refused('ENOENT', join(home, 'a')), new Error('x'), 1])(
-  'returns the unrelated error %s unchanged',
-  (error) => expect(asUnfitFolder(error, home)).toBe(error),
+it.each([
+  createFsError('EACCES', '/etc/shadow'),
+  createFsError('ENOENT', join(home, 'a')),
+  new Error('x'),
+  1,
+])('returns the unrelated error %s unchanged', (error) =>
+  expect(asUnfitFolder(error, home)).toBe(error),
 );

@@ -5,21 +5,24 @@ import { expect, it } from 'vitest';
 import { lastLines } from '../../../src/model/logs/last-lines.js';
 import { temporaryFolder } from '../../support/folder.js';
 
-it.each([0, 2 ** 36])('reads only one block when %i bytes precede the last lines', (before) => {
-  const path = join(temporaryFolder(), 'a.log');
-  writeFileSync(path, '');
-  truncateSync(path, before);
-  appendFileSync(path, `\n${'one\n\ntwo\n'.repeat(20_000)}`);
-  let read = 0;
-  const counted = ((...given: Parameters<typeof readSync>) => {
-    const bytes = readSync(...given);
-    read += bytes;
-    return bytes;
-  }) as typeof readSync;
+it.each([0, 2 ** 36])(
+  'reads only one block when %i bytes precede the last lines',
+  (prefixBytes) => {
+    const path = join(temporaryFolder(), 'a.log');
+    writeFileSync(path, '');
+    truncateSync(path, prefixBytes);
+    appendFileSync(path, `\n${'one\n\ntwo\n'.repeat(20_000)}`);
+    let bytesRead = 0;
+    const countingRead = ((...args: Parameters<typeof readSync>) => {
+      const bytes = readSync(...args);
+      bytesRead += bytes;
+      return bytes;
+    }) as typeof readSync;
 
-  expect(lastLines(path, 3, { read: counted })).toEqual(['two', 'one', 'two']);
-  expect(read).toBe(65_536);
-});
+    expect(lastLines(path, 3, { read: countingRead })).toEqual(['two', 'one', 'two']);
+    expect(bytesRead).toBe(65_536);
+  },
+);
 
 it('reads backward until enough lines match', () => {
   const path = join(temporaryFolder(), 'a.log');

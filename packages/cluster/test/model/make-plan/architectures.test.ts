@@ -14,57 +14,57 @@ import { makePlan, planAddedNode } from '../../../src/model/make-plan/plan.js';
 import { specOf, upCommand } from '../../../src/model/make-plan/up-command.js';
 import { refusalOf } from '../../support/refusal.js';
 
-const folder = join(import.meta.dirname, '../../../../../examples/architectures');
-const discovery = 'https://discovery.etcd.io/7d3c1f0a52e94b6c8a1e6f90b4d25c37';
-const given = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
-const usual = { central: 3, workers: 2, cloudConfigs: {}, ignoreUnknown: false };
+const examplesDir = join(import.meta.dirname, '../../../../../examples/architectures');
+const discoveryUrl = 'https://discovery.etcd.io/7d3c1f0a52e94b6c8a1e6f90b4d25c37';
+const planInputs = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
+const defaults = { central: 3, workers: 2, cloudConfigs: {}, ignoreUnknown: false };
 const specs: Readonly<Record<Exclude<Preset, 'plain'>, ClusterSpec>> = {
-  laptop: { ...usual, name: 'x', preset: 'laptop', runtime: 'docker', central: 1, workers: 0 },
-  dev: { ...usual, name: 'x', preset: 'dev', workers: 0 },
-  easy: { ...usual, name: 'x', preset: 'easy', central: 1 },
-  production: { ...usual, name: 'x', preset: 'production' },
+  laptop: { ...defaults, name: 'x', preset: 'laptop', runtime: 'docker', central: 1, workers: 0 },
+  dev: { ...defaults, name: 'x', preset: 'dev', workers: 0 },
+  easy: { ...defaults, name: 'x', preset: 'easy', central: 1 },
+  production: { ...defaults, name: 'x', preset: 'production' },
 };
 const architectures = Object.entries(specs) as readonly [keyof typeof specs, ClusterSpec][];
 
 it('covers every preset and every example directory', () => {
   expect(['plain', ...Object.keys(specs)]).toEqual(presets);
-  expect(readdirSync(folder).sort()).toEqual(Object.keys(specs).sort());
+  expect(readdirSync(examplesDir).sort()).toEqual(Object.keys(specs).sort());
 });
 
 describe.each(architectures)('the %s preset', (preset, spec) => {
   it('matches its example files, which validate cleanly', () => {
     const { central, worker } = defaultCloudConfigs[preset];
-    const texts: Readonly<Record<string, string>> =
+    const expectedFiles: Readonly<Record<string, string>> =
       central === worker
         ? { 'machine.yaml': central }
         : { 'central.yaml': central, 'worker.yaml': worker };
-    const below = join(folder, preset);
+    const presetDir = join(examplesDir, preset);
     if (process.env['UPDATE_GOLDENS'] === '1') {
-      mkdirSync(below, { recursive: true });
-      for (const [name, text] of Object.entries(texts)) {
-        writeFileSync(join(below, name), text.replace('DISCOVERY_URL', discovery));
+      mkdirSync(presetDir, { recursive: true });
+      for (const [name, text] of Object.entries(expectedFiles)) {
+        writeFileSync(join(presetDir, name), text.replace('DISCOVERY_URL', discoveryUrl));
       }
     }
 
-    expect(readdirSync(below).sort()).toEqual(Object.keys(texts));
-    for (const [name, text] of Object.entries(texts)) {
-      const file = readFileSync(join(below, name), 'utf8');
-      expect(file).toBe(text.replace('DISCOVERY_URL', discovery));
+    expect(readdirSync(presetDir).sort()).toEqual(Object.keys(expectedFiles));
+    for (const [name, text] of Object.entries(expectedFiles)) {
+      const file = readFileSync(join(presetDir, name), 'utf8');
+      expect(file).toBe(text.replace('DISCOVERY_URL', discoveryUrl));
       expect(parseUserData(file)).toMatchObject({ findings: [], advice: [] });
     }
   });
 
   it('plans without warnings and reproduces its corral up command', () => {
-    const { plan, warnings } = makePlan(spec, given);
+    const { plan, warnings } = makePlan(spec, planInputs);
 
     expect(warnings).toEqual([]);
     expect(differences(spec, plan)).toEqual([]);
-    const runtime = ` --runtime ${plan.runtime}`;
-    expect(upCommand(specOf(plan))).toBe(`corral up x --preset ${preset}${runtime}`);
+    const runtimeFlag = ` --runtime ${plan.runtime}`;
+    expect(upCommand(specOf(plan))).toBe(`corral up x --preset ${preset}${runtimeFlag}`);
   });
 
   it('reports no differences after a Corral update changes its cloud-configs', () => {
-    const { plan } = makePlan(spec, given);
+    const { plan } = makePlan(spec, planInputs);
     const nodes = plan.nodes.map((node) => ({
       ...node,
       cloudConfig: { ...node.cloudConfig, text: '#cloud-config\n' },
@@ -113,7 +113,7 @@ describe('presets', () => {
   );
 
   it('enforces its node count limits when a node is added', () => {
-    const { plan } = makePlan(specs.easy, given);
+    const { plan } = makePlan(specs.easy, planInputs);
 
     expect(planAddedNode(plan, 'worker').name).toBe('w3');
     expect(refusalOf(() => planAddedNode(plan, 'central'))).toMatchObject({
@@ -127,14 +127,14 @@ describe('presets', () => {
   });
 
   it('gives the first added worker the worker cloud-config of the preset', () => {
-    const { plan } = makePlan(specs.dev, given);
+    const { plan } = makePlan(specs.dev, planInputs);
 
     expect(planAddedNode(plan, 'worker').cloudConfig.file).toBe('built-in dev worker.yaml');
   });
 
   it('keeps the preset when a user cloud-config replaces one role', () => {
     const central = { file: 'c.yaml', path: '/c.yaml', text: '#cloud-config\n' };
-    const { plan } = makePlan({ ...specs.production, cloudConfigs: { central } }, given);
+    const { plan } = makePlan({ ...specs.production, cloudConfigs: { central } }, planInputs);
 
     expect(upCommand(specOf(plan))).toBe(
       'corral up x --preset production --runtime process --cloud-config central=/c.yaml',

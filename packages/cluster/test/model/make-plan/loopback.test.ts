@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { loopbackWarnings } from '../../../src/model/make-plan/loopback.js';
 import { planOf } from '../../support/plan.js';
 
-const text = `#cloud-config
+const cloudConfig = `#cloud-config
 coreos:
   etcd2:
     listen-client-urls: http://127.0.0.1:2379
@@ -23,7 +23,7 @@ coreos:
 `;
 
 it('warns about unit lines that use the loopback address for the store', () => {
-  const cloudConfigs = { central: { file: 'a.yaml', text } };
+  const cloudConfigs = { central: { file: 'a.yaml', text: cloudConfig } };
   const plan = planOf({ cloudConfigs });
 
   expect(plan.nodes.flatMap(loopbackWarnings)).toEqual([
@@ -35,11 +35,11 @@ it('warns about unit lines that use the loopback address for the store', () => {
 });
 
 it('lists the first 100 loopback warnings of a file and counts the rest', () => {
-  const more = Array.from(
+  const extraLines = Array.from(
     { length: 103 },
     (_, i) => `        ExecStop=/bin/a localhost:2379/${i}\n`,
   );
-  const central = { file: 'a.yaml', text: text + more.join('') };
+  const central = { file: 'a.yaml', text: cloudConfig + extraLines.join('') };
 
   const warnings = planOf({ cloudConfigs: { central } }).nodes.flatMap(loopbackWarnings);
 

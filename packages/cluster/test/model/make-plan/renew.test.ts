@@ -14,19 +14,19 @@ import { renewNode, withCloudConfigs } from '../../../src/model/make-plan/renew.
 import { temporaryFolder } from '../../support/folder.js';
 import { planOf } from '../../support/plan.js';
 
-const given = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
-const text = (...lines: readonly string[]): string =>
+const planInputs = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
+const etcd2Config = (...lines: readonly string[]): string =>
   ['#cloud-config', 'coreos:', '  etcd2:', ...lines.map((line) => `    ${line}`), ''].join('\n');
-const first = text('listen-client-urls: http://0.0.0.0:2379');
+const originalText = etcd2Config('listen-client-urls: http://0.0.0.0:2379');
 
-function saved(): {
+function createFixture(): {
   readonly path: string;
   readonly spec: ClusterSpec;
   readonly plan: ClusterPlan;
 } {
-  const folder = temporaryFolder();
-  const path = join(folder, 'a.yaml');
-  writeFileSync(path, first);
+  const dir = temporaryFolder();
+  const path = join(dir, 'a.yaml');
+  writeFileSync(path, originalText);
   const cloudConfigs = { central: readCloudConfig(path) };
   const spec = { name: 'x', central: 2, workers: 1, cloudConfigs, ignoreUnknown: false };
   return { path, spec, plan: planOf({ central: 2, workers: 1, cloudConfigs }) };
@@ -34,24 +34,24 @@ function saved(): {
 
 describe('reading a cloud-config file', () => {
   it('accepts UTF-16 with a byte order mark and CRLF line endings', () => {
-    const { path } = saved();
-    const windows = Buffer.from(`\ufeff${first.replaceAll('\n', '\r\n')}`, 'utf16le');
-    writeFileSync(path, windows);
+    const { path } = createFixture();
+    const utf16Bytes = Buffer.from(`\ufeff${originalText.replaceAll('\n', '\r\n')}`, 'utf16le');
+    writeFileSync(path, utf16Bytes);
 
-    expect(readCloudConfig(path).text).toBe(first);
+    expect(readCloudConfig(path).text).toBe(originalText);
   });
 
   it('keeps no path for a file passed as a file descriptor', () => {
-    const { path } = saved();
+    const { path } = createFixture();
     const fd = openSync(path, 'r');
     onTestFinished(() => closeSync(fd));
     const file = `/dev/fd/${fd}`;
 
-    expect(readCloudConfig(file)).toEqual({ file, text: first });
+    expect(readCloudConfig(file)).toEqual({ file, text: originalText });
   });
 
   it('reports the line and column of invalid UTF-8', () => {
-    const { path } = saved();
+    const { path } = createFixture();
     writeFileSync(path, Buffer.from('#cloud-config\nhostname: caf\xe9\n', 'latin1'));
 
     expect(() => readCloudConfig(path)).toThrow(
@@ -62,15 +62,15 @@ describe('reading a cloud-config file', () => {
 
 describe('reloading the cloud-config on a node restart', () => {
   it('picks up changes to the file', () => {
-    const { path, plan } = saved();
+    const { path, plan } = createFixture();
     const [node] = plan.nodes;
-    const changed = text('listen-client-urls: http://0.0.0.0:4001');
+    const newText = etcd2Config('listen-client-urls: http://0.0.0.0:4001');
 
     expect(renewNode(plan, node!)).toEqual({ node, warnings: [] });
-    writeFileSync(path, changed);
+    writeFileSync(path, newText);
     const renewed = renewNode(plan, node!);
 
-    expect(renewed.node.cloudConfig.text).toBe(changed);
+    expect(renewed.node.cloudConfig.text).toBe(newText);
     expect(renewed.node.store).toMatchObject({ ETCD_DISCOVERY: 'http://127.0.0.1:4000/t' });
   });
 
@@ -83,24 +83,24 @@ describe('reloading the cloud-config on a node restart', () => {
     ['has a syntax error', '#cloud-config\na: [\n', /a\.yaml:\d+:\d+ .*; n1 keeps its previous/],
     [
       'has a misspelled key',
-      text('discoverry: x'),
+      etcd2Config('discoverry: x'),
       /a\.yaml:4:5 .*"discoverry".*; n1 keeps its previous/,
     ],
     [
       'gives all nodes one hostname',
-      `${first}hostname: one\n`,
+      `${originalText}hostname: one\n`,
       /sets hostname: one but is used for 2/,
     ],
     [
       'now configures a proxy',
-      text('proxy: on'),
+      etcd2Config('proxy: on'),
       /a\.yaml:4 configures etcd2 as a proxy.*; n1 keeps its previous/,
     ],
-  ])('keeps the previous cloud-config when the file %s', (_, now, warning) => {
-    const { path, plan } = saved();
+  ])('keeps the previous cloud-config when the file %s', (_, newText, warning) => {
+    const { path, plan } = createFixture();
     const [node] = plan.nodes;
-    if (now === undefined) rmSync(path);
-    else writeFileSync(path, now);
+    if (newText === undefined) rmSync(path);
+    else writeFileSync(path, newText);
 
     const renewed = renewNode(plan, node!);
 
@@ -109,24 +109,27 @@ describe('reloading the cloud-config on a node restart', () => {
   });
 
   it('suggests the same correction for a misspelled key as corral up', () => {
-    const { path, spec } = saved();
-    const wrong = text('discoverry: x', 'heartbeat-interval: 50');
-    writeFileSync(path, wrong);
+    const { path, spec } = createFixture();
+    const invalidText = etcd2Config('discoverry: x', 'heartbeat-interval: 50');
+    writeFileSync(path, invalidText);
     const cloudConfigs = { central: readCloudConfig(path) };
-    const lenient = { ...spec, cloudConfigs, ignoreUnknown: true };
-    const { plan, warnings } = makePlan(lenient, given);
-    const told = `${path}:4:5 unrecognized key "discoverry"; did you mean discovery?`;
-    writeFileSync(path, `${wrong}# changed\n`);
+    const lenientSpec = { ...spec, cloudConfigs, ignoreUnknown: true };
+    const { plan, warnings } = makePlan(lenientSpec, planInputs);
+    const expectedWarning = `${path}:4:5 unrecognized key "discoverry"; did you mean discovery?`;
+    writeFileSync(path, `${invalidText}# changed\n`);
 
     const renewed = renewNode(plan, plan.nodes[0]!);
 
-    expect(warnings.map((one) => one.text)).toContain(told);
-    expect(renewed.warnings).toContain(told);
+    expect(warnings.map((warning) => warning.text)).toContain(expectedWarning);
+    expect(renewed.warnings).toContain(expectedWarning);
   });
 
   it('keeps the data directory and peer URLs of an existing member', () => {
-    const { path, plan } = saved();
-    writeFileSync(path, text('data-dir: /srv/etcd', 'listen-peer-urls: http://0.0.0.0:9999'));
+    const { path, plan } = createFixture();
+    writeFileSync(
+      path,
+      etcd2Config('data-dir: /srv/etcd', 'listen-peer-urls: http://0.0.0.0:9999'),
+    );
 
     const { node, warnings } = renewNode(plan, plan.nodes[0]!);
 
@@ -142,65 +145,67 @@ describe('reloading the cloud-config on a node restart', () => {
 
 describe('corral up on an existing cluster', () => {
   it('reports a changed file and the nodes that have not read it', () => {
-    const { path, plan, spec } = saved();
-    writeFileSync(path, text('heartbeat-interval: 50'));
-    const asked = { ...spec, cloudConfigs: { central: readCloudConfig(path) } };
-    const { remedies } = existsError(asked, plan, true);
+    const { path, plan, spec } = createFixture();
+    writeFileSync(path, etcd2Config('heartbeat-interval: 50'));
+    const requestedSpec = { ...spec, cloudConfigs: { central: readCloudConfig(path) } };
+    const { remedies } = existsError(requestedSpec, plan, true);
 
-    expect(differences(asked, plan)).toEqual([
+    expect(differences(requestedSpec, plan)).toEqual([
       `central cloud-config: ${path} has changed since n1 n2 started`,
     ]);
     expect(remedies[0]).toBe('corral node restart n1 -n x && corral node restart n2 -n x');
-    expect(differences({ ...asked, kept: ['central'] }, plan)).toEqual([]);
-    expect(differences(asked, plan, false)).toEqual([]);
-    expect(withCloudConfigs(plan, asked).plan.nodes[1]?.cloudConfig.text).toContain('heartbeat');
+    expect(differences({ ...requestedSpec, kept: ['central'] }, plan)).toEqual([]);
+    expect(differences(requestedSpec, plan, false)).toEqual([]);
+    expect(withCloudConfigs(plan, requestedSpec).plan.nodes[1]?.cloudConfig.text).toContain(
+      'heartbeat',
+    );
   });
 
   it('reports changes to a file from an earlier run, unless it was deleted', () => {
-    const { path, plan, spec } = saved();
-    const same = changedFiles({ ...spec, kept: ['central'] }, plan);
-    writeFileSync(path, text('heartbeat-interval: 50'));
-    const changed = changedFiles({ ...spec, kept: ['central'] }, plan);
-    const others = changedFiles({ ...spec, kept: ['worker'] }, plan);
+    const { path, plan, spec } = createFixture();
+    const beforeEdit = changedFiles({ ...spec, kept: ['central'] }, plan);
+    writeFileSync(path, etcd2Config('heartbeat-interval: 50'));
+    const afterEdit = changedFiles({ ...spec, kept: ['central'] }, plan);
+    const otherRole = changedFiles({ ...spec, kept: ['worker'] }, plan);
     rmSync(path);
 
-    expect([same, others, changedFiles({ ...spec, kept: ['central'] }, plan)]).toEqual([
+    expect([beforeEdit, otherRole, changedFiles({ ...spec, kept: ['central'] }, plan)]).toEqual([
       [],
       [],
       [],
     ]);
-    expect(changed).toEqual([
+    expect(afterEdit).toEqual([
       `central cloud-config: ${path} has changed since n1 n2 started: ` +
         'corral node restart n1 -n x && corral node restart n2 -n x',
     ]);
   });
 
   it('suggests stopping the cluster to switch to another preset', () => {
-    const { spec } = saved();
+    const { spec } = createFixture();
     const plan = planOf({ central: 2, workers: 1 });
-    const asked = { ...spec, cloudConfigs: {}, preset: 'production' } as const;
-    const { remedies } = existsError(asked, plan, true);
+    const requestedSpec = { ...spec, cloudConfigs: {}, preset: 'production' } as const;
+    const { remedies } = existsError(requestedSpec, plan, true);
 
-    const { plan: next } = withCloudConfigs(plan, asked);
+    const { plan: newPlan } = withCloudConfigs(plan, requestedSpec);
 
     expect(remedies.slice(0, 2)).toEqual([
       'corral stop x && corral up x --preset production',
       expect.stringContaining('corral up x --recreate --preset production --'),
     ]);
-    expect(next.nodes.map(({ cloudConfig }) => cloudConfig.file)).toEqual(
+    expect(newPlan.nodes.map(({ cloudConfig }) => cloudConfig.file)).toEqual(
       ['central', 'central', 'worker'].map((role) => `built-in production ${role}.yaml`),
     );
   });
 
   it('suggests node add and node rm for different node counts', () => {
-    const { plan, spec } = saved();
-    const more = existsError({ ...spec, workers: 3 }, plan, true);
-    const fewer = existsError({ ...spec, central: 1, workers: 0 }, plan, true);
+    const { plan, spec } = createFixture();
+    const moreWorkersError = existsError({ ...spec, workers: 3 }, plan, true);
+    const fewerNodesError = existsError({ ...spec, central: 1, workers: 0 }, plan, true);
 
-    expect(more.remedies[0]).toBe(
+    expect(moreWorkersError.remedies[0]).toBe(
       'for i in $(seq 2); do corral node add --role worker -n x || break; done',
     );
-    expect(fewer.remedies.slice(0, 2)).toEqual([
+    expect(fewerNodesError.remedies.slice(0, 2)).toEqual([
       'corral node rm n2 -n x',
       'corral node rm w1 -n x',
     ]);

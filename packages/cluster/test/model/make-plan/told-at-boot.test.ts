@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { makePlan } from '../../../src/model/make-plan/plan.js';
 
-const text = `#cloud-config
+const cloudConfig = `#cloud-config
 hostname: n1
 hostname: n2
 coreos:
@@ -24,12 +24,14 @@ write_files:
 
 it('warns at boot only about problems that change the resulting node', () => {
   const spec = { name: 'c', central: 1, workers: 0, ignoreUnknown: false };
-  const cloudConfigs = { central: { file: 'a.yaml', text } };
-  const given = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
+  const cloudConfigs = { central: { file: 'a.yaml', text: cloudConfig } };
+  const planInputs = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
 
-  const { warnings } = makePlan({ ...spec, cloudConfigs }, given);
+  const { warnings } = makePlan({ ...spec, cloudConfigs }, planInputs);
 
-  expect(warnings.map((one) => one.text).filter((one) => /:\d+:\d+ /.test(one))).toEqual([
+  expect(
+    warnings.map((warning) => warning.text).filter((warning) => /:\d+:\d+ /.test(warning)),
+  ).toEqual([
     'a.yaml:3:1 "hostname" also appears on line 2: only this value is used; remove one of them',
     "a.yaml:17:18 420 sets the mode 0420; 420 is 0644 as a decimal number: write '0644'",
   ]);

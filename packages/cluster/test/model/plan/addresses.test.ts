@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { clusterNetwork, nodeAddress } from '../../../src/model/plan/addresses.js';
 
-const numbers = Array.from({ length: 249 }, (_, i) => i + 2);
+const clusterNumbers = Array.from({ length: 249 }, (_, i) => i + 2);
 
 it('gives process nodes loopback addresses and containers the lower half of the subnet', () => {
   expect(nodeAddress('process', 7, 101)).toBe('127.7.0.101');
@@ -17,15 +17,15 @@ it('gives process nodes loopback addresses and containers the lower half of the 
 });
 
 it('gives every cluster number a distinct, valid subnet', () => {
-  const networks = numbers.map(clusterNetwork);
+  const networks = clusterNumbers.map(clusterNetwork);
 
-  const halves = networks.flatMap(({ prefix, engineRange }) => [
+  const prefixes = networks.flatMap(({ prefix, engineRange }) => [
     prefix,
     engineRange.replace('.0/24', ''),
   ]);
-  expect(new Set(halves).size).toBe(2 * numbers.length);
-  for (const half of halves) {
-    const [a, b = 0, c = 0] = half.split('.').map(Number);
-    expect([a, b <= 255, c <= 255]).toEqual([10, true, true]);
+  expect(new Set(prefixes).size).toBe(2 * clusterNumbers.length);
+  for (const prefix of prefixes) {
+    const [firstOctet, secondOctet = 0, thirdOctet = 0] = prefix.split('.').map(Number);
+    expect([firstOctet, secondOctet <= 255, thirdOctet <= 255]).toEqual([10, true, true]);
   }
 });

@@ -3,33 +3,41 @@ import { expect, it } from 'vitest';
 import { describeData, withInitialData } from '../../../src/model/plan/initial-data.js';
 import { planOf } from '../../support/plan.js';
 
-const none = { origin: 'etcd 3.5', alarmsLeftOut: [] };
+const emptyData = { origin: 'etcd 3.5', alarmsLeftOut: [] };
 const v3 = { keys: 1, revision: 9, leases: 0, users: 0, isGuarded: false };
 
 it.each([
-  [none, 'no keys, from etcd 3.5'],
-  [{ ...none, v3 }, '1 key at revision 9, from etcd 3.5'],
+  [emptyData, 'no keys, from etcd 3.5'],
+  [{ ...emptyData, v3 }, '1 key at revision 9, from etcd 3.5'],
   [
-    { ...none, v3: { ...v3, leases: 1, users: 2, isGuarded: true }, v2: { keys: 3, users: 1 } },
+    {
+      ...emptyData,
+      v3: { ...v3, leases: 1, users: 2, isGuarded: true },
+      v2: { keys: 3, users: 1 },
+    },
     '1 key at revision 9, 1 lease, 2 users, 3 keys in the v2 API, 1 user in the v2 API, from etcd 3.5; ' +
       'clients need a password',
   ],
   [
-    { ...none, v2: { keys: 3, users: 0 }, alarmsLeftOut: ['NOSPACE'] },
+    { ...emptyData, v2: { keys: 3, users: 0 }, alarmsLeftOut: ['NOSPACE'] },
     '3 keys in the v2 API, from etcd 3.5; not imported: the alarm NOSPACE',
   ],
-])('formats %j as one line', (facts, text) => {
-  expect(describeData(facts)).toBe(text);
+])('formats %j as one line', (info, text) => {
+  expect(describeData(info)).toBe(text);
 });
 
 it('passes the data path only to central nodes, as their runtime sees it', () => {
   const plan = planOf({ name: 'one', central: 2, workers: 1 });
-  const data = { ...none, path: '/old' };
-  const told = ({ nodes }: typeof plan) =>
+  const data = { ...emptyData, path: '/old' };
+  const dataPaths = ({ nodes }: typeof plan) =>
     nodes.map(({ environment }) => environment['ETCD_INITIAL_DATA']);
 
-  expect(told(withInitialData(plan, data, '/copy'))).toEqual(['/copy', '/copy', undefined]);
-  const docker = { ...plan, runtime: 'docker' } as const;
-  const inside = '/usr/lib/corral/initial-data';
-  expect(told(withInitialData(docker, data, '/copy'))).toEqual([inside, inside, undefined]);
+  expect(dataPaths(withInitialData(plan, data, '/copy'))).toEqual(['/copy', '/copy', undefined]);
+  const dockerPlan = { ...plan, runtime: 'docker' } as const;
+  const containerPath = '/usr/lib/corral/initial-data';
+  expect(dataPaths(withInitialData(dockerPlan, data, '/copy'))).toEqual([
+    containerPath,
+    containerPath,
+    undefined,
+  ]);
 });

@@ -6,37 +6,37 @@ import { expect, it } from 'vitest';
 import { requirePrograms } from '../../../src/model/programs/installation.js';
 import { temporaryFolder } from '../../support/folder.js';
 
-const packages = 'packages';
+const packagesDir = 'packages';
 
 /** Creates an installation in which all programs are built, and returns its directory. */
-function installation(): string {
-  const folder = temporaryFolder();
-  writeFileSync(join(folder, 'package-lock.json'), '{}');
-  for (const { name, package: home } of builtinPrograms) {
-    const place = join(folder, packages, home);
-    for (const part of ['bin', 'dist']) mkdirSync(join(place, part), { recursive: true });
-    writeFileSync(join(place, 'bin', `${name}.js`), `import '../dist/${name}.js';\n`);
-    writeFileSync(join(place, 'dist', `${name}.js`), '');
+function createInstallation(): string {
+  const dir = temporaryFolder();
+  writeFileSync(join(dir, 'package-lock.json'), '{}');
+  for (const { name, package: packageName } of builtinPrograms) {
+    const packageDir = join(dir, packagesDir, packageName);
+    for (const subdir of ['bin', 'dist']) mkdirSync(join(packageDir, subdir), { recursive: true });
+    writeFileSync(join(packageDir, 'bin', `${name}.js`), `import '../dist/${name}.js';\n`);
+    writeFileSync(join(packageDir, 'dist', `${name}.js`), '');
   }
-  return folder;
+  return dir;
 }
 
 it('accepts a complete installation', () => {
-  expect(() => requirePrograms(installation())).not.toThrow();
+  expect(() => requirePrograms(createInstallation())).not.toThrow();
 });
 
 it.each([
-  ['is missing', 'etcd2', `${packages}/kv-raft/bin/etcd2.js`],
-  ['is not built', 'etcdctl', `${packages}/etcd-client/dist/etcdctl.js`],
-])('names a program that %s and suggests npm ci', (_how, name, lost) => {
-  const folder = installation();
-  rmSync(join(folder, lost), { recursive: true });
+  ['is missing', 'etcd2', `${packagesDir}/kv-raft/bin/etcd2.js`],
+  ['is not built', 'etcdctl', `${packagesDir}/etcd-client/dist/etcdctl.js`],
+])('names a program that %s and suggests npm ci', (_label, name, removedFile) => {
+  const dir = createInstallation();
+  rmSync(join(dir, removedFile), { recursive: true });
 
-  expect(() => requirePrograms(folder)).toThrow(
+  expect(() => requirePrograms(dir)).toThrow(
     expect.objectContaining({
       code: 'E_INSTALLATION',
-      message: `this installation of Corral is incomplete: missing ${name} in ${folder}`,
-      remedies: [`cd ${folder} && npm ci`],
+      message: `this installation of Corral is incomplete: missing ${name} in ${dir}`,
+      remedies: [`cd ${dir} && npm ci`],
     }),
   );
 });

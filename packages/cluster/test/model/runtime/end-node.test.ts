@@ -7,30 +7,30 @@ import { MemoryNode } from '../../support/memory-runtime.js';
 import { planOf } from '../../support/plan.js';
 
 /** Stops a node that takes 20 s to shut down, and returns the progress messages. */
-async function endSlowly(
-  end: NodeEnd,
-  stoppingAfter: (seconds: number) => readonly string[],
+async function stopSlowNode(
+  stopResult: NodeEnd,
+  stoppingUnitsAt: (seconds: number) => readonly string[],
 ): Promise<readonly string[]> {
   const clock = new ManualClock();
   const node = new MemoryNode(planOf({ central: 1 }).nodes[0]!);
-  const begun = clock.now();
-  node.stopping = () => Promise.resolve(stoppingAfter((clock.now() - begun) / 1000));
-  const said: string[] = [];
-  const ended = endNode(node, () => clock.sleep(20_000).then(() => end), {
+  const startTime = clock.now();
+  node.stopping = () => Promise.resolve(stoppingUnitsAt((clock.now() - startTime) / 1000));
+  const messages: string[] = [];
+  const stopped = endNode(node, () => clock.sleep(20_000).then(() => stopResult), {
     clock,
-    tell: (text) => said.push(text),
+    tell: (text) => messages.push(text),
   });
   for (let i = 0; i < 20; i += 1) await clock.advance(1_000);
-  await ended;
-  return said;
+  await stopped;
+  return messages;
 }
 
 it('reports the units that a stopping node waits for whenever they change', async () => {
-  const said = await endSlowly(endedWell, (seconds) =>
+  const messages = await stopSlowNode(endedWell, (seconds) =>
     seconds < 10 ? ['db.service', 'web.service'] : seconds < 15 ? ['db.service'] : [],
   );
 
-  expect(said).toEqual([
+  expect(messages).toEqual([
     'n1 is waiting for db.service web.service to stop',
     'n1 is waiting for db.service to stop',
     'n1 is waiting for its remaining processes to stop',
@@ -38,9 +38,9 @@ it('reports the units that a stopping node waits for whenever they change', asyn
 });
 
 it('reports killed units and that the node itself was killed', async () => {
-  const said = await endSlowly({ killedUnits: ['db.service'], isKilled: true }, () => []);
+  const messages = await stopSlowNode({ killedUnits: ['db.service'], isKilled: true }, () => []);
 
-  expect(said.slice(1)).toEqual([
+  expect(messages.slice(1)).toEqual([
     'db.service on n1 did not stop within its timeout (TimeoutStopSec=) and was killed: data that it had not yet written is lost',
     'n1 was killed before it had fully stopped: data that it had not yet written is lost',
   ]);

@@ -6,14 +6,14 @@ import { MemoryNode } from '../../support/memory-runtime.js';
 import { planOf } from '../../support/plan.js';
 
 const plan = planOf({ central: 2 });
-const late = new ClusterError('E_TIMEOUT', 'a leader: not within 120000 ms');
+const timeoutError = new ClusterError('E_TIMEOUT', 'a leader: not within 120000 ms');
 
 describe('explaining a boot timeout', () => {
   it('names the node whose store is not ready', async () => {
-    const [one, two] = plan.nodes.map((node) => new MemoryNode(node));
-    await one!.start();
+    const [n1, n2] = plan.nodes.map((node) => new MemoryNode(node));
+    await n1!.start();
 
-    const error = await explainTimeout(late, [one!, two!]);
+    const error = await explainTimeout(timeoutError, [n1!, n2!]);
 
     expect(error).toMatchObject({
       code: 'E_TIMEOUT',
@@ -26,17 +26,17 @@ describe('explaining a boot timeout', () => {
     const nodes = plan.nodes.map((node) => new MemoryNode(node));
     for (const node of nodes) await node.start();
 
-    const error = await explainTimeout(late, nodes);
+    const error = await explainTimeout(timeoutError, nodes);
 
     expect(error).toMatchObject({
-      message: `${late.message}; all stores are running and responding`,
+      message: `${timeoutError.message}; all stores are running and responding`,
       details: { node: 'n1', log: [] },
     });
   });
 
   it('returns other errors unchanged', async () => {
-    const other = new ClusterError('E_FAILED', 'no');
+    const otherError = new ClusterError('E_FAILED', 'no');
 
-    expect(await explainTimeout(other, [])).toBe(other);
+    expect(await explainTimeout(otherError, [])).toBe(otherError);
   });
 });

@@ -11,11 +11,11 @@ import { node } from '../../support/node-status.js';
 
 const wallTime = Date.parse('2026-01-01T00:01:00Z');
 
-function fault(id: number, spec: Fault): FaultRecord {
+function faultRecord(id: number, spec: Fault): FaultRecord {
   return { id, spec, since: '2026-01-01T00:00:48Z', until: null };
 }
 
-function view(
+function quorumView(
   nodes: readonly NodeStatus[],
   faults: readonly FaultRecord[] = [],
   name = 'default',
@@ -31,11 +31,11 @@ describe('explaining missing nodes', () => {
       node('n3', { state: 'paused', raft: null }),
     ];
     const faults = [
-      fault(2, { kind: 'kill', node: 'n2' }),
-      fault(5, { kind: 'pause', node: 'n3' }),
+      faultRecord(2, { kind: 'kill', node: 'n2' }),
+      faultRecord(5, { kind: 'pause', node: 'n3' }),
     ];
 
-    const { reachable, missing } = explainMissing(view(nodes, faults));
+    const { reachable, missing } = explainMissing(quorumView(nodes, faults));
 
     expect(reachable).toEqual(['n1']);
     expect(missing).toEqual([
@@ -47,7 +47,7 @@ describe('explaining missing nodes', () => {
   it('suggests node start for a node stopped without a fault', () => {
     const nodes = [node('n1'), node('n2', { state: 'stopped', raft: null })];
 
-    const { missing } = explainMissing(view(nodes, [], 'other'));
+    const { missing } = explainMissing(quorumView(nodes, [], 'other'));
 
     expect(missing).toEqual([
       { node: 'n2', why: 'stopped', remedy: 'corral node start n2 -n other' },
@@ -55,9 +55,9 @@ describe('explaining missing nodes', () => {
   });
 
   it('suggests the logs for a running node whose store does not respond', () => {
-    const silent = node('n3', { raft: null });
+    const unresponsiveNode = node('n3', { raft: null });
 
-    const { missing } = explainMissing(view([node('n1'), node('n2'), silent]));
+    const { missing } = explainMissing(quorumView([node('n1'), node('n2'), unresponsiveNode]));
 
     expect(missing).toEqual([
       { node: 'n3', why: 'is running, but its store is not responding', remedy: 'corral logs n3' },
@@ -65,11 +65,11 @@ describe('explaining missing nodes', () => {
   });
 
   it('distinguishes a slow node from a partitioned one', () => {
-    const late = { raft: null, slowToAnswer: true } as const;
-    const nodes = [node('n1'), node('n2', late), node('n3', late)];
-    const cut = fault(4, { kind: 'cut', links: linksBetween(['n3'], ['n1', 'n2']) });
+    const slowFields = { raft: null, slowToAnswer: true } as const;
+    const nodes = [node('n1'), node('n2', slowFields), node('n3', slowFields)];
+    const partition = faultRecord(4, { kind: 'cut', links: linksBetween(['n3'], ['n1', 'n2']) });
 
-    expect(explainMissing(view(nodes, [cut]))).toEqual({
+    expect(explainMissing(quorumView(nodes, [partition]))).toEqual({
       reachable: ['n1'],
       slow: ['n2'],
       missing: [
@@ -85,14 +85,20 @@ describe('explaining missing nodes', () => {
 
   it('reports partitioned nodes, and heals by node name if several faults apply', () => {
     const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'].map((name) => node(name));
-    const one = fault(4, { kind: 'cut', links: linksBetween(['n4'], ['n1', 'n2', 'n3', 'n5']) });
-    const two = fault(6, {
+    const cutN4 = faultRecord(4, {
+      kind: 'cut',
+      links: linksBetween(['n4'], ['n1', 'n2', 'n3', 'n5']),
+    });
+    const refuseN5 = faultRecord(6, {
       kind: 'refuse',
       links: linksBetween(['n5'], ['n1', 'n2', 'n3'], { oneWay: true }),
     });
-    const three = fault(7, { kind: 'cut', links: linksBetween(['n5'], ['n1'], { oneWay: true }) });
+    const cutN5 = faultRecord(7, {
+      kind: 'cut',
+      links: linksBetween(['n5'], ['n1'], { oneWay: true }),
+    });
 
-    const { reachable, missing } = explainMissing(view(nodes, [one, two, three]));
+    const { reachable, missing } = explainMissing(quorumView(nodes, [cutN4, refuseN5, cutN5]));
 
     expect(reachable).toEqual(['n1', 'n2', 'n3']);
     expect(missing).toEqual([
@@ -103,9 +109,9 @@ describe('explaining missing nodes', () => {
 
   it('does not report workers or nodes that are still indirectly reachable', () => {
     const nodes = [node('n1'), node('n2'), node('n3'), node('w1', { role: 'worker', raft: null })];
-    const cut = fault(1, { kind: 'cut', links: linksBetween(['n1'], ['n3']) });
+    const partition = faultRecord(1, { kind: 'cut', links: linksBetween(['n1'], ['n3']) });
 
-    expect(explainMissing(view(nodes, [cut]))).toEqual({
+    expect(explainMissing(quorumView(nodes, [partition]))).toEqual({
       reachable: ['n1', 'n2', 'n3'],
       missing: [],
       slow: [],
@@ -114,10 +120,13 @@ describe('explaining missing nodes', () => {
 
   it('treats the side with the leader as reachable, even if it is smaller', () => {
     const nodes = [node('n1'), node('n2'), node('n3')];
-    const cut = fault(1, { kind: 'cut', links: linksBetween(['n1'], ['n2', 'n3']) });
-    const led = view(nodes, [cut]);
+    const partition = faultRecord(1, { kind: 'cut', links: linksBetween(['n1'], ['n2', 'n3']) });
+    const baseView = quorumView(nodes, [partition]);
 
-    const { reachable } = explainMissing({ ...led, status: { ...led.status, leader: 'n1' } });
+    const { reachable } = explainMissing({
+      ...baseView,
+      status: { ...baseView.status, leader: 'n1' },
+    });
 
     expect(reachable).toEqual(['n1']);
   });
@@ -133,7 +142,7 @@ describe('E_NO_QUORUM', () => {
 
     const error = noQuorumError(
       'cannot change the membership',
-      view(nodes, [fault(2, { kind: 'kill', node: 'n2' })]),
+      quorumView(nodes, [faultRecord(2, { kind: 'kill', node: 'n2' })]),
     );
 
     expect(error.code).toBe('E_NO_QUORUM');
@@ -148,16 +157,16 @@ describe('E_NO_QUORUM', () => {
   it('suggests fault heal --all when many faults are active', () => {
     const names = ['n1', 'n2', 'n3', 'n4', 'n5'];
     const nodes = names.map((name) => node(name, { state: 'killed', raft: null }));
-    const faults = names.map((name, i) => fault(i + 1, { kind: 'kill', node: name }));
+    const faults = names.map((name, i) => faultRecord(i + 1, { kind: 'kill', node: name }));
 
-    const error = noQuorumError('no', view(nodes, faults));
+    const error = noQuorumError('no', quorumView(nodes, faults));
 
     expect(error.message).toContain('no: 0 of 5 central nodes reachable, n1 killed');
     expect(error.remedies).toEqual(['corral fault heal --all']);
   });
 
   it('reports an election in progress when a majority is reachable', () => {
-    const error = noQuorumError('no', view([node('n1'), node('n2'), node('n3')]));
+    const error = noQuorumError('no', quorumView([node('n1'), node('n2'), node('n3')]));
 
     expect(error.message).toBe(
       'no: 3 of 3 central nodes reachable (n1 n2 n3), an election is in progress',

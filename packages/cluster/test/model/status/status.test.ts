@@ -11,7 +11,7 @@ import {
 } from '../../../src/model/status/status.js';
 import type { NodeStatus, OtherMember } from '../../../src/model/status/status.js';
 
-type Brief = Pick<NodeStatus, 'name' | 'role' | 'state' | 'raft' | 'faults' | 'slowToAnswer'>;
+type NodeSummary = Pick<NodeStatus, 'name' | 'role' | 'state' | 'raft' | 'faults' | 'slowToAnswer'>;
 
 /**
  * Builds a node status from a shorthand:
@@ -21,16 +21,16 @@ type Brief = Pick<NodeStatus, 'name' | 'role' | 'state' | 'raft' | 'faults' | 's
  * - `worker`: a running worker.
  * - Anything else is a node state, such as `killed` or `paused`.
  */
-function node(name: string, word: string, faults: readonly string[] = []): Brief {
-  const match = /^([LlFC])(\d+)$/.exec(word);
+function createNode(name: string, shorthand: string, faults: readonly string[] = []): NodeSummary {
+  const match = /^([LlFC])(\d+)$/.exec(shorthand);
   const roles = { L: 'leader', l: 'leader', F: 'follower', C: 'candidate' };
   const role = match === null ? undefined : roles[match[1] as 'L'];
-  const isSlow = word === 'slow' || word.startsWith('l');
-  const runs = match !== null || word === 'worker' || isSlow;
+  const isSlow = shorthand === 'slow' || shorthand.startsWith('l');
+  const isRunning = match !== null || shorthand === 'worker' || isSlow;
   return {
     name,
-    role: word === 'worker' ? 'worker' : 'central',
-    state: runs ? 'running' : (word as NodeStatus['state']),
+    role: shorthand === 'worker' ? 'worker' : 'central',
+    state: isRunning ? 'running' : (shorthand as NodeStatus['state']),
     ...(isSlow ? { slowToAnswer: true } : {}),
     raft:
       role === undefined
@@ -40,9 +40,10 @@ function node(name: string, word: string, faults: readonly string[] = []): Brief
   };
 }
 
-const nodes = (...words: readonly string[]): Brief[] => words.map((word, i) => node(`n${i}`, word));
+const createNodes = (...shorthands: readonly string[]): NodeSummary[] =>
+  shorthands.map((shorthand, i) => createNode(`n${i}`, shorthand));
 
-const learner = ({ raft, ...rest }: Brief): Brief => {
+const asLearner = ({ raft, ...rest }: NodeSummary): NodeSummary => {
   return { ...rest, raft: raft && { ...raft, learner: true } };
 };
 
@@ -65,167 +66,210 @@ describe('cluster health', () => {
     [['slow', 'C3', 'killed'], 'no-quorum', 0],
     [['slow', 'C3', 'C3'], 'no-quorum', 0],
     [['slow', 'killed', 'paused'], 'no-quorum', 0],
-  ] as const)('rates %j as %s, tolerating %i more failures', (words, state, tolerates) => {
-    expect(judge(nodes(...words))).toEqual({ state, tolerates });
+  ] as const)('rates %j as %s, tolerating %i more failures', (shorthands, state, tolerates) => {
+    expect(judge(createNodes(...shorthands))).toEqual({ state, tolerates });
   });
 
   it('does not count a fully partitioned member as merely slow', () => {
-    const cut = ['cut:n1>n2', 'cut:n3>n1'];
-    const list = (faults: readonly string[]): Brief[] => [
-      node('n1', 'slow', faults),
-      node('n2', 'slow', faults.slice(0, 1)),
-      node('n3', 'killed', faults.slice(1)),
+    const cutLabels = ['cut:n1>n2', 'cut:n3>n1'];
+    const withFaults = (faults: readonly string[]): NodeSummary[] => [
+      createNode('n1', 'slow', faults),
+      createNode('n2', 'slow', faults.slice(0, 1)),
+      createNode('n3', 'killed', faults.slice(1)),
     ];
 
-    expect([judge(list([])).state, judge(list(cut)).state]).toEqual(['degraded', 'no-quorum']);
+    expect([judge(withFaults([])).state, judge(withFaults(cutLabels)).state]).toEqual([
+      'degraded',
+      'no-quorum',
+    ]);
   });
 
   it('is degraded while a fault is active', () => {
-    const list = [node('n1', 'L2'), node('n2', 'F2', ['slow:n1>n2']), node('n3', 'F2')];
+    const nodes = [
+      createNode('n1', 'L2'),
+      createNode('n2', 'F2', ['slow:n1>n2']),
+      createNode('n3', 'F2'),
+    ];
 
-    expect(judge(list).state).toBe('degraded');
+    expect(judge(nodes).state).toBe('degraded');
   });
 });
 
 describe('cluster health with a learner', () => {
-  const following = learner(node('l', 'F2'));
+  const followingLearner = asLearner(createNode('l', 'F2'));
 
   it('does not count the learner toward the quorum or fault tolerance', () => {
-    expect(judge([...nodes('L2'), following])).toEqual({ state: 'healthy', tolerates: 0 });
-    expect(judge([...nodes('L2', 'F2', 'F2'), following])).toEqual({
+    expect(judge([...createNodes('L2'), followingLearner])).toEqual({
+      state: 'healthy',
+      tolerates: 0,
+    });
+    expect(judge([...createNodes('L2', 'F2', 'F2'), followingLearner])).toEqual({
       state: 'healthy',
       tolerates: 1,
     });
-    expect(judge([...nodes('L2', 'killed', 'killed'), following])).toMatchObject({
+    expect(judge([...createNodes('L2', 'killed', 'killed'), followingLearner])).toMatchObject({
       state: 'no-quorum',
     });
-    expect(hasQuorum([...nodes('L2', 'killed', 'killed'), following])).toBe(false);
+    expect(hasQuorum([...createNodes('L2', 'killed', 'killed'), followingLearner])).toBe(false);
   });
 
   it('is degraded if the learner does not follow the leader', () => {
-    const lost = learner(node('l', 'C2'));
+    const campaigningLearner = asLearner(createNode('l', 'C2'));
 
-    expect(judge([...nodes('L2', 'F2', 'F2'), lost])).toEqual({ state: 'degraded', tolerates: 1 });
+    expect(judge([...createNodes('L2', 'F2', 'F2'), campaigningLearner])).toEqual({
+      state: 'degraded',
+      tolerates: 1,
+    });
   });
 });
 
 describe('cluster health with a member outside the nodes', () => {
-  const other = (word: string, more: Partial<OtherMember> = {}): OtherMember => {
-    const { name, raft } = node('n4', word);
-    return { id: 'd4', name, peerUrls: [], clientUrls: [], raft, ...more };
+  const externalMember = (shorthand: string, overrides: Partial<OtherMember> = {}): OtherMember => {
+    const { name, raft } = createNode('n4', shorthand);
+    return { id: 'd4', name, peerUrls: [], clientUrls: [], raft, ...overrides };
   };
-  const whole = ['L2', 'F2', 'F2'] as const;
+  const healthyNodes = ['L2', 'F2', 'F2'] as const;
 
   it.each([
-    [whole, other('killed'), 'degraded', 0],
-    [whole, other('F2'), 'healthy', 1],
-    [whole, other('killed', { learner: true }), 'healthy', 1],
-    [['F2', 'F2', 'F2'], other('L2'), 'healthy', 1],
-    [['killed', 'L3', 'F3'], other('killed'), 'no-quorum', 0],
-    [['killed', 'L3', 'F3'], other('F3'), 'degraded', 0],
-    [['stopped', 'stopped', 'stopped'], other('F3'), 'stopped', 0],
+    [healthyNodes, externalMember('killed'), 'degraded', 0],
+    [healthyNodes, externalMember('F2'), 'healthy', 1],
+    [healthyNodes, externalMember('killed', { learner: true }), 'healthy', 1],
+    [['F2', 'F2', 'F2'], externalMember('L2'), 'healthy', 1],
+    [['killed', 'L3', 'F3'], externalMember('killed'), 'no-quorum', 0],
+    [['killed', 'L3', 'F3'], externalMember('F3'), 'degraded', 0],
+    [['stopped', 'stopped', 'stopped'], externalMember('F3'), 'stopped', 0],
   ] as const)(
     'rates %j plus %j as %s, tolerating %i more failures',
-    (words, more, state, tolerates) => {
-      expect(judge(nodes(...words), [more])).toEqual({ state, tolerates });
+    (shorthands, member, state, tolerates) => {
+      expect(judge(createNodes(...shorthands), [member])).toEqual({ state, tolerates });
     },
   );
 
   it('counts the member when deciding whether an election can finish', () => {
-    const left = { nodes: nodes('killed', 'C3', 'C3') as unknown as NodeStatus[], leader: null };
-    const led = { nodes: nodes('F2', 'F2', 'F2') as unknown as NodeStatus[], leader: null };
-    const electing = { ...left, state: 'no-quorum' } as const;
+    const leaderless = {
+      nodes: createNodes('killed', 'C3', 'C3') as unknown as NodeStatus[],
+      leader: null,
+    };
+    const followersOnly = {
+      nodes: createNodes('F2', 'F2', 'F2') as unknown as NodeStatus[],
+      leader: null,
+    };
+    const electing = { ...leaderless, state: 'no-quorum' } as const;
 
-    expect(isElecting({ ...electing, otherMembers: [other('killed')] })).toBe(false);
-    expect(isElecting({ ...electing, otherMembers: [other('C3')] })).toBe(true);
-    expect(isSettled({ ...left, otherMembers: [other('killed')] }, undefined)).toBe(true);
-    expect(isSettled({ ...left, otherMembers: [other('C3')] }, undefined)).toBe(false);
-    expect(isSettled({ ...led, otherMembers: [other('L2')] }, undefined)).toBe(true);
+    expect(isElecting({ ...electing, otherMembers: [externalMember('killed')] })).toBe(false);
+    expect(isElecting({ ...electing, otherMembers: [externalMember('C3')] })).toBe(true);
+    expect(isSettled({ ...leaderless, otherMembers: [externalMember('killed')] }, undefined)).toBe(
+      true,
+    );
+    expect(isSettled({ ...leaderless, otherMembers: [externalMember('C3')] }, undefined)).toBe(
+      false,
+    );
+    expect(isSettled({ ...followersOnly, otherMembers: [externalMember('L2')] }, undefined)).toBe(
+      true,
+    );
   });
 });
 
 describe('the commit index', () => {
-  const at = (name: string, word: string, applied: number, faults: string[] = []): Brief => {
-    const made = node(name, word, faults);
-    return { ...made, raft: made.raft && { ...made.raft, commit: applied, applied } };
+  const nodeAtIndex = (
+    name: string,
+    shorthand: string,
+    applied: number,
+    faults: string[] = [],
+  ): NodeSummary => {
+    const summary = createNode(name, shorthand, faults);
+    return { ...summary, raft: summary.raft && { ...summary.raft, commit: applied, applied } };
   };
 
   it('must be applied by every running follower without a fault', () => {
-    const [leader, follower] = [at('n1', 'L2', 9), at('n2', 'F2', 9)];
+    const [leader, follower] = [nodeAtIndex('n1', 'L2', 9), nodeAtIndex('n2', 'F2', 9)];
 
-    expect(committedOf([leader, follower, at('n3', 'C9', 40)])).toBe(9);
-    expect(haveApplied([leader, follower, at('n3', 'F2', 8)], 9)).toBe(false);
-    expect(haveApplied([leader, follower, at('n3', 'F2', 8, ['cut:n1>n3'])], 9)).toBe(true);
-    expect(haveApplied([leader, follower, at('n3', 'killed', 0)], 9)).toBe(true);
+    expect(committedOf([leader, follower, nodeAtIndex('n3', 'C9', 40)])).toBe(9);
+    expect(haveApplied([leader, follower, nodeAtIndex('n3', 'F2', 8)], 9)).toBe(false);
+    expect(haveApplied([leader, follower, nodeAtIndex('n3', 'F2', 8, ['cut:n1>n3'])], 9)).toBe(
+      true,
+    );
+    expect(haveApplied([leader, follower, nodeAtIndex('n3', 'killed', 0)], 9)).toBe(true);
   });
 });
 
 describe('finding the leader and the serving members', () => {
   it('picks the leader with the highest term', () => {
-    expect(leaderOf(nodes('L2', 'L3', 'F3'))?.name).toBe('n1');
-    expect(leaderOf(nodes('F3', 'F3'))).toBeUndefined();
+    expect(leaderOf(createNodes('L2', 'L3', 'F3'))?.name).toBe('n1');
+    expect(leaderOf(createNodes('F3', 'F3'))).toBeUndefined();
   });
 
   it('counts only the leader and followers of the current term as serving', () => {
-    expect(servingOf(nodes('L3', 'F3', 'L2', 'C3', 'paused')).map(({ name }) => name)).toEqual([
-      'n0',
-      'n1',
-    ]);
+    expect(
+      servingOf(createNodes('L3', 'F3', 'L2', 'C3', 'paused')).map(({ name }) => name),
+    ).toEqual(['n0', 'n1']);
   });
 });
 
 describe('whether a cluster has settled', () => {
-  const settled = (list: readonly Brief[], lost?: string): boolean =>
+  const checkSettled = (nodes: readonly NodeSummary[], lostLeader?: string): boolean =>
     isSettled(
-      { nodes: list as unknown as NodeStatus[], leader: leaderOf(list)?.name ?? null },
-      lost,
+      { nodes: nodes as unknown as NodeStatus[], leader: leaderOf(nodes)?.name ?? null },
+      lostLeader,
     );
 
   it('is true once a new leader is elected and the others follow it', () => {
-    expect(settled(nodes('killed', 'L3', 'F3'), 'n0')).toBe(true);
-    expect(settled(nodes('killed', 'C3', 'C3'), 'n0')).toBe(false);
-    expect(settled(nodes('killed', 'L3', 'F2'), 'n0')).toBe(false);
+    expect(checkSettled(createNodes('killed', 'L3', 'F3'), 'n0')).toBe(true);
+    expect(checkSettled(createNodes('killed', 'C3', 'C3'), 'n0')).toBe(false);
+    expect(checkSettled(createNodes('killed', 'L3', 'F2'), 'n0')).toBe(false);
   });
 
   it('is false while the lost leader still appears to lead', () => {
-    expect(settled(nodes('L2', 'F2', 'F2'), 'n0')).toBe(false);
-    expect(settled(nodes('L2', 'F2', 'F2'))).toBe(true);
+    expect(checkSettled(createNodes('L2', 'F2', 'F2'), 'n0')).toBe(false);
+    expect(checkSettled(createNodes('L2', 'F2', 'F2'))).toBe(true);
   });
 
   it('is true when too few members remain to elect a leader', () => {
-    expect(settled(nodes('killed', 'killed', 'C3'), 'n0')).toBe(true);
+    expect(checkSettled(createNodes('killed', 'killed', 'C3'), 'n0')).toBe(true);
   });
 
   it('waits for partitioned members to lose the leader, and the others to follow', () => {
-    const cut = ['cut:n0>n1', 'cut:n1>n0', 'cut:n0>n2', 'cut:n2>n0'];
-    const list = (first: string, second = 'F2'): Brief[] => [
-      node('n0', first, cut),
-      node('n1', 'L2', cut.slice(0, 2)),
-      node('n2', second, cut.slice(2)),
+    const cutLabels = ['cut:n0>n1', 'cut:n1>n0', 'cut:n0>n2', 'cut:n2>n0'];
+    const withN0Isolated = (n0State: string, n2State = 'F2'): NodeSummary[] => [
+      createNode('n0', n0State, cutLabels),
+      createNode('n1', 'L2', cutLabels.slice(0, 2)),
+      createNode('n2', n2State, cutLabels.slice(2)),
     ];
-    const away = (word: string): Brief[] => [
-      node('n0', 'L2', ['cut:n0>n1']),
-      node('n1', word, ['cut:n0>n1']),
-      node('n2', 'F2'),
+    const withFollowerCutOff = (shorthand: string): NodeSummary[] => [
+      createNode('n0', 'L2', ['cut:n0>n1']),
+      createNode('n1', shorthand, ['cut:n0>n1']),
+      createNode('n2', 'F2'),
     ];
 
-    expect(settled(away('F2'))).toBe(false);
-    expect(settled(away('C2'))).toBe(true);
-    expect(settled(list('C2'))).toBe(true);
-    expect(settled(list('C2', 'C2'))).toBe(false);
+    expect(checkSettled(withFollowerCutOff('F2'))).toBe(false);
+    expect(checkSettled(withFollowerCutOff('C2'))).toBe(true);
+    expect(checkSettled(withN0Isolated('C2'))).toBe(true);
+    expect(checkSettled(withN0Isolated('C2', 'C2'))).toBe(false);
   });
 
   it('accepts any role for a member behind a slow or one-way link', () => {
-    const slow = [node('n0', 'L2'), node('n1', 'C2', ['slow:n0>n1']), node('n2', 'F2')];
-    const unheard = [node('n0', 'L2'), node('n1', 'F2', ['cut:n1>n0']), node('n2', 'F2')];
+    const slowLink = [
+      createNode('n0', 'L2'),
+      createNode('n1', 'C2', ['slow:n0>n1']),
+      createNode('n2', 'F2'),
+    ];
+    const oneWayCut = [
+      createNode('n0', 'L2'),
+      createNode('n1', 'F2', ['cut:n1>n0']),
+      createNode('n2', 'F2'),
+    ];
 
-    expect([settled(slow), settled(unheard)]).toEqual([true, true]);
+    expect([checkSettled(slowLink), checkSettled(oneWayCut)]).toEqual([true, true]);
   });
 
   it('ignores a stale leader that is partitioned', () => {
-    const list = [node('n0', 'L2', ['cut:n0>n1']), node('n1', 'L3'), node('n2', 'F3')];
+    const nodes = [
+      createNode('n0', 'L2', ['cut:n0>n1']),
+      createNode('n1', 'L3'),
+      createNode('n2', 'F3'),
+    ];
 
-    expect(settled(list, 'n0')).toBe(true);
+    expect(checkSettled(nodes, 'n0')).toBe(true);
   });
 });
 
@@ -239,7 +283,7 @@ describe('whether an election is in progress', () => {
     [['C3', 'killed', 'killed'], 'no-quorum', false],
     [['C3', 'paused', 'killed', 'worker'], 'no-quorum', false],
     [['L2', 'F2', 'F2'], 'healthy', false],
-  ] as const)('for %j in a %s cluster is %s', (words, state, expected) => {
-    expect(isElecting({ nodes: nodes(...words), state })).toBe(expected);
+  ] as const)('for %j in a %s cluster is %s', (shorthands, state, expected) => {
+    expect(isElecting({ nodes: createNodes(...shorthands), state })).toBe(expected);
   });
 });

@@ -8,7 +8,7 @@ import { stoppedStatus } from '../../../src/model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../../src/model/status/status.js';
 import { resolveTarget } from '../../../src/model/status/targets.js';
 
-const given = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
+const planInputs = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
 const spec: ClusterSpec = {
   name: 'demo',
   central: 3,
@@ -16,9 +16,9 @@ const spec: ClusterSpec = {
   cloudConfigs: {},
   ignoreUnknown: false,
 };
-const { plan } = makePlan(spec, given);
+const { plan } = makePlan(spec, planInputs);
 
-function running(leader: string | null): ClusterStatus {
+function runningStatus(leader: string | null): ClusterStatus {
   const raft = { role: 'follower', term: 2, commit: 5, applied: 5 } as const;
   const nodes = stoppedStatus(plan).nodes.map((node): NodeStatus => ({
     ...node,
@@ -37,20 +37,22 @@ describe('resolving a node target', () => {
     ['any', 'n1'],
     ['w2', 'w2'],
   ])('resolves %s to %s', (target, name) => {
-    expect(resolveTarget(running('n1'), target).name).toBe(name);
+    expect(resolveTarget(runningStatus('n1'), target).name).toBe(name);
   });
 
   it('prefers a follower without faults', () => {
-    const status = running('n1');
-    const broken = (names: readonly string[]) =>
+    const status = runningStatus('n1');
+    const withFaultsOn = (names: readonly string[]) =>
       status.nodes.map((node) => ({ ...node, faults: names.includes(node.name) ? ['cut'] : [] }));
 
-    expect(resolveTarget({ ...status, nodes: broken(['n2']) }, 'follower').name).toBe('n3');
-    expect(resolveTarget({ ...status, nodes: broken(['n2', 'n3']) }, 'follower').name).toBe('n2');
+    expect(resolveTarget({ ...status, nodes: withFaultsOn(['n2']) }, 'follower').name).toBe('n3');
+    expect(resolveTarget({ ...status, nodes: withFaultsOn(['n2', 'n3']) }, 'follower').name).toBe(
+      'n2',
+    );
   });
 
   it('accepts a slow member as a follower if the leader is known', () => {
-    const status = running('n1');
+    const status = runningStatus('n1');
     const nodes = status.nodes.map((node) =>
       node.role === 'central' ? { ...node, raft: null, slowToAnswer: true as const } : node,
     );
@@ -62,7 +64,7 @@ describe('resolving a node target', () => {
   });
 
   it('accepts a unique name prefix and rejects an ambiguous one', () => {
-    const status = running('n1');
+    const status = runningStatus('n1');
     const nodes = status.nodes.map((node) =>
       node.name === 'n3' ? { ...node, name: 'core-01' } : node,
     );
@@ -73,7 +75,7 @@ describe('resolving a node target', () => {
   });
 
   it('reports a role that no node currently has', () => {
-    expect(() => resolveTarget(running(null), 'leader')).toThrow(
+    expect(() => resolveTarget(runningStatus(null), 'leader')).toThrow(
       'There is currently no leader in "demo". Nodes: n1 n2 n3 w1 w2; roles: leader(none)',
     );
   });

@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import type { UnitFacts } from '../../../src/model/runtime/runtime.js';
 import { unitStatus } from '../../../src/model/status/unit-status.js';
 
-const said = (facts: Omit<UnitFacts, 'name'>): readonly (string | undefined)[] => {
-  const { name, state, reason } = unitStatus({ name: 'a.service', ...facts });
+const toStatusTuple = (info: Omit<UnitFacts, 'name'>): readonly (string | undefined)[] => {
+  const { name, state, reason } = unitStatus({ name: 'a.service', ...info });
   return [name, state, reason];
 };
 
@@ -43,8 +43,8 @@ it.each<[string, Omit<UnitFacts, 'name'>, string, string | undefined]>([
   ['that failed without a reason', { state: 'failed' }, 'failed', 'it failed'],
   ['that cannot run here', { state: 'skipped', reason: 'masked' }, 'skipped', 'masked'],
   ['in an unknown state', { state: 'maintenance' }, 'skipped', 'maintenance'],
-])('maps the state of a unit %s', (_which, facts, state, reason) => {
-  expect(said(facts)).toEqual(['a.service', state, reason]);
+])('maps the state of a unit %s', (_label, info, state, reason) => {
+  expect(toStatusTuple(info)).toEqual(['a.service', state, reason]);
 });
 
 it('includes unit file warnings in the status', () => {

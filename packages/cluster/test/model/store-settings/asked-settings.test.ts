@@ -10,8 +10,8 @@ import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-p
 import { askedSet } from '../../../src/model/store-settings/asked-settings.js';
 import { storeDropIn } from '../../../src/model/store-settings/store-unit.js';
 
-const given = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '2026-01-01' };
-const plain: ClusterSpec = {
+const planInputs = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '2026-01-01' };
+const baseSpec: ClusterSpec = {
   name: 'x',
   central: 2,
   workers: 1,
@@ -19,17 +19,22 @@ const plain: ClusterSpec = {
   ignoreUnknown: false,
 };
 const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
-const plan = (set: ClusterSpec['set'], more: Partial<ClusterSpec> = {}) =>
-  makePlan({ ...plain, ...more, set }, more.store === 'etcd' ? { ...given, etcd } : given);
-const told = ({ nodes }: Pick<ClusterPlan, 'nodes'>, line: string): readonly boolean[] =>
-  nodes.map((node) => storeDropIn(node).includes(`Environment="${line}"\n`));
-const limit = 'ETCD_MAX_TXN_OPS=64';
+const planWithSettings = (set: ClusterSpec['set'], overrides: Partial<ClusterSpec> = {}) =>
+  makePlan(
+    { ...baseSpec, ...overrides, set },
+    overrides.store === 'etcd' ? { ...planInputs, etcd } : planInputs,
+  );
+const nodesHaveVariable = (
+  { nodes }: Pick<ClusterPlan, 'nodes'>,
+  line: string,
+): readonly boolean[] => nodes.map((node) => storeDropIn(node).includes(`Environment="${line}"\n`));
+const txnLimit = 'ETCD_MAX_TXN_OPS=64';
 
 /**
  * Returns the warnings about ineffective or overridden settings for a central cloud-config that has
  * `lines` in a drop-in of etcd2.service.
  */
-function warningsOf(lines: readonly string[], set?: ClusterSpec['set']): readonly string[] {
+function dropInWarnings(lines: readonly string[], set?: ClusterSpec['set']): readonly string[] {
   const text = `#cloud-config
 write_files:
   - path: /etc/etcd.env
@@ -45,25 +50,32 @@ coreos:
             [Service]
 ${lines.map((line) => `            ${line}\n`).join('')}`;
   const central = { file: 'c.yaml', text };
-  const { warnings } = makePlan({ ...plain, central: 1, cloudConfigs: { central }, set }, given);
-  return warnings.map((one) => one.text).filter((one) => /has no effect|overrides/.test(one));
+  const { warnings } = makePlan(
+    { ...baseSpec, central: 1, cloudConfigs: { central }, set },
+    planInputs,
+  );
+  return warnings
+    .map((warning) => warning.text)
+    .filter((warning) => /has no effect|overrides/.test(warning));
 }
 
 describe('a cluster-wide setting', () => {
   it.each(['max-txn-ops', 'ETCD_MAX_TXN_OPS'])('applies %s to all members', (name) => {
-    const ours = plan({ [name]: 64 }).plan;
-    const real = plan({ [name]: '64' }, { store: 'etcd' }).plan;
+    const builtinPlan = planWithSettings({ [name]: 64 }).plan;
+    const etcdPlan = planWithSettings({ [name]: '64' }, { store: 'etcd' }).plan;
 
-    expect(told(ours, limit)).toEqual([true, true, false]);
-    expect(told({ nodes: [planAddedNode(ours, 'central')] }, limit)).toEqual([true]);
-    expect(told(real, limit)).toEqual([true, true, false]);
-    expect(upCommand(specOf(ours))).toContain(' --set max-txn-ops=64 ');
+    expect(nodesHaveVariable(builtinPlan, txnLimit)).toEqual([true, true, false]);
+    expect(nodesHaveVariable({ nodes: [planAddedNode(builtinPlan, 'central')] }, txnLimit)).toEqual(
+      [true],
+    );
+    expect(nodesHaveVariable(etcdPlan, txnLimit)).toEqual([true, true, false]);
+    expect(upCommand(specOf(builtinPlan))).toContain(' --set max-txn-ops=64 ');
   });
 
   it('is not confused with the join settings of the only remaining member', () => {
-    const { plan: before } = plan({ 'max-txn-ops': 64 }, { central: 1 });
-    const added = planAddedNode(before, 'central');
-    const joined = {
+    const { plan: oldPlan } = planWithSettings({ 'max-txn-ops': 64 }, { central: 1 });
+    const added = planAddedNode(oldPlan, 'central');
+    const joinEnvironment = {
       ETCD_NAME: 'n2',
       ETCD_INITIAL_CLUSTER: 'n1=http://127.7.0.1:2380,n2=http://127.7.0.2:2380',
       ETCD_INITIAL_CLUSTER_STATE: 'existing',
@@ -73,26 +85,28 @@ describe('a cluster-wide setting', () => {
       ETCD_ADVERTISE_CLIENT_URLS: 'http://127.7.0.2:2379',
       ETCD_DISCOVERY: '',
     };
-    const node = { ...added, environment: { ...added.environment, ...joined } };
-    const left = { ...before, nodes: [node] };
+    const node = { ...added, environment: { ...added.environment, ...joinEnvironment } };
+    const planAfterRemoval = { ...oldPlan, nodes: [node] };
 
-    expect(askedSet(left)).toEqual({ 'max-txn-ops': '64' });
-    expect(() => checkSpec(specOf(left))).not.toThrow();
-    expect(planAddedNode(left, 'central').environment).not.toHaveProperty('ETCD_INITIAL_CLUSTER');
+    expect(askedSet(planAfterRemoval)).toEqual({ 'max-txn-ops': '64' });
+    expect(() => checkSpec(specOf(planAfterRemoval))).not.toThrow();
+    expect(planAddedNode(planAfterRemoval, 'central').environment).not.toHaveProperty(
+      'ETCD_INITIAL_CLUSTER',
+    );
   });
 
   it('takes effect on the next start of an existing cluster', () => {
-    const { plan: before } = plan(undefined);
-    const wanted = { ...plain, set: { 'max-txn-ops': 64 } };
+    const { plan: oldPlan } = planWithSettings(undefined);
+    const requestedSpec = { ...baseSpec, set: { 'max-txn-ops': 64 } };
 
-    expect(differences(wanted, before)).toEqual(['max-txn-ops: default -> 64']);
-    expect(existsError(wanted, before, true).remedies[0]).toBe(
+    expect(differences(requestedSpec, oldPlan)).toEqual(['max-txn-ops: default -> 64']);
+    expect(existsError(requestedSpec, oldPlan, true).remedies[0]).toBe(
       'corral stop x && corral up x --set max-txn-ops=64',
     );
-    const after = withCloudConfigs(before, wanted).plan;
-    expect(told(after, limit)).toEqual([true, true, false]);
-    expect(differences(wanted, after)).toEqual([]);
-    expect(differences(plain, after)).toEqual([]);
+    const newPlan = withCloudConfigs(oldPlan, requestedSpec).plan;
+    expect(nodesHaveVariable(newPlan, txnLimit)).toEqual([true, true, false]);
+    expect(differences(requestedSpec, newPlan)).toEqual([]);
+    expect(differences(baseSpec, newPlan)).toEqual([]);
   });
 
   it.each([
@@ -103,22 +117,26 @@ describe('a cluster-wide setting', () => {
     [{ ETCD_ENABLE_V3: '1' }, /enable-v3=1: must be true: the v3 API can only be disabled/],
     [{ 'heartbeat-interval': 1000 }, /-election-timeout\[1000ms\] should be at least as 5 times/],
   ])('rejects %j during planning', (set, message) => {
-    expect(() => plan(set)).toThrow(message);
+    expect(() => planWithSettings(set)).toThrow(message);
   });
 
   it('suggests the corrected command for a misspelled name', () => {
     const remedies = ['corral up x --set max-txn-ops=64 --central 2 --workers 1'];
 
-    expect(() => plan({ 'max-txn-op': 64 })).toThrow(expect.objectContaining({ remedies }));
+    expect(() => planWithSettings({ 'max-txn-op': 64 })).toThrow(
+      expect.objectContaining({ remedies }),
+    );
   });
 
   it('warns with a reason when it has no effect', () => {
     const text = '--set backend-batch-limit=5 has no effect: Corral has no bbolt database';
 
-    expect(plan({ 'backend-batch-limit': 5 }).warnings).toContainEqual({
+    expect(planWithSettings({ 'backend-batch-limit': 5 }).warnings).toContainEqual({
       text: expect.stringContaining(text) as string,
     });
-    expect(plan({ 'backend-batch-limit': 5 }, { store: 'etcd' }).warnings).not.toContainEqual({
+    expect(
+      planWithSettings({ 'backend-batch-limit': 5 }, { store: 'etcd' }).warnings,
+    ).not.toContainEqual({
       text: expect.stringContaining('has no effect') as string,
     });
   });
@@ -126,7 +144,9 @@ describe('a cluster-wide setting', () => {
 
 describe('a setting in a cloud-config', () => {
   it('omits line numbers from warnings once there are more settings than etcd has', () => {
-    const warnings = warningsOf(Array.from({ length: 300 }, (_, i) => `Environment=ETCD_X${i}=1`));
+    const warnings = dropInWarnings(
+      Array.from({ length: 300 }, (_, i) => `Environment=ETCD_X${i}=1`),
+    );
 
     expect(warnings).toHaveLength(300);
     expect(warnings[0]).toMatch(/^c\.yaml:14 ETCD_X0=1 /);
@@ -149,22 +169,22 @@ describe('a setting in a cloud-config', () => {
       ],
     ],
   ])('with drop-in lines %j gives the warnings %j', (lines, warnings) => {
-    expect(warningsOf(lines)).toEqual(warnings);
+    expect(dropInWarnings(lines)).toEqual(warnings);
   });
 
   it('rejects an invalid value and reports its location', () => {
-    expect(() => warningsOf(['Environment=ETCD_SNAPSHOT_COUNT=many'])).toThrow(
+    expect(() => dropInWarnings(['Environment=ETCD_SNAPSHOT_COUNT=many'])).toThrow(
       'c.yaml:14 ETCD_SNAPSHOT_COUNT=many: must be a non-negative integer',
     );
   });
 
   it('warns that an environment file overrides --set', () => {
-    const file = ['EnvironmentFile=-/etc/etcd.env'];
+    const envFileLines = ['EnvironmentFile=-/etc/etcd.env'];
 
-    expect(warningsOf(file)).toEqual([]);
-    expect(warningsOf(file, { 'max-txn-ops': 5 })).toEqual([
+    expect(dropInWarnings(envFileLines)).toEqual([]);
+    expect(dropInWarnings(envFileLines, { 'max-txn-ops': 5 })).toEqual([
       'c.yaml:5 ETCD_MAX_TXN_OPS=7 overrides --set',
     ]);
-    expect(warningsOf([], { 'max-txn-ops': 5 })).toEqual([]);
+    expect(dropInWarnings([], { 'max-txn-ops': 5 })).toEqual([]);
   });
 });

@@ -11,28 +11,32 @@ import { architectures, presets } from '../../../src/model/plan/presets.js';
 import { storeVariables } from '../../../src/model/store-settings/store-settings.js';
 import { planOf } from '../../support/plan.js';
 
-const own = {
+const configWithEtcd2 = {
   file: 'own.yaml',
   text: '#cloud-config\ncoreos:\n  etcd2:\n    snapshot-count: 99\n',
 };
-const unitAlone = {
+const configWithUnitOnly = {
   file: 'unit.yaml',
   text: '#cloud-config\ncoreos:\n  units:\n    - name: etcd2.service\n      command: start\n',
 };
 
-const defaultsOf = (node: NodePlan): string => storeVariables(node)?.get('ETCD_DEFAULTS') ?? '2.3';
+const defaultsVersion = (node: NodePlan): string =>
+  storeVariables(node)?.get('ETCD_DEFAULTS') ?? '2.3';
 
 /** Returns the distinct defaults versions of all members, including one that is added later. */
-function membersOf(plan: ClusterPlan): readonly string[] {
+function memberDefaults(plan: ClusterPlan): readonly string[] {
   const members = plan.nodes.filter(({ role }) => role === 'central');
-  return [...new Set([...members, planAddedNode(plan, 'central')].map(defaultsOf))];
+  return [...new Set([...members, planAddedNode(plan, 'central')].map(defaultsVersion))];
 }
 
 /** Returns a plan as an earlier release stored it, with `extraEnvironment` added to each node. */
-function storedEarlier(more: Record<string, string> = {}): ClusterPlan {
+function createLegacyPlan(extraEnvironment: Record<string, string> = {}): ClusterPlan {
   const plan = planOf({ central: 3, workers: 0 });
   const nodes = plan.nodes.map((node) => {
-    return { ...node, environment: { ETCD_NAME: node.name, ETCD_ENABLE_V3: 'true', ...more } };
+    return {
+      ...node,
+      environment: { ETCD_NAME: node.name, ETCD_ENABLE_V3: 'true', ...extraEnvironment },
+    };
   });
   return { ...plan, nodes };
 }
@@ -42,25 +46,37 @@ describe('etcd defaults of a new cluster', () => {
     const { central, workers } = architectures[preset];
     const { nodes } = planOf({ preset, central, workers, runtime: 'docker' });
 
-    expect(nodes.slice(0, central).map(defaultsOf)).toEqual(Array(central).fill('3.6'));
+    expect(nodes.slice(0, central).map(defaultsVersion)).toEqual(Array(central).fill('3.6'));
   });
 
   it.each<readonly [string, Partial<ClusterSpec>, string]>([
     ['no option', {}, '3.6'],
-    ['only a worker cloud-config', { workers: 1, cloudConfigs: { worker: own } }, '3.6'],
-    ['a cloud-config without coreos.etcd2', { cloudConfigs: { central: unitAlone } }, '3.6'],
-    ['a cloud-config with coreos.etcd2', { cloudConfigs: { central: own } }, '2.3'],
-    ['coreos.etcd2 and --set', { cloudConfigs: { central: own }, set: { defaults: '3.6' } }, '3.6'],
+    [
+      'only a worker cloud-config',
+      { workers: 1, cloudConfigs: { worker: configWithEtcd2 } },
+      '3.6',
+    ],
+    [
+      'a cloud-config without coreos.etcd2',
+      { cloudConfigs: { central: configWithUnitOnly } },
+      '3.6',
+    ],
+    ['a cloud-config with coreos.etcd2', { cloudConfigs: { central: configWithEtcd2 } }, '2.3'],
+    [
+      'coreos.etcd2 and --set',
+      { cloudConfigs: { central: configWithEtcd2 }, set: { defaults: '3.6' } },
+      '3.6',
+    ],
     ['only --set', { set: { defaults: '2.3' } }, '2.3'],
     ['no v3 API', { enableV3: false }, '2.3'],
-  ])('picks the expected defaults with %s', (_what, spec, defaults) => {
+  ])('picks the expected defaults with %s', (_label, spec, defaults) => {
     const plan = planOf({ central: 3, ...spec });
-    const again = { ...specOf(plan), enableV3: spec.enableV3 };
+    const derivedSpec = { ...specOf(plan), enableV3: spec.enableV3 };
 
-    expect(membersOf(plan)).toEqual([defaults]);
-    expect(differences(again, plan)).toEqual([]);
-    expect(membersOf(planOf(again))).toEqual([defaults]);
-    expect(upCommand(again).includes('--set')).toBe(spec.set !== undefined);
+    expect(memberDefaults(plan)).toEqual([defaults]);
+    expect(differences(derivedSpec, plan)).toEqual([]);
+    expect(memberDefaults(planOf(derivedSpec))).toEqual([defaults]);
+    expect(upCommand(derivedSpec).includes('--set')).toBe(spec.set !== undefined);
   });
 
   it.each(['defaults', 'ETCD_DEFAULTS'])('rejects an empty value for %s', (name) => {
@@ -71,72 +87,74 @@ describe('etcd defaults of a new cluster', () => {
 
   it('exports the defaults setting, except for a real etcd', () => {
     const plan = planOf({ central: 1, workers: 0 });
-    const real = describeForExport(plan, { store: 'etcd' });
+    const etcdExport = describeForExport(plan, { store: 'etcd' });
 
     expect(describeForExport(plan).nodes).toMatchObject([
       { settings: { ETCD_DEFAULTS: '3.6' }, asked: { ETCD_DEFAULTS: '3.6' } },
     ]);
-    expect(JSON.stringify(real)).not.toContain('DEFAULTS');
+    expect(JSON.stringify(etcdExport)).not.toContain('DEFAULTS');
   });
 });
 
 describe('a cluster from an earlier release', () => {
   it('keeps the 2.3 defaults until --set changes them', () => {
-    const plan = storedEarlier();
+    const plan = createLegacyPlan();
     const spec = specOf(plan);
 
     expect(differences(spec, plan)).toEqual([]);
-    expect(membersOf(withCloudConfigs(plan, spec).plan)).toEqual(['2.3']);
-    const changed = withCloudConfigs(plan, { ...spec, set: { defaults: '3.6' } }).plan;
-    expect(membersOf(changed)).toEqual(['3.6']);
+    expect(memberDefaults(withCloudConfigs(plan, spec).plan)).toEqual(['2.3']);
+    const updatedPlan = withCloudConfigs(plan, { ...spec, set: { defaults: '3.6' } }).plan;
+    expect(memberDefaults(updatedPlan)).toEqual(['3.6']);
   });
 
   it('accepts a stored enable-v2=false', () => {
-    expect(() => checkSpec(specOf(storedEarlier({ ETCD_ENABLE_V2: 'false' })))).not.toThrow();
+    expect(() => checkSpec(specOf(createLegacyPlan({ ETCD_ENABLE_V2: 'false' })))).not.toThrow();
   });
 });
 
 describe('settings that have no effect', () => {
-  const given = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '2026-01-01' };
-  const plain = { name: 'x', central: 1, workers: 1, cloudConfigs: {}, ignoreUnknown: false };
-  const warningsOf = (more: Partial<ClusterSpec>): readonly string[] =>
-    makePlan({ ...plain, ...more }, given).warnings.map(({ text }) => text);
+  const planInputs = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '2026-01-01' };
+  const baseSpec = { name: 'x', central: 1, workers: 1, cloudConfigs: {}, ignoreUnknown: false };
+  const planWarnings = (overrides: Partial<ClusterSpec>): readonly string[] =>
+    makePlan({ ...baseSpec, ...overrides }, planInputs).warnings.map(({ text }) => text);
 
   it.each(['enable-v2', 'ETCD_ENABLE_V2'])('rejects %s=false, except for a real etcd', (name) => {
     const set = { [name]: false };
 
-    expect(() => warningsOf({ set })).toThrow(
+    expect(() => planWarnings({ set })).toThrow(
       '--set enable-v2=false: a cluster always serves the v2',
     );
-    expect(() => checkSpec({ ...plain, set, store: 'etcd' })).not.toThrow();
-    expect(warningsOf({ set: { [name]: true } })).toEqual([]);
+    expect(() => checkSpec({ ...baseSpec, set, store: 'etcd' })).not.toThrow();
+    expect(planWarnings({ set: { [name]: true } })).toEqual([]);
   });
 
   it('warns about a setting that only proxies or the disabled v3 API read', () => {
-    expect(warningsOf({ set: { 'proxy-dial-timeout': 5 } })).toEqual([
+    expect(planWarnings({ set: { 'proxy-dial-timeout': 5 } })).toEqual([
       expect.stringMatching(/^--set proxy-dial-timeout=5 has no effect: .*only proxies read/),
     ]);
-    expect(warningsOf({ enableV3: false, set: { 'max-txn-ops': 5, 'snapshot-count': 5 } })).toEqual(
-      ['--set max-txn-ops=5 has no effect: the members read it only when they serve the v3 API'],
-    );
+    expect(
+      planWarnings({ enableV3: false, set: { 'max-txn-ops': 5, 'snapshot-count': 5 } }),
+    ).toEqual([
+      '--set max-txn-ops=5 has no effect: the members read it only when they serve the v3 API',
+    ]);
   });
 
   it.each([
     ['client-cert-auth', true, 'no member listens on an https URL'],
     ['peer-auto-tls', true, 'no member listens on an https URL'],
     ['bump-revision', 1000, 'it only applies to data imported with --from'],
-  ])('warns about %s when the cluster lacks what it applies to', (name, value, why) => {
-    expect(warningsOf({ set: { [name]: value } })).toEqual([
-      expect.stringContaining(`--set ${name}=${value} has no effect: ${why}`),
+  ])('warns about %s when the cluster lacks what it applies to', (name, value, reason) => {
+    expect(planWarnings({ set: { [name]: value } })).toEqual([
+      expect.stringContaining(`--set ${name}=${value} has no effect: ${reason}`),
     ]);
   });
 
   it('warns about ineffective settings in a cloud-config', () => {
     const line = 'Environment=ETCD_ENABLE_V2=false ETCD_ENABLE_V3=false ETCD_MAX_TXN_OPS=5';
     const dropIn = `      drop-ins:\n        - name: 40.conf\n          content: "[Service]\\n${line}"\n`;
-    const central = { ...unitAlone, text: `${unitAlone.text}${dropIn}` };
+    const central = { ...configWithUnitOnly, text: `${configWithUnitOnly.text}${dropIn}` };
 
-    expect(warningsOf({ cloudConfigs: { central } })).toEqual(
+    expect(planWarnings({ cloudConfigs: { central } })).toEqual(
       expect.arrayContaining([
         expect.stringMatching(/ETCD_ENABLE_V2=false has no effect: .* always serve the v2 API/),
         expect.stringMatching(/ETCD_MAX_TXN_OPS=5 has no effect: .* serve the v3 API/),

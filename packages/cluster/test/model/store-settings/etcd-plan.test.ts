@@ -19,17 +19,17 @@ it('advertises host names to peers and IP addresses to clients', () => {
 });
 
 it('gives each node a separate address for every link to another node', () => {
-  const seenFrom = (name: string): readonly string[] =>
+  const hostEntries = (name: string): readonly string[] =>
     hostsOf(plan, name, plan.nodes)
       .filter((host) => host.name.endsWith('.corral'))
       .map((host) => `${host.address} ${host.name}`);
 
-  expect(seenFrom('n1')).toEqual([
+  expect(hostEntries('n1')).toEqual([
     '127.7.0.1 n1.corral',
     '127.7.1.2 n2.corral',
     '127.7.1.101 w1.corral',
   ]);
-  expect(seenFrom('w1')).toEqual([
+  expect(hostEntries('w1')).toEqual([
     '127.7.101.1 n1.corral',
     '127.7.101.2 n2.corral',
     '127.7.0.101 w1.corral',
@@ -55,12 +55,12 @@ coreos:
     listen-peer-urls: http://$private_ipv4:12380
 `;
   const central = { file: 'own.yaml', text };
-  const own = planOf({ name: 'e', central: 2, workers: 1, cloudConfigs: { central } }, { etcd })
+  const node = planOf({ name: 'e', central: 2, workers: 1, cloudConfigs: { central } }, { etcd })
     .nodes[0]!;
 
-  expect(nodeUrls(own)).toEqual({
+  expect(nodeUrls(node)).toEqual({
     client: ['http://127.7.0.1:12379'],
     peer: ['http://127.7.0.1:12380'],
   });
-  expect(own.store?.['ETCD_INITIAL_CLUSTER']).toContain('n2=http://n2.corral:12380');
+  expect(node.store?.['ETCD_INITIAL_CLUSTER']).toContain('n2=http://n2.corral:12380');
 });

@@ -5,27 +5,27 @@ import { nodeUrls } from '../../../src/model/store-settings/store-urls.js';
 import { makePlan, planAddedNode } from '../../../src/model/make-plan/plan.js';
 import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 
-const given = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '' };
-const own = 'http://127.0.0.1:4000/tok';
-const file = (name: string, lines: readonly string[]): { file: string; text: string } => ({
+const planInputs = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '' };
+const clusterDiscoveryUrl = 'http://127.0.0.1:4000/tok';
+const etcd2Config = (name: string, lines: readonly string[]): { file: string; text: string } => ({
   file: `${name}.yaml`,
   text: ['#cloud-config', 'coreos:', '  etcd2:', ...lines.map((line) => `    ${line}`), ''].join(
     '\n',
   ),
 });
 
-function planned(change: Partial<ClusterSpec>): {
+function planCluster(overrides: Partial<ClusterSpec>): {
   readonly plan: ClusterPlan;
   readonly said: readonly string[];
 } {
-  const { plan, warnings } = makePlan(
-    { name: 'x', central: 3, workers: 0, cloudConfigs: {}, ignoreUnknown: false, ...change },
-    given,
+  const { plan, warnings: planWarnings } = makePlan(
+    { name: 'x', central: 3, workers: 0, cloudConfigs: {}, ignoreUnknown: false, ...overrides },
+    planInputs,
   );
-  return { plan, said: warnings.map(({ text }) => text) };
+  return { plan, said: planWarnings.map(({ text }) => text) };
 }
 
-const storesOf = ({ nodes }: ClusterPlan): unknown => nodes.map(({ store }) => store);
+const storeSettings = ({ nodes }: ClusterPlan): unknown => nodes.map(({ store }) => store);
 
 describe('a central cloud-config', () => {
   it.each([
@@ -36,28 +36,42 @@ describe('a central cloud-config', () => {
       'https://discovery.etcd.io/new?size=3',
       'this URL creates tokens: use the URL that it returns',
     ],
-  ])('replaces the unusable discovery URL %s and warns with its line', (url, flaw) => {
-    const central = file('c', [`discovery: ${url}`, 'listen-client-urls: http://0.0.0.0:2379']);
-    const { plan, said } = planned({ cloudConfigs: { central } });
+  ])('replaces the unusable discovery URL %s and warns with its line', (url, problem) => {
+    const central = etcd2Config('c', [
+      `discovery: ${url}`,
+      'listen-client-urls: http://0.0.0.0:2379',
+    ]);
+    const { plan, said: warnings } = planCluster({ cloudConfigs: { central } });
 
-    expect(plan.nodes.map(({ store }) => store?.['ETCD_DISCOVERY'])).toEqual([own, own, own]);
+    expect(plan.nodes.map(({ store }) => store?.['ETCD_DISCOVERY'])).toEqual([
+      clusterDiscoveryUrl,
+      clusterDiscoveryUrl,
+      clusterDiscoveryUrl,
+    ]);
     expect(plan.publicTokens).toEqual([]);
-    expect(said).toEqual([
-      `c.yaml:4 ${flaw}: the nodes use this cluster's own discovery token instead`,
+    expect(warnings).toEqual([
+      `c.yaml:4 ${problem}: the nodes use this cluster's own discovery token instead`,
     ]);
   });
 
   it('adds a discovery URL if there is none, and points to the commented-out line', () => {
     const lines = ['name: a', '# discovery: https://discovery.etcd.io/<token>'];
-    const { plan, said } = planned({ central: 1, cloudConfigs: { central: file('c', lines) } });
+    const { plan, said: warnings } = planCluster({
+      central: 1,
+      cloudConfigs: { central: etcd2Config('c', lines) },
+    });
 
-    expect(plan.nodes[0]?.store).toMatchObject({ ETCD_DISCOVERY: own });
-    expect(said.join()).toMatch(/^c.yaml:5 neither discovery nor initial-cluster is set for etcd2/);
+    expect(plan.nodes[0]?.store).toMatchObject({ ETCD_DISCOVERY: clusterDiscoveryUrl });
+    expect(warnings.join()).toMatch(
+      /^c.yaml:5 neither discovery nor initial-cluster is set for etcd2/,
+    );
   });
 
   it('keeps a valid discovery token, even one set in a drop-in', () => {
     const url = 'https://discovery.etcd.io/0123abc';
-    const inSection = planned({ cloudConfigs: { central: file('c', [`discovery: ${url}`]) } });
+    const fromSection = planCluster({
+      cloudConfigs: { central: etcd2Config('c', [`discovery: ${url}`]) },
+    });
     const text = `#cloud-config
 coreos:
   etcd2: {listen-client-urls: 'http://0.0.0.0:2379'}
@@ -65,26 +79,29 @@ coreos:
     - name: etcd2.service
       drop-ins: [{name: 90-x.conf, content: "[Service]\\nEnvironment=ETCD_DISCOVERY=${url}"}]
 `;
-    const inDropIn = planned({ cloudConfigs: { central: { file: 'd.yaml', text } } });
+    const fromDropIn = planCluster({ cloudConfigs: { central: { file: 'd.yaml', text } } });
 
-    for (const { plan, said } of [inSection, inDropIn]) {
+    for (const { plan, said: warnings } of [fromSection, fromDropIn]) {
       expect(plan.publicTokens).toEqual(['0123abc']);
       expect(plan.nodes[0]?.store).not.toHaveProperty('ETCD_DISCOVERY');
-      expect(said).toEqual([]);
+      expect(warnings).toEqual([]);
     }
   });
 
   it('replaces an initial-cluster of foreign hosts with discovery, and warns', () => {
-    const list = 'a=http://$private_ipv4:2380,b=http://192.0.2.5:2380,c=http://192.0.2.6:2380';
-    const lines = ['name: a', `initial-cluster: ${list}`];
-    const { plan, said } = planned({ cloudConfigs: { central: file('c', lines) } });
+    const initialCluster =
+      'a=http://$private_ipv4:2380,b=http://192.0.2.5:2380,c=http://192.0.2.6:2380';
+    const lines = ['name: a', `initial-cluster: ${initialCluster}`];
+    const { plan, said: warnings } = planCluster({
+      cloudConfigs: { central: etcd2Config('c', lines) },
+    });
 
-    expect(storesOf(plan)).toMatchObject([
-      { ETCD_DISCOVERY: own, ETCD_INITIAL_CLUSTER: '', ETCD_NAME: 'n1' },
-      { ETCD_DISCOVERY: own, ETCD_INITIAL_CLUSTER: '', ETCD_NAME: 'n2' },
-      { ETCD_DISCOVERY: own, ETCD_INITIAL_CLUSTER: '', ETCD_NAME: 'n3' },
+    expect(storeSettings(plan)).toMatchObject([
+      { ETCD_DISCOVERY: clusterDiscoveryUrl, ETCD_INITIAL_CLUSTER: '', ETCD_NAME: 'n1' },
+      { ETCD_DISCOVERY: clusterDiscoveryUrl, ETCD_INITIAL_CLUSTER: '', ETCD_NAME: 'n2' },
+      { ETCD_DISCOVERY: clusterDiscoveryUrl, ETCD_INITIAL_CLUSTER: '', ETCD_NAME: 'n3' },
     ]);
-    expect(said).toEqual([
+    expect(warnings).toEqual([
       'c.yaml:5 initial-cluster lists hosts that are not nodes of this cluster (192.0.2.5, 192.0.2.6): ' +
         "the nodes use this cluster's own discovery token instead",
       'c.yaml:4 every member would be named a: each uses the name of its node instead',
@@ -93,24 +110,27 @@ coreos:
 
   it('keeps an initial-cluster that matches the nodes', () => {
     const lines = ['name: solo', 'initial-cluster: solo=http://$private_ipv4:2380'];
-    const { plan, said } = planned({ central: 1, cloudConfigs: { central: file('c', lines) } });
+    const { plan, said: warnings } = planCluster({
+      central: 1,
+      cloudConfigs: { central: etcd2Config('c', lines) },
+    });
 
     expect(plan.meeting).toEqual({ by: 'members', list: 'solo=http://127.7.0.1:2380' });
     expect(plan.nodes[0]?.store).not.toHaveProperty('ETCD_DISCOVERY');
-    expect(said).toEqual([]);
+    expect(warnings).toEqual([]);
   });
 
   it('resolves the node hostname in initial-cluster to its address', () => {
     const lines = ['name: solo', 'initial-cluster: solo=http://core-1:2380'];
-    const { text } = file('c', lines);
+    const { text } = etcd2Config('c', lines);
     const central = { file: 'c.yaml', text: `${text}hostname: core-1\n` };
-    const { plan, said } = planned({ central: 1, cloudConfigs: { central } });
+    const { plan, said: warnings } = planCluster({ central: 1, cloudConfigs: { central } });
 
     expect(plan.nodes[0]?.store).toMatchObject({
       ETCD_INITIAL_CLUSTER: 'solo=http://127.7.0.1:2380',
       ETCD_INITIAL_ADVERTISE_PEER_URLS: 'http://127.7.0.1:2380',
     });
-    expect(said).toEqual([]);
+    expect(warnings).toEqual([]);
   });
 
   it('replaces a foreign advertised address with that of the node', () => {
@@ -119,16 +139,19 @@ coreos:
       'advertise-client-urls: http://192.0.2.9:2379,http://192.0.2.9:4001',
       'initial-advertise-peer-urls: http://<PEER_ADDRESS>:2380',
     ];
-    const { plan, said } = planned({ central: 1, cloudConfigs: { central: file('c', lines) } });
+    const { plan, said: warnings } = planCluster({
+      central: 1,
+      cloudConfigs: { central: etcd2Config('c', lines) },
+    });
 
     expect(plan.nodes[0]?.store).toMatchObject({
       ETCD_ADVERTISE_CLIENT_URLS: 'http://127.7.0.1:2379,http://127.7.0.1:4001',
       ETCD_INITIAL_ADVERTISE_PEER_URLS: 'http://127.7.0.1:2380',
     });
-    expect(said[0]).toBe(
+    expect(warnings[0]).toBe(
       "c.yaml:5 192.0.2.9 is not the node's address: the node advertises its own address instead",
     );
-    expect(said[1]).toMatch(/^c.yaml:6 <PEER_ADDRESS> is not/);
+    expect(warnings[1]).toMatch(/^c.yaml:6 <PEER_ADDRESS> is not/);
   });
 
   it.each([
@@ -143,21 +166,21 @@ coreos:
     ['listen-client-urls', 'http://a:2379, http://0.0.0.0', 'has no port', /:2379, or :2380/],
     ['initial-advertise-peer-urls', 'http://a:2380/v2', 'has a path', 'use http://a:2380'],
     ['listen-client-urls', 'tcp://0.0.0.0:2379', 'begins with tcp://', /supports only http/],
-  ])('rejects %s: %s and reports its line', (option, url, why, cure) => {
-    const central = file('c', ['name: a', `${option}: ${url}`]);
-    const refused: unknown = expect.objectContaining({
+  ])('rejects %s: %s and reports its line', (option, url, message, remedy) => {
+    const central = etcd2Config('c', ['name: a', `${option}: ${url}`]);
+    const expectedError: unknown = expect.objectContaining({
       code: 'E_CLOUD_CONFIG',
       message: expect.stringMatching(/^c\.yaml:5 /) as unknown,
-      remedies: [typeof cure === 'string' ? cure : (expect.stringMatching(cure) as unknown)],
+      remedies: [typeof remedy === 'string' ? remedy : (expect.stringMatching(remedy) as unknown)],
     });
 
-    expect(() => planned({ cloudConfigs: { central } })).toThrow(refused);
-    expect(() => planned({ cloudConfigs: { central } })).toThrow(why);
+    expect(() => planCluster({ cloudConfigs: { central } })).toThrow(expectedError);
+    expect(() => planCluster({ cloudConfigs: { central } })).toThrow(message);
   });
 
   it('defaults to listening on all addresses and advertising the node address', () => {
-    const central = file('c', ['discovery: https://discovery.etcd.io/abc']);
-    const { plan } = planned({ central: 1, cloudConfigs: { central } });
+    const central = etcd2Config('c', ['discovery: https://discovery.etcd.io/abc']);
+    const { plan } = planCluster({ central: 1, cloudConfigs: { central } });
 
     expect(plan.nodes[0]?.store).toEqual({
       ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379,http://0.0.0.0:4001',
@@ -172,10 +195,13 @@ coreos:
 
   it('runs a store when only the etcd2.service unit is listed', () => {
     const text = '#cloud-config\ncoreos:\n  units: [{name: etcd2.service, command: start}]\n';
-    const { plan } = planned({ central: 1, cloudConfigs: { central: { file: 'c.yaml', text } } });
+    const { plan } = planCluster({
+      central: 1,
+      cloudConfigs: { central: { file: 'c.yaml', text } },
+    });
 
     expect(nodeUrls(plan.nodes[0]!).peer).toHaveLength(2);
-    expect(plan.nodes[0]?.store).toMatchObject({ ETCD_DISCOVERY: own });
+    expect(plan.nodes[0]?.store).toMatchObject({ ETCD_DISCOVERY: clusterDiscoveryUrl });
   });
 
   it.each([
@@ -185,14 +211,14 @@ coreos:
       'c.yaml:4 lists only one member',
       '--central 1',
     ],
-  ])('rejects %j for three members and suggests a remedy', (lines, message, cure) => {
-    const { plan } = planned({ cloudConfigs: { central: file('c', lines) } });
+  ])('rejects %j for three members and suggests a remedy', (lines, message, remedy) => {
+    const { plan } = planCluster({ cloudConfigs: { central: etcd2Config('c', lines) } });
 
     expect(() => checkCentralNodes(plan)).toThrow(
       expect.objectContaining({
         code: 'E_CLOUD_CONFIG',
         message: expect.stringContaining(message) as string,
-        remedies: expect.arrayContaining([cure]) as string[],
+        remedies: expect.arrayContaining([remedy]) as string[],
       }),
     );
   });
@@ -214,39 +240,45 @@ describe('warnings about cloud-config entries that a boot will skip', () => {
       'c.yaml:5:19 "all" is not a valid value for manage_etc_hosts; use localhost, or remove the key',
     ],
   ])('reports %s once, with its location', (line, warning) => {
-    const { text } = file('c', ['discovery: https://discovery.etcd.io/abc']);
+    const { text } = etcd2Config('c', ['discovery: https://discovery.etcd.io/abc']);
     const central = { file: 'c.yaml', text: `${text}${line}\n` };
-    const { said } = planned({ central: 1, cloudConfigs: { central } });
+    const { said: warnings } = planCluster({ central: 1, cloudConfigs: { central } });
 
-    expect(said.filter((one) => one.startsWith('c.yaml:5'))).toEqual([warning]);
+    expect(warnings.filter((message) => message.startsWith('c.yaml:5'))).toEqual([warning]);
   });
 
   it('reports a unit name that contains a slash', () => {
-    const { text } = file('c', ['discovery: https://discovery.etcd.io/abc']);
+    const { text } = etcd2Config('c', ['discovery: https://discovery.etcd.io/abc']);
     const central = { file: 'c.yaml', text: `${text}  units: [{name: a/b, command: start}]\n` };
-    const { said } = planned({ central: 1, cloudConfigs: { central } });
+    const { said: warnings } = planCluster({ central: 1, cloudConfigs: { central } });
 
-    expect(said.filter((one) => one.startsWith('c.yaml:5'))).toEqual([
+    expect(warnings.filter((message) => message.startsWith('c.yaml:5'))).toEqual([
       'c.yaml:5:18 "a/b" is not a valid unit name, so the unit is skipped; use a file name without "/"',
     ]);
   });
 
   it('reports an invalid discovery URL in the etcd 0.4 section', () => {
     const text = '#cloud-config\ncoreos:\n  etcd:\n    discovery: x\n';
-    const { said } = planned({ central: 1, cloudConfigs: { central: { file: 'c.yaml', text } } });
+    const { said: warnings } = planCluster({
+      central: 1,
+      cloudConfigs: { central: { file: 'c.yaml', text } },
+    });
 
-    expect(said.filter((one) => one.startsWith('c.yaml:4'))).toEqual([
+    expect(warnings.filter((message) => message.startsWith('c.yaml:4'))).toEqual([
       "c.yaml:4 x is not a URL: the nodes use this cluster's own discovery token instead",
     ]);
   });
 });
 
 describe('a worker cloud-config', () => {
-  const central = file('c', ['discovery: https://discovery.etcd.io/abc']);
-  const workerOf = (lines: readonly string[], more: ClusterSpec['cloudConfigs'] = { central }) => {
-    const cloudConfigs = { ...more, worker: file('w', ['proxy: on', ...lines]) };
-    const { plan, said } = planned({ central: 1, workers: 1, cloudConfigs });
-    return { store: plan.nodes[1]?.store, said, plan };
+  const central = etcd2Config('c', ['discovery: https://discovery.etcd.io/abc']);
+  const planWorker = (
+    lines: readonly string[],
+    baseConfigs: ClusterSpec['cloudConfigs'] = { central },
+  ) => {
+    const cloudConfigs = { ...baseConfigs, worker: etcd2Config('w', ['proxy: on', ...lines]) };
+    const { plan, said: warnings } = planCluster({ central: 1, workers: 1, cloudConfigs });
+    return { store: plan.nodes[1]?.store, said: warnings, plan };
   };
   const url = 'https://discovery.etcd.io/abc';
 
@@ -261,40 +293,44 @@ describe('a worker cloud-config', () => {
       ['initial-cluster: 6d8d9d92=http://192.0.2.7:2380'],
       /^w.yaml:5 initial-cluster lists hosts that are not nodes of this cluster \(192.0.2.7\)/,
     ],
-  ])('uses the discovery URL of the central nodes and warns, given %j', (lines, word) => {
-    const { store, said } = workerOf(lines);
+  ])('uses the discovery URL of the central nodes and warns, given %j', (lines, warning) => {
+    const { store, said: warnings } = planWorker(lines);
 
     expect(store).toMatchObject({ ETCD_DISCOVERY: url });
-    expect(said).toEqual([expect.stringMatching(word)]);
+    expect(warnings).toEqual([expect.stringMatching(warning)]);
   });
 
   it('is unchanged if it already points to the central nodes', () => {
     for (const line of [`discovery: ${url}`, 'initial-cluster: n1=http://127.7.0.1:2380']) {
-      const { store, said } = workerOf([line]);
+      const { store, said: warnings } = planWorker([line]);
 
       expect(store).not.toHaveProperty('ETCD_DISCOVERY');
-      expect(said).toEqual([]);
+      expect(warnings).toEqual([]);
     }
   });
 
   it('silently adopts a custom central discovery URL if it is the built-in one', () => {
-    const { plan, said } = planned({ central: 1, workers: 1, cloudConfigs: { central } });
+    const { plan, said: warnings } = planCluster({
+      central: 1,
+      workers: 1,
+      cloudConfigs: { central },
+    });
 
     expect(plan.nodes[1]?.store).toEqual({ ETCD_DISCOVERY: url });
-    expect(said).toEqual([]);
+    expect(warnings).toEqual([]);
     expect(planAddedNode(plan, 'worker').store).toEqual({ ETCD_DISCOVERY: url });
   });
 
   it('silently adopts the discovery URL of built-in central nodes', () => {
-    const { store, said } = workerOf([`discovery: ${url}`], {});
+    const { store, said: warnings } = planWorker([`discovery: ${url}`], {});
 
-    expect(store).toMatchObject({ ETCD_DISCOVERY: own });
-    expect(said).toEqual([]);
+    expect(store).toMatchObject({ ETCD_DISCOVERY: clusterDiscoveryUrl });
+    expect(warnings).toEqual([]);
   });
 
   it('uses the initial-cluster of the central nodes if they have one', () => {
-    const alone = file('c', ['name: a', 'initial-cluster: a=http://localhost:2380']);
-    const { store } = workerOf([`discovery: ${url}`], { central: alone });
+    const singleMember = etcd2Config('c', ['name: a', 'initial-cluster: a=http://localhost:2380']);
+    const { store } = planWorker([`discovery: ${url}`], { central: singleMember });
 
     expect(store).toMatchObject({
       ETCD_DISCOVERY: '',

@@ -5,8 +5,8 @@ import { alone, planOf } from '../../support/plan.js';
 
 it('lists http client URLs before https ones', () => {
   const { file, text } = alone();
-  const both = 'https://0.0.0.0:2379,http://0.0.0.0:4001,http://0.0.0.0:4002';
-  const central = { file, text: text.replace(/(listen-client-urls: ).*/, `$1${both}`) };
+  const listenUrls = 'https://0.0.0.0:2379,http://0.0.0.0:4001,http://0.0.0.0:4002';
+  const central = { file, text: text.replace(/(listen-client-urls: ).*/, `$1${listenUrls}`) };
   const { address, ...node } = planOf({ cloudConfigs: { central } }).nodes[0]!;
 
   expect(nodeUrls({ ...node, address }).client).toEqual([

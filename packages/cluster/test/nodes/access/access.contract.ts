@@ -27,96 +27,104 @@ export type AccessUnderTest = {
   readonly say: (unit: string, lines: readonly string[]) => Promise<void>;
 };
 
-const here = filesBelow('/', '');
+const hostFiles = filesBelow('/', '');
 
-export function describeAccess(name: string, get: () => AccessUnderTest): void {
+export function describeAccess(name: string, getFixture: () => AccessUnderTest): void {
   describe(`running a command on a ${name} node`, () => {
     it('returns the exit code and keeps stdout and stderr separate', async () => {
-      const ends = keptEnds();
+      const stdio = keptEnds();
 
-      const code = await get().access.run(['sh', '-c', 'echo out; echo err >&2; exit 7'], ends);
+      const code = await getFixture().access.run(
+        ['sh', '-c', 'echo out; echo err >&2; exit 7'],
+        stdio,
+      );
 
-      expect([code, ends.out(), ends.err()]).toEqual([7, 'out\n', 'err\n']);
+      expect([code, stdio.out(), stdio.err()]).toEqual([7, 'out\n', 'err\n']);
     });
 
     it('returns 128 plus the signal number if the command is killed', async () => {
-      expect(await get().access.run(['sh', '-c', 'kill -KILL $$'], keptEnds())).toBe(137);
+      expect(await getFixture().access.run(['sh', '-c', 'kill -KILL $$'], keptEnds())).toBe(137);
     });
 
     it('passes stdin to the command, including EOF', async () => {
-      const ends = keptEnds('one\ntwo');
+      const stdio = keptEnds('one\ntwo');
 
-      const code = await get().access.run(['sh', '-c', 'cat; echo "; end"'], ends);
+      const code = await getFixture().access.run(['sh', '-c', 'cat; echo "; end"'], stdio);
 
-      expect([code, ends.out()]).toEqual([0, 'one\ntwo; end\n']);
+      expect([code, stdio.out()]).toEqual([0, 'one\ntwo; end\n']);
     });
 
     it('allows the command to exit before reading all its input', async () => {
-      const ends = keptEnds(Readable.from(Array.from({ length: 200 }, () => Buffer.alloc(65_536))));
+      const stdio = keptEnds(
+        Readable.from(Array.from({ length: 200 }, () => Buffer.alloc(65_536))),
+      );
 
-      expect(await get().access.run(['sh', '-c', 'exit 3'], ends)).toBe(3);
+      expect(await getFixture().access.run(['sh', '-c', 'exit 3'], stdio)).toBe(3);
     });
 
     it('passes large binary input and output through unchanged', async () => {
-      const sum = (text: string): string => createHash('sha256').update(text).digest('hex');
+      const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
       const text = 'äb\0c\n'.repeat(500_000);
-      const ends = keptEnds(text);
+      const stdio = keptEnds(text);
 
-      await get().access.run(['cat'], ends);
+      await getFixture().access.run(['cat'], stdio);
 
-      expect(sum(ends.out())).toBe(sum(text));
+      expect(sha256(stdio.out())).toBe(sha256(text));
     });
 
     it('passes arguments without shell expansion', async () => {
-      const ends = keptEnds();
+      const stdio = keptEnds();
 
-      await get().access.run(['printf', '<%s>', 'a b', '$HOME', '"', "'", '', '-x'], ends);
+      await getFixture().access.run(['printf', '<%s>', 'a b', '$HOME', '"', "'", '', '-x'], stdio);
 
-      expect(ends.out()).toBe(`<a b><$HOME><"><'><><-x>`);
+      expect(stdio.out()).toBe(`<a b><$HOME><"><'><><-x>`);
     });
 
     it('sets ETCDCTL_ENDPOINTS and CORRAL_NODE_NAME', async () => {
-      const ends = keptEnds();
+      const stdio = keptEnds();
 
-      await get().access.run(['sh', '-c', 'echo $ETCDCTL_ENDPOINTS $CORRAL_NODE_NAME'], ends);
+      await getFixture().access.run(
+        ['sh', '-c', 'echo $ETCDCTL_ENDPOINTS $CORRAL_NODE_NAME'],
+        stdio,
+      );
 
-      expect(ends.out()).toMatch(/^http:\/\/\S+ \S+\n$/);
+      expect(stdio.out()).toMatch(/^http:\/\/\S+ \S+\n$/);
     });
 
     it('rejects a missing or non-executable program with distinct error codes', async () => {
-      const { access } = get();
-      const ends = keptEnds();
+      const { access } = getFixture();
+      const stdio = keptEnds();
 
-      await expect(access.run(['no-such-program'], ends)).rejects.toMatchObject({
+      await expect(access.run(['no-such-program'], stdio)).rejects.toMatchObject({
         code: 'E_PROGRAM_MISSING',
         message: `command no-such-program not found on ${access.node}`,
       });
-      await expect(access.run(['/no/such', 'program'], ends)).rejects.toMatchObject({
+      await expect(access.run(['/no/such', 'program'], stdio)).rejects.toMatchObject({
         code: 'E_PROGRAM_MISSING',
       });
-      await expect(access.run(['/etc/passwd'], ends)).rejects.toMatchObject({
+      await expect(access.run(['/etc/passwd'], stdio)).rejects.toMatchObject({
         code: 'E_PROGRAM_UNFIT',
         message: expect.stringMatching(`^/etc/passwd on ${access.node} cannot be run`) as string,
       });
-      expect([ends.out(), ends.err()]).toEqual(['', '']);
+      expect([stdio.out(), stdio.err()]).toEqual(['', '']);
     });
 
     it('does not mistake exit code 127 for a missing program', async () => {
-      expect(await get().access.run(['sh', '-c', 'exit 127'], keptEnds())).toBe(127);
+      expect(await getFixture().access.run(['sh', '-c', 'exit 127'], keptEnds())).toBe(127);
     });
 
     it('forwards signals from the caller to the command', async () => {
-      const ends = keptEnds();
+      const stdio = keptEnds();
 
-      const running = get().access.run(['sh', '-c', 'echo ready; exec sleep 60'], ends);
-      await ends.said(/ready/);
-      ends.signal('SIGTERM');
+      const running = getFixture().access.run(['sh', '-c', 'echo ready; exec sleep 60'], stdio);
+      await stdio.said(/ready/);
+      stdio.signal('SIGTERM');
 
       expect(await running).toBe(143);
     });
 
     it('rejects the command if the node is not running', async () => {
-      await expect(get().stopped.run(['true'], keptEnds())).rejects.toMatchObject({
+      await expect(getFixture().stopped.run(['true'], keptEnds())).rejects.toMatchObject({
         code: 'E_FAILED',
         message: expect.stringMatching(/is killed: cannot run commands on it$/) as string,
         remedies: [expect.stringMatching(/^corral node start /) as string],
@@ -126,31 +134,35 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
 
   describe(`copying files on a ${name} node`, () => {
     /** Creates a directory with file modes and a symlink that copying must preserve. */
-    const sample = (): string => {
-      const folder = join(temporaryFolder(), 'sample');
-      mkdirSync(join(folder, 'sub'), { recursive: true });
-      writeFileSync(join(folder, 'plain'), 'text\n', { mode: 0o640 });
-      writeFileSync(join(folder, 'sub', 'tool'), '#!/bin/sh\n', { mode: 0o755 });
-      symlinkSync('../plain', join(folder, 'sub', 'link'));
-      return folder;
+    const createSampleDir = (): string => {
+      const dir = join(temporaryFolder(), 'sample');
+      mkdirSync(join(dir, 'sub'), { recursive: true });
+      writeFileSync(join(dir, 'plain'), 'text\n', { mode: 0o640 });
+      writeFileSync(join(dir, 'sub', 'tool'), '#!/bin/sh\n', { mode: 0o755 });
+      symlinkSync('../plain', join(dir, 'sub', 'link'));
+      return dir;
     };
-    const fresh = async (): Promise<string> => {
-      const ends = keptEnds();
+    const createNodeTempDir = async (): Promise<string> => {
+      const stdio = keptEnds();
       const script = 'd=${PWD%/}; mkdir -p "$d/tmp"; mktemp -d -p "$d/tmp"; echo "$d"';
-      await get().access.run(['sh', '-c', script], ends);
-      const [folder = '', cwd = ''] = ends.out().split('\n');
-      return folder.slice(cwd.length);
+      await getFixture().access.run(['sh', '-c', script], stdio);
+      const [dir = '', cwd = ''] = stdio.out().split('\n');
+      return dir.slice(cwd.length);
     };
-    const there = (path: string) => ({ side: get().access.files, path });
-    const local = (path: string) => ({ side: here, path });
+    const onNode = (path: string) => ({ side: getFixture().access.files, path });
+    const onHost = (path: string) => ({ side: hostFiles, path });
 
     it('preserves modes and symlinks when copying a directory in and out', async () => {
-      const [source, node, back] = [sample(), await fresh(), temporaryFolder()];
+      const [source, nodeDir, downloadDir] = [
+        createSampleDir(),
+        await createNodeTempDir(),
+        temporaryFolder(),
+      ];
 
-      await copyFiles(local(source), there(node));
-      await copyFiles(there(`${node}/sample`), local(back));
+      await copyFiles(onHost(source), onNode(nodeDir));
+      await copyFiles(onNode(`${nodeDir}/sample`), onHost(downloadDir));
 
-      const copy = join(back, 'sample');
+      const copy = join(downloadDir, 'sample');
       expect(readFileSync(join(copy, 'plain'), 'utf8')).toBe('text\n');
       expect(statSync(join(copy, 'plain')).mode & 0o777).toBe(0o640);
       expect(statSync(join(copy, 'sub', 'tool')).mode & 0o777).toBe(0o755);
@@ -158,98 +170,116 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
     });
 
     it('uses a target that does not exist as the name of the copy', async () => {
-      const [source, node, back] = [sample(), await fresh(), temporaryFolder()];
+      const [source, nodeDir, downloadDir] = [
+        createSampleDir(),
+        await createNodeTempDir(),
+        temporaryFolder(),
+      ];
 
-      await copyFiles(local(source), there(`${node}/renamed`));
-      await copyFiles(there(`${node}/renamed/plain`), local(join(back, 'other')));
-      await copyFiles(there(`${node}/renamed/sub/link`), local(join(back, 'link')));
+      await copyFiles(onHost(source), onNode(`${nodeDir}/renamed`));
+      await copyFiles(onNode(`${nodeDir}/renamed/plain`), onHost(join(downloadDir, 'other')));
+      await copyFiles(onNode(`${nodeDir}/renamed/sub/link`), onHost(join(downloadDir, 'link')));
 
-      expect(readFileSync(join(back, 'other'), 'utf8')).toBe('text\n');
-      expect(statSync(join(back, 'other')).mode & 0o777).toBe(0o640);
-      expect(readlinkSync(join(back, 'link'))).toBe('../plain');
+      expect(readFileSync(join(downloadDir, 'other'), 'utf8')).toBe('text\n');
+      expect(statSync(join(downloadDir, 'other')).mode & 0o777).toBe(0o640);
+      expect(readlinkSync(join(downloadDir, 'link'))).toBe('../plain');
     });
 
     it('copies the contents of SRC/. into a directory without changing its mode', async () => {
-      const [source, node] = [sample(), await fresh()];
-      const ends = keptEnds();
+      const [source, nodeDir] = [createSampleDir(), await createNodeTempDir()];
+      const stdio = keptEnds();
 
-      await copyFiles(local(`${source}/.`), there(node));
-      await copyFiles(local(join(source, 'plain')), there(`${node}/plain`));
+      await copyFiles(onHost(`${source}/.`), onNode(nodeDir));
+      await copyFiles(onHost(join(source, 'plain')), onNode(`${nodeDir}/plain`));
 
-      await get().access.files.kindOf(`${node}/sub/tool`, { follow: false });
-      expect(await get().access.files.kindOf(`${node}/plain`, { follow: false })).toBe('file');
-      expect(await get().access.files.kindOf(`${node}/sub`, { follow: false })).toBe('folder');
-      expect(await get().access.files.kindOf(`${node}/sub/link`, { follow: false })).toBe('link');
-      expect(await get().access.files.kindOf(`${node}/sub/link`, { follow: true })).toBe('file');
-      expect(await get().access.files.kindOf(`${node}/none`, { follow: true })).toBeUndefined();
-      await get().access.run(['sh', '-c', `stat -c %a ".${node}"`], ends);
-      expect(ends.out()).toBe('700\n');
+      await getFixture().access.files.kindOf(`${nodeDir}/sub/tool`, { follow: false });
+      expect(await getFixture().access.files.kindOf(`${nodeDir}/plain`, { follow: false })).toBe(
+        'file',
+      );
+      expect(await getFixture().access.files.kindOf(`${nodeDir}/sub`, { follow: false })).toBe(
+        'folder',
+      );
+      expect(await getFixture().access.files.kindOf(`${nodeDir}/sub/link`, { follow: false })).toBe(
+        'link',
+      );
+      expect(await getFixture().access.files.kindOf(`${nodeDir}/sub/link`, { follow: true })).toBe(
+        'file',
+      );
+      expect(
+        await getFixture().access.files.kindOf(`${nodeDir}/none`, { follow: true }),
+      ).toBeUndefined();
+      await getFixture().access.run(['sh', '-c', `stat -c %a ".${nodeDir}"`], stdio);
+      expect(stdio.out()).toBe('700\n');
     });
 
     it('packs and unpacks a tar archive in both directions', async () => {
-      const [source, node, back] = [sample(), await fresh(), temporaryFolder()];
+      const [source, nodeDir, downloadDir] = [
+        createSampleDir(),
+        await createNodeTempDir(),
+        temporaryFolder(),
+      ];
 
-      await unpackFiles(await packFiles(local(source)), there(node));
-      await unpackFiles(await packFiles(there(`${node}/sample`)), local(back));
+      await unpackFiles(await packFiles(onHost(source)), onNode(nodeDir));
+      await unpackFiles(await packFiles(onNode(`${nodeDir}/sample`)), onHost(downloadDir));
 
-      expect(readFileSync(join(back, 'sample', 'plain'), 'utf8')).toBe('text\n');
+      expect(readFileSync(join(downloadDir, 'sample', 'plain'), 'utf8')).toBe('text\n');
     });
 
     it('copies files from a node that is not running', async () => {
-      const { stopped } = get();
-      const back = temporaryFolder();
+      const { stopped } = getFixture();
+      const downloadDir = temporaryFolder();
 
-      await copyFiles({ side: stopped.files, path: '/etc/profile' }, local(back));
+      await copyFiles({ side: stopped.files, path: '/etc/profile' }, onHost(downloadDir));
 
-      expect(readFileSync(join(back, 'profile'), 'utf8')).not.toBe('');
+      expect(readFileSync(join(downloadDir, 'profile'), 'utf8')).not.toBe('');
     });
 
     it('copies files and directories to a node that is not running', async () => {
-      const { stopped } = get();
-      const [source, back] = [sample(), temporaryFolder()];
-      const rest = (path: string) => ({ side: stopped.files, path });
+      const { stopped } = getFixture();
+      const [source, downloadDir] = [createSampleDir(), temporaryFolder()];
+      const onStoppedNode = (path: string) => ({ side: stopped.files, path });
 
-      await copyFiles(local(source), rest('/put'));
-      await copyFiles(local(join(source, 'plain')), rest('/put/sub'));
-      await copyFiles(rest('/put/.'), local(back));
-      await copyFiles(rest('/put'), local(back));
-      await copyFiles(rest('/put/plain'), local(join(back, 'other')));
+      await copyFiles(onHost(source), onStoppedNode('/put'));
+      await copyFiles(onHost(join(source, 'plain')), onStoppedNode('/put/sub'));
+      await copyFiles(onStoppedNode('/put/.'), onHost(downloadDir));
+      await copyFiles(onStoppedNode('/put'), onHost(downloadDir));
+      await copyFiles(onStoppedNode('/put/plain'), onHost(join(downloadDir, 'other')));
 
-      expect(readFileSync(join(back, 'sub', 'plain'), 'utf8')).toBe('text\n');
-      expect(statSync(join(back, 'put', 'sub', 'tool')).mode & 0o777).toBe(0o755);
-      expect(readlinkSync(join(back, 'sub', 'link'))).toBe('../plain');
-      expect(readFileSync(join(back, 'other'), 'utf8')).toBe('text\n');
+      expect(readFileSync(join(downloadDir, 'sub', 'plain'), 'utf8')).toBe('text\n');
+      expect(statSync(join(downloadDir, 'put', 'sub', 'tool')).mode & 0o777).toBe(0o755);
+      expect(readlinkSync(join(downloadDir, 'sub', 'link'))).toBe('../plain');
+      expect(readFileSync(join(downloadDir, 'other'), 'utf8')).toBe('text\n');
       expect(await stopped.files.kindOf('/put/sub/link', { follow: true })).toBe('file');
       expect(await stopped.files.kindOf('/put/sub/link', { follow: false })).toBe('link');
       expect(await stopped.files.kindOf('/put/none', { follow: false })).toBeUndefined();
     });
 
     it('names the offending path when a copy fails', async () => {
-      const { access } = get();
-      const [source, node] = [sample(), await fresh()];
-      const plain = join(source, 'plain');
-      const message = async (work: Promise<void>): Promise<string> =>
-        work.then(
+      const { access } = getFixture();
+      const [source, nodeDir] = [createSampleDir(), await createNodeTempDir()];
+      const plainFile = join(source, 'plain');
+      const describeOutcome = async (promise: Promise<void>): Promise<string> =>
+        promise.then(
           () => 'done',
           (error: unknown) => `${(error as { code: string }).code} ${(error as Error).message}`,
         );
-      await copyFiles(local(plain), there(`${node}/plain`));
+      await copyFiles(onHost(plainFile), onNode(`${nodeDir}/plain`));
 
       expect([
-        await message(copyFiles(there('/no/such'), local(source))),
-        await message(copyFiles(local(plain), there(`${node}/none/x`))),
-        await message(copyFiles(local(plain), there(`${node}/none/`))),
-        await message(copyFiles(local(source), there(`${node}/plain`))),
-        await message(copyFiles(local(`${plain}/`), there(node))),
-        await message(unpackFiles(Readable.from([]), there(`${node}/plain`))),
-        await message(unpackFiles(Readable.from(['no archive']), there(node))),
+        await describeOutcome(copyFiles(onNode('/no/such'), onHost(source))),
+        await describeOutcome(copyFiles(onHost(plainFile), onNode(`${nodeDir}/none/x`))),
+        await describeOutcome(copyFiles(onHost(plainFile), onNode(`${nodeDir}/none/`))),
+        await describeOutcome(copyFiles(onHost(source), onNode(`${nodeDir}/plain`))),
+        await describeOutcome(copyFiles(onHost(`${plainFile}/`), onNode(nodeDir))),
+        await describeOutcome(unpackFiles(Readable.from([]), onNode(`${nodeDir}/plain`))),
+        await describeOutcome(unpackFiles(Readable.from(['no archive']), onNode(nodeDir))),
       ]).toEqual([
         `E_FAILED no such file or directory: ${access.node}:/no/such`,
-        `E_FAILED no such directory: ${access.node}:${node}/none`,
-        `E_FAILED no such directory: ${access.node}:${node}/none/`,
-        `E_FAILED ${access.node}:${node}/plain is not a directory: cannot overwrite it with the directory ${source}`,
-        `E_FAILED ${plain} is not a directory`,
-        `E_FAILED ${access.node}:${node}/plain is not a directory: an archive can only be extracted into a directory`,
+        `E_FAILED no such directory: ${access.node}:${nodeDir}/none`,
+        `E_FAILED no such directory: ${access.node}:${nodeDir}/none/`,
+        `E_FAILED ${access.node}:${nodeDir}/plain is not a directory: cannot overwrite it with the directory ${source}`,
+        `E_FAILED ${plainFile} is not a directory`,
+        `E_FAILED ${access.node}:${nodeDir}/plain is not a directory: an archive can only be extracted into a directory`,
         expect.stringMatching(/^E_FAILED cannot write \S+: tar: .*tar archive/) as string,
       ]);
     });
@@ -257,44 +287,46 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
 
   describe(`reading logs on a ${name} node`, () => {
     const texts = (lines: readonly LogLine[]): string[] => lines.map(({ text }) => text);
-    const at = (ms: number): string => new Date(ms).toISOString();
-    const line = (msg: string): string =>
-      JSON.stringify({ time: at(systemClock.wallTime()), level: 'info', msg });
-    const until = (source: LogSource, text: string): Promise<readonly LogLine[]> => {
-      const all: LogLine[] = [];
+    const toIsoTime = (ms: number): string => new Date(ms).toISOString();
+    const logLine = (msg: string): string =>
+      JSON.stringify({ time: toIsoTime(systemClock.wallTime()), level: 'info', msg });
+    const readUntil = (source: LogSource, text: string): Promise<readonly LogLine[]> => {
+      const received: LogLine[] = [];
       return poll(
         async () => {
-          all.push(...(await source.more()));
-          return all.some((one) => one.text.includes(text)) ? all : undefined;
+          received.push(...(await source.more()));
+          return received.some((entry) => entry.text.includes(text)) ? received : undefined;
         },
         { clock: systemClock, what: text, timeoutMs: 20_000 },
       );
     };
 
     it('returns JSON lines unchanged, with their node and timestamp', async () => {
-      const { access, say } = get();
-      const [one, two] = [line('one'), line('two')];
-      await say('whole.service', [one, two]);
+      const { access, say: writeLog } = getFixture();
+      const [first, second] = [logLine('one'), logLine('two')];
+      await writeLog('whole.service', [first, second]);
       const source = access.log({ unit: 'whole.service', follow: false });
 
       const lines = await source.more();
       source.close();
 
-      const ours = lines.filter(({ text }) => text.startsWith('{'));
-      expect(texts(ours)).toEqual([one, two]);
+      const jsonLines = lines.filter(({ text }) => text.startsWith('{'));
+      expect(texts(jsonLines)).toEqual([first, second]);
       expect([...new Set(lines.map(({ node }) => node))]).toEqual([access.node]);
-      expect(Math.abs(Date.parse(ours[0]!.time) - systemClock.wallTime())).toBeLessThan(60_000);
+      expect(Math.abs(Date.parse(jsonLines[0]!.time) - systemClock.wallTime())).toBeLessThan(
+        60_000,
+      );
       expect(source.seen).toBe(true);
     });
 
     it('returns each new line once when following a log', async () => {
-      const { access, say } = get();
-      await say('grows.service', [line('first')]);
+      const { access, say: writeLog } = getFixture();
+      await writeLog('grows.service', [logLine('first')]);
       const source = access.log({ unit: 'grows.service', follow: true });
 
-      const before = await until(source, 'first');
-      await say('grows.service', [line('second')]);
-      const after = await until(source, 'second');
+      const before = await readUntil(source, 'first');
+      await writeLog('grows.service', [logLine('second')]);
+      const after = await readUntil(source, 'second');
       source.close();
 
       const messages = [...before, ...after].filter(({ text }) => text.startsWith('{'));
@@ -305,17 +337,17 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
     });
 
     it('starts with the requested number of lines and then follows', async () => {
-      const { access, say } = get();
-      await say(
+      const { access, say: writeLog } = getFixture();
+      await writeLog(
         'long.service',
-        Array.from({ length: 30 }, (_, i) => line(`line ${i}`)),
+        Array.from({ length: 30 }, (_, i) => logLine(`line ${i}`)),
       );
-      const last = { count: 10 };
-      const source = access.log({ unit: 'long.service', follow: true, last });
+      const tail = { count: 10 };
+      const source = access.log({ unit: 'long.service', follow: true, last: tail });
 
       const before = await source.next();
-      await say('long.service', [line('news')]);
-      const after = await until(source, 'news');
+      await writeLog('long.service', [logLine('news')]);
+      const after = await readUntil(source, 'news');
       source.close();
 
       expect(before).toHaveLength(10);
@@ -323,8 +355,8 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
     });
 
     it('lists units that have a log, and returns nothing for others', async () => {
-      const { access, say } = get();
-      await say('named.service', [line('x')]);
+      const { access, say: writeLog } = getFixture();
+      await writeLog('named.service', [logLine('x')]);
       const source = access.log({ unit: 'none.service', follow: false });
 
       expect([await source.more(), source.seen]).toEqual([[], false]);
@@ -333,8 +365,8 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
     });
 
     it('returns the last lines of a log, oldest first', async () => {
-      const { access, say } = get();
-      await say('last.service', [line('one'), line('two'), line('three')]);
+      const { access, say: writeLog } = getFixture();
+      await writeLog('last.service', [logLine('one'), logLine('two'), logLine('three')]);
 
       const lines = await access.lastLines('last.service', 50);
 

@@ -6,8 +6,8 @@ import { mergeByTime, timeOf } from '../../../src/nodes/access/log-lines.js';
 import { LogTail } from '../../../src/nodes/process/log-tail.js';
 import { temporaryFolder } from '../../support/folder.js';
 
-const path = (): string => join(temporaryFolder(), 'a.log');
-const at = (second: number, msg: string): string =>
+const tempLogPath = (): string => join(temporaryFolder(), 'a.log');
+const jsonLine = (second: number, msg: string): string =>
   `{"time":"2026-01-01T00:00:0${second}.000Z","msg":"${msg}"}`;
 
 it('parses the timestamps of etcd log lines and converts them to UTC', () => {
@@ -23,18 +23,21 @@ it('parses the timestamps of etcd log lines and converts them to UTC', () => {
 });
 
 it('merges logs by time and keeps an untimed line with its predecessor', async () => {
-  const [one, two] = [path(), path()];
-  writeFileSync(one, `${at(1, 'a')}\n  stack of a\n${at(4, 'd')}\n`);
-  writeFileSync(two, `banner\n${at(2, 'b')}\n${at(3, 'c')}\n`);
+  const [firstLog, secondLog] = [tempLogPath(), tempLogPath()];
+  writeFileSync(firstLog, `${jsonLine(1, 'a')}\n  stack of a\n${jsonLine(4, 'd')}\n`);
+  writeFileSync(secondLog, `banner\n${jsonLine(2, 'b')}\n${jsonLine(3, 'c')}\n`);
 
-  const logs = await Promise.all([new LogTail('n1', one).more(), new LogTail('n2', two).more()]);
+  const logs = await Promise.all([
+    new LogTail('n1', firstLog).more(),
+    new LogTail('n2', secondLog).more(),
+  ]);
 
   expect(mergeByTime(logs).map(({ node, text }) => `${node} ${text}`)).toEqual([
     'n2 banner',
-    `n1 ${at(1, 'a')}`,
+    `n1 ${jsonLine(1, 'a')}`,
     'n1   stack of a',
-    `n2 ${at(2, 'b')}`,
-    `n2 ${at(3, 'c')}`,
-    `n1 ${at(4, 'd')}`,
+    `n2 ${jsonLine(2, 'b')}`,
+    `n2 ${jsonLine(3, 'c')}`,
+    `n1 ${jsonLine(4, 'd')}`,
   ]);
 });

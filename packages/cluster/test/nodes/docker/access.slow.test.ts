@@ -22,9 +22,9 @@ import type { StartedDockerRuntime } from '../../support/docker-runtime.js';
 import { alone } from '../../support/plan.js';
 import { containersHere } from './engine-here.js';
 
-const here = await containersHere();
+const containers = await containersHere();
 const home = mkdtempSync(join(tmpdir(), 'corral-access-'));
-const own = ensureSshKey(join(home, 'own'));
+const authorizedKey = ensureSshKey(join(home, 'own'));
 const central = alone(`  # The port of a socket unit is published even if nothing listens on it.
   units:
     - name: opens.socket
@@ -32,14 +32,18 @@ const central = alone(`  # The port of a socket unit is published even if nothin
         [Socket]
         ListenStream=2375
 ssh_authorized_keys:
-  - ${own.publicKey.trim()}
+  - ${authorizedKey.publicKey.trim()}
 `);
-let world: StartedDockerRuntime;
+let fixture: StartedDockerRuntime;
 let nodes: readonly NodeHandle[] = [];
 
-const open = (name: string, nodeState: NodeState, container: string | null = null): NodeAccess => {
-  const { plan, state } = world;
-  const node = stoppedStatus(plan).nodes.find((one) => one.name === name);
+const openNode = (
+  name: string,
+  nodeState: NodeState,
+  container: string | null = null,
+): NodeAccess => {
+  const { plan, state } = fixture;
+  const node = stoppedStatus(plan).nodes.find((candidate) => candidate.name === name);
   return openAccess({
     state,
     plan,
@@ -47,117 +51,117 @@ const open = (name: string, nodeState: NodeState, container: string | null = nul
     environment: process.env,
   });
 };
-const run = (...words: readonly string[]): ReturnType<typeof execIn> =>
-  execIn(here!.engine, engineName(keyOf(world.state), 'n1'), words);
+const run = (...args: readonly string[]): ReturnType<typeof execIn> =>
+  execIn(containers!.engine, engineName(keyOf(fixture.state), 'n1'), args);
 
 beforeAll(async () => {
-  if (here === undefined) return;
+  if (containers === undefined) return;
   const spec = { name: `access-${process.pid}`, central: 1, workers: 1, ignoreUnknown: false };
-  world = await startDockerRuntime(here.engine, { ...spec, cloudConfigs: { central } });
-  nodes = world.plan.nodes.map((node) => world.runtime.create(node));
+  fixture = await startDockerRuntime(containers.engine, { ...spec, cloudConfigs: { central } });
+  nodes = fixture.plan.nodes.map((node) => fixture.runtime.create(node));
   await nodes[0]!.start();
   // A worker that finds no cluster never finishes starting, so kill it as soon as it runs.
   const worker = nodes[1]!;
   const starting = worker.start().catch(() => undefined);
-  const isThere = async (): Promise<true | undefined> =>
+  const isRunning = async (): Promise<true | undefined> =>
     (await worker.inspect({ units: false })).state === 'running' ? true : undefined;
-  await poll(isThere, { clock: systemClock, what: 'the worker to run', timeoutMs: 60_000 });
+  await poll(isRunning, { clock: systemClock, what: 'the worker to run', timeoutMs: 60_000 });
   await worker.kill();
   await starting;
 });
 
 afterAll(async () => {
-  if (here !== undefined) await world[Symbol.asyncDispose]();
+  if (containers !== undefined) await fixture[Symbol.asyncDispose]();
   rmSync(home, { recursive: true, force: true });
 });
 
-if (here !== undefined) {
+if (containers !== undefined) {
   describeAccess('docker', () => ({
-    access: open('n1', 'running'),
+    access: openNode('n1', 'running'),
     // The worker was killed before it started serving.
-    stopped: open('w1', 'killed'),
+    stopped: openNode('w1', 'killed'),
     say: async (unit, lines) => {
       const script = lines.map((line) => `echo '${line}'`).join('; ');
-      const words = ['systemd-run', '-q', '--wait', `--unit=${unit}`, 'sh', '-c', script];
-      const { code, stderr } = await run(...words);
+      const args = ['systemd-run', '-q', '--wait', `--unit=${unit}`, 'sh', '-c', script];
+      const { code, stderr } = await run(...args);
       expect(code, stderr).toBe(0);
       await run('journalctl', '--sync');
     },
   }));
 }
 
-describe.runIf(here !== undefined)('running a command in a container', () => {
+describe.runIf(containers !== undefined)('running a command in a container', () => {
   /** Creates a fake terminal of 100 columns that captures its output. */
-  const terminal = () => {
-    const raw: boolean[] = [];
+  const createFakeTerminal = () => {
+    const rawModeCalls: boolean[] = [];
     const stdin = Object.assign(new PassThrough(), {
       isTTY: true,
-      setRawMode: (on: boolean) => raw.push(on),
+      setRawMode: (isRaw: boolean) => rawModeCalls.push(isRaw),
     });
-    const kept = keptEnds(stdin);
-    const stdout = Object.assign(kept.stdout, { isTTY: true, columns: 100, rows: 40 });
-    const ends: Ends = { stdin, stdout, stderr: kept.stderr };
-    return { ends, stdin, stdout, raw, kept };
+    const captured = keptEnds(stdin);
+    const stdout = Object.assign(captured.stdout, { isTTY: true, columns: 100, rows: 40 });
+    const stdio: Ends = { stdin, stdout, stderr: captured.stderr };
+    return { ends: stdio, stdin, stdout, raw: rawModeCalls, kept: captured };
   };
 
   it('allocates a terminal, enables raw mode and forwards size changes', async () => {
-    const { ends, stdin, stdout, raw, kept } = terminal();
+    const { ends: stdio, stdin, stdout, raw: rawModeCalls, kept: captured } = createFakeTerminal();
     const script =
       'tty; echo $TERM; while :; do stty size; read line || exit 3; ' +
       'test "$line" != end || exit 4; done';
 
     // The program starts before Docker can set its terminal size, so poll until it reports the size.
-    const knows = (size: string): Promise<true> =>
+    const waitForSize = (size: string): Promise<true> =>
       poll(
         async () => {
           stdin.write('\n');
           await systemClock.sleep(100);
-          return kept.out().includes(`${size}\r\n`) ? true : undefined;
+          return captured.out().includes(`${size}\r\n`) ? true : undefined;
         },
         { clock: systemClock, what: `the size ${size}`, timeoutMs: 20_000 },
       );
 
-    const running = open('n1', 'running').run(['sh', '-c', script], ends);
-    await kept.said(/\d+ \d+\r\n/);
-    await knows('40 100');
-    const during = [...raw];
+    const running = openNode('n1', 'running').run(['sh', '-c', script], stdio);
+    await captured.said(/\d+ \d+\r\n/);
+    await waitForSize('40 100');
+    const rawModeWhileRunning = [...rawModeCalls];
     Object.assign(stdout, { columns: 120, rows: 50 });
     stdout.emit('resize');
-    await knows('50 120');
+    await waitForSize('50 120');
     stdin.write('end\n');
 
     expect(await running).toBe(4);
-    expect(kept.out()).toMatch(/^\/dev\/pts\/\d+\r\n/);
-    expect([during, raw]).toEqual([[true], [true, false]]);
+    expect(captured.out()).toMatch(/^\/dev\/pts\/\d+\r\n/);
+    expect([rawModeWhileRunning, rawModeCalls]).toEqual([[true], [true, false]]);
     expect(stdout.listenerCount('resize')).toBe(0);
   });
 
   it('forwards Ctrl-C to the shell and returns the shell exit code', async () => {
-    const { ends, stdin, kept } = terminal();
+    const { ends: stdio, stdin, kept: captured } = createFakeTerminal();
 
-    const shell = open('n1', 'running').shell(ends);
-    await kept.said(/n1:~# /);
+    const shell = openNode('n1', 'running').shell(stdio);
+    await captured.said(/n1:~# /);
     stdin.write("sh -c 'echo at $PWD; exec sleep 60'\n");
-    await kept.said(/\r\n.*at \/root\r\n/s);
+    await captured.said(/\r\n.*at \/root\r\n/s);
     stdin.write('\u0003');
     // Wait for the next prompt, because input typed before it is discarded.
-    await kept.said(/\^C[^]*n1:~# /);
+    await captured.said(/\^C[^]*n1:~# /);
     stdin.write('echo $?; exit 6\n');
 
     expect(await shell).toBe(6);
-    expect(kept.out()).toContain('130\r\n');
+    expect(captured.out()).toContain('130\r\n');
   });
 
   it('runs as root with the login environment', async () => {
-    const ends = keptEnds();
+    const stdio = keptEnds();
 
-    await open('n1', 'running').run(['sh', '-c', 'id -u; pwd; etcdctl cluster-health'], ends);
+    await openNode('n1', 'running').run(['sh', '-c', 'id -u; pwd; etcdctl cluster-health'], stdio);
 
-    expect(ends.out(), ends.err()).toMatch(/^0\n\/\nmember .*cluster is healthy\n$/s);
+    expect(stdio.out(), stdio.err()).toMatch(/^0\n\/\nmember .*cluster is healthy\n$/s);
   });
 
   it('copies files into a tmpfs mount', async () => {
-    const access = open('n1', 'running');
+    const access = openNode('n1', 'running');
     const file = join(home, 'file');
     writeFileSync(file, 'text\n');
 
@@ -170,12 +174,12 @@ describe.runIf(here !== undefined)('running a command in a container', () => {
   });
 });
 
-describe.runIf(here !== undefined)('the journal of a container', () => {
+describe.runIf(containers !== undefined)('the journal of a container', () => {
   it('prefixes plain-text messages with their time and source', async () => {
     await run('systemd-run', '-q', '--wait', '--unit=plain.service', 'echo', 'hello there');
     await run('journalctl', '--sync');
 
-    const lines = await open('n1', 'running').lastLines('plain.service', 50);
+    const lines = await openNode('n1', 'running').lastLines('plain.service', 50);
 
     expect(lines.filter((text) => !text.includes(' systemd[1]: '))).toEqual([
       expect.stringMatching(/^\d{4}-\d\d-\d\dT[\d:.]+Z echo\[\d+\]: hello there$/),
@@ -183,18 +187,18 @@ describe.runIf(here !== undefined)('the journal of a container', () => {
   });
 
   it('can be read if the node stopped after its status was taken', async () => {
-    const [late, known] = await Promise.all(
-      (['running', 'killed'] as const).map((seen) => open('w1', seen).loggedUnits()),
+    const [withStaleState, withCurrentState] = await Promise.all(
+      (['running', 'killed'] as const).map((nodeState) => openNode('w1', nodeState).loggedUnits()),
     );
 
-    expect(late).toEqual(known);
+    expect(withStaleState).toEqual(withCurrentState);
   });
 
   it.each([
     ['n1', 'running'],
     ['w1', 'killed'],
   ] as const)('throws if journalctl fails (%s, %s)', async (name, nodeState) => {
-    await expect(open(name, nodeState).lastLines('etcd2.service', NaN)).rejects.toMatchObject({
+    await expect(openNode(name, nodeState).lastLines('etcd2.service', NaN)).rejects.toMatchObject({
       code: 'E_FAILED',
       message: expect.stringMatching(
         new RegExp(`^cannot read the journal of ${name}: journalctl exited with 1: .*NaN`),
@@ -203,9 +207,9 @@ describe.runIf(here !== undefined)('the journal of a container', () => {
   });
 
   it('stops journalctl in the node when the follower is closed', async () => {
-    const source = open('n1', 'running').log({ unit: 'etcd2.service', follow: true });
+    const source = openNode('n1', 'running').log({ unit: 'etcd2.service', follow: true });
     await source.more();
-    const during = await poll(
+    const countWhileFollowing = await poll(
       async () => {
         const { stdout } = await run('pgrep', '-c', 'journalctl');
         return stdout.trim() === '0' ? undefined : stdout.trim();
@@ -214,87 +218,90 @@ describe.runIf(here !== undefined)('the journal of a container', () => {
     );
 
     source.close();
-    const after = await poll(
+    const countAfterClose = await poll(
       async () => ((await run('pgrep', '-c', 'journalctl')).stdout.trim() === '0' ? 0 : undefined),
       { clock: systemClock, what: 'journalctl to exit', timeoutMs: 10_000 },
     );
 
-    expect([during, after]).toEqual(['1', 0]);
+    expect([countWhileFollowing, countAfterClose]).toEqual(['1', 0]);
   });
 });
 
-describe.runIf(here !== undefined)('ssh and Docker access from the host', () => {
+describe.runIf(containers !== undefined)('ssh and Docker access from the host', () => {
   it('logs in as core with the cluster key and a per-node host key alias', async () => {
-    const target = await open('n1', 'running', 'abc').ssh();
-    const ends = keptEnds();
-    const words = ['ssh', '-F', 'none', '-i', target.identityFile ?? '', '-o', 'BatchMode=yes'];
-    words.push('-o', `UserKnownHostsFile=${target.knownHostsFile}`);
-    words.push('-o', `HostKeyAlias=${target.alias}`, '-o', 'StrictHostKeyChecking=accept-new');
-    words.push('-p', String(target.port), '-l', target.user, target.host, 'id -un; exit 9');
+    const target = await openNode('n1', 'running', 'abc').ssh();
+    const stdio = keptEnds();
+    const args = ['ssh', '-F', 'none', '-i', target.identityFile ?? '', '-o', 'BatchMode=yes'];
+    args.push('-o', `UserKnownHostsFile=${target.knownHostsFile}`);
+    args.push('-o', `HostKeyAlias=${target.alias}`, '-o', 'StrictHostKeyChecking=accept-new');
+    args.push('-p', String(target.port), '-l', target.user, target.host, 'id -un; exit 9');
 
-    const code = await runHere(words, ends, { cwd: '/', env: process.env, where: 'here' });
+    const code = await runHere(args, stdio, { cwd: '/', env: process.env, where: 'here' });
 
-    expect([code, ends.out()], ends.err()).toEqual([9, 'core\n']);
+    expect([code, stdio.out()], stdio.err()).toEqual([9, 'core\n']);
     expect(target).toMatchObject({
       host: '127.0.0.1',
-      alias: `${world.plan.name}.n1.abc`,
-      knownHostsFile: join(world.state.folder, 'ssh', 'known_hosts'),
+      alias: `${fixture.plan.name}.n1.abc`,
+      knownHostsFile: join(fixture.state.folder, 'ssh', 'known_hosts'),
     });
   });
 
   it('accepts an ssh key from the cloud-config and rejects an unknown key', async () => {
-    const { host, port, user } = await open('n1', 'running').ssh();
-    const stranger = ensureSshKey(join(home, 'stranger'));
+    const { host, port, user } = await openNode('n1', 'running').ssh();
+    const unknownKey = ensureSshKey(join(home, 'stranger'));
     const settings = ['BatchMode=yes', 'IdentitiesOnly=yes', 'StrictHostKeyChecking=no'];
-    const options = [...settings, 'UserKnownHostsFile=/dev/null'].flatMap((one) => ['-o', one]);
-    const login = (folder: string): Promise<number> => {
-      const key = join(home, folder, 'ssh', 'id_ed25519');
-      const words = ['ssh', '-F', 'none', '-i', key, ...options];
-      const place = ['-p', String(port), '-l', user, host, 'exit 9'];
-      return runHere([...words, ...place], keptEnds(), { cwd: '/', env: {}, where: 'here' });
+    const options = [...settings, 'UserKnownHostsFile=/dev/null'].flatMap((setting) => [
+      '-o',
+      setting,
+    ]);
+    const login = (keyDir: string): Promise<number> => {
+      const key = join(home, keyDir, 'ssh', 'id_ed25519');
+      const args = ['ssh', '-F', 'none', '-i', key, ...options];
+      const destination = ['-p', String(port), '-l', user, host, 'exit 9'];
+      return runHere([...args, ...destination], keptEnds(), { cwd: '/', env: {}, where: 'here' });
     };
 
-    expect(stranger.publicKey).not.toBe(own.publicKey);
+    expect(unknownKey.publicKey).not.toBe(authorizedKey.publicKey);
     expect([await login('own'), await login('stranger')]).toEqual([9, 255]);
   });
 
   it('rejects ssh and Docker access to a paused or killed node', async () => {
-    await expect(open('n1', 'paused').ssh()).rejects.toMatchObject({ code: 'E_FAILED' });
-    await expect(open('n1', 'killed').dockerHost()).rejects.toMatchObject({ code: 'E_FAILED' });
+    await expect(openNode('n1', 'paused').ssh()).rejects.toMatchObject({ code: 'E_FAILED' });
+    await expect(openNode('n1', 'killed').dockerHost()).rejects.toMatchObject({ code: 'E_FAILED' });
   });
 
   it('returns the published port of 2375 as DOCKER_HOST', async () => {
-    const port = world.plan.nodes[0]!.published?.['2375'];
+    const port = fixture.plan.nodes[0]!.published?.['2375'];
 
-    expect(await open('n1', 'running').dockerHost()).toBe(`tcp://127.0.0.1:${port}`);
+    expect(await openNode('n1', 'running').dockerHost()).toBe(`tcp://127.0.0.1:${port}`);
   });
 
   it('explains how to publish port 2375 if it is not published', async () => {
-    await expect(open('w1', 'running').dockerHost()).rejects.toMatchObject({
+    await expect(openNode('w1', 'running').dockerHost()).rejects.toMatchObject({
       code: 'E_NODE_LACKS',
       message: 'port 2375 of w1 is not published: the node has no Docker daemon listening on it',
       remedies: [
         "add a socket unit that listens on 2375 to the node's cloud-config",
-        `corral shell w1 -n ${world.plan.name}`,
+        `corral shell w1 -n ${fixture.plan.name}`,
       ],
     });
   });
 });
 
 // This test must run last, because it kills the node.
-it.runIf(here !== undefined)(
+it.runIf(containers !== undefined)(
   'reads the log of a killed node and resumes following after a restart',
   async () => {
-    const source = open('n1', 'running').log({ unit: 'etcd2.service', follow: true });
-    const first = await source.more();
+    const source = openNode('n1', 'running').log({ unit: 'etcd2.service', follow: true });
+    const linesBefore = await source.more();
     await nodes[0]!.kill();
 
-    const dead = open('n1', 'killed');
-    const whole = dead.log({ unit: 'etcd2.service', follow: false });
-    const read = await whole.more();
-    const last = await dead.lastLines('etcd2.service', 1);
+    const killedNode = openNode('n1', 'killed');
+    const snapshot = killedNode.log({ unit: 'etcd2.service', follow: false });
+    const allLines = await snapshot.more();
+    const last = await killedNode.lastLines('etcd2.service', 1);
     await nodes[0]!.start();
-    const next = await poll(
+    const linesAfterRestart = await poll(
       async () => {
         const lines = await source.more();
         return lines.length > 0 ? lines : undefined;
@@ -303,9 +310,9 @@ it.runIf(here !== undefined)(
     );
     source.close();
 
-    expect(first.length).toBeGreaterThan(3);
-    expect(read.slice(0, first.length)).toEqual(first);
-    expect(last).toEqual([read.at(-1)!.text]);
-    expect(first.map(({ text }) => text)).not.toContain(next[0]!.text);
+    expect(linesBefore.length).toBeGreaterThan(3);
+    expect(allLines.slice(0, linesBefore.length)).toEqual(linesBefore);
+    expect(last).toEqual([allLines.at(-1)!.text]);
+    expect(linesBefore.map(({ text }) => text)).not.toContain(linesAfterRestart[0]!.text);
   },
 );

@@ -14,10 +14,10 @@ import { containersHere } from './engine-here.js';
 import { startNode } from './node-here.js';
 import type { Node } from './node-here.js';
 
-const here = await containersHere();
-const folder = mkdtempSync(join(tmpdir(), 'corral-applied-'));
+const containers = await containersHere();
+const tempDir = mkdtempSync(join(tmpdir(), 'corral-applied-'));
 const keys = { core: generateSshKey('core'), ada: generateSshKey('ada') };
-const hash =
+const passwordHash =
   '$6$corral$kBTDFl767YT68SG2ZBh/4FURRRtI0AD49YXmkaTHexVXj3FvOwoskMc87avGL1vpeRhaS7F/8T54BA/g9GxNl/';
 const service = `[Service]
           ExecStart=/bin/sleep infinity
@@ -32,14 +32,14 @@ ssh_authorized_keys:
   - ${keys.core.publicKey}
 users:
   - name: core
-    passwd: ${hash}
+    passwd: ${passwordHash}
   - name: ada
     gecos: Ada Lovelace
     homedir: /srv/ada
     primary-group: wheel
     groups: [sudo, docker]
     shell: /bin/sh
-    passwd: ${hash}
+    passwd: ${passwordHash}
     ssh_authorized_keys:
       - ${keys.ada.publicKey}
   - name: batch
@@ -91,19 +91,19 @@ coreos:
 let node: Node;
 
 beforeAll(async () => {
-  if (here === undefined) return;
-  node = await startNode(here, cloudConfig);
+  if (containers === undefined) return;
+  node = await startNode(containers, cloudConfig);
   await node.ask('/usr/lib/corral/wait-ready');
 }, 180_000);
 
 afterAll(async () => {
-  if (here !== undefined) await node[Symbol.asyncDispose]();
-  rmSync(folder, { recursive: true, force: true });
+  if (containers !== undefined) await node[Symbol.asyncDispose]();
+  rmSync(tempDir, { recursive: true, force: true });
 });
 
 /** Runs a command over ssh with only that user's key, and returns its stdout. */
-async function asUser(user: keyof typeof keys, command: string): Promise<string> {
-  const key = join(folder, user);
+async function sshAs(user: keyof typeof keys, command: string): Promise<string> {
+  const key = join(tempDir, user);
   writeFileSync(key, keys[user].privateText, { mode: 0o600 });
   const options = [
     'BatchMode=yes',
@@ -112,28 +112,40 @@ async function asUser(user: keyof typeof keys, command: string): Promise<string>
     'StrictHostKeyChecking=no',
     'UserKnownHostsFile=/dev/null',
   ].flatMap((option) => ['-o', option]);
-  const place = ['-F', '/dev/null', '-i', key, '-p', String(node.sshPort), `${user}@127.0.0.1`];
-  return (await promisify(execFile)('ssh', [...options, ...place, command])).stdout;
+  const connectionArgs = [
+    '-F',
+    '/dev/null',
+    '-i',
+    key,
+    '-p',
+    String(node.sshPort),
+    `${user}@127.0.0.1`,
+  ];
+  return (await promisify(execFile)('ssh', [...options, ...connectionArgs, command])).stdout;
 }
 
-describe.runIf(here !== undefined)('a cloud-config on a container node', () => {
+describe.runIf(containers !== undefined)('a cloud-config on a container node', () => {
   it('creates users who can log in with their ssh keys', async () => {
-    const tables = await node.ask('sh', '-c', 'getent passwd core ada batch; id -nG ada; ls /home');
+    const accounts = await node.ask(
+      'sh',
+      '-c',
+      'getent passwd core ada batch; id -nG ada; ls /home',
+    );
     const shadow = await node.ask('getent', 'shadow', 'core', 'ada', 'batch');
 
-    expect(await asUser('core', 'id -un; sudo -n id -un')).toBe('core\nroot\n');
-    expect(await asUser('ada', 'id -un; id -gn; pwd; sudo -n id -un')).toBe(
+    expect(await sshAs('core', 'id -un; sudo -n id -un')).toBe('core\nroot\n');
+    expect(await sshAs('ada', 'id -un; id -gn; pwd; sudo -n id -un')).toBe(
       'ada\nwheel\n/srv/ada\nroot\n',
     );
-    expect(tables.replace(/:\d+:\d+:/g, ':')).toBe(`core:x::/home/core:/bin/bash
+    expect(accounts.replace(/:\d+:\d+:/g, ':')).toBe(`core:x::/home/core:/bin/bash
 ada:x:Ada Lovelace:/srv/ada:/bin/sh
 batch:x::/home/batch:/bin/bash
 wheel sudo docker
 core
 `);
     expect(shadow.split('\n').map((line) => line.split(':')[1])).toEqual([
-      hash,
-      hash,
+      passwordHash,
+      passwordHash,
       '*',
       undefined,
     ]);
@@ -141,15 +153,15 @@ core
 
   it('starts, enables and masks units, and applies drop-ins', async () => {
     const properties = ['Id', 'LoadState', 'UnitFileState', 'ActiveState'];
-    const stateOf = async (unit: string): Promise<string> => {
-      const shown = await node.ask('systemctl', 'show', `--property=${properties.join()}`, unit);
-      const values = new Map(shown.split('\n').map((line) => line.split('=') as [string, string]));
+    const readUnitState = async (unit: string): Promise<string> => {
+      const output = await node.ask('systemctl', 'show', `--property=${properties.join()}`, unit);
+      const values = new Map(output.split('\n').map((line) => line.split('=') as [string, string]));
       return properties.map((name) => values.get(name)).join(' ');
     };
     const units = ['started', 'enabled', 'until-reboot', 'rpcbind'];
     const limit = await node.ask('systemctl', 'show', '-P', 'LimitNOFILE', 'etcd2.service');
 
-    expect(await Promise.all(units.map((unit) => stateOf(`${unit}.service`)))).toEqual([
+    expect(await Promise.all(units.map((unit) => readUnitState(`${unit}.service`)))).toEqual([
       'started.service loaded disabled active',
       'enabled.service loaded enabled inactive',
       'until-reboot.service loaded enabled-runtime inactive',
@@ -175,16 +187,16 @@ core
   });
 
   it('restores the flushed node address when systemd-networkd restarts', async () => {
-    const look = 'ip -brief -4 address show eth0; ip route show default';
-    const before = await node.ask('sh', '-c', look);
+    const showNetwork = 'ip -brief -4 address show eth0; ip route show default';
+    const before = await node.ask('sh', '-c', showNetwork);
 
     // This is the usual way to switch a machine from DHCP to a static address.
     await node.ask('sh', '-c', 'ip link set eth0 down; ip address flush dev eth0');
     await node.ask('systemctl', 'restart', 'systemd-networkd');
 
     expect(before).toMatch(/^eth0\S* +UP +\d.*\ndefault via /);
-    expect(await node.ask('sh', '-c', look)).toBe(before);
-    expect(await asUser('core', 'id -un')).toBe('core\n');
+    expect(await node.ask('sh', '-c', showNetwork)).toBe(before);
+    expect(await sshAs('core', 'id -un')).toBe('core\n');
   });
 
   it('applies the network configuration of a config drive', async () => {
@@ -195,15 +207,15 @@ core
       ip link add lan1 type veth peer name lan2 && ip link set lan2 up && ip link set lan1 up
       coreos-cloudinit -from-configdrive=/run/drive -convert-netconf=debian`;
 
-    const said = await node.ask('sh', '-c', script);
+    const output = await node.ask('sh', '-c', script);
     // Poll instead of using systemd-networkd-wait-online, which would also wait for an IPv6 router.
-    const isThere = async (): Promise<true | undefined> =>
+    const hasAddress = async (): Promise<true | undefined> =>
       /^lan1@lan2 +UP +192\.0\.2\.7\/24 *$/m.test(
         await node.ask('ip', '-brief', '-4', 'address'),
       ) || undefined;
-    await poll(isThere, { clock: systemClock, what: 'the address', timeoutMs: 30_000 });
+    await poll(hasAddress, { clock: systemClock, what: 'the address', timeoutMs: 30_000 });
 
-    expect(said).toContain('Taking down interface "lan1"\n');
+    expect(output).toContain('Taking down interface "lan1"\n');
   });
 
   it('shows CoreOS in the login banners and no distribution in the ssh greeting', async () => {

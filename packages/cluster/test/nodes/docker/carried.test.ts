@@ -8,9 +8,16 @@ import { archiveOf, pickEntries } from '../../../src/nodes/docker/archive/tar.js
 
 it('groups the changed files into archives that contain no volume', () => {
   const changed = ['/etc', '/etc/own', '/etc/hosts', '/etc/resolv.conf', '/usr/bin/own', '/run/x'];
-  const inVar = ['/var', '/var/lib', '/var/lib/docker', '/var/lib/own', '/var/lib/own/a', '/var/x'];
+  const changedInVar = [
+    '/var',
+    '/var/lib',
+    '/var/lib/docker',
+    '/var/lib/own',
+    '/var/lib/own/a',
+    '/var/x',
+  ];
   const changes = [
-    ...[...changed, ...inVar].map((Path) => ({ Path, Kind: 1 })),
+    ...[...changed, ...changedInVar].map((Path) => ({ Path, Kind: 1 })),
     ...['/etc/gone', '/usr/gone'].map((Path) => ({ Path, Kind: 2 })),
   ];
 
@@ -38,59 +45,61 @@ it('groups the changed files into archives that contain no volume', () => {
 });
 
 it('copies the selected entries unchanged from an archive that arrives in chunks', async () => {
-  const long = `${'folder/'.repeat(40)}ü`;
-  const large = randomBytes(70_000);
+  const longName = `${'folder/'.repeat(40)}ü`;
+  const largeContent = randomBytes(70_000);
   const archive = pack();
   archive.entry({ name: 'folder/', type: 'directory', mode: 0o1777 });
   archive.entry({ name: 'other' }, randomBytes(513));
   archive.entry(
-    { name: long, uid: 7, mtime: new Date(5000), pax: { 'SCHILY.xattr.a': 'b' } },
-    large,
+    { name: longName, uid: 7, mtime: new Date(5000), pax: { 'SCHILY.xattr.a': 'b' } },
+    largeContent,
   );
-  archive.entry({ name: `${long}-not` }, 'no');
-  archive.entry({ name: 'link', type: 'link', linkname: long });
+  archive.entry({ name: `${longName}-not` }, 'no');
+  archive.entry({ name: 'link', type: 'link', linkname: longName });
   archive.entry({ name: 'behind' }, 'no');
   archive.finalize();
-  const whole: Buffer[] = [];
-  for await (const piece of archive) whole.push(piece as Buffer);
-  const bytes = Buffer.concat(whole);
-  let read = 0;
-  async function* pieces(): AsyncGenerator<Buffer, void> {
-    for (; read < bytes.length; read += 777)
-      yield await Promise.resolve(bytes.subarray(read, read + 777));
+  const chunks: Buffer[] = [];
+  for await (const chunk of archive) chunks.push(chunk as Buffer);
+  const bytes = Buffer.concat(chunks);
+  let bytesRead = 0;
+  async function* readInChunks(): AsyncGenerator<Buffer, void> {
+    for (; bytesRead < bytes.length; bytesRead += 777)
+      yield await Promise.resolve(bytes.subarray(bytesRead, bytesRead + 777));
   }
 
-  const picked = Readable.from(archiveOf(pickEntries(pieces(), new Set(['folder', long, 'link']))));
-  const seen: unknown[] = [];
+  const picked = Readable.from(
+    archiveOf(pickEntries(readInChunks(), new Set(['folder', longName, 'link']))),
+  );
+  const entries: unknown[] = [];
   for await (const entry of picked.pipe(extract())) {
     const content: Buffer[] = [];
-    for await (const piece of entry as AsyncIterable<Buffer>) content.push(piece);
+    for await (const chunk of entry as AsyncIterable<Buffer>) content.push(chunk);
     const { name, uid, mode, pax, linkname } = entry.header;
-    seen.push([
+    entries.push([
       name,
       uid,
       mode,
       (pax as Record<string, string> | null)?.['SCHILY.xattr.a'],
       linkname,
-      Buffer.concat(content).equals(large),
+      Buffer.concat(content).equals(largeContent),
     ]);
   }
 
-  expect(seen).toEqual([
+  expect(entries).toEqual([
     ['folder/', 0, 0o1777, undefined, null, false],
-    [long, 7, 0o644, 'b', null, true],
-    ['link', 0, 0o644, undefined, long, false],
+    [longName, 7, 0o644, 'b', null, true],
+    ['link', 0, 0o644, undefined, longName, false],
   ]);
-  expect(read).toBeLessThan(bytes.length - 1024);
+  expect(bytesRead).toBeLessThan(bytes.length - 1024);
 });
 
 it('rejects a truncated archive', async () => {
-  const cut = async (): Promise<void> => {
-    const nothing = (async function* (): AsyncGenerator<Buffer, void> {
+  const readTruncated = async (): Promise<void> => {
+    const truncated = (async function* (): AsyncGenerator<Buffer, void> {
       yield await Promise.resolve(Buffer.alloc(100, 1));
     })();
-    for await (const piece of pickEntries(nothing, new Set(['a']))) expect(piece).toBeDefined();
+    for await (const chunk of pickEntries(truncated, new Set(['a']))) expect(chunk).toBeDefined();
   };
 
-  await expect(cut()).rejects.toThrow('the archive is truncated');
+  await expect(readTruncated()).rejects.toThrow('the archive is truncated');
 });

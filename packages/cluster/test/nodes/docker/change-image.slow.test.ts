@@ -7,19 +7,19 @@ import { startDockerRuntime } from '../../support/docker-runtime.js';
 import type { StartedDockerRuntime } from '../../support/docker-runtime.js';
 import { containersHere } from './engine-here.js';
 
-const here = await containersHere();
+const containers = await containersHere();
 const name = `image-${process.pid}`;
-const other = `corral/node:test-${randomUUID().slice(0, 8)}`;
+const otherImage = `corral/node:test-${randomUUID().slice(0, 8)}`;
 
 /** Lists the node's files, except for those that each start rewrites and the timestamps of their directories. */
-const look = `
+const snapshotScript = `
   cd / && find home opt root srv var/lib/own -printf '%p %y %m %U:%G %n %l %Ts\\n' | sort
   find etc -printf '%p %y %m %U:%G %l\\n' | grep -v corral | sort
   find opt etc var/lib/own -type f ! -path '*corral*' ! -path etc/resolv.conf -exec sha256sum {} + | sort
   getcap -r /opt`;
 
 /** Makes changes on the node that are hard to migrate, such as hard links, capabilities and deletions. */
-const change = `
+const modifyScript = `
   set -e
   mkdir -p /opt/own/empty "/opt/own/with space" /var/lib/own /srv/link-target
   echo one >/opt/own/one; ln /opt/own/one "/opt/own/with space/same"; ln -s ../one /opt/own/empty/link
@@ -37,31 +37,31 @@ b"
   systemctl -q enable own.service`;
 
 // Provide placeholders, because vitest runs the body of `describe` even if it is skipped.
-const { engine, image } = here ?? { engine: undefined!, image: '' };
+const { engine, image } = containers ?? { engine: undefined!, image: '' };
 
-describe.runIf(here !== undefined)('changing the image of a node', () => {
-  let world: StartedDockerRuntime;
+describe.runIf(containers !== undefined)('changing the image of a node', () => {
+  let fixture: StartedDockerRuntime;
   let node: DockerNode;
 
   beforeAll(async () => {
-    const made = await engine.docker.createContainer({ Image: image });
+    const container = await engine.docker.createContainer({ Image: image });
     const files = [
       { path: '/usr/lib/other', text: 'other' },
       { path: '/etc/other', text: 'other' },
     ];
-    await made.putArchive(await tarOf(files), { path: '/' });
-    const [repo, tag] = other.split(':');
-    await made.commit({ repo, tag });
-    await made.remove();
+    await container.putArchive(await tarOf(files), { path: '/' });
+    const [repo, tag] = otherImage.split(':');
+    await container.commit({ repo, tag });
+    await container.remove();
     const spec = { name, central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
-    world = await startDockerRuntime(engine, spec);
-    node = world.runtime.create(world.plan.nodes[0]!);
+    fixture = await startDockerRuntime(engine, spec);
+    node = fixture.runtime.create(fixture.plan.nodes[0]!);
     await node.start();
   });
 
   afterAll(async () => {
-    await world[Symbol.asyncDispose]();
-    await engine.docker.getImage(other).remove();
+    await fixture[Symbol.asyncDispose]();
+    await engine.docker.getImage(otherImage).remove();
   });
 
   const run = async (script: string): Promise<string> => {
@@ -72,26 +72,29 @@ describe.runIf(here !== undefined)('changing the image of a node', () => {
   };
 
   it('keeps all files of the node when switching to another image and back', async () => {
-    const [store] = node.clientUrls;
-    await fetch(`${store}/v2/keys/kept`, { method: 'PUT', body: new URLSearchParams('value=1') });
-    await run(change);
-    const before = await run(look);
+    const [storeUrl] = node.clientUrls;
+    await fetch(`${storeUrl}/v2/keys/kept`, {
+      method: 'PUT',
+      body: new URLSearchParams('value=1'),
+    });
+    await run(modifyScript);
+    const before = await run(snapshotScript);
 
     await node.stop();
-    await node.useImage(other);
+    await node.useImage(otherImage);
     await node.start();
-    const there = await run(look);
-    const usr = await run('cat /usr/lib/other /etc/other');
+    const onOtherImage = await run(snapshotScript);
+    const imageFiles = await run('cat /usr/lib/other /etc/other');
     await run('rm /etc/other');
     await node.stop();
     await node.useImage(image);
     await node.start();
 
-    expect(usr).toBe('otherother');
-    expect(there.replace(/^.*etc\/other\b.*\n/gm, '')).toBe(before);
-    expect(await run(look)).toBe(before);
+    expect(imageFiles).toBe('otherother');
+    expect(onOtherImage.replace(/^.*etc\/other\b.*\n/gm, '')).toBe(before);
+    expect(await run(snapshotScript)).toBe(before);
     expect(await run('! ls /usr/lib/other 2>/dev/null; systemctl is-active own')).toBe('active\n');
-    const answer = await fetch(`${store}/v2/keys/kept`);
-    expect(await answer.json()).toMatchObject({ node: { value: '1' } });
+    const response = await fetch(`${storeUrl}/v2/keys/kept`);
+    expect(await response.json()).toMatchObject({ node: { value: '1' } });
   });
 });

@@ -21,32 +21,32 @@ import { temporaryFolder } from '../../support/folder.js';
 import { engineHere } from './engine-here.js';
 
 const engine = await engineHere();
-const minutes = 60_000;
+const minuteMs = 60_000;
 const compose = findTool('docker-compose', process.env, []);
 if (engine !== undefined && compose === undefined) {
   reportNotTested('exported files are not run here: docker-compose is not installed');
 }
 
-type Running = {
+type RunningContainer = {
   readonly container: Docker.Container;
-  readonly ask: (...words: readonly string[]) => Promise<string>;
+  readonly ask: (...args: readonly string[]) => Promise<string>;
 } & AsyncDisposable;
 
-async function start(
+async function startContainer(
   image: string,
-  words: readonly string[],
-  more: Docker.ContainerCreateOptions = {},
+  args: readonly string[],
+  extraOptions: Docker.ContainerCreateOptions = {},
   files: readonly PutFile[] = [],
-): Promise<Running> {
-  const options = { ...more, Image: image, Cmd: [...words] };
+): Promise<RunningContainer> {
+  const options = { ...extraOptions, Image: image, Cmd: [...args] };
   const container = await engine!.docker.createContainer(options);
   if (files.length > 0) await container.putArchive(await tarOf(files), { path: '/' });
   await container.start();
   return {
     container,
-    ask: async (...asked) => {
-      const { code, stdout, stderr } = await execIn(engine!, container.id, asked);
-      if (code !== 0) throw new Error(`${asked.join(' ')} exited with ${code}: ${stdout}${stderr}`);
+    ask: async (...args) => {
+      const { code, stdout, stderr } = await execIn(engine!, container.id, args);
+      if (code !== 0) throw new Error(`${args.join(' ')} exited with ${code}: ${stdout}${stderr}`);
       return stdout;
     },
     [Symbol.asyncDispose]: () => container.remove({ force: true, v: true }),
@@ -54,24 +54,24 @@ async function start(
 }
 
 /** Retries `action` until it succeeds. */
-const eventually = (what: string, work: () => Promise<string>): Promise<string> =>
-  poll(() => work().catch(() => undefined), {
+const eventually = (description: string, action: () => Promise<string>): Promise<string> =>
+  poll(() => action().catch(() => undefined), {
     clock: systemClock,
-    what,
-    timeoutMs: minutes,
+    what: description,
+    timeoutMs: minuteMs,
     intervalMaxMs: 200,
   });
 
 /** Waits for the container to exit, and returns its exit code and log. */
-async function ended({
+async function waitForExit({
   container,
-}: Running): Promise<{ readonly code: number; readonly log: string }> {
+}: RunningContainer): Promise<{ readonly code: number; readonly log: string }> {
   const { StatusCode: code } = (await container.wait()) as { readonly StatusCode: number };
   const log = await container.logs({ stderr: true, stdout: true });
   return { code, log: log.toString('utf8') };
 }
 
-async function stopped(container: Docker.Container): Promise<number> {
+async function stopContainer(container: Docker.Container): Promise<number> {
   await container.stop({ t: 60 });
   return (await container.inspect()).State.ExitCode;
 }
@@ -79,12 +79,12 @@ async function stopped(container: Docker.Container): Promise<number> {
 describe.runIf(engine !== undefined)('component images', () => {
   let built: readonly BuiltImage[] = [];
   const image = (target: string): string =>
-    built.find((one) => one.target === target)?.reference ?? 'not built';
+    built.find((candidate) => candidate.target === target)?.reference ?? 'not built';
 
   beforeAll(async () => {
     const targets = ['etcd2', 'discovery-service', 'coreos-cloudinit'] as const;
     built = await buildImages(engine!, { targets, environment: process.env });
-  }, 5 * minutes);
+  }, 5 * minuteMs);
 
   afterAll(async () => {
     const names = built.filter(({ cached }) => !cached).map(({ reference }) => reference);
@@ -93,11 +93,16 @@ describe.runIf(engine !== undefined)('component images', () => {
 
   it(
     'starts, serves and stops etcd2 like the official image',
-    { timeout: 3 * minutes },
+    { timeout: 3 * minuteMs },
     async () => {
       const urls = ['-listen-client-urls', 'http://0.0.0.0:2379'];
       const advertised = ['-advertise-client-urls', 'http://127.0.0.1:2379'];
-      await using etcd = await start(image('etcd2'), ['-name', 'x', ...urls, ...advertised]);
+      await using etcd = await startContainer(image('etcd2'), [
+        '-name',
+        'x',
+        ...urls,
+        ...advertised,
+      ]);
 
       await eventually('a write', () => etcd.ask('/etcdctl', 'set', '/a', '1'));
 
@@ -112,25 +117,30 @@ describe.runIf(engine !== undefined)('component images', () => {
         '4001/tcp',
         '7001/tcp',
       ]);
-      expect(await stopped(etcd.container)).toBe(0);
+      expect(await stopContainer(etcd.container)).toBe(0);
     },
   );
 
   it.runIf(hasOpenssl)(
     'passes the etcd2 health check when client certificates are required',
-    { timeout: minutes },
+    { timeout: minuteMs },
     async () => {
       const authority = createTestAuthority(temporaryFolder());
-      const own = authority.issue('etcd');
-      const files = Object.entries({ ca: authority.cert, ...own }).map(([name, path]) => ({
+      const serverCert = authority.issue('etcd');
+      const files = Object.entries({ ca: authority.cert, ...serverCert }).map(([name, path]) => ({
         path: `/tls/${name}`,
         text: readFileSync(path, 'utf8'),
       }));
       const url = 'https://127.0.0.1:2379';
       const urls = ['-listen-client-urls', url, '-advertise-client-urls', url];
-      const given = ['-cert-file', '/tls/cert', '-key-file', '/tls/key'];
-      const asked = ['-client-cert-auth', '-trusted-ca-file', '/tls/ca'];
-      await using etcd = await start(image('etcd2'), [...urls, ...given, ...asked], {}, files);
+      const certFlags = ['-cert-file', '/tls/cert', '-key-file', '/tls/key'];
+      const clientAuthFlags = ['-client-cert-auth', '-trusted-ca-file', '/tls/ca'];
+      await using etcd = await startContainer(
+        image('etcd2'),
+        [...urls, ...certFlags, ...clientAuthFlags],
+        {},
+        files,
+      );
 
       await eventually('health', () =>
         etcd.ask('/usr/bin/node', '/usr/lib/corral/health.mjs', 'etcd2').then(() => 'healthy'),
@@ -140,23 +150,23 @@ describe.runIf(engine !== undefined)('component images', () => {
 
   it.runIf(compose !== undefined)(
     'keeps the data of an exported Compose cluster when its containers are recreated',
-    { timeout: 5 * minutes },
+    { timeout: 5 * minuteMs },
     async () => {
       const name = `corral-test-${process.pid}`;
       const spec = { name, central: 3, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
-      const given = { number: 7, discoveryPort: 1, token: name, createdAt: '' };
-      const cluster = describeForExport(makePlan(spec, given).plan);
+      const planInputs = { number: 7, discoveryPort: 1, token: name, createdAt: '' };
+      const cluster = describeForExport(makePlan(spec, planInputs).plan);
       expect(cluster.store.image).toBe(image('etcd2'));
       const file = join(temporaryFolder(), 'compose.yaml');
       const [{ text }] = writers['compose']!(cluster).files;
       // Let Docker choose free host ports, because the fixed ones may be in use.
       writeFileSync(file, text.replace(/127\.0\.0\.1:\d+:/g, '127.0.0.1::'));
-      const run = async (...words: readonly string[]): Promise<string> => {
-        const asked = await promisify(execFile)(compose!, ['-f', file, '-p', name, ...words]);
-        return asked.stdout.trim();
+      const run = async (...args: readonly string[]): Promise<string> => {
+        const result = await promisify(execFile)(compose!, ['-f', file, '-p', name, ...args]);
+        return result.stdout.trim();
       };
-      const etcdctl = (node: string, ...words: readonly string[]): Promise<string> =>
-        eventually(`${node} to respond`, () => run('exec', '-T', node, '/etcdctl', ...words));
+      const etcdctl = (node: string, ...args: readonly string[]): Promise<string> =>
+        eventually(`${node} to respond`, () => run('exec', '-T', node, '/etcdctl', ...args));
       onTestFinished(async () => {
         await run('down', '-v', '-t', '0');
       });
@@ -173,8 +183,8 @@ describe.runIf(engine !== undefined)('component images', () => {
     },
   );
 
-  it('issues tokens from the discovery-service image', { timeout: 3 * minutes }, async () => {
-    await using service = await start(image('discovery-service'), []);
+  it('issues tokens from the discovery-service image', { timeout: 3 * minuteMs }, async () => {
+    await using service = await startContainer(image('discovery-service'), []);
     const script =
       "fetch('http://127.0.0.1:8087/new?size=3').then((a) => a.text()).then(console.log)";
 
@@ -182,74 +192,76 @@ describe.runIf(engine !== undefined)('component images', () => {
 
     expect(token).toMatch(/^http:\/\/127\.0\.0\.1:8087\/[0-9a-f]{32}$/m);
     await service.ask('/usr/bin/node', '/usr/lib/corral/health.mjs', 'discovery-service');
-    expect(await stopped(service.container)).toBe(0);
+    expect(await stopContainer(service.container)).toBe(0);
   });
 
   it(
     'refuses to apply a cloud-config to the coreos-cloudinit container itself',
     async () => {
-      await using run = await start(image('coreos-cloudinit'), ['-from-file=/etc/passwd']);
+      await using cloudinit = await startContainer(image('coreos-cloudinit'), [
+        '-from-file=/etc/passwd',
+      ]);
 
-      const { code, log } = await ended(run);
+      const { code, log } = await waitForExit(cloudinit);
 
       expect(log).toContain('this machine is not a CoreOS node');
       expect(code).toBe(1);
     },
-    minutes,
+    minuteMs,
   );
 
   it(
     'serves the validator page from the coreos-cloudinit image',
-    { timeout: minutes },
+    { timeout: minuteMs },
     async () => {
       const Entrypoint = ['/cloud-config-validator'];
-      await using page = await start(image('coreos-cloudinit'), [], { Entrypoint });
+      await using validator = await startContainer(image('coreos-cloudinit'), [], { Entrypoint });
       const script = "fetch('http://127.0.0.1:8088/').then((a) => a.text()).then(console.log)";
 
-      const text = await eventually('the page', () => page.ask('/usr/bin/node', '-e', script));
+      const text = await eventually('the page', () => validator.ask('/usr/bin/node', '-e', script));
 
       expect(text).toContain('<title>Cloud-config validator</title>');
-      expect(await stopped(page.container)).toBe(0);
+      expect(await stopContainer(validator.container)).toBe(0);
     },
   );
 
-  it('runs etcd2 as a proxy with -proxy on', { timeout: 3 * minutes }, async () => {
-    await using etcd = await start(image('etcd2'), ['-name', 'x']);
+  it('runs etcd2 as a proxy with -proxy on', { timeout: 3 * minuteMs }, async () => {
+    await using etcd = await startContainer(image('etcd2'), ['-name', 'x']);
     const cluster = ['-initial-cluster', 'x=http://localhost:2380'];
-    const words = ['-proxy', 'on', ...cluster, '-listen-client-urls', 'http://127.0.0.1:2400'];
+    const args = ['-proxy', 'on', ...cluster, '-listen-client-urls', 'http://127.0.0.1:2400'];
     const HostConfig = { NetworkMode: `container:${etcd.container.id}` };
-    await using proxy = await start(image('etcd2'), words, { HostConfig });
-    const through = ['/etcdctl', '--endpoints', 'http://127.0.0.1:2400'] as const;
+    await using proxy = await startContainer(image('etcd2'), args, { HostConfig });
+    const etcdctlViaProxy = ['/etcdctl', '--endpoints', 'http://127.0.0.1:2400'] as const;
 
-    await eventually('a write', () => proxy.ask(...through, 'set', '/a', 'by proxy'));
+    await eventually('a write', () => proxy.ask(...etcdctlViaProxy, 'set', '/a', 'by proxy'));
 
     expect(await etcd.ask('/etcdctl', 'get', '/a')).toBe('by proxy\n');
   });
 
   it(
     'applies a cloud-config under the directory given with -root',
-    { timeout: minutes },
+    { timeout: minuteMs },
     async () => {
       const text =
         '#cloud-config\nwrite_files:\n  - path: /etc/me\n    content: I am $private_ipv4\n';
-      const words = ['-from-file=/data/n1.yaml', '-root=/data/root'];
+      const args = ['-from-file=/data/n1.yaml', '-root=/data/root'];
       const Env = ['COREOS_PRIVATE_IPV4=10.0.0.1'];
       const files = [{ path: '/data/n1.yaml', text }];
-      await using run = await start(image('coreos-cloudinit'), words, { Env }, files);
+      await using cloudinit = await startContainer(image('coreos-cloudinit'), args, { Env }, files);
 
-      const { code, log } = await ended(run);
+      const { code, log } = await waitForExit(cloudinit);
 
       expect(code, log).toBe(0);
-      const written = await run.container.getArchive({ path: '/data/root/etc/me' });
+      const archive = await cloudinit.container.getArchive({ path: '/data/root/etc/me' });
       let tar = '';
-      for await (const piece of written) tar += String(piece);
+      for await (const chunk of archive) tar += String(chunk);
       expect(tar).toContain('I am 10.0.0.1');
     },
   );
 
   it('does not rebuild an image whose content is unchanged', async () => {
-    const again = await buildImages(engine!, { targets: ['etcd2'], environment: process.env });
+    const rebuilt = await buildImages(engine!, { targets: ['etcd2'], environment: process.env });
 
-    expect(again).toMatchObject([{ reference: image('etcd2'), cached: true }]);
+    expect(rebuilt).toMatchObject([{ reference: image('etcd2'), cached: true }]);
   });
 });

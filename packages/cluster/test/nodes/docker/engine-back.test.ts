@@ -12,27 +12,27 @@ import { DockerRuntime } from '../../../src/nodes/docker/runtime.js';
 import { temporaryFolder } from '../../support/folder.js';
 import { planOf } from '../../support/plan.js';
 
-type Found = { readonly policy: string; readonly status: string; readonly code: number };
+type ContainerState = { readonly policy: string; readonly status: string; readonly code: number };
 
 /**
  * Whether the runtime starts a node whose container is in this state. `duringInspect` runs while
  * the inspect request is pending.
  */
-async function isStarted(
-  { policy, status, code }: Found,
-  meanwhile: (node: DockerNode) => unknown = () => undefined,
+async function isRestartedAfterReconnect(
+  { policy, status, code }: ContainerState,
+  duringInspect: (node: DockerNode) => unknown = () => undefined,
 ): Promise<boolean> {
-  const folder = temporaryFolder();
+  const clusterDir = temporaryFolder();
   const plan = planOf({ runtime: 'docker' });
-  const key = { home: folder, name: 'x' };
-  const facts = {
+  const key = { home: clusterDir, name: 'x' };
+  const info = {
     State: { Status: status, Running: status === 'running', ExitCode: code },
     HostConfig: { RestartPolicy: { Name: policy } },
     Config: { Labels: nodeLabels(key, plan.nodes[0]!) },
   };
-  let answer = (): void => undefined;
-  const answered = new Promise<typeof facts>((resolve) => (answer = () => resolve(facts)));
-  const container = { inspect: () => answered, update: () => Promise.resolve() };
+  let respond = (): void => undefined;
+  const response = new Promise<typeof info>((resolve) => (respond = () => resolve(info)));
+  const container = { inspect: () => response, update: () => Promise.resolve() };
   const streams: PassThrough[] = [];
   const getEvents = (): Promise<unknown> => {
     streams.push(new PassThrough());
@@ -40,27 +40,35 @@ async function isStarted(
   };
   const engine = { docker: { getContainer: () => container, getEvents } } as unknown as Engine;
   const clock = new ManualClock();
-  const options = { engine, key, plan, folder, clock, isNew: false, logger: silentLogger };
+  const options = {
+    engine,
+    key,
+    plan,
+    folder: clusterDir,
+    clock,
+    isNew: false,
+    logger: silentLogger,
+  };
   const runtime = new DockerRuntime(options);
   // Ignore errors, because the rest of `close` needs a real Docker daemon.
   onTestFinished(() => runtime.close(false).catch(() => undefined));
   const node = runtime.create(plan.nodes[0]!);
   const start = vi.spyOn(node, 'start').mockResolvedValue();
-  const settle = async (): Promise<void> => {
+  const flushEventLoop = async (): Promise<void> => {
     for (let i = 0; i < 10; i += 1) await turn();
   };
   await runtime.setPlan({ ...plan, nodes: [] });
-  await settle();
+  await flushEventLoop();
   expect(start).not.toHaveBeenCalled();
 
   streams[0]?.end();
-  await settle();
+  await flushEventLoop();
   await clock.advance(500);
-  await settle();
-  const other = meanwhile(node);
-  answer();
-  await other;
-  await settle();
+  await flushEventLoop();
+  const concurrentCall = duringInspect(node);
+  respond();
+  await concurrentCall;
+  await flushEventLoop();
 
   expect(streams).toHaveLength(2);
   return start.mock.calls.length > 0;
@@ -77,14 +85,14 @@ it.each([
   ['never started', false, { ...halted, status: 'created', code: 128 }],
 ])(
   'decides whether to start a node that was %s after Docker restarts: %s',
-  async (_, expected, found) => {
-    expect(await isStarted(found)).toBe(expected);
+  async (_, expected, state) => {
+    expect(await isRestartedAfterReconnect(state)).toBe(expected);
   },
 );
 
 it.each(['stop', 'kill', 'abortStart'] as const)(
   'does not start the node if %s is called during the check',
-  async (end) => {
-    expect(await isStarted(halted, (node) => node[end]())).toBe(false);
+  async (method) => {
+    expect(await isRestartedAfterReconnect(halted, (node) => node[method]())).toBe(false);
   },
 );

@@ -6,25 +6,25 @@ import type { Engine } from '@corral/images/engine';
 import { reportNotTested } from '@corral/kit/testing';
 import { chooseRuntime } from '../../../src/nodes/choose.js';
 
-export type ContainersHere = { readonly engine: Engine; readonly image: string };
+export type ContainerSupport = { readonly engine: Engine; readonly image: string };
 
-export async function containersHere(): Promise<ContainersHere | undefined> {
+export async function containersHere(): Promise<ContainerSupport | undefined> {
   const engine = await engineHere();
   const image = engine && (await findNodeImage(engine));
   if (engine !== undefined && image !== undefined) return { engine, image };
-  await tellWhy();
+  await reportSkipReason();
   return undefined;
 }
 
 /** Checks only for a Docker daemon, for tests that build their own image. */
 export async function engineHere(): Promise<Engine | undefined> {
   const { engine } = await findEngine(process.env);
-  if (engine === undefined) await tellWhy();
+  if (engine === undefined) await reportSkipReason();
   return engine;
 }
 
 /** Reports the same reason as `--runtime auto`, so that all tests use one wording. */
-async function tellWhy(): Promise<void> {
-  const { why } = await chooseRuntime(process.env);
-  reportNotTested(`containers are not tested here: ${why}`);
+async function reportSkipReason(): Promise<void> {
+  const { why: reason } = await chooseRuntime(process.env);
+  reportNotTested(`containers are not tested here: ${reason}`);
 }

@@ -30,10 +30,10 @@ it('rejects a Docker daemon that may be on another machine', async () => {
   await once(server.listen(0, '0.0.0.0'), 'listening');
   const address = `tcp://0.0.0.0:${(server.address() as AddressInfo).port}`;
   const spec = { name: 'far', runtime: 'docker' as const, central: 1, workers: 0 };
-  const host = new DockerProvider({ DOCKER_HOST: address });
+  const provider = new DockerProvider({ DOCKER_HOST: address });
 
   await expect(
-    host.choose('/none', { ...spec, cloudConfigs: {}, ignoreUnknown: false }),
+    provider.choose('/none', { ...spec, cloudConfigs: {}, ignoreUnknown: false }),
   ).rejects.toMatchObject({
     code: 'E_UNSUPPORTED_SYSTEM',
     message: expect.stringContaining(`${address} is on another machine`) as unknown,
@@ -46,9 +46,9 @@ it('fails the preflight with a remedy if Docker has no cgroups', async () => {
   const docker = { info: () => Promise.resolve(info) };
   const plan = planOf({ name: 'rootless', runtime: 'docker' });
   const address = 'unix:///run/user/1000/docker.sock';
-  const checked = dockerPreflight({ docker, address, isLocal: true } as unknown as Engine, plan);
+  const result = dockerPreflight({ docker, address, isLocal: true } as unknown as Engine, plan);
 
-  await expect(checked).rejects.toMatchObject({
+  await expect(result).rejects.toMatchObject({
     code: 'E_UNSUPPORTED_SYSTEM',
     message: expect.stringContaining(
       'does not provide cgroups to containers (Cgroup Driver: none)',
@@ -64,9 +64,9 @@ it('fails the preflight with E_DISK_LOW if the Docker disk is full', async () =>
   const info = { DockerRootDir: '/proc', CgroupVersion: '1' };
   const docker = { info: () => Promise.resolve(info) };
   const plan = planOf({ name: 'full', runtime: 'docker' });
-  const checked = dockerPreflight({ docker, isLocal: true } as unknown as Engine, plan);
+  const result = dockerPreflight({ docker, isLocal: true } as unknown as Engine, plan);
 
-  await expect(checked).rejects.toMatchObject({
+  await expect(result).rejects.toMatchObject({
     code: 'E_DISK_LOW',
     message: "only 0 MiB free in Docker's data directory (/proc), 512 MiB required",
     remedies: ['corral gc  # removes leftovers of old clusters', 'docker system df'],
@@ -74,11 +74,11 @@ it('fails the preflight with E_DISK_LOW if the Docker disk is full', async () =>
 });
 
 it('reports an unreachable Docker daemon as E_NO_DOCKER with a remedy', () => {
-  const refused = Object.assign(new Error('connect ECONNREFUSED /var/run/docker.sock'), {
+  const connectError = Object.assign(new Error('connect ECONNREFUSED /var/run/docker.sock'), {
     code: 'ECONNREFUSED',
   });
 
-  const error = nodeError('n1', 'inspected', refused);
+  const error = nodeError('n1', 'inspected', connectError);
 
   expect(error).toMatchObject({
     code: 'E_NO_DOCKER',

@@ -16,15 +16,20 @@ export class FakeContainer {
   readonly made: string;
   startedAt = '0001-01-01T00:00:00Z';
   readonly files: Files;
-  readonly #first: ReadonlyMap<string, string>;
+  readonly #imageFiles: ReadonlyMap<string, string>;
 
-  constructor(name: string, image: string, files: Readonly<Record<string, string>>, made: string) {
+  constructor(
+    name: string,
+    image: string,
+    files: Readonly<Record<string, string>>,
+    createdAt: string,
+  ) {
     this.name = name;
     this.image = image;
-    this.made = made;
-    this.id = `${image} of ${made}`;
-    this.#first = new Map(Object.entries(files));
-    this.files = new Map(this.#first);
+    this.made = createdAt;
+    this.id = `${image} of ${createdAt}`;
+    this.#imageFiles = new Map(Object.entries(files));
+    this.files = new Map(this.#imageFiles);
   }
 
   /** Simulates a start, which deletes the listed paths as the temporary entrypoint script does. */
@@ -35,31 +40,33 @@ export class FakeContainer {
   }
 
   changes(): readonly { readonly Path: string; readonly Kind: number }[] {
-    const paths = [...new Set([...this.#first.keys(), ...this.files.keys()])];
+    const paths = [...new Set([...this.#imageFiles.keys(), ...this.files.keys()])];
     return paths.flatMap((Path) => {
-      const [was, is] = [this.#first.get(Path), this.files.get(Path)];
-      return was === is ? [] : [{ Path, Kind: is === undefined ? 2 : was === undefined ? 1 : 0 }];
+      const [original, current] = [this.#imageFiles.get(Path), this.files.get(Path)];
+      return original === current
+        ? []
+        : [{ Path, Kind: current === undefined ? 2 : original === undefined ? 1 : 0 }];
     });
   }
 
   archive(path: string): Readable {
     const archive = pack();
     for (const [file, text] of this.files) {
-      const isIn = file === path || path === '/' || file.startsWith(`${path}/`);
-      if (isIn) archive.entry({ name: posix.relative(posix.dirname(path), file) }, text);
+      const isIncluded = file === path || path === '/' || file.startsWith(`${path}/`);
+      if (isIncluded) archive.entry({ name: posix.relative(posix.dirname(path), file) }, text);
     }
     archive.finalize();
     return Readable.from(archive);
   }
 
-  async take(archive: Readable, folder: string): Promise<void> {
+  async take(archive: Readable, dir: string): Promise<void> {
     const entries = extract();
     // `pipe` does not forward errors.
     archive.once('error', (error) => entries.destroy(error));
     for await (const entry of archive.pipe(entries)) {
-      const pieces: Buffer[] = [];
-      for await (const piece of entry as AsyncIterable<Buffer>) pieces.push(piece);
-      this.files.set(posix.join(folder, entry.header.name), Buffer.concat(pieces).toString());
+      const chunks: Buffer[] = [];
+      for await (const chunk of entry as AsyncIterable<Buffer>) chunks.push(chunk);
+      this.files.set(posix.join(dir, entry.header.name), Buffer.concat(chunks).toString());
     }
   }
 }
@@ -80,7 +87,7 @@ export class FakeContainers {
   get engine(): Engine {
     this.#calls = 0;
     const docker = {
-      getContainer: (name: string) => this.#handle(name),
+      getContainer: (name: string) => this.#createHandle(name),
       listContainers: () =>
         this.#call(() => this.all.map(({ id, name }) => ({ Id: id, Names: [`/${name}`] }))),
     };
@@ -93,55 +100,56 @@ export class FakeContainers {
   }
 
   add(name: string, image: string, files: Readonly<Record<string, string>>): FakeContainer {
-    const made = new FakeContainer(name, image, files, this.now());
-    this.all.push(made);
-    return made;
+    const container = new FakeContainer(name, image, files, this.now());
+    this.all.push(container);
+    return container;
   }
 
   /** Creates a container through a counted API call. */
-  create(...given: Parameters<FakeContainers['add']>): Promise<Docker.Container> {
-    return this.#call(() => this.#handle(this.add(...given).id));
+  create(...args: Parameters<FakeContainers['add']>): Promise<Docker.Container> {
+    return this.#call(() => this.#createHandle(this.add(...args).id));
   }
 
-  #handle(which: string): Docker.Container {
-    const act = <T>(work: (found: FakeContainer) => T): Promise<Awaited<T>> =>
+  #createHandle(idOrName: string): Docker.Container {
+    const withContainer = <T>(action: (container: FakeContainer) => T): Promise<Awaited<T>> =>
       this.#call(() => {
-        const found = this.all.find(({ id, name }) => id === which || name === which);
-        if (found === undefined) throw Object.assign(new Error('no such'), { statusCode: 404 });
-        return work(found);
+        const container = this.all.find(({ id, name }) => id === idOrName || name === idOrName);
+        if (container === undefined) throw Object.assign(new Error('no such'), { statusCode: 404 });
+        return action(container);
       });
-    const container = {
-      id: which,
+    const handle = {
+      id: idOrName,
       inspect: () =>
-        act(({ id, startedAt, made }) => ({
+        withContainer(({ id, startedAt, made: createdAt }) => ({
           Id: id,
           Path: '/sbin/init',
           Mounts: [],
-          Created: made,
+          Created: createdAt,
           State: { Running: false, StartedAt: startedAt },
         })),
-      changes: () => act((one) => one.changes()),
-      export: () => act((one) => one.archive('/')),
-      getArchive: ({ path }: { path: string }) => act((one) => one.archive(path)),
+      changes: () => withContainer((target) => target.changes()),
+      export: () => withContainer((target) => target.archive('/')),
+      getArchive: ({ path }: { path: string }) => withContainer((target) => target.archive(path)),
       putArchive: (archive: Buffer | Readable, { path }: { path: string }) =>
-        act((one) => one.take(Readable.from(archive, { objectMode: false }), path)),
-      update: () => act(() => undefined),
-      start: () => act((one) => one.run(this.now())),
-      wait: () => act(() => ({ StatusCode: 0 })),
-      rename: ({ name }: { name: string }) => act((one) => (one.name = name)),
-      remove: () => act((one) => this.all.splice(this.all.indexOf(one), 1)),
+        withContainer((target) => target.take(Readable.from(archive, { objectMode: false }), path)),
+      update: () => withContainer(() => undefined),
+      start: () => withContainer((target) => target.run(this.now())),
+      wait: () => withContainer(() => ({ StatusCode: 0 })),
+      rename: ({ name }: { name: string }) => withContainer((target) => (target.name = name)),
+      remove: () => withContainer((target) => this.all.splice(this.all.indexOf(target), 1)),
     };
-    return container as unknown as Docker.Container;
+    return handle as unknown as Docker.Container;
   }
 
-  async #call<T>(work: () => T): Promise<Awaited<T>> {
+  async #call<T>(action: () => T): Promise<Awaited<T>> {
     this.#calls += 1;
     this.onCall(this.#calls);
-    const { at, isDone } = this.dies ?? { at: Infinity, isDone: false };
+    const { at: crashCall, isDone: isApplied } = this.dies ?? { at: Infinity, isDone: false };
     // After the crash, no call has an effect.
-    if (this.#calls > at || (this.#calls === at && !isDone)) throw new Error('killed');
-    const result = await work();
-    if (this.#calls === at) throw new Error('killed');
+    if (this.#calls > crashCall || (this.#calls === crashCall && !isApplied))
+      throw new Error('killed');
+    const result = await action();
+    if (this.#calls === crashCall) throw new Error('killed');
     return result;
   }
 }

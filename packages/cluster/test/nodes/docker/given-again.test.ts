@@ -15,60 +15,60 @@ import { temporaryFolder } from '../../support/folder.js';
 import { planOf } from '../../support/plan.js';
 
 /** Returns node options for a fake container that reports `state` and has the given `methods`. */
-function optionsOn(
+function createNodeOptions(
   state: Readonly<Record<string, unknown>>,
-  means: Readonly<Record<string, unknown>>,
+  methods: Readonly<Record<string, unknown>>,
   clock: Clock = systemClock,
 ): DockerNodeOptions {
-  const folder = temporaryFolder();
+  const clusterDir = temporaryFolder();
   const plan = planOf({ runtime: 'docker' });
   const node = plan.nodes[0]!;
-  const key = { home: folder, name: 'x' };
-  const facts = { State: state, Config: { Labels: nodeLabels(key, node) } };
-  const container = { inspect: () => Promise.resolve(facts), ...means };
+  const key = { home: clusterDir, name: 'x' };
+  const info = { State: state, Config: { Labels: nodeLabels(key, node) } };
+  const container = { inspect: () => Promise.resolve(info), ...methods };
   const engine = { docker: { getContainer: () => container } } as unknown as Engine;
-  const text = (): Promise<string> => Promise.resolve('text');
-  const nothing = (): Promise<void> => Promise.resolve();
+  const resolveText = (): Promise<string> => Promise.resolve('text');
+  const noop = (): Promise<void> => Promise.resolve();
   return {
     engine,
     key,
     plan,
     node,
-    folder,
-    image: text,
-    authority: text,
-    publicKey: text,
+    folder: clusterDir,
+    image: resolveText,
+    authority: resolveText,
+    publicKey: resolveText,
     nodes: () => plan.nodes,
     isNew: () => false,
-    network: nothing,
-    onStarted: nothing,
-    onContinued: nothing,
+    network: noop,
+    onStarted: noop,
+    onContinued: noop,
     clock,
     logger: silentLogger,
   };
 }
 
 /** Returns container methods that record the uploaded archives and fail to start. */
-function takingFiles(given: string[]): Readonly<Record<string, unknown>> {
+function recordUploads(uploads: string[]): Readonly<Record<string, unknown>> {
   return {
     update: () => Promise.resolve(),
-    putArchive: (tar: Buffer) => Promise.resolve(given.push(tar.toString())),
+    putArchive: (tar: Buffer) => Promise.resolve(uploads.push(tar.toString())),
     start: () => Promise.reject(new Error('this engine starts nothing')),
   };
 }
 
 it('uploads the cloud-config before a restart even if it is unchanged', async () => {
-  const given: string[] = [];
-  const options = optionsOn({ Status: 'exited' }, takingFiles(given));
+  const uploads: string[] = [];
+  const options = createNodeOptions({ Status: 'exited' }, recordUploads(uploads));
 
   await expect(new DockerNode(options).start()).rejects.toThrow('this engine starts nothing');
 
-  expect(given).toEqual([expect.stringContaining(options.node.cloudConfig.text)]);
+  expect(uploads).toEqual([expect.stringContaining(options.node.cloudConfig.text)]);
 });
 
 it('gives a restarting worker of a real etcd cluster the current member list', async () => {
-  const given: string[] = [];
-  const options = optionsOn({ Status: 'exited' }, takingFiles(given));
+  const uploads: string[] = [];
+  const options = createNodeOptions({ Status: 'exited' }, recordUploads(uploads));
   const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
   const plan = planOf({ workers: 1, runtime: 'docker' }, { etcd });
   const added = planAddedNode(plan, 'central');
@@ -77,30 +77,30 @@ it('gives a restarting worker of a real etcd cluster the current member list', a
 
   await expect(worker.start()).rejects.toThrow('this engine starts nothing');
 
-  expect(given.join('')).toContain(`,${added.address}:2379`);
+  expect(uploads.join('')).toContain(`,${added.address}:2379`);
 });
 
 it('reports the new PID after a unit restart even if Docker is slow', async () => {
   const clock = new ManualClock();
-  const store = (pid: number): ExecResult => ({
+  const unitListWithPid = (pid: number): ExecResult => ({
     code: 0,
     stdout: `etcd2.service\tactive\trunning\tsuccess\tyes\t${pid}\tnotify\n`,
     stderr: '',
   });
-  const answers = [store(10), store(20)];
+  const responses = [unitListWithPid(10), unitListWithPid(20)];
   class SlowNode extends DockerNode {
     /** Hangs once the prepared responses are used up. */
     override exec(): Promise<ExecResult> {
-      const answer = answers.shift();
-      return answer === undefined ? new Promise(() => undefined) : Promise.resolve(answer);
+      const response = responses.shift();
+      return response === undefined ? new Promise(() => undefined) : Promise.resolve(response);
     }
   }
-  const node = new SlowNode(optionsOn({ Running: true }, {}, clock));
+  const node = new SlowNode(createNodeOptions({ Running: true }, {}, clock));
   const before = await node.inspect();
 
   await node.restartUnit('etcd2.service');
-  const looking = node.inspect();
+  const inspection = node.inspect();
   await clock.advance(2_000);
 
-  expect([before.pid, (await looking).pid]).toEqual([10, 20]);
+  expect([before.pid, (await inspection).pid]).toEqual([10, 20]);
 });

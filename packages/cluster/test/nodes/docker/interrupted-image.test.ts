@@ -5,16 +5,16 @@ import { changeImage, settleImage } from '../../../src/nodes/docker/container/ch
 import type { ContainerPlace } from '../../../src/nodes/docker/container/change-image.js';
 import { FakeContainers } from './fake-containers.js';
 
-const image = { '/sbin/init': 'init', '/etc/skel/profile': 'profile' };
-const own = { '/etc/hosts': 'hosts', '/srv/data': 'written', '/var/lib/etcd2/log': 'log' };
+const imageFiles = { '/sbin/init': 'init', '/etc/skel/profile': 'profile' };
+const nodeFiles = { '/etc/hosts': 'hosts', '/srv/data': 'written', '/var/lib/etcd2/log': 'log' };
 
-class Changing {
+class ImageChangeFixture {
   readonly containers = new FakeContainers();
 
   constructor() {
-    const node = this.containers.add('n1', 'old', image);
+    const node = this.containers.add('n1', 'old', imageFiles);
     node.run(this.containers.now());
-    for (const [path, text] of Object.entries(own)) node.files.set(path, text);
+    for (const [path, text] of Object.entries(nodeFiles)) node.files.set(path, text);
     node.files.delete('/etc/skel/profile');
   }
 
@@ -25,7 +25,7 @@ class Changing {
   }
 
   change(): Promise<void> {
-    return changeImage(this.place, (name) => this.containers.create(name, 'new', image));
+    return changeImage(this.place, (name) => this.containers.create(name, 'new', imageFiles));
   }
 
   /** The remaining containers, reduced to the properties that define the node. */
@@ -38,28 +38,28 @@ class Changing {
   }
 }
 
-const whole = [{ name: 'n1', hasRun: true, files: { '/sbin/init': 'init', ...own } }];
+const intactNode = [{ name: 'n1', hasRun: true, files: { '/sbin/init': 'init', ...nodeFiles } }];
 
 it.each([
   ['before Docker performs a call', false],
   ['before the response arrives', true],
-])('completes or rolls back an image change that crashed %s', async (_, isDone) => {
+])('completes or rolls back an image change that crashed %s', async (_, isApplied) => {
   const images: (string | undefined)[] = [];
-  for (let at = 1, isKilled = true; isKilled; at += 1) {
-    const changing = new Changing();
-    changing.containers.dies = { at, isDone };
-    isKilled = await changing.change().then(
+  for (let call = 1, isKilled = true; isKilled; call += 1) {
+    const fixture = new ImageChangeFixture();
+    fixture.containers.dies = { at: call, isDone: isApplied };
+    isKilled = await fixture.change().then(
       () => false,
       () => true,
     );
-    changing.containers.dies = undefined;
+    fixture.containers.dies = undefined;
 
-    await settleImage(changing.place);
+    await settleImage(fixture.place);
 
-    expect([at, changing.left]).toEqual([at, whole]);
-    images.push(changing.containers.all[0]?.image);
-    await changing.change();
-    expect([at, changing.left]).toEqual([at, whole]);
+    expect([call, fixture.left]).toEqual([call, intactNode]);
+    images.push(fixture.containers.all[0]?.image);
+    await fixture.change();
+    expect([call, fixture.left]).toEqual([call, intactNode]);
   }
 
   // There is one run for each API call, and a last one without a crash.
@@ -68,8 +68,8 @@ it.each([
 });
 
 it('rolls back an image change if the node is started in the meantime', async () => {
-  const changing = new Changing();
-  const { containers } = changing;
+  const fixture = new ImageChangeFixture();
+  const { containers } = fixture;
   const [node] = containers.all;
   containers.onCall = () => {
     if (containers.all.length < 2 || node?.files.has('/srv/late') === true) return;
@@ -77,7 +77,7 @@ it('rolls back an image change if the node is started in the meantime', async ()
     node?.files.set('/srv/late', 'written');
   };
 
-  await expect(changing.change()).rejects.toThrow('the node was started in the meantime');
+  await expect(fixture.change()).rejects.toThrow('the node was started in the meantime');
 
   expect(containers.all).toEqual([node]);
   expect(node?.name).toBe('n1');

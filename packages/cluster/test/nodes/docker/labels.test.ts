@@ -31,10 +31,10 @@ describe('cluster labels', () => {
   });
 
   it('cause a ClusterError if they cannot be parsed', () => {
-    const read = (): unknown => planFromLabels({ 'io.corral.cluster': 'x' }, []);
+    const parseLabels = (): unknown => planFromLabels({ 'io.corral.cluster': 'x' }, []);
 
-    expect(read).toThrow(ClusterError);
-    expect(read).toThrow(/the labels of cluster "x" cannot be read/);
+    expect(parseLabels).toThrow(ClusterError);
+    expect(parseLabels).toThrow(/the labels of cluster "x" cannot be read/);
   });
 
   it('filter by both the cluster name and its home', () => {
@@ -46,13 +46,13 @@ describe('cluster labels', () => {
 
 describe('Docker resource names', () => {
   it('differ for clusters with the same name in different homes', () => {
-    const other = { ...key, home: '/home/bob/.local/state/corral' };
+    const otherKey = { ...key, home: '/home/bob/.local/state/corral' };
 
     expect(engineName(key, 'n1')).toMatch(/^corral-x-[0-9a-f]{6}-n1$/);
     expect(engineName(key, undefined)).toMatch(/^corral-x-[0-9a-f]{6}$/);
-    expect(engineName(other, 'n1')).not.toBe(engineName(key, 'n1'));
+    expect(engineName(otherKey, 'n1')).not.toBe(engineName(key, 'n1'));
     expect(isOf(key, nodeLabels(key, plan.nodes[0]!))).toBe(true);
-    expect(isOf(key, nodeLabels(other, plan.nodes[0]!))).toBe(false);
+    expect(isOf(key, nodeLabels(otherKey, plan.nodes[0]!))).toBe(false);
     expect(isOf(key, undefined)).toBe(false);
   });
 });

@@ -23,9 +23,9 @@ it('rejects a delay without changing links if the kernel lacks netem', async () 
     },
   });
 
-  const delayed = links.setRule({ from: 'n1', to: 'n2' }, { ...passRule, delayMs: 50 });
+  const result = links.setRule({ from: 'n1', to: 'n2' }, { ...passRule, delayMs: 50 });
 
-  await expect(delayed).rejects.toMatchObject({
+  await expect(result).rejects.toMatchObject({
     code: 'E_FAULT_UNAVAILABLE',
     message:
       "delay is not available here, because this machine's kernel has no netem " +
@@ -39,22 +39,22 @@ it('rejects a delay without changing links if the kernel lacks netem', async () 
  * Returns links whose scripts run on the host with a fake ss(8). It lists one connection before the
  * reset, and `connectionsAfter` afterwards.
  */
-function nodeWhoseKernel(leaves: string): DockerLinks {
-  const folder = temporaryFolder();
-  const there = '0 0 10.0.0.1:2380 10.0.0.2:4000';
+function createLinksWithFakeSs(connectionsAfter: string): DockerLinks {
+  const binDir = temporaryFolder();
+  const connectionsBefore = '0 0 10.0.0.1:2380 10.0.0.2:4000';
   const script = `#!/bin/sh
 if [ "$1" = -K ]; then touch "$ASKED"
-elif [ -e "$ASKED" ]; then echo '${leaves}'
-else echo '${there}'
+elif [ -e "$ASKED" ]; then echo '${connectionsAfter}'
+else echo '${connectionsBefore}'
 fi
 `;
-  writeFileSync(join(folder, 'ss'), script, { mode: 0o755 });
-  writeFileSync(join(folder, 'lsns'), '#!/bin/sh\necho 1\n', { mode: 0o755 });
-  writeFileSync(join(folder, 'nsenter'), '#!/bin/sh\nshift 3\nexec "$@"\n', { mode: 0o755 });
+  writeFileSync(join(binDir, 'ss'), script, { mode: 0o755 });
+  writeFileSync(join(binDir, 'lsns'), '#!/bin/sh\necho 1\n', { mode: 0o755 });
+  writeFileSync(join(binDir, 'nsenter'), '#!/bin/sh\nshift 3\nexec "$@"\n', { mode: 0o755 });
   return new DockerLinks({
     plan,
     run: (node, text) => {
-      const env = { PATH: `${folder}:${process.env['PATH'] ?? ''}`, ASKED: join(folder, node) };
+      const env = { PATH: `${binDir}:${process.env['PATH'] ?? ''}`, ASKED: join(binDir, node) };
       const { status, stdout, stderr } = spawnSync('sh', ['-c', text], { env, encoding: 'utf8' });
       return Promise.resolve({ code: status ?? -1, stdout, stderr });
     },
@@ -62,7 +62,7 @@ fi
 }
 
 it('rejects a reset if the kernel cannot close connections', async () => {
-  const links = nodeWhoseKernel('0 0 10.0.0.1:2380 10.0.0.2:4000');
+  const links = createLinksWithFakeSs('0 0 10.0.0.1:2380 10.0.0.2:4000');
 
   await expect(links.reset({ from: 'n1', to: 'n2' })).rejects.toMatchObject({
     code: 'E_FAULT_UNAVAILABLE',
@@ -71,14 +71,14 @@ it('rejects a reset if the kernel cannot close connections', async () => {
 });
 
 it('accepts a reset if only new connections remain', async () => {
-  const links = nodeWhoseKernel('0 0 10.0.0.1:2380 10.0.0.2:4001');
+  const links = createLinksWithFakeSs('0 0 10.0.0.1:2380 10.0.0.2:4001');
 
   await expect(links.reset({ from: 'n1', to: 'n2' })).resolves.toBeUndefined();
 });
 
 /** Fakes a kernel that cannot match MAC addresses. `routes` are the node's routes on eth0. */
-function withoutHardwareAddresses(routes: string): { readonly run: LinksOptions['run'] } {
-  const folder = temporaryFolder();
+function kernelWithoutMacMatch(routes: string): { readonly run: LinksOptions['run'] } {
+  const binDir = temporaryFolder();
   const programs = {
     'iptables-restore': 'cat >"$0.in"; ! grep -q mac-source "$0.in" && cp "$0.in" "${0%/*}/kernel"',
     iptables: '[ "$2" != -S ] || cat "${0%/*}/kernel"',
@@ -86,9 +86,9 @@ function withoutHardwareAddresses(routes: string): { readonly run: LinksOptions[
     tc: '',
   };
   for (const [name, script] of Object.entries(programs)) {
-    writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    writeFileSync(join(binDir, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   }
-  const env = { PATH: `${folder}:${process.env['PATH'] ?? ''}` };
+  const env = { PATH: `${binDir}:${process.env['PATH'] ?? ''}` };
   return {
     run: (_node, text) => {
       const { status, stdout, stderr } = spawnSync('sh', ['-c', text], { env, encoding: 'utf8' });
@@ -98,12 +98,14 @@ function withoutHardwareAddresses(routes: string): { readonly run: LinksOptions[
 }
 
 it('cuts a link without MAC matching unless the nodes route container traffic', async () => {
-  const cut = { ...passRule, cut: true };
+  const cutRule = { ...passRule, cut: true };
   const link = { from: 'n1', to: 'n2' };
-  const plain = new DockerLinks({ plan, ...withoutHardwareAddresses('') });
+  const linksWithoutRoutes = new DockerLinks({ plan, ...kernelWithoutMacMatch('') });
   const routes = '10.1.2.0/24 via 10.0.0.2';
-  const routing = new DockerLinks({ plan, ...withoutHardwareAddresses(routes) });
+  const linksWithRoutes = new DockerLinks({ plan, ...kernelWithoutMacMatch(routes) });
 
-  await expect(plain.setRule(link, cut)).resolves.toBeUndefined();
-  await expect(routing.setRule(link, cut)).rejects.toThrow('cannot apply the link rules of n2');
+  await expect(linksWithoutRoutes.setRule(link, cutRule)).resolves.toBeUndefined();
+  await expect(linksWithRoutes.setRule(link, cutRule)).rejects.toThrow(
+    'cannot apply the link rules of n2',
+  );
 });

@@ -6,8 +6,12 @@ import { planOf } from '../../support/plan.js';
 
 const [node] = planOf({ runtime: 'docker' }).nodes;
 
-function filesOf(change: Partial<NodePlan> = {}): Map<string, string> {
-  const options = { node: { ...node!, ...change }, authority: 'CA', publicKey: 'ssh-ed25519 A\n' };
+function generateFiles(overrides: Partial<NodePlan> = {}): Map<string, string> {
+  const options = {
+    node: { ...node!, ...overrides },
+    authority: 'CA',
+    publicKey: 'ssh-ed25519 A\n',
+  };
   return new Map(nodeFiles(options).map(({ path, text }) => [path, text]));
 }
 
@@ -15,7 +19,7 @@ describe('nodeFiles', () => {
   it('includes the cloud-config verbatim and its address variables', () => {
     const text = '#cloud-config\ncoreos: {etcd2: {name: $private_ipv4}}\n';
 
-    const files = filesOf({ cloudConfig: { file: 'x.yaml', text } });
+    const files = generateFiles({ cloudConfig: { file: 'x.yaml', text } });
 
     expect(files.get('/var/lib/coreos-install/user_data')).toBe(text);
     expect(files.get('/etc/environment')).toBe(
@@ -24,7 +28,7 @@ describe('nodeFiles', () => {
   });
 
   it('sets the store URL and CA bundle for units and login shells', () => {
-    const files = filesOf();
+    const files = generateFiles();
 
     expect(files.get('/etc/systemd/system.conf.d/50-corral.conf')).toBe(
       '[Manager]\nDefaultEnvironment="SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt" ' +
@@ -45,31 +49,33 @@ describe('nodeFiles', () => {
       '{endpoint: "https://lock:2379", group: web, etcd-cafile: /ca.pem, etcd-password: secret}';
     const text = `#cloud-config\ncoreos: {locksmith: ${options}}\n`;
 
-    const login = filesOf({ cloudConfig: { file: 'x.yaml', text } }).get(
+    const profile = generateFiles({ cloudConfig: { file: 'x.yaml', text } }).get(
       '/etc/profile.d/corral.sh',
     );
 
-    expect(login).toContain(
+    expect(profile).toContain(
       "export LOCKSMITHCTL_ENDPOINT='https://lock:2379'\nexport LOCKSMITHCTL_ETCD_CAFILE='/ca.pem'\n" +
         "export LOCKSMITHCTL_GROUP='web'\n",
     );
-    expect(login).not.toContain('secret');
+    expect(profile).not.toContain('secret');
   });
 
   it('configures fleet with the store URL and the node role', () => {
     const path = '/etc/fleet/fleet.conf';
 
-    expect(filesOf().get(path)).toBe(
+    expect(generateFiles().get(path)).toBe(
       'etcd_servers=http://10.212.14.1:2379\npublic_ip=10.212.14.1\ndefault_metadata=role=central\n',
     );
-    expect(filesOf({ role: 'worker' }).get(path)).toContain('\ndefault_metadata=role=worker\n');
+    expect(generateFiles({ role: 'worker' }).get(path)).toContain(
+      '\ndefault_metadata=role=worker\n',
+    );
   });
 
   it('lists the cloud-config units and keeps them loaded in systemd', () => {
     const units = '[{name: a.service}, {name: web@.service}, {name: web@1.service}, {name: "b c"}]';
     const text = `#cloud-config\ncoreos: {units: ${units}}\n`;
 
-    const files = filesOf({ cloudConfig: { file: 'x.yaml', text } });
+    const files = generateFiles({ cloudConfig: { file: 'x.yaml', text } });
 
     expect(files.get('/etc/corral/units')).toBe('a.service\nweb@*.service\nweb@1.service\n');
     expect(files.get('/etc/systemd/system/corral-node.service.d/50-units.conf')).toBe(
@@ -85,7 +91,7 @@ describe('nodeFiles', () => {
   ])('makes Docker want flanneld only if the units start or enable it: %s', (units, text) => {
     const cloudConfig = { file: 'x.yaml', text: `#cloud-config\ncoreos: {units: ${units}}\n` };
 
-    const files = filesOf({ cloudConfig });
+    const files = generateFiles({ cloudConfig });
 
     expect(files.get('/etc/systemd/system/docker.service.d/20-flannel.conf')).toBe(text);
   });
@@ -93,10 +99,10 @@ describe('nodeFiles', () => {
   it('writes store overrides with unit file escaping', () => {
     const path = '/etc/systemd/system/etcd2.service.d/99-corral.conf';
 
-    const joining = filesOf({ environment: { ETCD_INITIAL_CLUSTER: 'a%m="b"\\c' } });
+    const files = generateFiles({ environment: { ETCD_INITIAL_CLUSTER: 'a%m="b"\\c' } });
 
-    expect(filesOf({ environment: {} }).has(path)).toBe(false);
-    expect(joining.get(path)).toBe(
+    expect(generateFiles({ environment: {} }).has(path)).toBe(false);
+    expect(files.get(path)).toBe(
       '[Service]\nEnvironment="ETCD_INITIAL_CLUSTER=a%%m=\\"b\\"\\\\c"\n',
     );
   });

@@ -6,12 +6,12 @@ import { systemCalls } from '../../../src/nodes/docker/container/node-container.
 import { tarOf } from '../../../src/nodes/docker/archive/tar.js';
 import type { containersHere } from './engine-here.js';
 
-type Here = NonNullable<Awaited<ReturnType<typeof containersHere>>>;
+type DetectedContainers = NonNullable<Awaited<ReturnType<typeof containersHere>>>;
 
 export type Node = {
   readonly container: Docker.Container;
   /** Runs a command in the node and returns its stdout and stderr. Throws if the command fails. */
-  readonly ask: (...words: readonly string[]) => Promise<string>;
+  readonly ask: (...args: readonly string[]) => Promise<string>;
   /** The host port of the node's sshd. */
   readonly sshPort: number;
 } & AsyncDisposable;
@@ -21,16 +21,19 @@ export type Node = {
  * of the node removes its container and volume.
  */
 export async function startNode(
-  { engine, image }: Here,
+  { engine, image }: DetectedContainers,
   cloudConfig: string,
-  { first, units = [] }: { readonly first?: string; readonly units?: readonly string[] } = {},
+  {
+    first: entrypointScript,
+    units = [],
+  }: { readonly first?: string; readonly units?: readonly string[] } = {},
 ): Promise<Node> {
   const name = `corral-image-test-${randomUUID().slice(0, 8)}`;
   const container = await engine.docker.createContainer({
     name,
     Image: image,
     Hostname: 'core-01',
-    ...(first !== undefined && { Entrypoint: ['sh', '-c', first] }),
+    ...(entrypointScript !== undefined && { Entrypoint: ['sh', '-c', entrypointScript] }),
     Env: ['container=docker', `container_uuid=${randomUUID()}`],
     ExposedPorts: { '22/tcp': {} },
     HostConfig: {
@@ -58,10 +61,10 @@ export async function startNode(
   return {
     container,
     sshPort: Number(network.Ports['22/tcp']?.[0]?.HostPort),
-    ask: async (...words) => {
-      const { code, stdout, stderr } = await execIn(engine, name, [...words]);
+    ask: async (...args) => {
+      const { code, stdout, stderr } = await execIn(engine, name, [...args]);
       const output = `${stdout}${stderr}`;
-      if (code !== 0) throw new Error(`${words.join(' ')} exited with ${code}: ${output}`);
+      if (code !== 0) throw new Error(`${args.join(' ')} exited with ${code}: ${output}`);
       return output;
     },
     async [Symbol.asyncDispose]() {

@@ -5,36 +5,36 @@ import { execIn } from '../../../src/nodes/docker/inside/exec.js';
 import { containersHere } from './engine-here.js';
 import { startNode } from './node-here.js';
 
-const here = await containersHere();
-const minutes = 60_000;
+const containers = await containersHere();
+const minuteMs = 60_000;
 
 /** Replaces Docker's cgroup mounts with a read-only v2 tree, as on a cgroup v2 host, and then boots the node. */
-const onCgroupV2 =
+const cgroupV2Entrypoint =
   'umount /sys/fs/cgroup/* /sys/fs/cgroup; mount -t cgroup2 -o ro none /sys/fs/cgroup && ' +
   'exec /usr/lib/corral/node-init';
 
 /** An x86-64 program that makes an x32 getpid system call and exits with 7. (elf(5)) */
-const otherCalls =
+const x32ProgramBase64 =
   'f0VMRgIBAQAAAAAAAAAAAAIAPgABAAAAeABAAAAAAABAAAAAAAAAAAAAAAAAAAAAAAAAAEAAOAABAAAAAAAAAAEAAAAFAAAA' +
   'AAAAAAAAAAAAAEAAAAAAAAAAQAAAAAAAiwAAAAAAAACLAAAAAAAAAAAQAAAAAAAAuCcAAEAPBb8HAAAAuDwAAAAPBQ==';
 
-async function runIn(
+async function runInContainer(
   name: string,
-  words: readonly string[],
+  args: readonly string[],
 ): Promise<{ readonly code: number; readonly output: string }> {
-  const { code, stdout, stderr } = await execIn(here!.engine, name, [...words]);
+  const { code, stdout, stderr } = await execIn(containers!.engine, name, [...args]);
   return { code, output: `${stdout}${stderr}` };
 }
 
-describe.runIf(here !== undefined)('the node image', () => {
+describe.runIf(containers !== undefined)('the node image', () => {
   let name = '';
   /** Runs a script in a container of the image that has not booted, and returns its output. */
   const shell = async (script: string): Promise<string> =>
-    (await runIn(name, ['sh', '-c', script])).output.trim();
+    (await runInContainer(name, ['sh', '-c', script])).output.trim();
 
   beforeAll(async () => {
-    const container = await here!.engine.docker.createContainer({
-      Image: here!.image,
+    const container = await containers!.engine.docker.createContainer({
+      Image: containers!.image,
       Entrypoint: ['sleep', 'infinity'],
       HostConfig: { NetworkMode: 'none' },
     });
@@ -43,82 +43,92 @@ describe.runIf(here !== undefined)('the node image', () => {
     return () => container.remove({ force: true });
   });
 
-  it('contains no ssh host keys or machine ID', { timeout: 2 * minutes }, async () => {
-    const found = await shell('ls /etc/ssh; cat /etc/machine-id; ls -A /run /tmp');
+  it('contains no ssh host keys or machine ID', { timeout: 2 * minuteMs }, async () => {
+    const output = await shell('ls /etc/ssh; cat /etc/machine-id; ls -A /run /tmp');
 
-    expect(found).toContain('sshd_config');
-    expect(found).not.toMatch(/ssh_host|[0-9a-f]{32}/);
+    expect(output).toContain('sshd_config');
+    expect(output).not.toMatch(/ssh_host|[0-9a-f]{32}/);
   });
 
-  it('has the users and groups of CoreOS', { timeout: 2 * minutes }, async () => {
-    const found = await shell('id core; id -u etcd; stat -c %U:%a /var/lib/etcd2 /home/core');
+  it('has the users and groups of CoreOS', { timeout: 2 * minuteMs }, async () => {
+    const output = await shell('id core; id -u etcd; stat -c %U:%a /var/lib/etcd2 /home/core');
 
-    expect(found).toMatch(/^uid=500\(core\) gid=500\(core\) .*\(sudo\).*\(docker\)/);
-    expect(found.split('\n').slice(1)).toEqual(['232', 'etcd:700', expect.stringMatching(/^core/)]);
-  });
-
-  it('activates Docker and sshd by socket, and masks getty', { timeout: 2 * minutes }, async () => {
-    const units = 'docker.service docker.socket containerd.service ssh.service sshd.socket';
-
-    const found = await shell(`systemctl is-enabled ${units} getty.target corral-node.service`);
-
-    expect(found.split('\n')).toEqual([
-      'disabled',
-      'enabled',
-      'disabled',
-      'disabled',
-      'enabled',
-      'masked',
-      'enabled',
+    expect(output).toMatch(/^uid=500\(core\) gid=500\(core\) .*\(sudo\).*\(docker\)/);
+    expect(output.split('\n').slice(1)).toEqual([
+      '232',
+      'etcd:700',
+      expect.stringMatching(/^core/),
     ]);
   });
 
+  it(
+    'activates Docker and sshd by socket, and masks getty',
+    { timeout: 2 * minuteMs },
+    async () => {
+      const units = 'docker.service docker.socket containerd.service ssh.service sshd.socket';
+
+      const output = await shell(`systemctl is-enabled ${units} getty.target corral-node.service`);
+
+      expect(output.split('\n')).toEqual([
+        'disabled',
+        'enabled',
+        'disabled',
+        'disabled',
+        'enabled',
+        'masked',
+        'enabled',
+      ]);
+    },
+  );
+
   it('adds extra certificates to the bundle even without a trailing newline', async () => {
-    const found = await shell(`cd /etc/ssl/certs; bundle=ca-certificates.crt
+    const output = await shell(`cd /etc/ssl/certs; bundle=ca-certificates.crt
       printf %s "$(sed '/END/q' $bundle)" | tee a.pem >b.pem
       /etc/ca-certificates/update.d/corral
       grep -c 'BEGIN CERTIFICATE' $bundle; grep -cx -- '-----BEGIN CERTIFICATE-----' $bundle`);
 
-    const [begun, whole] = found.split('\n').map(Number);
-    expect(begun).toBeGreaterThan(2);
-    expect(whole).toBe(begun);
+    const [markerCount, markerLineCount] = output.split('\n').map(Number);
+    expect(markerCount).toBeGreaterThan(2);
+    expect(markerLineCount).toBe(markerCount);
   });
 
   it(
     'runs code from the dev directory instead of the installed program',
-    { timeout: 2 * minutes },
+    { timeout: 2 * minuteMs },
     async () => {
-      const own = await shell('etcd2 --version; etcdctl --version; coreos-cloudinit -version');
-      const dev = await shell(
+      const installedVersions = await shell(
+        'etcd2 --version; etcdctl --version; coreos-cloudinit -version',
+      );
+      const devOutput = await shell(
         `mkdir /usr/lib/corral/dev; echo 'console.log("dev", ...process.argv.slice(2))' >/usr/lib/corral/dev/etcd2.mjs; ` +
           'etcd2 -a "b c"',
       );
 
-      expect(own).toMatch(
+      expect(installedVersions).toMatch(
         /etcd Version: 2\.3\.8[^]*etcdctl version 2\.3\.8\ncoreos-cloudinit 1\.9\.3$/,
       );
-      expect(dev).toBe('dev -a b c');
+      expect(devOutput).toBe('dev -a b c');
     },
   );
 });
 
-describe.runIf(here !== undefined)('a container of the node image', () => {
+describe.runIf(containers !== undefined)('a container of the node image', () => {
   it(
     'starts the requested units and keeps its data across a reboot',
-    { timeout: 5 * minutes },
+    { timeout: 5 * minuteMs },
     async () => {
       const units =
         '[{name: etcd2.service, command: start}, {name: fleet.service, command: start}]';
-      await using node = await startNode(here!, `#cloud-config\ncoreos: {units: ${units}}\n`);
+      await using node = await startNode(containers!, `#cloud-config\ncoreos: {units: ${units}}\n`);
 
       const report = await node.ask('/usr/lib/corral/wait-ready');
 
-      const state = new Map(
+      const unitFields = new Map(
         report.split('\n').map((line) => [line.split('\t')[0], line.split('\t')]),
       );
-      const runs = ['active', 'running', 'success', 'yes'];
-      expect(state.get('etcd2.service')?.slice(1, 5)).toEqual(runs);
-      expect(state.get('fleet.service')?.slice(1, 5)).toEqual(runs);
+      const runningFields = ['active', 'running', 'success', 'yes'];
+      expect(unitFields.get('etcd2.service')?.slice(1, 5)).toEqual(runningFields);
+      expect(unitFields.get('fleet.service')?.slice(1, 5)).toEqual(runningFields);
       expect(await node.ask('curl', '-s', 'http://127.0.0.1:4001/health')).toBe(
         '{"health":"true"}',
       );
@@ -129,10 +139,10 @@ describe.runIf(here !== undefined)('a container of the node image', () => {
       await node.ask('systemctl', 'reboot').catch(() => undefined);
       await poll(
         async () => {
-          const { State: now } = await node.container.inspect();
-          return (now.Running && now.StartedAt !== before.StartedAt) || undefined;
+          const { State: current } = await node.container.inspect();
+          return (current.Running && current.StartedAt !== before.StartedAt) || undefined;
         },
-        { clock: systemClock, what: 'the node to come back', timeoutMs: 2 * minutes },
+        { clock: systemClock, what: 'the node to come back', timeoutMs: 2 * minuteMs },
       );
       await node.ask('/usr/lib/corral/wait-ready');
 
@@ -148,9 +158,12 @@ describe.runIf(here !== undefined)('a container of the node image', () => {
 
   it(
     'finishes booting with a cloud-config that starts no units',
-    { timeout: 5 * minutes },
+    { timeout: 5 * minuteMs },
     async () => {
-      await using node = await startNode(here!, '#cloud-config\nmanage_etc_hosts: localhost\n');
+      await using node = await startNode(
+        containers!,
+        '#cloud-config\nmanage_etc_hosts: localhost\n',
+      );
 
       const units = await node.ask('/usr/lib/corral/wait-ready');
 
@@ -164,28 +177,30 @@ describe.runIf(here !== undefined)('a container of the node image', () => {
       expect(await node.ask('systemctl', 'is-system-running', '--wait')).toBe('running\n');
       // x32 system calls must not kill the program. Exit code 126 means that the host is not x86-64
       // and cannot run it.
-      const ended = `echo ${otherCalls} | base64 -d >/tmp/other; chmod +x /tmp/other; /tmp/other; echo $?`;
-      expect(['7', '126']).toContain((await node.ask('sh', '-c', ended)).split('\n').at(-2));
+      const script = `echo ${x32ProgramBase64} | base64 -d >/tmp/other; chmod +x /tmp/other; /tmp/other; echo $?`;
+      expect(['7', '126']).toContain((await node.ask('sh', '-c', script)).split('\n').at(-2));
     },
   );
 
   it('boots on cgroup v2 and keeps commands out of the root cgroup', async () => {
-    await using node = await startNode(here!, '#cloud-config\n', { first: onCgroupV2 });
+    await using node = await startNode(containers!, '#cloud-config\n', {
+      first: cgroupV2Entrypoint,
+    });
 
     await node.ask('/usr/lib/corral/wait-ready');
 
     expect(await node.ask('stat', '-f', '-c', '%T', '/sys/fs/cgroup')).toBe('cgroup2fs\n');
     expect(await node.ask('systemctl', 'is-system-running', '--wait')).toBe('running\n');
-    const place = ['tail', '-n', '1', '/proc/self/cgroup'] as const;
-    expect(await node.ask('/usr/lib/corral/leaf', ...place)).toBe('0::/corral.exec\n');
+    const showCgroup = ['tail', '-n', '1', '/proc/self/cgroup'] as const;
+    expect(await node.ask('/usr/lib/corral/leaf', ...showCgroup)).toBe('0::/corral.exec\n');
   });
 
-  it('reports a store that fails to start', { timeout: 5 * minutes }, async () => {
-    const broken = '#cloud-config\ncoreos:\n  etcd2:\n    initial-cluster: x=nonsense\n';
-    await using node = await startNode(here!, broken);
+  it('reports a store that fails to start', { timeout: 5 * minuteMs }, async () => {
+    const brokenConfig = '#cloud-config\ncoreos:\n  etcd2:\n    initial-cluster: x=nonsense\n';
+    await using node = await startNode(containers!, brokenConfig);
 
     const { Name: name } = await node.container.inspect();
-    const { code, output } = await runIn(name.slice(1), ['/usr/lib/corral/wait-ready']);
+    const { code, output } = await runInContainer(name.slice(1), ['/usr/lib/corral/wait-ready']);
 
     expect(code).toBe(1);
     expect(output).toMatch(

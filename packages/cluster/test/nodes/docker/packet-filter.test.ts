@@ -4,17 +4,19 @@ import { filterTable, trafficScript } from '../../../src/nodes/docker/links/pack
 import { passRule } from '../../../src/model/runtime/runtime.js';
 import type { LinkRule } from '../../../src/model/runtime/runtime.js';
 
-const rule = (change: Partial<LinkRule>): LinkRule => ({ ...passRule, ...change });
-const [own, peer] = ['10.213.0.1', '10.213.0.2'];
+const rule = (overrides: Partial<LinkRule>): LinkRule => ({ ...passRule, ...overrides });
+const [nodeAddress, peer] = ['10.213.0.1', '10.213.0.2'];
 
 describe('filterTable', () => {
   it('returns empty chains if there are no rules', () => {
-    expect(filterTable([], own)).toBe('*filter\n:CORRAL - [0:0]\n:CORRAL-IN - [0:0]\nCOMMIT\n');
+    expect(filterTable([], nodeAddress)).toBe(
+      '*filter\n:CORRAL - [0:0]\n:CORRAL-IN - [0:0]\nCOMMIT\n',
+    );
   });
 
   it('drops one direction of a cut link at both sender and receiver', () => {
-    const sender = filterTable([{ peer, out: rule({ cut: true }), in: undefined }], own);
-    const receiver = filterTable([{ peer, out: undefined, in: rule({ cut: true }) }], own);
+    const sender = filterTable([{ peer, out: rule({ cut: true }), in: undefined }], nodeAddress);
+    const receiver = filterTable([{ peer, out: undefined, in: rule({ cut: true }) }], nodeAddress);
 
     expect(sender).toContain('-A CORRAL -d 10.213.0.2/32 -j DROP\n');
     expect(sender).not.toContain('-s 10.213.0.2');
@@ -23,15 +25,21 @@ describe('filterTable', () => {
   });
 
   it('refuses new connections with a reset at the receiver only', () => {
-    const dialled = filterTable([{ peer, out: undefined, in: rule({ refuse: true }) }], own);
-    const dialler = filterTable([{ peer, out: rule({ refuse: true }), in: undefined }], own);
+    const receiver = filterTable(
+      [{ peer, out: undefined, in: rule({ refuse: true }) }],
+      nodeAddress,
+    );
+    const sender = filterTable([{ peer, out: rule({ refuse: true }), in: undefined }], nodeAddress);
 
-    expect(dialled).toContain('-s 10.213.0.2/32 -p tcp --syn -j REJECT --reject-with tcp-reset');
-    expect(dialler).not.toContain('REJECT');
+    expect(receiver).toContain('-s 10.213.0.2/32 -p tcp --syn -j REJECT --reject-with tcp-reset');
+    expect(sender).not.toContain('REJECT');
   });
 
   it('drops the configured share of outgoing packets', () => {
-    const table = filterTable([{ peer, out: rule({ lossRatio: 0.25 }), in: undefined }], own);
+    const table = filterTable(
+      [{ peer, out: rule({ lossRatio: 0.25 }), in: undefined }],
+      nodeAddress,
+    );
 
     expect(table).toContain(
       '-d 10.213.0.2/32 -m statistic --mode random --probability 0.250000 -j DROP',
@@ -40,7 +48,7 @@ describe('filterTable', () => {
 
   it('drops a share of incoming packets if the peer is the host', () => {
     const loss = rule({ lossRatio: 0.25 });
-    const table = filterTable([{ peer, out: undefined, in: loss, isMachine: true }], own);
+    const table = filterTable([{ peer, out: undefined, in: loss, isMachine: true }], nodeAddress);
 
     expect(table.split('\n').filter((line) => line.startsWith('-A'))).toEqual([
       '-A CORRAL -s 10.213.0.2/32 -m statistic --mode random --probability 0.250000 -j DROP',
@@ -48,27 +56,27 @@ describe('filterTable', () => {
   });
 
   it('matches packets that a peer forwards by its MAC address', () => {
-    const all = rule({ cut: true, refuse: true, lossRatio: 0.25 });
+    const combinedRule = rule({ cut: true, refuse: true, lossRatio: 0.25 });
 
-    const table = filterTable([{ peer, out: undefined, in: all }], own);
+    const table = filterTable([{ peer, out: undefined, in: combinedRule }], nodeAddress);
 
-    const from = '-A CORRAL-IN -m mac --mac-source 02:42:0a:d5:00:02';
+    const matchSender = '-A CORRAL-IN -m mac --mac-source 02:42:0a:d5:00:02';
     expect(table.split('\n').filter((line) => line.startsWith('-A CORRAL-IN'))).toEqual([
-      `${from} -j DROP`,
-      `${from} -p tcp --syn -j REJECT --reject-with tcp-reset`,
+      `${matchSender} -j DROP`,
+      `${matchSender} -p tcp --syn -j REJECT --reject-with tcp-reset`,
       // The sender has already applied the loss to these packets.
       '-A CORRAL-IN -m conntrack --ctdir ORIGINAL --ctorigdst 10.213.0.1/32 -j RETURN',
       '-A CORRAL-IN -m conntrack --ctdir REPLY --ctrepldst 10.213.0.1/32 -j RETURN',
-      `${from} -m statistic --mode random --probability 0.250000 -j DROP`,
+      `${matchSender} -m statistic --mode random --probability 0.250000 -j DROP`,
     ]);
   });
 });
 
 describe('trafficScript', () => {
   it('removes traffic shaping if no outgoing link is slowed', () => {
-    const cut = [{ peer, out: rule({ cut: true }), in: rule({ bytesPerSecond: 1 }) }];
+    const rules = [{ peer, out: rule({ cut: true }), in: rule({ bytesPerSecond: 1 }) }];
 
-    expect(trafficScript(cut)).toBe('tc qdisc del dev eth0 root 2>/dev/null; true');
+    expect(trafficScript(rules)).toBe('tc qdisc del dev eth0 root 2>/dev/null; true');
   });
 
   it('limits the rate to each peer separately, in bits per second', () => {

@@ -10,29 +10,32 @@ import { temporaryFolder } from '../../support/folder.js';
 import { planOf } from '../../support/plan.js';
 
 it('passes Podman a seccomp file, labeled volumes and the discovery address', async () => {
-  const folder = temporaryFolder();
+  const clusterDir = temporaryFolder();
   const plan = planOf({ runtime: 'docker' });
   const [node] = plan.nodes;
-  const asked = nodeContainer({
+  const dockerOptions = nodeContainer({
     key: { home: '/home/ada', name: 'x' },
     node: node!,
     image: 'corral/node:1',
     name: 'x-n1',
     volume: 'x-n1-docker',
-    folders: new MountedFolders(folder),
+    folders: new MountedFolders(clusterDir),
   });
   const volumes: unknown[] = [];
   const docker = { createVolume: (volume: unknown) => Promise.resolve(volumes.push(volume)) };
 
-  const taken = await forPodman({ docker } as unknown as Engine, asked, { folder, plan });
+  const podmanOptions = await forPodman({ docker } as unknown as Engine, dockerOptions, {
+    folder: clusterDir,
+    plan,
+  });
 
-  const rules = `${folder}/system-calls.json`;
-  expect(JSON.parse(readFileSync(rules, 'utf8'))).toEqual(systemCalls);
-  expect(taken).toEqual({
-    ...asked,
+  const profilePath = `${clusterDir}/system-calls.json`;
+  expect(JSON.parse(readFileSync(profilePath, 'utf8'))).toEqual(systemCalls);
+  expect(podmanOptions).toEqual({
+    ...dockerOptions,
     HostConfig: {
-      ...asked.HostConfig,
-      SecurityOpt: [`seccomp=${rules}`, 'apparmor=unconfined'],
+      ...dockerOptions.HostConfig,
+      SecurityOpt: [`seccomp=${profilePath}`, 'apparmor=unconfined'],
       ExtraHosts: [expect.stringMatching(/^discovery\.etcd\.io:10\.\d+\.\d+\.250$/)],
     },
   });

@@ -53,12 +53,12 @@ it('returns the main PID of a unit, or null if it has none', () => {
 });
 
 it('keeps JSON journal messages unchanged and prefixes others with time and source', () => {
-  const at = { __REALTIME_TIMESTAMP: '1700000000123456', SYSLOG_IDENTIFIER: 'app' };
+  const commonFields = { __REALTIME_TIMESTAMP: '1700000000123456', SYSLOG_IDENTIFIER: 'app' };
   const entries = [
-    { ...at, __CURSOR: 'a', MESSAGE: '{"time":"x","msg":"ours"}', _PID: '7' },
-    { ...at, __CURSOR: 'b', MESSAGE: 'theirs', _PID: '7' },
-    { ...at, __CURSOR: 'c', MESSAGE: ['first', 'last'] },
-    { ...at, __CURSOR: 'd', MESSAGE: [195, 164] },
+    { ...commonFields, __CURSOR: 'a', MESSAGE: '{"time":"x","msg":"ours"}', _PID: '7' },
+    { ...commonFields, __CURSOR: 'b', MESSAGE: 'theirs', _PID: '7' },
+    { ...commonFields, __CURSOR: 'c', MESSAGE: ['first', 'last'] },
+    { ...commonFields, __CURSOR: 'd', MESSAGE: [195, 164] },
   ];
 
   const text = entries.map((entry) => `${JSON.stringify(entry)}\n`).join('');

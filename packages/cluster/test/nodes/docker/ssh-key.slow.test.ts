@@ -7,9 +7,9 @@ import { describe, expect, it } from 'vitest';
 import { ensureSshKey, generateSshKey } from '../../../src/nodes/docker/ssh-key.js';
 import { temporaryFolder } from '../../support/folder.js';
 
-function folder(): string {
-  const made = temporaryFolder();
-  return made;
+function createClusterDir(): string {
+  const dir = temporaryFolder();
+  return dir;
 }
 
 const hasKeygen = spawnSync('ssh-keygen', ['-?']).error === undefined;
@@ -18,29 +18,29 @@ if (!hasKeygen)
 
 describe('the cluster ssh key', () => {
   it('is generated once and is readable only by its owner', () => {
-    const cluster = folder();
+    const clusterDir = createClusterDir();
 
-    const first = ensureSshKey(cluster);
-    const again = ensureSshKey(cluster);
+    const first = ensureSshKey(clusterDir);
+    const second = ensureSshKey(clusterDir);
 
-    expect([first.isNew, again.isNew]).toEqual([true, false]);
-    expect(again.publicKey).toBe(first.publicKey);
-    expect(statSync(join(cluster, 'ssh/id_ed25519')).mode & 0o777).toBe(0o600);
+    expect([first.isNew, second.isNew]).toEqual([true, false]);
+    expect(second.publicKey).toBe(first.publicKey);
+    expect(statSync(join(clusterDir, 'ssh/id_ed25519')).mode & 0o777).toBe(0o600);
   });
 
   it('is random and in authorized_keys format', () => {
-    const [one, two] = [generateSshKey('a'), generateSshKey('a')];
+    const [first, second] = [generateSshKey('a'), generateSshKey('a')];
 
-    expect(one.publicKey).toMatch(/^ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI\S{43} a$/);
-    expect(one.publicKey).not.toBe(two.publicKey);
+    expect(first.publicKey).toMatch(/^ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI\S{43} a$/);
+    expect(first.publicKey).not.toBe(second.publicKey);
   });
 
   it.runIf(hasKeygen)('yields the same public key when ssh-keygen reads it', () => {
-    const cluster = folder();
-    const { publicKey } = ensureSshKey(cluster);
+    const clusterDir = createClusterDir();
+    const { publicKey } = ensureSshKey(clusterDir);
 
-    const words = ['-y', '-P', '', '-f', join(cluster, 'ssh/id_ed25519')];
-    const derived = execFileSync('ssh-keygen', words).toString().trim();
+    const args = ['-y', '-P', '', '-f', join(clusterDir, 'ssh/id_ed25519')];
+    const derived = execFileSync('ssh-keygen', args).toString().trim();
 
     expect(derived).toBe(publicKey);
   });

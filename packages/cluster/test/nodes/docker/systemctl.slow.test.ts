@@ -8,18 +8,23 @@ import { containersHere } from './engine-here.js';
 import { startNode } from './node-here.js';
 import type { Node } from './node-here.js';
 
-const here = await containersHere();
+const containers = await containersHere();
 
-describe.runIf(here !== undefined)('systemd', () => {
+describe.runIf(containers !== undefined)('systemd', () => {
   let node: Node;
-  const run: ProgramRunner = async (program, words, { input } = {}) => {
-    const line = [program, ...words];
-    const { code, stdout, stderr } = await execIn(here!.engine, node.container.id, line, input);
+  const run: ProgramRunner = async (program, args, { input } = {}) => {
+    const command = [program, ...args];
+    const { code, stdout, stderr } = await execIn(
+      containers!.engine,
+      node.container.id,
+      command,
+      input,
+    );
     return { code, output: `${stdout}${stderr}` };
   };
 
   beforeAll(async () => {
-    node = await startNode(here!, '#cloud-config\n');
+    node = await startNode(containers!, '#cloud-config\n');
     await node.ask('/usr/lib/corral/wait-ready');
   });
   afterAll(() => node[Symbol.asyncDispose]());
@@ -27,19 +32,19 @@ describe.runIf(here !== undefined)('systemd', () => {
   it.each(managerContractTests)('$name', ({ check }) => check(systemctlUnitManager(run)));
 
   it('enables a unit with [Install] and leaves no file for an invalid unit', async () => {
-    const units = systemctlUnitManager(run);
+    const manager = systemctlUnitManager(run);
     const wants = '/run/systemd/system/multi-user.target.wants';
     const text = '[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target\n';
 
-    await units.load('wanted.service', text);
-    await expect(units.load('bad.service', '[Serv\n')).rejects.toMatchObject({
+    await manager.load('wanted.service', text);
+    await expect(manager.load('bad.service', '[Serv\n')).rejects.toMatchObject({
       code: 'E_UNIT_FILE',
     });
 
     expect(await node.ask('ls', wants, '/run/fleet/units')).toBe(
       `/run/fleet/units:\nwanted.service\n\n${wants}:\nwanted.service\n`,
     );
-    await units.unload('wanted.service');
+    await manager.unload('wanted.service');
     expect(await node.ask('find', '/run', '-name', 'wanted.service')).toBe('');
   });
 });

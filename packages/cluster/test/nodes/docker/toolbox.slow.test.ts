@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { temporaryFolder } from '../../support/folder.js';
 
 const toolbox = join(import.meta.dirname, '../../../../../docker/node/usr/bin/toolbox');
-const docker = `#!/bin/sh
+const fakeDocker = `#!/bin/sh
 [ "$1" = exec ] || exit 0
 until [ "\${1#toolbox-}" != "$1" ]; do shift; done
 shift
@@ -15,16 +15,17 @@ PATH=$INSIDE exec "$@"
 `;
 
 it.each(['bash', 'sh'])('opens %s and passes its stderr and exit code through', (shell) => {
-  const folder = temporaryFolder();
-  const inside = join(folder, 'inside');
-  mkdirSync(inside);
-  for (const name of new Set(['sh', shell])) symlinkSync(`/bin/${name}`, join(inside, name));
-  writeFileSync(join(folder, 'docker'), docker, { mode: 0o755 });
+  const dir = temporaryFolder();
+  const containerBinDir = join(dir, 'inside');
+  mkdirSync(containerBinDir);
+  for (const name of new Set(['sh', shell]))
+    symlinkSync(`/bin/${name}`, join(containerBinDir, name));
+  writeFileSync(join(dir, 'docker'), fakeDocker, { mode: 0o755 });
 
   const { status, stderr } = spawnSync(toolbox, {
     encoding: 'utf8',
     input: 'echo "told by $0" >&2; exit 3\n',
-    env: { HOME: folder, INSIDE: inside, PATH: `${folder}${delimiter}${process.env['PATH']}` },
+    env: { HOME: dir, INSIDE: containerBinDir, PATH: `${dir}${delimiter}${process.env['PATH']}` },
   });
 
   expect([status, stderr]).toEqual([3, expect.stringMatching(`told by -?${shell}\n$`)]);

@@ -11,20 +11,20 @@ import { passRule } from '../../../src/model/runtime/runtime.js';
 import { Door } from '../../../src/nodes/doors/door.js';
 import type { DoorSeams, DoorState } from '../../../src/nodes/doors/door.js';
 
-const open: DoorState = { isUp: true, there: passRule, back: passRule };
-const cut = { ...passRule, cut: true };
-const refused: DoorState = { ...open, there: { ...passRule, refuse: true } };
+const openState: DoorState = { isUp: true, there: passRule, back: passRule };
+const cutRule = { ...passRule, cut: true };
+const refusingState: DoorState = { ...openState, there: { ...passRule, refuse: true } };
 
-type World = {
+type Fixture = {
   readonly door: Door;
   readonly dial: () => Socket;
   /** Returns the number of connections that have reached the node. */
   readonly arrived: () => number;
 };
 
-const noWitness: DoorSeams['watch'] = () => undefined;
+const noFaultProxy: DoorSeams['watch'] = () => undefined;
 /** The test clients do not send HTTP, so the fault proxy passes their bytes through unchanged. */
-const throughWitness: DoorSeams['watch'] = (member, url) =>
+const withFaultProxy: DoorSeams['watch'] = (member, url) =>
   new LinkWitness({
     clock: systemClock,
     members: () => [],
@@ -32,11 +32,11 @@ const throughWitness: DoorSeams['watch'] = (member, url) =>
   }).before(member, url);
 
 describe.each([
-  ['without a fault proxy', noWitness],
-  ['with a fault proxy', throughWitness],
-])('a client proxy %s', (_, watch) => {
+  ['without a fault proxy', noFaultProxy],
+  ['with a fault proxy', withFaultProxy],
+])('a client proxy %s', (_, intercept) => {
   /** Starts an echo server and an open client proxy in front of it. */
-  async function echoBehindDoor(): Promise<World> {
+  async function startEchoBehindProxy(): Promise<Fixture> {
     const sockets: Socket[] = [];
     const server = createServer({ allowHalfOpen: true }, (socket) => {
       sockets.push(socket);
@@ -46,163 +46,170 @@ describe.each([
     server.listen({ host: '127.0.0.1', port: 0 });
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
-    const place = { host: '127.0.0.1', port: await freePort() };
-    const to = { host: '127.0.0.1', port };
-    const plan = { host: place.host, targets: [{ port: place.port, to }] };
-    const door = new Door(plan, { clock: systemClock, prng: seededPrng(1), watch });
-    await door.set(open);
+    const proxyAddress = { host: '127.0.0.1', port: await freePort() };
+    const serverAddress = { host: '127.0.0.1', port };
+    const plan = {
+      host: proxyAddress.host,
+      targets: [{ port: proxyAddress.port, to: serverAddress }],
+    };
+    const proxy = new Door(plan, { clock: systemClock, prng: seededPrng(1), watch: intercept });
+    await proxy.set(openState);
     onTestFinished(async () => {
-      await door.close();
+      await proxy.close();
       for (const socket of sockets) socket.destroy();
       server.close();
     });
     const dial = (): Socket => {
-      const socket = connect(place);
+      const socket = connect(proxyAddress);
       onTestFinished(() => void socket.destroy());
       return socket;
     };
-    return { door, dial, arrived: () => sockets.length };
+    return { door: proxy, dial, arrived: () => sockets.length };
   }
 
-  async function echoed(socket: Socket, text: string): Promise<void> {
-    const heard = once(socket, 'data') as Promise<[Buffer]>;
+  async function expectEcho(socket: Socket, text: string): Promise<void> {
+    const response = once(socket, 'data') as Promise<[Buffer]>;
     socket.write(text);
-    expect(String((await heard)[0])).toBe(text);
+    expect(String((await response)[0])).toBe(text);
   }
 
-  const fate = async (socket: Socket): Promise<string> =>
+  const waitForClose = async (socket: Socket): Promise<string> =>
     new Promise((resolve) => {
       socket.on('error', (error) => resolve((error as NodeJS.ErrnoException).code ?? ''));
       socket.on('end', () => resolve('end'));
     });
 
   it('relays data and the close of a connection', async () => {
-    const { dial } = await echoBehindDoor();
+    const { dial } = await startEchoBehindProxy();
     const socket = dial();
 
-    await echoed(socket, 'hello');
+    await expectEcho(socket, 'hello');
     socket.end();
 
-    expect(await fate(socket)).toBe('end');
+    expect(await waitForClose(socket)).toBe('end');
   });
 
   it.each([
-    ['in both directions', { ...open, there: cut, back: cut }],
-    ['toward the node', { ...open, there: cut }],
-    ['toward clients', { ...open, back: cut }],
-    ['while the node is down', { isUp: false, there: cut, back: cut }],
+    ['in both directions', { ...openState, there: cutRule, back: cutRule }],
+    ['toward the node', { ...openState, there: cutRule }],
+    ['toward clients', { ...openState, back: cutRule }],
+    ['while the node is down', { isUp: false, there: cutRule, back: cutRule }],
   ])('lets connection attempts hang until healed when cut %s', async (_, state) => {
-    const { door, dial, arrived } = await echoBehindDoor();
+    const { door: proxy, dial, arrived: connectionCount } = await startEchoBehindProxy();
 
-    await door.set(state);
+    await proxy.set(state);
     const socket = dial();
-    const probed = await door.probe();
+    const probeResult = await proxy.probe();
     const { connecting } = socket;
-    await door.set(open);
-    await echoed(socket, 'at last');
+    await proxy.set(openState);
+    await expectEcho(socket, 'at last');
 
-    expect([probed, connecting, arrived()]).toEqual(['silent', true, 1]);
+    expect([probeResult, connecting, connectionCount()]).toEqual(['silent', true, 1]);
   });
 
   it('can be cut and healed while clients keep connecting', async () => {
-    const { door, dial } = await echoBehindDoor();
+    const { door: proxy, dial } = await startEchoBehindProxy();
     let dialsLeft = 100;
-    const dialOn = (): void => {
+    const keepDialing = (): void => {
       dial().on('error', () => undefined);
       dialsLeft -= 1;
       // Use nextTick to connect before the proxy takes its next step.
-      if (dialsLeft > 0) process.nextTick(dialOn);
+      if (dialsLeft > 0) process.nextTick(keepDialing);
     };
 
-    const isCut = door.set({ ...open, there: cut });
-    dialOn();
-    await isCut;
-    const probed = await door.probe();
-    await door.set(open);
-    await echoed(dial(), 'healed');
+    const cutApplied = proxy.set({ ...openState, there: cutRule });
+    keepDialing();
+    await cutApplied;
+    const probeResult = await proxy.probe();
+    await proxy.set(openState);
+    await expectEcho(dial(), 'healed');
 
-    expect(probed).toBe('silent');
+    expect(probeResult).toBe('silent');
   });
 
   it('can be opened again after applying a cut has failed', async () => {
-    const { door, dial } = await echoBehindDoor();
+    const { door: proxy, dial } = await startEchoBehindProxy();
     vi.stubEnv('PATH', '/nowhere');
     onTestFinished(() => void vi.unstubAllEnvs());
 
-    await expect(door.set({ ...open, there: cut })).rejects.toThrow('ENOENT');
-    await door.set(open);
+    await expect(proxy.set({ ...openState, there: cutRule })).rejects.toThrow('ENOENT');
+    await proxy.set(openState);
 
-    await echoed(dial(), 'open');
+    await expectEcho(dial(), 'open');
   });
 
   it('keeps connections during a cut and delivers their data after healing', async () => {
-    const { door, dial } = await echoBehindDoor();
+    const { door: proxy, dial } = await startEchoBehindProxy();
     const socket = dial();
-    await echoed(socket, 'before');
+    await expectEcho(socket, 'before');
 
-    await door.set({ ...open, there: cut, back: cut });
-    let isHeard = false;
-    socket.once('data', () => (isHeard = true));
-    const heard = once(socket, 'data') as Promise<[Buffer]>;
+    await proxy.set({ ...openState, there: cutRule, back: cutRule });
+    let hasResponse = false;
+    socket.once('data', () => (hasResponse = true));
+    const response = once(socket, 'data') as Promise<[Buffer]>;
     socket.write('during');
-    await door.probe();
-    const during = isHeard;
-    await door.set(open);
+    await proxy.probe();
+    const respondedDuringCut = hasResponse;
+    await proxy.set(openState);
 
-    expect([during, String((await heard)[0])]).toEqual([false, 'during']);
+    expect([respondedDuringCut, String((await response)[0])]).toEqual([false, 'during']);
   });
 
   it('refuses new connections if told to or if the node is down, keeping existing ones', async () => {
-    const { door, dial } = await echoBehindDoor();
+    const { door: proxy, dial } = await startEchoBehindProxy();
     const socket = dial();
-    await echoed(socket, 'before');
+    await expectEcho(socket, 'before');
 
-    const fates: string[] = [];
-    for (const state of [refused, { ...open, isUp: false }]) {
-      await door.set(state);
-      fates.push(await fate(dial()), await door.probe());
+    const outcomes: string[] = [];
+    for (const state of [refusingState, { ...openState, isUp: false }]) {
+      await proxy.set(state);
+      outcomes.push(await waitForClose(dial()), await proxy.probe());
     }
-    await echoed(socket, 'after');
-    await door.set(open);
-    await echoed(dial(), 'again');
+    await expectEcho(socket, 'after');
+    await proxy.set(openState);
+    await expectEcho(dial(), 'again');
 
-    expect(fates).toEqual(['ECONNREFUSED', 'refused', 'ECONNREFUSED', 'refused']);
+    expect(outcomes).toEqual(['ECONNREFUSED', 'refused', 'ECONNREFUSED', 'refused']);
   });
 
   it('resets existing connections and accepts new ones', async () => {
-    const { door, dial } = await echoBehindDoor();
+    const { door: proxy, dial } = await startEchoBehindProxy();
     const socket = dial();
-    await echoed(socket, 'before');
+    await expectEcho(socket, 'before');
 
-    const seen = fate(socket);
-    door.reset();
+    const outcome = waitForClose(socket);
+    proxy.reset();
 
-    expect(await seen).toBe('ECONNRESET');
-    await echoed(dial(), 'again');
+    expect(await outcome).toBe('ECONNRESET');
+    await expectEcho(dial(), 'again');
   });
 
   it('ends in the last of several concurrently requested states', async () => {
-    const { door, dial } = await echoBehindDoor();
+    const { door: proxy, dial } = await startEchoBehindProxy();
 
     await Promise.all(
-      [{ ...open, there: cut }, refused, open, { ...open, back: cut }, open].map((state) =>
-        door.set(state),
-      ),
+      [
+        { ...openState, there: cutRule },
+        refusingState,
+        openState,
+        { ...openState, back: cutRule },
+        openState,
+      ].map((state) => proxy.set(state)),
     );
 
-    await echoed(dial(), 'open');
+    await expectEcho(dial(), 'open');
   });
 
   it('frees its port when it is closed during a cut', async () => {
-    const { door } = await echoBehindDoor();
-    await door.set({ ...open, there: cut });
+    const { door: proxy } = await startEchoBehindProxy();
+    await proxy.set({ ...openState, there: cutRule });
 
-    await door.close();
-    const { host, targets } = door.plan;
-    const next = createServer().listen({ host, port: targets[0]?.port });
-    onTestFinished(() => void next.close());
+    await proxy.close();
+    const { host, targets } = proxy.plan;
+    const nextServer = createServer().listen({ host, port: targets[0]?.port });
+    onTestFinished(() => void nextServer.close());
 
-    await once(next, 'listening');
-    expect(next.listening).toBe(true);
+    await once(nextServer, 'listening');
+    expect(nextServer.listening).toBe(true);
   });
 });

@@ -12,15 +12,15 @@ const config = (body: string): { readonly file: string; readonly text: string } 
   text: `#cloud-config\n${body}`,
 });
 
-function stepsOf(body: string): readonly Step[] {
-  const data = parseUserData(config(body).text);
-  return data.kind === 'cloud-config' ? planCloudConfig(data.config, {}) : [];
+function planSteps(body: string): readonly Step[] {
+  const userData = parseUserData(config(body).text);
+  return userData.kind === 'cloud-config' ? planCloudConfig(userData.config, {}) : [];
 }
 
 describe('dryRunUnits', () => {
   it('predicts which units start, given the files that the cloud-config writes', async () => {
     const units = await forecastUnits(
-      stepsOf(`write_files: [{path: /etc/there, content: secret, permissions: "0600"}]
+      planSteps(`write_files: [{path: /etc/there, content: secret, permissions: "0600"}]
 coreos:
   etcd2: {name: a}
   units:
@@ -40,8 +40,8 @@ coreos:
       'docker.service skipped',
       'etcd2.service starts',
     ]);
-    const [limited] = units.filter(({ name }) => name === 'a.service');
-    expect(limited?.warnings).toEqual([
+    const [unitWithQuota] = units.filter(({ name }) => name === 'a.service');
+    expect(unitWithQuota?.warnings).toEqual([
       expect.stringMatching(/^\/etc\/systemd\/system\/a\.service:5: CPUQuota= .*do not support it/),
     ]);
     expect(readdirSync(tmpdir()).filter((name) => name.startsWith('corral-forecast-'))).toEqual([]);
@@ -49,34 +49,34 @@ coreos:
 });
 
 describe('dryRunRole', () => {
-  const ask = (body: string, role: 'central' | 'worker' = 'central'): RoleForecast =>
+  const dryRun = (body: string, role: 'central' | 'worker' = 'central'): RoleForecast =>
     forecastRole(config(body), role, 'process');
-  const store = 'coreos:\n  etcd2:\n    listen-client-urls: http://0.0.0.0:2379\n';
+  const storeConfig = 'coreos:\n  etcd2:\n    listen-client-urls: http://0.0.0.0:2379\n';
 
   it('reports discovery warnings and settings for the given role only', () => {
-    expect(ask(`${store}    discovery: https://discovery.etcd.io/<token>\n`)).toEqual({
+    expect(dryRun(`${storeConfig}    discovery: https://discovery.etcd.io/<token>\n`)).toEqual({
       warnings: [
         "mine.yaml:5 <token> was never filled in: the nodes use this cluster's own discovery token instead",
       ],
       settings: expect.arrayContaining(['discovery']) as unknown,
     });
-    expect(ask('hostname: a\n', 'worker')).toEqual({ warnings: [], settings: [] });
+    expect(dryRun('hostname: a\n', 'worker')).toEqual({ warnings: [], settings: [] });
   });
 
   it('rejects the same files as corral up, with the same messages', () => {
-    expect(ask('hostname: a\n').refusal?.message).toBe(
+    expect(dryRun('hostname: a\n').refusal?.message).toBe(
       'mine.yaml has no settings under coreos.etcd2, but a central node must be an etcd member',
     );
-    expect(ask(`${store}    proxy: on\n`).refusal?.message).toContain(
+    expect(dryRun(`${storeConfig}    proxy: on\n`).refusal?.message).toContain(
       'configures etcd2 as a proxy',
     );
-    expect(ask(`${store}    prox: on\n`).refusal?.message).toContain('mine.yaml:5:5');
+    expect(dryRun(`${storeConfig}    prox: on\n`).refusal?.message).toContain('mine.yaml:5:5');
   });
 
   it('accepts a file with a host name by assuming one central node', () => {
-    const alone =
+    const singleNodeConfig =
       'hostname: a\ncoreos: {etcd2: {name: a, initial-cluster: "a=http://$private_ipv4:2380"}}\n';
 
-    expect(ask(alone).refusal).toBeUndefined();
+    expect(dryRun(singleNodeConfig).refusal).toBeUndefined();
   });
 });

@@ -5,43 +5,43 @@ import { MemoryNode } from '../../support/memory-runtime.js';
 import { planOf } from '../../support/plan.js';
 
 /** Returns a coordinator whose starts block until `release` is called. `startCount` counts the starts that ran. */
-function starting(): {
+function createFixture(): {
   readonly starts: Starts;
   readonly begin: () => Promise<void>;
   readonly letGo: () => void;
   readonly begun: () => number;
 } {
-  const starts = new Starts(new MemoryNode(planOf().nodes[0]!));
-  let [count, letGo] = [0, (): void => undefined];
-  const held = new Promise<void>((resolve) => (letGo = resolve));
-  const begin = (): Promise<void> =>
-    starts.join(async (checkWanted) => {
+  const coordinator = new Starts(new MemoryNode(planOf().nodes[0]!));
+  let [count, release] = [0, (): void => undefined];
+  const released = new Promise<void>((resolve) => (release = resolve));
+  const start = (): Promise<void> =>
+    coordinator.join(async (throwIfCanceled) => {
       count += 1;
-      await held;
-      checkWanted();
+      await released;
+      throwIfCanceled();
     });
-  return { starts, begin, letGo: () => letGo(), begun: () => count };
+  return { starts: coordinator, begin: start, letGo: () => release(), begun: () => count };
 }
 
 it('runs one start for concurrent callers', async () => {
-  const { begin, letGo, begun } = starting();
+  const { begin: start, letGo: release, begun: startCount } = createFixture();
 
-  const both = Promise.all([begin(), begin()]);
-  letGo();
-  await both;
+  const bothStarts = Promise.all([start(), start()]);
+  release();
+  await bothStarts;
 
-  expect(begun()).toBe(1);
+  expect(startCount()).toBe(1);
 });
 
 it('fails a canceled start, and resolves a start that a reboot replaces', async () => {
-  const ended = starting();
-  const rebooted = starting();
-  const first = ended.begin();
+  const canceled = createFixture();
+  const rebooted = createFixture();
+  const first = canceled.begin();
   const second = rebooted.begin();
 
-  ended.starts.end();
+  canceled.starts.end();
   const reboot = rebooted.starts.replace(() => Promise.resolve());
-  ended.letGo();
+  canceled.letGo();
   rebooted.letGo();
 
   await expect(first).rejects.toThrow('n1 was ended while it was starting');

@@ -8,36 +8,48 @@ import { findEtcd, requireEtcd } from '../../../src/nodes/machine/real-etcd.js';
 import { temporaryFolder } from '../../support/folder.js';
 
 const spec = { name: 'e', central: 3, workers: 2, cloudConfigs: {}, ignoreUnknown: false };
-const asked = { ...spec, store: 'etcd', runtime: 'process' } as const;
+const realEtcdSpec = { ...spec, store: 'etcd', runtime: 'process' } as const;
 
 /** Creates a directory for PATH whose `etcd` runs `script`. */
-function folderWith(text: string): string {
-  const folder = join(temporaryFolder(), 'bin');
-  mkdirSync(folder);
-  writeFileSync(join(folder, 'etcd'), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
-  return folder;
+function createEtcdDir(script: string): string {
+  const dir = join(temporaryFolder(), 'bin');
+  mkdirSync(dir);
+  writeFileSync(join(dir, 'etcd'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  return dir;
 }
 
-const says = (version: string, by = 'go1.19.8'): string =>
-  folderWith(`echo 'etcd Version: ${version}'; echo 'Git SHA: 1'; echo 'Go Version: ${by}'`);
+const createEtcdWithVersion = (version: string, goVersion = 'go1.19.8'): string =>
+  createEtcdDir(
+    `echo 'etcd Version: ${version}'; echo 'Git SHA: 1'; echo 'Go Version: ${goVersion}'`,
+  );
 
 it('picks the first real etcd on PATH that is recent enough', async () => {
-  const [own, old, fit] = [says('3.6.14', 'none (Node v20)'), says('3.3.25'), says('3.4.23')];
+  const [corralEtcd, oldEtcd, suitableEtcd] = [
+    createEtcdWithVersion('3.6.14', 'none (Node v20)'),
+    createEtcdWithVersion('3.3.25'),
+    createEtcdWithVersion('3.4.23'),
+  ];
 
-  const found = await findEtcd(asked, { PATH: [own, old, fit, says('3.5.1')].join(':') });
+  const etcd = await findEtcd(realEtcdSpec, {
+    PATH: [corralEtcd, oldEtcd, suitableEtcd, createEtcdWithVersion('3.5.1')].join(':'),
+  });
 
-  expect(found).toEqual({ file: join(fit, 'etcd'), version: '3.4.23' });
+  expect(etcd).toEqual({ file: join(suitableEtcd, 'etcd'), version: '3.4.23' });
 });
 
 it('explains why each candidate is unsuitable and suggests remedies', async () => {
-  const folders = [says('3.6.14', 'none (Node v20)'), says('3.3.25'), folderWith('echo hello')];
-  const [own = '', old = '', other = ''] = folders;
+  const dirs = [
+    createEtcdWithVersion('3.6.14', 'none (Node v20)'),
+    createEtcdWithVersion('3.3.25'),
+    createEtcdDir('echo hello'),
+  ];
+  const [corralEtcd = '', oldEtcd = '', notEtcd = ''] = dirs;
 
-  await expect(findEtcd(asked, { PATH: folders.join(':') })).rejects.toMatchObject({
+  await expect(findEtcd(realEtcdSpec, { PATH: dirs.join(':') })).rejects.toMatchObject({
     code: 'E_UNSUPPORTED_SYSTEM',
     message:
       '--store etcd needs a real etcd, 3.4 or later, on this machine: ' +
-      `${own}/etcd is Corral's etcd, ${old}/etcd is 3.3.25, ${other}/etcd is not etcd`,
+      `${corralEtcd}/etcd is Corral's etcd, ${oldEtcd}/etcd is 3.3.25, ${notEtcd}/etcd is not etcd`,
     remedies: [
       'sudo apt-get install etcd-server  # on Debian and Ubuntu',
       'PATH=/PATH/TO/ETCD:$PATH corral up e --store etcd --runtime process  # uses an etcd from another directory',
@@ -49,26 +61,26 @@ it('explains why each candidate is unsuitable and suggests remedies', async () =
 it.each(['etcd2', 'etcd'])(
   'recognizes the Corral %s program by its version output',
   async (name) => {
-    const own = findInstallation().programs['etcd2'] ?? '';
-    const program = join(dirname(own), `${name}.js`);
-    const folder = folderWith(`exec '${process.execPath}' '${program}' "$@"`);
+    const corralEtcd = findInstallation().programs['etcd2'] ?? '';
+    const program = join(dirname(corralEtcd), `${name}.js`);
+    const dir = createEtcdDir(`exec '${process.execPath}' '${program}' "$@"`);
 
-    await expect(findEtcd(asked, { PATH: folder })).rejects.toThrow(
-      `${folder}/etcd is Corral's etcd`,
+    await expect(findEtcd(realEtcdSpec, { PATH: dir })).rejects.toThrow(
+      `${dir}/etcd is Corral's etcd`,
     );
   },
 );
 
 it('requires the etcd binary to exist when the cluster starts again', () => {
-  const there = { file: join(says('3.4.23'), 'etcd'), version: '3.4.23' };
-  const gone = { ...there, file: `${there.file}-gone` };
+  const existing = { file: join(createEtcdWithVersion('3.4.23'), 'etcd'), version: '3.4.23' };
+  const missing = { ...existing, file: `${existing.file}-gone` };
 
-  expect(() => requireEtcd({ name: 'e', etcd: there })).not.toThrow();
-  expect(() => requireEtcd({ name: 'e', etcd: gone })).toThrow(
+  expect(() => requireEtcd({ name: 'e', etcd: existing })).not.toThrow();
+  expect(() => requireEtcd({ name: 'e', etcd: missing })).toThrow(
     expect.objectContaining({
       code: 'E_UNSUPPORTED_SYSTEM',
-      message: `"e" runs etcd 3.4.23 (${gone.file}), but that binary is missing or not executable`,
-      remedies: [`put etcd 3.4.23 or later, or a symlink to it, at ${gone.file}`],
+      message: `"e" runs etcd 3.4.23 (${missing.file}), but that binary is missing or not executable`,
+      remedies: [`put etcd 3.4.23 or later, or a symlink to it, at ${missing.file}`],
     }),
   );
 });
@@ -76,8 +88,8 @@ it('requires the etcd binary to exist when the cluster starts again', () => {
 it('validates --set against the flags that the etcd binary lists', async () => {
   const versions = "echo 'etcd Version: 3.6.1'; echo 'Go Version: go1.23'";
   const help = "echo '  --max-txn-ops'; echo '  --feature-gates'";
-  const PATH = folderWith(`[ "$1" = --help ] && { ${help}; exit; }; ${versions}`);
-  const find = (set: ClusterSpec['set']) => findEtcd({ ...asked, set }, { PATH });
+  const PATH = createEtcdDir(`[ "$1" = --help ] && { ${help}; exit; }; ${versions}`);
+  const find = (set: ClusterSpec['set']) => findEtcd({ ...realEtcdSpec, set }, { PATH });
 
   await expect(find({ 'feature-gates': 'a', ETCD_MAX_TXN_OPS: 5 })).resolves.toBeDefined();
   await expect(find({ 'feature-gate': 'a' })).rejects.toMatchObject({

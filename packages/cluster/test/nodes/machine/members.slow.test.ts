@@ -9,38 +9,44 @@ import { expect, test } from '../../../src/vitest.js';
 
 const store = 'etcd';
 const spec = { name: 'e', central: 3, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
-const missing = await findEtcd({ ...spec, store }, process.env).then(
+const skipReason = await findEtcd({ ...spec, store }, process.env).then(
   () => undefined,
   (error: unknown) => String(error),
 );
-if (missing !== undefined) reportNotTested(`clusters of real etcd are not tested here: ${missing}`);
+if (skipReason !== undefined)
+  reportNotTested(`clusters of real etcd are not tested here: ${skipReason}`);
 
 /** Sends a v3 API request to a node's store, and returns the response body. */
-async function ask(cluster: Cluster, node: string, path: string, message: object): Promise<string> {
+async function postV3(
+  cluster: Cluster,
+  node: string,
+  path: string,
+  message: object,
+): Promise<string> {
   const [url = ''] = (await cluster.resolve(node)).clientUrls;
-  const answer = await fetch(`${url}/v3/${path}`, {
+  const response = await fetch(`${url}/v3/${path}`, {
     method: 'POST',
     body: JSON.stringify(message),
   });
-  return answer.text();
+  return response.text();
 }
 
 const key = Buffer.from('/kept').toString('base64');
 
-describe.skipIf(missing !== undefined)(
+describe.skipIf(skipReason !== undefined)(
   'a cluster of real etcd members',
   { timeout: 120_000 },
   () => {
     test.override('spec', { store, workers: 1 });
 
     test('stays linearizable when members are isolated, killed and paused', async ({ cluster }) => {
-      const load = cluster.workload();
-      await load.start();
+      const workload = cluster.workload();
+      await workload.start();
       const first = await cluster.waitFor.leader();
 
       await cluster.isolate(first.name);
       const second = await cluster.waitFor.leader({ not: first });
-      await load.progress(10);
+      await workload.progress(10);
       await cluster.heal();
       await cluster.waitFor.healthy();
       await cluster.kill(second.name);
@@ -48,10 +54,10 @@ describe.skipIf(missing !== undefined)(
       await cluster.heal();
       await cluster.waitFor.healthy();
       await cluster.pause('follower');
-      await load.progress(10);
+      await workload.progress(10);
       await cluster.heal();
 
-      const history = await load.stop();
+      const history = await workload.stop();
       await cluster.waitFor.converged();
       expect(history).toHaveLostNoAcknowledgedWrite();
       expect(history).toBeLinearizable();
@@ -62,14 +68,17 @@ describe.skipIf(missing !== undefined)(
       await etcd.put('/kept', 'yes');
 
       const added = await cluster.addNode('central');
-      const members = await ask(cluster, added, 'cluster/member/list', {});
+      const members = await postV3(cluster, added, 'cluster/member/list', {});
       await cluster.removeNode('n1');
-      const left = await ask(cluster, added, 'cluster/member/list', {});
+      const membersAfterRemoval = await postV3(cluster, added, 'cluster/member/list', {});
       await cluster.stop();
       await cluster.start();
 
       expect(members).toContain(`"peerURLs":["http://${added}.corral:2380"]`);
-      expect([members, left].map((text) => text.includes('"name":"n1"'))).toEqual([true, false]);
+      expect([members, membersAfterRemoval].map((text) => text.includes('"name":"n1"'))).toEqual([
+        true,
+        false,
+      ]);
       expect(await etcd.get('/kept')).toMatchObject({ value: 'yes' });
     });
 
@@ -78,16 +87,16 @@ describe.skipIf(missing !== undefined)(
     }) => {
       const { memberId } = await cluster.resolve('n1');
       const alarm = { memberID: String(BigInt(`0x${memberId!}`)), alarm: 'NOSPACE' };
-      await ask(cluster, 'n1', 'maintenance/alarm', { action: 'ACTIVATE', ...alarm });
+      await postV3(cluster, 'n1', 'maintenance/alarm', { action: 'ACTIVATE', ...alarm });
       await expect
         .poll(() => cluster.status({ units: false }))
         .toMatchObject({ state: 'degraded', alarms: [{ alarm: 'NOSPACE', memberId, node: 'n1' }] });
-      await ask(cluster, 'n1', 'maintenance/alarm', { action: 'DEACTIVATE', ...alarm });
+      await postV3(cluster, 'n1', 'maintenance/alarm', { action: 'DEACTIVATE', ...alarm });
 
-      await ask(cluster, 'n1', 'auth/user/add', { name: 'root', password: 'p:w' });
-      await ask(cluster, 'n1', 'auth/role/add', { name: 'root' });
-      await ask(cluster, 'n1', 'auth/user/grant', { user: 'root', role: 'root' });
-      await ask(cluster, 'n1', 'auth/enable', {});
+      await postV3(cluster, 'n1', 'auth/user/add', { name: 'root', password: 'p:w' });
+      await postV3(cluster, 'n1', 'auth/role/add', { name: 'root' });
+      await postV3(cluster, 'n1', 'auth/user/grant', { user: 'root', role: 'root' });
+      await postV3(cluster, 'n1', 'auth/enable', {});
 
       await expect(cluster.removeNode('n3')).rejects.toThrow('user name is empty');
       await cluster.removeNode('n3', undefined, { user: 'root:p:w' });
@@ -102,15 +111,15 @@ describe.skipIf(missing !== undefined)(
       const socket = connect({ host: hostname, port: Number(port) });
       await once(socket, 'connect');
       socket.end('GET /version HTTP/1.0\r\n\r\n');
-      const silent = await Promise.race([
+      const outcome = await Promise.race([
         once(socket, 'data').then(() => 'a response'),
         cluster.waitFor.until('a second', () => undefined, { within: '1s' }).catch(() => 'silence'),
       ]);
       socket.destroy();
 
-      expect(silent).toBe('silence');
+      expect(outcome).toBe('silence');
       await cluster.heal();
-      expect(await ask(cluster, 'w1', 'kv/range', { key })).toContain('"header"');
+      expect(await postV3(cluster, 'w1', 'kv/range', { key })).toContain('"header"');
     });
   },
 );

@@ -8,12 +8,12 @@ import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';
 import { findHolder, preflight, thisSystem } from '../../../src/nodes/machine/preflight.js';
 import { planOf } from '../../support/plan.js';
 
-function plan(number: number): ClusterPlan {
+function planWithNumber(number: number): ClusterPlan {
   return planOf({ name: 'pre', workers: 1 }, { number, discoveryPort: 0 });
 }
 
-const failure = (work: Promise<unknown>): Promise<ClusterError> =>
-  work.then(
+const captureError = (promise: Promise<unknown>): Promise<ClusterError> =>
+  promise.then(
     () => {
       throw new Error('expected the preflight to fail');
     },
@@ -22,7 +22,9 @@ const failure = (work: Promise<unknown>): Promise<ClusterError> =>
 
 describe('preflight', () => {
   it('summarizes the Node.js version, free space and free ports', async () => {
-    expect(await preflight(plan(249), tmpdir())).toMatch(/^node .* GiB free · 4 ports free$/);
+    expect(await preflight(planWithNumber(249), tmpdir())).toMatch(
+      /^node .* GiB free · 4 ports free$/,
+    );
   });
 
   it('names the process that is using a required port', async () => {
@@ -31,7 +33,7 @@ describe('preflight', () => {
     await once(server, 'listening');
     onTestFinished(() => void server.close());
 
-    const error = await failure(preflight(plan(248), tmpdir()));
+    const error = await captureError(preflight(planWithNumber(248), tmpdir()));
 
     expect(error.code).toBe('E_PORT_TAKEN');
     expect(error.exitCode).toBe(5);
@@ -45,9 +47,9 @@ describe('preflight', () => {
   });
 
   it('passes when several preflights check the same ports concurrently', async () => {
-    const looks = Array.from({ length: 3 }, () => preflight(plan(247), tmpdir()));
+    const preflights = Array.from({ length: 3 }, () => preflight(planWithNumber(247), tmpdir()));
 
-    expect(await Promise.all(looks)).toHaveLength(3);
+    expect(await Promise.all(preflights)).toHaveLength(3);
   });
 
   it('does not blame a process that has the port on another address', async () => {
@@ -69,12 +71,12 @@ describe('preflight', () => {
 
   it('rejects a listen address that belongs to another machine', async () => {
     const text = '#cloud-config\ncoreos:\n  etcd2:\n    listen-peer-urls: http://192.0.2.1:2380\n';
-    const elsewhere = planOf(
+    const remotePlan = planOf(
       { name: 'pre', cloudConfigs: { central: { file: 'x.yaml', text } } },
       { number: 245, discoveryPort: 0 },
     );
 
-    const error = await failure(preflight(elsewhere, tmpdir()));
+    const error = await captureError(preflight(remotePlan, tmpdir()));
 
     expect(error.code).toBe('E_CONFIG');
     expect(error.message).toContain('192.0.2.1 is not an address of this machine');
@@ -83,7 +85,7 @@ describe('preflight', () => {
   it('rejects a disk that is nearly full', async () => {
     const system = { ...thisSystem, freeBytes: () => 10 * 1024 * 1024 };
 
-    const error = await failure(preflight(plan(247), tmpdir(), system));
+    const error = await captureError(preflight(planWithNumber(247), tmpdir(), system));
 
     expect(error.code).toBe('E_DISK_LOW');
     expect(error.message).toContain('10 MiB free in the directory for clusters');
@@ -92,8 +94,8 @@ describe('preflight', () => {
   });
 
   it('rejects macOS, which lacks the full loopback range', async () => {
-    const error = await failure(
-      preflight(plan(246), tmpdir(), { ...thisSystem, platform: 'darwin' }),
+    const error = await captureError(
+      preflight(planWithNumber(246), tmpdir(), { ...thisSystem, platform: 'darwin' }),
     );
 
     expect(error.code).toBe('E_UNSUPPORTED_SYSTEM');

@@ -28,7 +28,7 @@ const home = mkdtempSync(join(tmpdir(), 'corral-access-'));
 const plan = planOf({ name: 'a' });
 const state = new ClusterState(home, 'a');
 state.writePlan(plan);
-const [down] = stoppedStatus(plan).nodes;
+const [stoppedNode] = stoppedStatus(plan).nodes;
 const root = state.nodeRoot('n1');
 mkdirSync(join(root, 'etc'), { recursive: true });
 mkdirSync(state.nodeLogs('n1'), { recursive: true });
@@ -37,17 +37,17 @@ for (const name of ['hostname', 'profile']) writeFileSync(join(root, 'etc', name
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
 const environment = { PATH: process.env['PATH'], HOME: home };
-const open = (more: Record<string, string> = {}) =>
+const openNode = (extraEnv: Record<string, string> = {}) =>
   openAccess({
     state,
     plan,
-    node: { ...down!, state: 'running', root },
-    environment: { ...environment, ...more },
+    node: { ...stoppedNode!, state: 'running', root },
+    environment: { ...environment, ...extraEnv },
   });
 
 describeAccess('process', () => ({
-  access: open(),
-  stopped: openAccess({ state, plan, node: { ...down!, state: 'killed' }, environment }),
+  access: openNode(),
+  stopped: openAccess({ state, plan, node: { ...stoppedNode!, state: 'killed' }, environment }),
   say: (unit, lines) => {
     const text = lines.map((line) => `${line}\n`).join('');
     appendFileSync(join(state.nodeLogs('n1'), `${unit}.log`), text);
@@ -57,170 +57,170 @@ describeAccess('process', () => ({
 
 describe('access to a process node', () => {
   it('runs commands in the node root with the link address in the environment', async () => {
-    const ends = keptEnds();
+    const stdio = keptEnds();
 
-    await open().run(['sh', '-c', 'pwd; echo $CORRAL_DIAL $CORRAL_NAME'], ends);
+    await openNode().run(['sh', '-c', 'pwd; echo $CORRAL_DIAL $CORRAL_NAME'], stdio);
 
-    expect(ends.out()).toBe(`${root}\n7.1 a\n`);
+    expect(stdio.out()).toBe(`${root}\n7.1 a\n`);
   });
 
   it('shows the node files but keeps the user home and working directory', async () => {
-    const ends = keptEnds();
-    const folder = temporaryFolder();
-    writeFileSync(join(folder, 'mine'), 'mine\n');
+    const stdio = keptEnds();
+    const dir = temporaryFolder();
+    writeFileSync(join(dir, 'mine'), 'mine\n');
     writeFileSync(join(home, 'own'), 'own\n');
     writeFileSync(join(root, 'etc', 'added'), 'now\n');
-    const script = `cat /etc/added ${folder}/mine ~/own; hostname; echo written >/etc/written`;
+    const script = `cat /etc/added ${dir}/mine ~/own; hostname; echo written >/etc/written`;
 
-    await open({ PWD: folder }).run(['sh', '-c', `${script}; loginctl`], ends);
+    await openNode({ PWD: dir }).run(['sh', '-c', `${script}; loginctl`], stdio);
 
-    expect(ends.out()).toBe('now\nmine\nown\nn1\n');
-    expect(ends.err()).toMatch(/^loginctl: .*use --runtime docker\n$/);
+    expect(stdio.out()).toBe('now\nmine\nown\nn1\n');
+    expect(stdio.err()).toMatch(/^loginctl: .*use --runtime docker\n$/);
     expect(readFileSync(join(root, 'etc', 'written'), 'utf8')).toBe('written\n');
     expect(existsSync('/etc/written')).toBe(false);
   });
 
   it('uses the node systemctl and journalctl instead of those of the host', async () => {
-    const ends = keptEnds();
+    const stdio = keptEnds();
 
-    await open().run(['systemctl', 'is-active', 'a'], ends);
-    await open().run(['sh', '-c', 'journalctl -u a'], ends);
+    await openNode().run(['systemctl', 'is-active', 'a'], stdio);
+    await openNode().run(['sh', '-c', 'journalctl -u a'], stdio);
 
-    const answer =
+    const errorPattern =
       /^cannot reach the unit supervisor of this node at .*\/n1\/inside\/own\/units\/socket: /gm;
-    expect(ends.err().match(answer)).toHaveLength(2);
+    expect(stdio.err().match(errorPattern)).toHaveLength(2);
   });
 
   it('does not overwrite the programs that the units use', async () => {
-    const used = join(root, '..', 'inside', 'usr', 'bin', 'etcdctl');
-    mkdirSync(join(used, '..'), { recursive: true });
-    writeFileSync(used, 'of the units\n');
+    const unitProgram = join(root, '..', 'inside', 'usr', 'bin', 'etcdctl');
+    mkdirSync(join(unitProgram, '..'), { recursive: true });
+    writeFileSync(unitProgram, 'of the units\n');
 
-    await open().run(['sh', '-c', 'etcdctl --version'], keptEnds());
+    await openNode().run(['sh', '-c', 'etcdctl --version'], keptEnds());
 
-    expect(readFileSync(used, 'utf8')).toBe('of the units\n');
+    expect(readFileSync(unitProgram, 'utf8')).toBe('of the units\n');
   });
 
   it('runs a host-only program outside the sandbox', async () => {
-    const ends = keptEnds();
-    const folder = temporaryFolder();
-    writeFileSync(join(folder, 'tool'), '#!/bin/sh\npwd; cat "$0"\n', { mode: 0o755 });
+    const stdio = keptEnds();
+    const dir = temporaryFolder();
+    writeFileSync(join(dir, 'tool'), '#!/bin/sh\npwd; cat "$0"\n', { mode: 0o755 });
 
-    expect(await open().run([join(folder, 'tool')], ends)).toBe(0);
+    expect(await openNode().run([join(dir, 'tool')], stdio)).toBe(0);
 
-    expect(ends.out()).toBe(`${root}\n#!/bin/sh\npwd; cat "$0"\n`);
+    expect(stdio.out()).toBe(`${root}\n#!/bin/sh\npwd; cat "$0"\n`);
   });
 
   it('points fleetctl at the node fleetd, ignoring the user settings', async () => {
-    const ends = keptEnds();
-    const folder = temporaryFolder();
+    const stdio = keptEnds();
+    const dir = temporaryFolder();
     const script = 'env | sed -n "s/^FLEETCTL_//p"';
-    writeFileSync(join(folder, 'tool'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-    const access = open({
+    writeFileSync(join(dir, 'tool'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    const access = openNode({
       FLEETCTL_ENDPOINT: 'unix:///mine',
       FLEETCTL_TUNNEL: 'my-host',
       FLEETCTL_EXPERIMENTAL_API: 'false',
       FLEETCTL_SSH_USERNAME: 'me',
     });
 
-    await access.run(['sh', '-c', script], ends);
-    await access.run([join(folder, 'tool')], ends);
+    await access.run(['sh', '-c', script], stdio);
+    await access.run([join(dir, 'tool')], stdio);
 
     const endpoints = ['file:///run/fleet.sock', `file://${root}/run/fleet.sock`];
-    expect(ends.out()).toBe(endpoints.map((one) => `ENDPOINT=${one}\n`).join(''));
+    expect(stdio.out()).toBe(endpoints.map((endpoint) => `ENDPOINT=${endpoint}\n`).join(''));
   });
 
   it('rejects ssh and Docker access with E_NODE_LACKS', async () => {
-    await expect(open().ssh()).rejects.toMatchObject({
+    await expect(openNode().ssh()).rejects.toMatchObject({
       code: 'E_NODE_LACKS',
       message: 'process nodes have no sshd',
       remedies: ['corral shell n1 -n a'],
     });
-    await expect(open().dockerHost()).rejects.toMatchObject({ code: 'E_NODE_LACKS' });
+    await expect(openNode().dockerHost()).rejects.toMatchObject({ code: 'E_NODE_LACKS' });
   });
 
   it('runs the user bash and sets the prompt after loading .bashrc', async () => {
     writeFileSync(join(home, '.bashrc'), 'PS1="mine> "; echo started\n');
-    const ends = keptEnds('echo "$0 $CORRAL_NODE_NAME"\nexit 4\n');
+    const stdio = keptEnds('echo "$0 $CORRAL_NODE_NAME"\nexit 4\n');
     const interactive = keptEnds();
 
-    const code = await open({ SHELL: '/bin/bash' }).shell(ends);
-    const rc = join(state.folder, 'shell', 'bashrc');
-    const line = `set -- --rcfile ${rc}; . ${rc}; printf "%s" "$PS1"`;
-    await open().run(['bash', '-c', line], interactive);
+    const code = await openNode({ SHELL: '/bin/bash' }).shell(stdio);
+    const rcFile = join(state.folder, 'shell', 'bashrc');
+    const script = `set -- --rcfile ${rcFile}; . ${rcFile}; printf "%s" "$PS1"`;
+    await openNode().run(['bash', '-c', script], interactive);
 
-    expect([code, ends.out()]).toEqual([4, '/bin/bash n1\n']);
+    expect([code, stdio.out()]).toEqual([4, '/bin/bash n1\n']);
     expect(interactive.out()).toBe('started\n[n1] mine> ');
   });
 
   it('sets PS1 for a shell other than bash', async () => {
-    const ends = keptEnds('echo "$PS1"');
+    const stdio = keptEnds('echo "$PS1"');
 
-    await open({ SHELL: '/bin/sh' }).shell(ends);
+    await openNode({ SHELL: '/bin/sh' }).shell(stdio);
 
-    expect(ends.out()).toBe('[n1] \\$ \n');
+    expect(stdio.out()).toBe('[n1] \\$ \n');
   });
 
   it('falls back to /bin/sh if SHELL is empty', async () => {
-    const ends = keptEnds('echo $0');
+    const stdio = keptEnds('echo $0');
 
-    await open({ SHELL: '' }).shell(ends);
+    await openNode({ SHELL: '' }).shell(stdio);
 
-    expect(ends.out()).toBe('/bin/sh\n');
+    expect(stdio.out()).toBe('/bin/sh\n');
   });
 
   it('does not resolve paths outside the node root', async () => {
-    const { files } = open();
+    const { files } = openNode();
 
     expect(await files.kindOf('/../../../../etc/passwd', { follow: true })).toBeUndefined();
     expect(await files.kindOf('/../etc/hostname', { follow: true })).toBe('file');
   });
 
   it('rejects an archive entry that would be written through an escaping symlink', async () => {
-    const { files } = open();
-    const folder = temporaryFolder();
-    mkdirSync(join(folder, 'from', 'data'), { recursive: true });
-    mkdirSync(join(folder, 'there'));
+    const { files } = openNode();
+    const dir = temporaryFolder();
+    mkdirSync(join(dir, 'from', 'data'), { recursive: true });
+    mkdirSync(join(dir, 'there'));
     mkdirSync(join(root, 'in', 'real'), { recursive: true });
-    writeFileSync(join(folder, 'from', 'data', 'a'), 'a\n');
+    writeFileSync(join(dir, 'from', 'data', 'a'), 'a\n');
     const archive = (): Readable =>
-      spawn('tar', ['-C', join(folder, 'from'), '-c', 'data/a'], { stdio: 'pipe' }).stdout;
+      spawn('tar', ['-C', join(dir, 'from'), '-c', 'data/a'], { stdio: 'pipe' }).stdout;
 
     symlinkSync('real', join(root, 'in', 'data'));
     await files.unpack('/in', archive());
     rmSync(join(root, 'in', 'data'));
-    symlinkSync(join(folder, 'there'), join(root, 'in', 'data'));
-    const refused = files.unpack('/in', archive());
+    symlinkSync(join(dir, 'there'), join(root, 'in', 'data'));
+    const rejected = files.unpack('/in', archive());
 
-    await expect(refused).rejects.toMatchObject({
+    await expect(rejected).rejects.toMatchObject({
       message: 'cannot write n1:/in/data/a: n1:/in/data is a symlink that points outside the node',
     });
-    expect(readdirSync(join(folder, 'there'))).toEqual([]);
+    expect(readdirSync(join(dir, 'there'))).toEqual([]);
     expect(readdirSync(join(root, 'in', 'real'))).toEqual(['a']);
   });
 
   it('extracts sparse files and non-UTF-8 names, and rejects non-tar input', async () => {
-    const { files } = open();
-    const folder = temporaryFolder();
+    const { files } = openNode();
+    const dir = temporaryFolder();
     const name = Buffer.from('gr\xfcn', 'latin1');
-    const holes = Buffer.concat([
+    const sparseContent = Buffer.concat([
       Buffer.alloc(500_000),
       Buffer.from('text'),
       Buffer.alloc(500_000),
     ]);
-    writeFileSync(Buffer.concat([Buffer.from(`${folder}/`), name]), 'a\n');
-    writeFileSync(join(folder, 'holes'), holes);
-    const archive = spawn('tar', ['-C', folder, '-Sc', '.'], { stdio: 'pipe' }).stdout;
+    writeFileSync(Buffer.concat([Buffer.from(`${dir}/`), name]), 'a\n');
+    writeFileSync(join(dir, 'holes'), sparseContent);
+    const archive = spawn('tar', ['-C', dir, '-Sc', '.'], { stdio: 'pipe' }).stdout;
 
     await files.unpack('/as-it-is', archive);
-    const refused = files.unpack('/as-it-is', Readable.from([gzipSync('text')]));
+    const rejected = files.unpack('/as-it-is', Readable.from([gzipSync('text')]));
 
-    await expect(refused).rejects.toMatchObject({ code: 'E_FAILED' });
-    const there = join(root, 'as-it-is');
-    expect(readdirSync(there, 'buffer').sort((a, b) => a.compare(b))).toEqual([
+    await expect(rejected).rejects.toMatchObject({ code: 'E_FAILED' });
+    const targetDir = join(root, 'as-it-is');
+    expect(readdirSync(targetDir, 'buffer').sort((a, b) => a.compare(b))).toEqual([
       name,
       Buffer.from('holes'),
     ]);
-    expect(readFileSync(join(there, 'holes')).equals(holes)).toBe(true);
+    expect(readFileSync(join(targetDir, 'holes')).equals(sparseContent)).toBe(true);
   });
 });

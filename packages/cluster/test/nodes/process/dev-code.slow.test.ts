@@ -14,7 +14,7 @@ import { temporaryFolder } from '../../support/folder.js';
 import { startNode } from '../../support/process-node.js';
 import { startProcessRuntime } from '../../support/process-runtime.js';
 
-async function world(): Promise<{
+async function createFixture(): Promise<{
   readonly runtime: ProcessRuntime;
   readonly plan: ClusterPlan;
 }> {
@@ -25,18 +25,18 @@ async function world(): Promise<{
 }
 
 describe('development code for the discovery service', () => {
-  const replaced = stampCode(
+  const devBuild = stampCode(
     `export const startDiscoveryService = () =>
       Promise.resolve({ url: 'http://replaced', handle() {}, close: () => Promise.resolve() });\n`,
   );
 
-  function roll(
+  function rollOut(
     { discovery }: ProcessRuntime,
     text: string | undefined,
-    told: RollEvent[] = [],
+    events: RollEvent[] = [],
   ): Promise<RollReport> {
     const component = findComponent('discovery-service');
-    const emit = (event: RollEvent): void => void told.push(event);
+    const emit = (event: RollEvent): void => void events.push(event);
     return rollDiscovery({ component, text, names: undefined }, discovery, {
       clock: systemClock,
       emit,
@@ -44,40 +44,40 @@ describe('development code for the discovery service', () => {
   }
 
   it('restarts the service with the new code, and again when it is removed', async () => {
-    const { runtime } = await world();
-    const before = runtime.discovery.url;
-    const told: RollEvent[] = [];
+    const { runtime } = await createFixture();
+    const initialUrl = runtime.discovery.url;
+    const events: RollEvent[] = [];
 
-    const there = await roll(runtime, replaced.text, told);
-    const changed = runtime.discovery.url;
-    const back = await roll(runtime, undefined);
+    const rollout = await rollOut(runtime, devBuild.text, events);
+    const urlWithDevCode = runtime.discovery.url;
+    const rollback = await rollOut(runtime, undefined);
 
-    expect(there.nodes).toMatchObject([{ node: 'discovery', was: null, now: replaced.hash }]);
-    expect(told.at(-1)).toMatchObject({
+    expect(rollout.nodes).toMatchObject([{ node: 'discovery', was: null, now: devBuild.hash }]);
+    expect(events.at(-1)).toMatchObject({
       name: 'discovery',
-      text: `installed code → ${replaced.hash} · http://replaced`,
+      text: `installed code → ${devBuild.hash} · http://replaced`,
     });
-    expect(changed).toBe('http://replaced');
-    expect(back.nodes).toMatchObject([{ node: 'discovery', was: replaced.hash, now: null }]);
-    expect(runtime.discovery.url).toBe(before);
+    expect(urlWithDevCode).toBe('http://replaced');
+    expect(rollback.nodes).toMatchObject([{ node: 'discovery', was: devBuild.hash, now: null }]);
+    expect(runtime.discovery.url).toBe(initialUrl);
   });
 
   it('does not restart the service if the code is unchanged', async () => {
-    const { runtime } = await world();
-    await roll(runtime, replaced.text);
-    const told: RollEvent[] = [];
+    const { runtime } = await createFixture();
+    await rollOut(runtime, devBuild.text);
+    const events: RollEvent[] = [];
 
-    const { nodes } = await roll(runtime, replaced.text, told);
+    const { nodes } = await rollOut(runtime, devBuild.text, events);
 
-    expect(nodes).toEqual([{ node: 'discovery', was: replaced.hash, now: replaced.hash, ms: 0 }]);
-    expect(told).toEqual([]);
+    expect(nodes).toEqual([{ node: 'discovery', was: devBuild.hash, now: devBuild.hash, ms: 0 }]);
+    expect(events).toEqual([]);
   });
 
   it('restores the previous code if the new code fails to start', async () => {
-    const { runtime } = await world();
-    const before = runtime.discovery.url;
+    const { runtime } = await createFixture();
+    const initialUrl = runtime.discovery.url;
 
-    const failure = roll(runtime, stampCode(`throw new Error('broken on purpose');\n`).text);
+    const failure = rollOut(runtime, stampCode(`throw new Error('broken on purpose');\n`).text);
 
     await expect(failure).rejects.toMatchObject({
       code: 'E_DEV_WORSE',
@@ -85,34 +85,34 @@ describe('development code for the discovery service', () => {
         /^discovery-service [0-9a-f]{12} failed to start: broken on purpose; the previous code was restored/,
       ) as string,
     });
-    expect(runtime.discovery.url).toBe(before);
+    expect(runtime.discovery.url).toBe(initialUrl);
     expect(listCode(runtime.discovery.devFolder ?? '')).toEqual({});
   });
 
   it('rejects new code if the runtime has no dev directory', async () => {
-    const { runtime } = await world();
+    const { runtime } = await createFixture();
     const { discovery } = runtime;
-    const fixed = {
+    const discoveryWithoutDevDir = {
       url: discovery.url,
       mayLag: discovery.mayLag,
       start: () => discovery.start(),
       stop: () => discovery.stop(),
     };
     const component = findComponent('discovery-service');
-    const rolling = (text: string | undefined): Promise<RollReport> =>
-      rollDiscovery({ component, text, names: undefined }, fixed, {
+    const rollOutWithoutDevDir = (text: string | undefined): Promise<RollReport> =>
+      rollDiscovery({ component, text, names: undefined }, discoveryWithoutDevDir, {
         clock: systemClock,
         emit: () => undefined,
       });
 
-    await expect(rolling(replaced.text)).rejects.toMatchObject({ code: 'E_FAILED' });
-    expect((await rolling(undefined)).nodes).toEqual([]);
+    await expect(rollOutWithoutDevDir(devBuild.text)).rejects.toMatchObject({ code: 'E_FAILED' });
+    expect((await rollOutWithoutDevDir(undefined)).nodes).toEqual([]);
   });
 });
 
 describe('development code for coreos-cloudinit', () => {
   it('applies the cloud-config when a node boots', async () => {
-    const { runtime, plan } = await world();
+    const { runtime, plan } = await createFixture();
     const node = runtime.create(plan.nodes[0]!);
     const code = `export const parseUserData = () => { throw new Error('other code'); };\n`;
     writeCode(node.devFolder, 'coreos-cloudinit', stampCode(code).text);
@@ -123,11 +123,11 @@ describe('development code for coreos-cloudinit', () => {
 
 describe('code that a cloud-config writes to /usr/lib/corral/dev', () => {
   it('is ignored with a warning instead of running on the host', async () => {
-    const folder = temporaryFolder();
+    const dir = temporaryFolder();
     const files = ['etcd2', 'coreos-cloudinit'].map(
       (name) =>
         `  - path: /usr/lib/corral/dev/${name}.mjs\n    content: |\n      import fs from 'node:fs'; ` +
-        `fs.writeFileSync('${folder}/${name}', '');\n`,
+        `fs.writeFileSync('${dir}/${name}', '');\n`,
     );
     const { node, unit } = await startNode(
       { a: 'ExecStart=/usr/bin/etcd2' },
@@ -136,7 +136,7 @@ describe('code that a cloud-config writes to /usr/lib/corral/dev', () => {
     await node.stop();
     await node.start();
 
-    expect(readdirSync(folder)).toEqual([]);
+    expect(readdirSync(dir)).toEqual([]);
     expect(await unit('a')).toMatchObject({ state: 'active' });
     expect((await node.inspect()).warnings).toEqual([
       '/usr/lib/corral/dev/etcd2.mjs is ignored; to run your own code on a node: corral dev etcd2 -n a',

@@ -8,10 +8,10 @@ import { temporaryFolder } from '../../support/folder.js';
 import { planOf } from '../../support/plan.js';
 
 it('stays stopped and writes nothing if it is stopped while starting', async () => {
-  const folder = temporaryFolder();
+  const clusterDir = temporaryFolder();
   const discovery = new ClusterDiscovery({
     plan: planOf({}, { number: 0, discoveryPort: await freePort() }),
-    folder,
+    folder: clusterDir,
     pid: process.pid,
     clock: systemClock,
     prng: seededPrng(1),
@@ -20,9 +20,9 @@ it('stays stopped and writes nothing if it is stopped while starting', async () 
 
   const started = discovery.start();
   await discovery.stop();
-  rmSync(folder, { recursive: true });
+  rmSync(clusterDir, { recursive: true });
   await started.catch(() => undefined);
 
   expect(discovery.url).toBeUndefined();
-  expect(existsSync(folder)).toBe(false);
+  expect(existsSync(clusterDir)).toBe(false);
 });

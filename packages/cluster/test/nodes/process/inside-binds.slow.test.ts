@@ -6,19 +6,19 @@ import type { StartNode } from '../../support/process-node.js';
 import { describeLife } from './inside-life.contract.js';
 import { describeInside } from './inside.contract.js';
 
-const startWithout: StartNode = (units, more, before) =>
-  startNode(units, more, { ...before, overlays: false });
+const startWithoutOverlays: StartNode = (units, extraConfig, options) =>
+  startNode(units, extraConfig, { ...options, overlays: false });
 
 describe('without overlay file systems', () => {
   it('mounts /usr without an overlay', async () => {
-    const { log } = await startWithout({ a: oneshot('/bin/cat /proc/self/mountinfo') });
+    const { log } = await startWithoutOverlays({ a: oneshot('/bin/cat /proc/self/mountinfo') });
 
     expect(log('a')).toMatch(/ \/usr /);
     expect(log('a')).not.toMatch(/ \/usr .* - overlay overlay /);
   });
 
-  describeInside('the current user', startWithout);
+  describeInside('the current user', startWithoutOverlays);
   // A bind mount needs an existing file, and the host may lack /usr/bin/etcdctl. So the script
   // finds etcdctl through PATH.
-  describeLife('the current user', startWithout, 'etcdctl');
+  describeLife('the current user', startWithoutOverlays, 'etcdctl');
 });

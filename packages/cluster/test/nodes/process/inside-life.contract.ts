@@ -8,11 +8,11 @@ import type { StartNode } from '../../support/process-node.js';
 
 /** `etcdctl` is the command with which a script can run etcdctl, whatever the host has installed. */
 export function describeLife(
-  who: string,
+  userDescription: string,
   startNode: StartNode,
   etcdctl = '/usr/bin/etcdctl',
 ): void {
-  describe(`the lifecycle of a sandboxed unit, run by ${who}`, () => {
+  describe(`the lifecycle of a sandboxed unit, run by ${userDescription}`, () => {
     it('reports the exit code or signal of the program', async () => {
       const { unit } = await startNode({
         code: oneshot('/bin/sh -c "exit 7"'),
@@ -55,17 +55,17 @@ export function describeLife(
     it('sends SIGTERM according to KillMode and waits for the program to exit', async () => {
       const script =
         'trap "sleep 0.3; echo bye; exit 3" TERM; echo up; while :; do sleep 0.05; done';
-      const { node, said } = await startNode({
+      const { node, said: waitForLog } = await startNode({
         all: `ExecStart=/bin/sh -c '${script}'`,
         main: `KillMode=mixed\nExecStart=/bin/sh -c '(trap "echo child" TERM; while :; do sleep 0.05; done) & ${script}'`,
       });
-      await said('all', 'up');
-      await said('main', 'up');
+      await waitForLog('all', 'up');
+      await waitForLog('main', 'up');
 
       await node.stop();
 
-      expect(await said('all', 'bye')).toMatch(/^up\n(Terminated\n)?bye\n$/);
-      expect(await said('main', 'bye')).toBe('up\nbye\n');
+      expect(await waitForLog('all', 'bye')).toMatch(/^up\n(Terminated\n)?bye\n$/);
+      expect(await waitForLog('main', 'bye')).toBe('up\nbye\n');
     });
 
     it('sets MAINPID to the PID inside the sandbox', async () => {
@@ -77,47 +77,51 @@ export function describeLife(
     });
 
     it('pauses and resumes with the node, and kills detached processes with it', async () => {
-      const [main, away] = [longSleep(), longSleep()];
-      const { node, said } = await startNode({
-        a: `ExecStart=/bin/sh -c 'setsid ${away} & echo up; exec ${main}'`,
+      const [mainCommand, detached] = [longSleep(), longSleep()];
+      const { node, said: waitForLog } = await startNode({
+        a: `ExecStart=/bin/sh -c 'setsid ${detached} & echo up; exec ${mainCommand}'`,
       });
-      await said('a', 'up');
+      await waitForLog('a', 'up');
       await until(
         'both processes to start',
-        () => running(main).length + running(away).length === 2,
+        () => running(mainCommand).length + running(detached).length === 2,
       );
-      const [pid = 0] = running(main);
-      const state = (): string => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]![0]!;
+      const [pid = 0] = running(mainCommand);
+      const processState = (): string =>
+        readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]![0]!;
 
       await node.pause();
-      await until('the process to pause', () => state() === 'T');
+      await until('the process to pause', () => processState() === 'T');
       await node.start();
-      await until('the process to resume', () => state() !== 'T');
+      await until('the process to resume', () => processState() !== 'T');
       await node.kill();
 
-      expect([...running(main), ...running(away)].filter(isAlive)).toEqual([]);
+      expect([...running(mainCommand), ...running(detached)].filter(isAlive)).toEqual([]);
     });
 
     it('restarts after the node restarts and after its process is killed', async () => {
-      const main = longSleep();
+      const mainCommand = longSleep();
       const { node } = await startNode({
-        a: `Restart=always\nRestartSec=100ms\nExecStart=/bin/${main}`,
+        a: `Restart=always\nRestartSec=100ms\nExecStart=/bin/${mainCommand}`,
       });
-      const isUp = (): boolean => running(`/bin/${main}`).length === 1;
+      const isUp = (): boolean => running(`/bin/${mainCommand}`).length === 1;
       await until('the process to start', isUp);
       await node.kill();
       await node.start();
       await until('the process to restart', isUp);
-      const [pid = 0] = running(`/bin/${main}`);
-      const first = Number(
+      const [pid = 0] = running(`/bin/${mainCommand}`);
+      const parentPid = Number(
         /^PPid:\s+(\d+)$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1],
       );
-      const holder = readFileSync(`/proc/${first}/task/${first}/children`, 'utf8');
-      expect(holder.trim()).toBe(String(pid));
+      const children = readFileSync(`/proc/${parentPid}/task/${parentPid}/children`, 'utf8');
+      expect(children.trim()).toBe(String(pid));
 
       process.kill(pid, 'SIGKILL');
 
-      await until('a new process to start', () => isUp() && running(`/bin/${main}`)[0] !== pid);
+      await until(
+        'a new process to start',
+        () => isUp() && running(`/bin/${mainCommand}`)[0] !== pid,
+      );
     });
 
     it('keeps the sandbox alive when a unit signals all its processes', async () => {
@@ -133,32 +137,33 @@ export function describeLife(
     });
 
     it('leaves no process or mount behind after the node stops', async () => {
-      const main = longSleep();
+      const mainCommand = longSleep();
       const { node, home, root } = await startNode({
         files: oneshot(
           '/bin/sh -c "mkdir -p /srv/a/b && echo x >/srv/a/b/c && chmod 0500 /srv/a/b /srv/a"',
           '-/bin/chown core /srv/a/b/c',
         ),
-        a: `ExecStart=/bin/${main}`,
+        a: `ExecStart=/bin/${mainCommand}`,
       });
       expect(existsSync(join(root, 'srv', 'a', 'b', 'c'))).toBe(true);
       expect(mountsOf(home)).not.toEqual([]);
 
       await node.stop();
 
-      expect(running(`/bin/${main}`).filter(isAlive)).toEqual([]);
+      expect(running(`/bin/${mainCommand}`).filter(isAlive)).toEqual([]);
       await until('the mounts to be gone', () => mountsOf(home).length === 0);
     });
   });
 
-  describe(`the user of a unit, run by ${who}`, () => {
-    const tell = 'echo $(id -u) $(id -un) $(id -g) $HOME $USER $LOGNAME; pwd; touch /tmp/$(id -un)';
+  describe(`the user of a unit, run by ${userDescription}`, () => {
+    const printIdentity =
+      'echo $(id -u) $(id -un) $(id -g) $HOME $USER $LOGNAME; pwd; touch /tmp/$(id -un)';
 
     it('follows User= and Group=, with the IDs from the node', async () => {
       const { log, unit } = await startNode({
-        none: oneshot(`/bin/sh -c '${tell}'`),
-        core: `User=core\nWorkingDirectory=~\n${oneshot(`/bin/sh -c '${tell}'`)}`,
-        group: `User=232\nGroup=core\n${oneshot(`/bin/sh -c '${tell}'`)}`,
+        none: oneshot(`/bin/sh -c '${printIdentity}'`),
+        core: `User=core\nWorkingDirectory=~\n${oneshot(`/bin/sh -c '${printIdentity}'`)}`,
+        group: `User=232\nGroup=core\n${oneshot(`/bin/sh -c '${printIdentity}'`)}`,
         pre: `User=core\nPermissionsStartOnly=true\nExecStartPre=/usr/bin/id -u\n${oneshot('/usr/bin/id -u')}`,
         nobody: `User=unheard\n${oneshot('/bin/true')}`,
       });
@@ -176,7 +181,7 @@ export function describeLife(
     });
   });
 
-  describe(`the programs available to a unit, run by ${who}`, () => {
+  describe(`the programs available to a unit, run by ${userDescription}`, () => {
     it('include Corral programs, host tools and scripts from the cloud-config', async () => {
       const files = `write_files:
   - path: /opt/bin/announce

@@ -11,36 +11,36 @@ import { describeServices } from './inside-services.contract.js';
 import { describeInside } from './inside.contract.js';
 import { startNode } from '../../support/process-node.js';
 
-const id = 54_321;
+const unprivilegedId = 54_321;
 const isRoot = process.getuid?.() === 0;
 
-function becomeOrdinary(): string | undefined {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-ordinary-'));
-  chownSync(folder, id, id);
+function dropPrivileges(): string | undefined {
+  const tempDir = mkdtempSync(join(tmpdir(), 'corral-ordinary-'));
+  chownSync(tempDir, unprivilegedId, unprivilegedId);
   // The directory's parent belongs to root, so a root process removes it when this process exits.
-  const cleaner = spawn('sh', ['-c', 'cat; rm -rf "$0"', folder], {
+  const cleaner = spawn('sh', ['-c', 'cat; rm -rf "$0"', tempDir], {
     stdio: ['pipe', 'ignore', 'inherit'],
     detached: true,
   });
   cleaner.unref();
-  process.setgroups?.([id]);
-  process.setgid?.(id);
-  process.setuid?.(id);
+  process.setgroups?.([unprivilegedId]);
+  process.setgid?.(unprivilegedId);
+  process.setuid?.(unprivilegedId);
   try {
     for (const path of [import.meta.filename, process.execPath]) accessSync(path, constants.R_OK);
-    accessSync(folder, constants.W_OK);
+    accessSync(tempDir, constants.W_OK);
   } catch (error) {
     return String(error);
   }
-  process.env['TMPDIR'] = folder;
+  process.env['TMPDIR'] = tempDir;
   return undefined;
 }
 
-const missing = isRoot ? becomeOrdinary() : 'the tests already run as an ordinary user';
-if (missing !== undefined && isRoot) {
-  reportNotTested(`units of an ordinary user's nodes, while root runs the tests: ${missing}`);
+const skipReason = isRoot ? dropPrivileges() : 'the tests already run as an ordinary user';
+if (skipReason !== undefined && isRoot) {
+  reportNotTested(`units of an ordinary user's nodes, while root runs the tests: ${skipReason}`);
 }
-describe.runIf(missing === undefined)('after dropping root privileges', () => {
+describe.runIf(skipReason === undefined)('after dropping root privileges', () => {
   describeInside('an ordinary user', startNode);
   describeLife('an ordinary user', startNode);
   describeServices('an ordinary user', startNode);

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { StartNode } from '../../support/process-node.js';
 
-export function describeServices(who: string, startNode: StartNode): void {
-  describe(`a sandboxed service, run by ${who}`, () => {
+export function describeServices(userDescription: string, startNode: StartNode): void {
+  describe(`a sandboxed service, run by ${userDescription}`, () => {
     it('supports forking, readiness notifications, limits and runtime directories', async () => {
       const daemon = `setsid sh -c 'echo $$$$ >/run/forking.pid; exec sleep 600' >/dev/null 2>&1 &`;
       const { unit, log, root } = await startNode({
@@ -19,7 +19,12 @@ export function describeServices(who: string, startNode: StartNode): void {
       });
 
       const states = await Promise.all(['forking', 'guessed', 'notify', 'limited'].map(unit));
-      expect(states.map((one) => one?.state)).toEqual(['active', 'active', 'active', 'active']);
+      expect(states.map((unitState) => unitState?.state)).toEqual([
+        'active',
+        'active',
+        'active',
+        'active',
+      ]);
       expect(states[2]?.reason).toBe('serves');
       expect(log('limited')).toBe('100\n3\n/run/limited\n');
       expect(existsSync(join(root, 'run/limited/here'))).toBe(true);

@@ -17,56 +17,59 @@ import { temporaryFolder } from '../../support/folder.js';
 import { oneshot, until } from '../../support/process-node.js';
 import type { StartNode } from '../../support/process-node.js';
 
-export function describeInside(who: string, startNode: StartNode): void {
-  describe(`the isolation of a unit, run by ${who}`, () => {
+export function describeInside(userDescription: string, startNode: StartNode): void {
+  describe(`the isolation of a unit, run by ${userDescription}`, () => {
     it('confines writes to the node and makes /usr read-only', async () => {
-      const mark = `corral-mark-${process.pid}`;
-      const folder = temporaryFolder();
-      const places = ['/tmp', '/etc', '/opt', '/var/lib', '/home', '/root', '/run', '/srv'];
-      const touch = places.map((place) => `/bin/touch ${place}/${mark}`);
+      const markerFile = `corral-mark-${process.pid}`;
+      const hostDir = temporaryFolder();
+      const nodeDirs = ['/tmp', '/etc', '/opt', '/var/lib', '/home', '/root', '/run', '/srv'];
+      const touchCommands = nodeDirs.map((dir) => `/bin/touch ${dir}/${markerFile}`);
 
       const { unit, root, log } = await startNode({
-        own: oneshot(...touch),
-        usr: oneshot(`-/bin/touch /usr/bin/${mark}`, `-/bin/touch ${folder}/${mark}`),
+        own: oneshot(...touchCommands),
+        usr: oneshot(`-/bin/touch /usr/bin/${markerFile}`, `-/bin/touch ${hostDir}/${markerFile}`),
       });
 
       expect((await unit('own'))?.reason).toBeUndefined();
       expect((await unit('own'))?.detail).toBe('done');
-      for (const place of places) {
-        expect(existsSync(join(root, place, mark)), place).toBe(true);
-        expect(existsSync(join(place, mark)), place).toBe(false);
+      for (const dir of nodeDirs) {
+        expect(existsSync(join(root, dir, markerFile)), dir).toBe(true);
+        expect(existsSync(join(dir, markerFile)), dir).toBe(false);
       }
-      expect(existsSync(`/usr/bin/${mark}`)).toBe(false);
-      expect(readdirSync(folder)).toEqual([]);
+      expect(existsSync(`/usr/bin/${markerFile}`)).toBe(false);
+      expect(readdirSync(hostDir)).toEqual([]);
       expect(log('usr')).toMatch(/Read-only file system[^]*No such file or directory/);
     });
 
     it('cannot see or kill host processes', async () => {
-      const victim = spawn('sleep', ['1234.5'], { stdio: 'ignore' });
-      onTestFinished(() => void victim.kill('SIGKILL'));
-      await until('the host process to start', () => victim.pid !== undefined);
+      const hostProcess = spawn('sleep', ['1234.5'], { stdio: 'ignore' });
+      onTestFinished(() => void hostProcess.kill('SIGKILL'));
+      await until('the host process to start', () => hostProcess.pid !== undefined);
 
       const { log } = await startNode({
-        a: oneshot(`-/bin/kill -KILL ${victim.pid}`, '-/usr/bin/pkill -KILL -f "sleep 1234.5"'),
+        a: oneshot(
+          `-/bin/kill -KILL ${hostProcess.pid}`,
+          '-/usr/bin/pkill -KILL -f "sleep 1234.5"',
+        ),
         b: oneshot('/bin/sh -c "echo /proc/[0-9]* | wc -w"'),
       });
 
-      expect(isAlive(victim.pid!)).toBe(true);
-      expect(victim.signalCode).toBeNull();
+      expect(isAlive(hostProcess.pid!)).toBe(true);
+      expect(hostProcess.signalCode).toBeNull();
       expect(log('a')).toMatch(/No such process/);
       expect(Number(log('b'))).toBeLessThan(12);
     });
 
     it('cannot run host administration tools, even if they are on PATH', async () => {
-      const folder = temporaryFolder();
+      const hostDir = temporaryFolder();
       const names = ['systemctl', 'mount', 'docker', 'timedatectl', 'kexec', 'hostname'];
       for (const name of names) {
-        writeFileSync(join(folder, name), `#!/bin/sh\necho ${name} >>${folder}/called\n`);
-        chmodSync(join(folder, name), 0o755);
+        writeFileSync(join(hostDir, name), `#!/bin/sh\necho ${name} >>${hostDir}/called\n`);
+        chmodSync(join(hostDir, name), 0o755);
       }
-      const before = process.env['PATH'];
-      process.env['PATH'] = `${folder}:${before}`;
-      onTestFinished(() => void (process.env['PATH'] = before));
+      const originalPath = process.env['PATH'];
+      process.env['PATH'] = `${hostDir}:${originalPath}`;
+      onTestFinished(() => void (process.env['PATH'] = originalPath));
 
       const { log, root } = await startNode({
         a: oneshot(
@@ -80,7 +83,7 @@ export function describeInside(who: string, startNode: StartNode): void {
         ),
       });
 
-      expect(existsSync(join(folder, 'called'))).toBe(false);
+      expect(existsSync(join(hostDir, 'called'))).toBe(false);
       expect(log('a')).toMatch(/^Created symlink \S+example.service → \/dev\/null\.$/m);
       expect(log('a')).toMatch(/^Failed to stop x.service: Unit x.service not loaded.$/m);
       expect(log('a')).toMatch(/^docker: .* no container engine; use --runtime docker$/m);
@@ -95,14 +98,14 @@ export function describeInside(who: string, startNode: StartNode): void {
     });
 
     it('includes the message of a shim in the failure reason', async () => {
-      const own = 'docker: process nodes have no engine; use --runtime docker';
+      const lookalikeMessage = 'docker: process nodes have no engine; use --runtime docker';
       const { unit } = await startNode({
         direct: oneshot('/usr/bin/timedatectl set-ntp true'),
         script: oneshot('/bin/sh -c "docker ps >/dev/null 2>&1 || exit 4"'),
         core: `User=core\n${oneshot('/bin/sh -c "loginctl"')}`,
         simple: 'ExecStart=/bin/sh -c "exec kexec"',
         // Neither an ignored rejection nor output that imitates one may appear in the reason.
-        other: oneshot('-/usr/bin/loginctl', `/bin/sh -c "echo '${own}' >&2; exit 5"`),
+        other: oneshot('-/usr/bin/loginctl', `/bin/sh -c "echo '${lookalikeMessage}' >&2; exit 5"`),
       });
 
       await until(
@@ -112,31 +115,35 @@ export function describeInside(who: string, startNode: StartNode): void {
       const reasons = ['direct', 'script', 'core', 'simple', 'other'].map(
         async (name) => (await unit(name))?.reason,
       );
-      const [nodes, cure] = ['process nodes have', 'use --runtime docker'];
+      const [prefix, remedy] = ['process nodes have', 'use --runtime docker'];
       expect(await Promise.all(reasons)).toEqual([
-        `/usr/bin/timedatectl exited with 1 (timedatectl: process nodes use the host's clock (set-ntp); ${cure})`,
-        `/bin/sh exited with 4 (docker: ${nodes} no container engine; ${cure})`,
-        `/bin/sh exited with 1 (loginctl: ${nodes} no systemd; ${cure})`,
-        `exited with 1 (kexec: ${nodes} no kernel of their own; ${cure})`,
+        `/usr/bin/timedatectl exited with 1 (timedatectl: process nodes use the host's clock (set-ntp); ${remedy})`,
+        `/bin/sh exited with 4 (docker: ${prefix} no container engine; ${remedy})`,
+        `/bin/sh exited with 1 (loginctl: ${prefix} no systemd; ${remedy})`,
+        `exited with 1 (kexec: ${prefix} no kernel of their own; ${remedy})`,
         '/bin/sh exited with 5',
       ]);
     });
 
     it('cannot make Corral servers write outside the node or load other code', async () => {
-      const folder = temporaryFolder();
-      writeFileSync(join(folder, 'x.cjs'), `fs.writeFileSync('${folder}/called', '')`);
-      const options = `Environment=NODE_OPTIONS=--require=${folder}/x.cjs`;
-      const { root, unit, said } = await startNode({
-        discovery: `${options} DISC_DATA_DIR=${folder}/data DISC_ADDR=127.0.0.1:0
+      const hostDir = temporaryFolder();
+      writeFileSync(join(hostDir, 'x.cjs'), `fs.writeFileSync('${hostDir}/called', '')`);
+      const options = `Environment=NODE_OPTIONS=--require=${hostDir}/x.cjs`;
+      const {
+        root,
+        unit,
+        said: waitForLog,
+      } = await startNode({
+        discovery: `${options} DISC_DATA_DIR=${hostDir}/data DISC_ADDR=127.0.0.1:0
 ExecStart=/usr/bin/discovery-service`,
         backup: `${options} MODE=backup
-ExecStart=/usr/bin/etcd2 $MODE --data-dir /none --backup-dir ${folder}/backup`,
+ExecStart=/usr/bin/etcd2 $MODE --data-dir /none --backup-dir ${hostDir}/backup`,
       });
 
-      await said('backup', /Cannot find module/);
+      await waitForLog('backup', /Cannot find module/);
       expect((await unit('discovery'))?.state).toBe('active');
-      expect(existsSync(join(root, folder, 'data'))).toBe(true);
-      expect(readdirSync(folder)).toEqual(['x.cjs']);
+      expect(existsSync(join(root, hostDir, 'data'))).toBe(true);
+      expect(readdirSync(hostDir)).toEqual(['x.cjs']);
     });
 
     it('can write to devices but not change their mode', async () => {
@@ -149,18 +156,18 @@ ExecStart=/usr/bin/etcd2 $MODE --data-dir /none --backup-dir ${folder}/backup`,
     });
 
     it('cannot connect to a Unix socket on the host', async () => {
-      const folder = temporaryFolder();
-      let calls = 0;
-      const server = createServer(() => (calls += 1)).listen(join(folder, 'engine.sock'));
+      const hostDir = temporaryFolder();
+      let connections = 0;
+      const server = createServer(() => (connections += 1)).listen(join(hostDir, 'engine.sock'));
       onTestFinished(() => void server.close());
-      const script = `require("net").connect("${folder}/engine.sock").on("error", (e) => console.log(e.code))`;
+      const script = `require("net").connect("${hostDir}/engine.sock").on("error", (e) => console.log(e.code))`;
 
-      const { said } = await startNode({
+      const { said: waitForLog } = await startNode({
         a: oneshot(`/run/corral/node -e '${script}'`),
       });
 
-      await said('a', 'ENOENT');
-      expect(calls).toBe(0);
+      await waitForLog('a', 'ENOENT');
+      expect(connections).toBe(0);
     });
   });
 }

@@ -4,7 +4,7 @@ import { describeServices } from './inside-services.contract.js';
 import { describeInside } from './inside.contract.js';
 import { startNode } from '../../support/process-node.js';
 
-const who = process.getuid?.() === 0 ? 'root' : 'an ordinary user';
-describeInside(who, startNode);
-describeLife(who, startNode);
-describeServices(who, startNode);
+const userDescription = process.getuid?.() === 0 ? 'root' : 'an ordinary user';
+describeInside(userDescription, startNode);
+describeLife(userDescription, startNode);
+describeServices(userDescription, startNode);

@@ -6,7 +6,7 @@ import { startNode } from '../../support/process-node.js';
 
 it('requests the reboot lock from the node store with the cloud-config settings', async () => {
   // Take the lock for another machine first, so that this node does not reboot.
-  const ask = `[Unit]
+  const requestRebootUnit = `[Unit]
 After=etcd2.service
 [Service]
 Type=oneshot
@@ -15,10 +15,17 @@ ExecStart=/usr/bin/locksmithctl send-need-reboot`;
   const sections =
     'coreos:\n  etcd2: {name: n1}\n  locksmith: {group: web}\n  update: {reboot-strategy: etcd-lock}\n';
 
-  const { said, root, unit } = await startNode({ 'ask.service': ask }, sections);
+  const {
+    said: waitForLog,
+    root,
+    unit,
+  } = await startNode({ 'ask.service': requestRebootUnit }, sections);
 
-  await said('locksmithd', /"msg":"locksmithd starting","strategy":"etcd-lock",.*"group":"web"/);
-  await said('locksmithd', 'Failed to acquire lock: semaphore is at 0. Retrying in 10s.');
+  await waitForLog(
+    'locksmithd',
+    /"msg":"locksmithd starting","strategy":"etcd-lock",.*"group":"web"/,
+  );
+  await waitForLog('locksmithd', 'Failed to acquire lock: semaphore is at 0. Retrying in 10s.');
   const state = readFileSync(join(root, 'run/update-engine/coordinator.conf'), 'utf8');
   expect(state).toContain('\nSTATE=reboot-planned\n');
   expect(await unit('locksmithd')).toMatchObject({ state: 'active' });

@@ -9,50 +9,53 @@ import { LogTail } from '../../../src/nodes/process/log-tail.js';
 import { temporaryFolder } from '../../support/folder.js';
 
 const texts = (lines: readonly LogLine[]): string[] => lines.map(({ text }) => text);
-const path = (): string => join(temporaryFolder(), 'a.log');
+const tempLogPath = (): string => join(temporaryFolder(), 'a.log');
 describe('LogTail', () => {
   it('holds back a partial line, even in the middle of a character', async () => {
-    const file = path();
+    const file = tempLogPath();
     const tail = new LogTail('n1', file);
-    const bytes = Buffer.from('né\n');
+    const paddingBytes = Buffer.from('né\n');
 
-    writeFileSync(file, Buffer.concat([Buffer.from('one\n'), bytes.subarray(0, 2)]));
+    writeFileSync(file, Buffer.concat([Buffer.from('one\n'), paddingBytes.subarray(0, 2)]));
     const first = await tail.more();
-    appendFileSync(file, bytes.subarray(2));
+    appendFileSync(file, paddingBytes.subarray(2));
     const second = await tail.more();
 
     expect([texts(first), texts(second), texts(await tail.more())]).toEqual([['one'], ['né'], []]);
   });
 
   it('waits for a file that does not exist yet', async () => {
-    const file = path();
+    const file = tempLogPath();
     const tail = new LogTail('n1', file);
 
     const before = await tail.more();
-    const seen = tail.seen;
+    const wasSeen = tail.seen;
     writeFileSync(file, 'late\n');
 
-    expect([before, seen]).toEqual([[], false]);
+    expect([before, wasSeen]).toEqual([[], false]);
     expect(texts(await tail.more())).toEqual(['late']);
     expect(tail.seen).toBe(true);
   });
 
   it('starts over if the file is truncated or replaced', async () => {
-    const file = path();
+    const file = tempLogPath();
     const tail = new LogTail('n1', file);
     writeFileSync(file, 'a long first line\n');
     await tail.more();
 
     writeFileSync(file, 'cut\n');
-    const cut = await tail.more();
+    const afterTruncation = await tail.more();
     writeFileSync(`${file}.new`, 'replaced by more\n');
     renameSync(`${file}.new`, file);
 
-    expect([texts(cut), texts(await tail.more())]).toEqual([['cut'], ['replaced by more']]);
+    expect([texts(afterTruncation), texts(await tail.more())]).toEqual([
+      ['cut'],
+      ['replaced by more'],
+    ]);
   });
 
   it('returns an unterminated last line from remainder()', async () => {
-    const file = path();
+    const file = tempLogPath();
     const tail = new LogTail('n1', file);
     writeFileSync(file, 'whole\nhalf');
 
@@ -68,47 +71,51 @@ describe('LogTail on a large file', () => {
     const time = new Date(Date.UTC(2026, 0, 1, 0, 0, second)).toISOString();
     return `${JSON.stringify({ time, msg: second })}\n`;
   };
-  const secondOf = ({ text }: LogLine): number => (JSON.parse(text) as { msg: number }).msg;
+  const parseSecond = ({ text }: LogLine): number => (JSON.parse(text) as { msg: number }).msg;
   /** Creates a log of 70,000 lines, one per second, after a sparse region of `paddingBytes`. */
-  const fileAfter = (bytes: number): string => {
-    const file = path();
+  const createLargeLog = (paddingBytes: number): string => {
+    const file = tempLogPath();
     writeFileSync(file, '');
-    truncateSync(file, bytes);
+    truncateSync(file, paddingBytes);
     const lines = Array.from({ length: 70_000 }, (_, second) => line(second));
     appendFileSync(file, `\n${lines.join('')}`);
     return file;
   };
   /** Returns an `openFile` function that counts the bytes read. */
-  const counting = () => {
-    const counted = { read: 0 };
+  const createCountingOpener = () => {
+    const counter = { read: 0 };
     const openFile = async (file: string): Promise<LogFile> => {
       const handle = await open(file);
       return {
         stat: () => handle.stat(),
         close: () => handle.close(),
-        read: async (...where) => {
-          const result = await handle.read(...where);
-          counted.read += result.bytesRead;
+        read: async (...args) => {
+          const result = await handle.read(...args);
+          counter.read += result.bytesRead;
           return result;
         },
       };
     };
-    return { counted, openFile };
+    return { counted: counter, openFile };
   };
 
   it('reads the last lines at the same cost regardless of file size', async () => {
-    const files = [fileAfter(0), fileAfter(2 ** 36)];
-    const costs = files.map(async (file) => {
-      const { counted, openFile } = counting();
+    const files = [createLargeLog(0), createLargeLog(2 ** 36)];
+    const results = files.map(async (file) => {
+      const { counted: counter, openFile } = createCountingOpener();
       const tail = new LogTail('n1', file, { last: { count: 3 } }, openFile);
       const lines = await tail.more();
-      const cost = counted.read;
+      const bytesRead = counter.read;
       appendFileSync(file, line(70_000));
-      return { last: lines.map(secondOf), next: (await tail.more()).map(secondOf), cost };
+      return {
+        last: lines.map(parseSecond),
+        next: (await tail.more()).map(parseSecond),
+        cost: bytesRead,
+      };
     });
 
     const expected = { last: [69_997, 69_998, 69_999], next: [70_000] };
-    const [small, large] = await Promise.all(costs);
+    const [small, large] = await Promise.all(results);
     expect([small, large]).toMatchObject([expected, expected]);
     expect(large?.cost).toBe(small?.cost);
     expect(small?.cost).toBeLessThan(70_000);
@@ -117,28 +124,28 @@ describe('LogTail on a large file', () => {
   it('searches backward until enough lines match the filter', async () => {
     const last = { count: 2, fits: ({ text }: { text: string }) => /00}$/.test(text) };
 
-    const lines = await new LogTail('n1', fileAfter(0), { last }).more();
+    const lines = await new LogTail('n1', createLargeLog(0), { last }).more();
 
-    expect(lines.filter(last.fits).map(secondOf)).toEqual([69_800, 69_900]);
+    expect(lines.filter(last.fits).map(parseSecond)).toEqual([69_800, 69_900]);
   });
 
   it('finds the lines since a time without reading the whole file', async () => {
-    const { counted, openFile } = counting();
+    const { counted: counter, openFile } = createCountingOpener();
     const since = new Date(Date.UTC(2026, 0, 1, 0, 0, 69_000)).toISOString();
-    const tail = new LogTail('n1', fileAfter(0), { since }, openFile);
+    const tail = new LogTail('n1', createLargeLog(0), { since }, openFile);
 
-    const seconds = (await tail.more()).map(secondOf);
+    const seconds = (await tail.more()).map(parseSecond);
 
     expect(seconds).toEqual(
       Array.from({ length: seconds.length }, (_, i) => 70_000 - seconds.length + i),
     );
     expect(seconds.length).toBeGreaterThan(999);
     expect(seconds.length).toBeLessThan(3_000);
-    expect(counted.read).toBeLessThan(1024 * 1024);
+    expect(counter.read).toBeLessThan(1024 * 1024);
   });
 
   it('returns batches of at most about 256 KiB', async () => {
-    const tail = new LogTail('n1', fileAfter(0));
+    const tail = new LogTail('n1', createLargeLog(0));
     const sizes: number[] = [];
     for (;;) {
       const lines = await tail.next();
@@ -151,20 +158,22 @@ describe('LogTail on a large file', () => {
   });
 
   it('gives a line without a timestamp the time of the previous line', async () => {
-    const file = fileAfter(0);
+    const file = createLargeLog(0);
     appendFileSync(file, 'a stack\n  at once\n');
     const since = new Date(Date.UTC(2026, 0, 1, 0, 0, 69_000)).toISOString();
     const time = new Date(Date.UTC(2026, 0, 1, 0, 0, 69_999)).toISOString();
     const last = { count: 2 };
 
-    const told = [{ last }, { last, since }].map((past) => new LogTail('n1', file, past).more());
+    const results = [{ last }, { last, since }].map((history) =>
+      new LogTail('n1', file, history).more(),
+    );
 
     const lines = ['a stack', '  at once'].map((text) => ({ node: 'n1', text, time }));
-    expect(await Promise.all(told)).toEqual([lines, lines]);
+    expect(await Promise.all(results)).toEqual([lines, lines]);
   });
 
   it('does not treat old lines without a timestamp as recent', async () => {
-    const file = path();
+    const file = tempLogPath();
     const stack = '  at a place\n'.repeat(100);
     writeFileSync(file, Array.from({ length: 1_000 }, (_, i) => line(i) + stack).join(''));
     const since = new Date(Date.UTC(2026, 0, 1, 0, 0, 999)).toISOString();
@@ -175,13 +184,13 @@ describe('LogTail on a large file', () => {
   });
 
   it('finishes a read while the file keeps growing', async () => {
-    const file = path();
+    const file = tempLogPath();
     writeFileSync(file, 'one\n');
     const openFile = async (name: string): Promise<LogFile> => {
-      if (grown < 100) appendFileSync(file, `${(grown += 1)}\n`);
+      if (appendCount < 100) appendFileSync(file, `${(appendCount += 1)}\n`);
       return open(name);
     };
-    let grown = 0;
+    let appendCount = 0;
     const tail = new LogTail('n1', file, {}, openFile);
 
     expect([texts(await tail.more()), texts(await tail.more())]).toEqual([
@@ -191,7 +200,7 @@ describe('LogTail on a large file', () => {
   });
 
   it('skips existing lines with a count of 0, but keeps a partial line', async () => {
-    const file = path();
+    const file = tempLogPath();
     writeFileSync(file, 'one\nha');
     const tail = new LogTail('n1', file, { last: { count: 0 } });
 
@@ -202,7 +211,7 @@ describe('LogTail on a large file', () => {
   });
 
   it('returns all lines of a file that appears after the first read', async () => {
-    const file = path();
+    const file = tempLogPath();
     const tail = new LogTail('n1', file, { last: { count: 1 } });
     await tail.more();
     writeFileSync(file, 'one\ntwo\n');

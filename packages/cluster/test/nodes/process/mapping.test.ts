@@ -48,15 +48,15 @@ describe('mapping node settings to the host', () => {
 });
 
 describe('a member with a client proxy', () => {
-  const atDoor = { ...node, door: '127.9.250.1' };
-  const told = (environment: Record<string, string>): unknown =>
-    mapEnvironment(environment, atDoor)['ETCD_ADVERTISE_CLIENT_URLS'];
-  const listens = { ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379,http://0.0.0.0:4001' };
+  const nodeWithProxy = { ...node, door: '127.9.250.1' };
+  const advertisedUrls = (environment: Record<string, string>): unknown =>
+    mapEnvironment(environment, nodeWithProxy)['ETCD_ADVERTISE_CLIENT_URLS'];
+  const listenSettings = { ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379,http://0.0.0.0:4001' };
 
   it('advertises the proxy and keeps listening on the node address', () => {
     const mapped = mapEnvironment(
-      { ...listens, ETCD_ADVERTISE_CLIENT_URLS: 'http://127.9.0.1:2379' },
-      atDoor,
+      { ...listenSettings, ETCD_ADVERTISE_CLIENT_URLS: 'http://127.9.0.1:2379' },
+      nodeWithProxy,
     );
 
     expect(mapped).toEqual({
@@ -66,16 +66,18 @@ describe('a member with a client proxy', () => {
   });
 
   it('advertises the proxy by default only if discovery is used', () => {
-    const doors = 'http://127.9.250.1:2379,http://127.9.250.1:4001';
+    const proxyUrls = 'http://127.9.250.1:2379,http://127.9.250.1:4001';
 
-    expect(told({ ...listens, ETCD_DISCOVERY: 'http://127.0.0.1:1/token' })).toBe(doors);
-    expect(told(listens)).toBeUndefined();
+    expect(advertisedUrls({ ...listenSettings, ETCD_DISCOVERY: 'http://127.0.0.1:1/token' })).toBe(
+      proxyUrls,
+    );
+    expect(advertisedUrls(listenSettings)).toBeUndefined();
   });
 
   it('leaves https URLs and other addresses unchanged', () => {
     const urls = 'https://127.9.0.1:2379,http://10.0.0.1:2379';
 
-    expect(told({ ETCD_ADVERTISE_CLIENT_URLS: urls })).toBe(urls);
+    expect(advertisedUrls({ ETCD_ADVERTISE_CLIENT_URLS: urls })).toBe(urls);
   });
 });
 
@@ -84,14 +86,14 @@ describe('a path in the node environment', () => {
     const root = temporaryFolder();
     symlinkSync('/', join(root, 'link'));
     symlinkSync('../../../..', join(root, 'up'));
-    const dir = (value: string): unknown =>
+    const mapDataDir = (value: string): unknown =>
       mapEnvironment({ ETCD_DATA_DIR: value }, { ...node, root })['ETCD_DATA_DIR'];
 
-    expect(dir('/../../data')).toBe(join(root, 'data'));
-    expect(dir('/link/data')).toBe(join(root, 'data'));
-    expect(dir('/up/data')).toBe(join(root, 'data'));
-    expect(dir('../../data')).toBe(join(root, 'data'));
-    expect(dir('data')).toBe('data');
+    expect(mapDataDir('/../../data')).toBe(join(root, 'data'));
+    expect(mapDataDir('/link/data')).toBe(join(root, 'data'));
+    expect(mapDataDir('/up/data')).toBe(join(root, 'data'));
+    expect(mapDataDir('../../data')).toBe(join(root, 'data'));
+    expect(mapDataDir('data')).toBe('data');
   });
 });
 
@@ -110,15 +112,18 @@ describe('resolveExecutable', () => {
   });
 
   it('uses development code only for the Corral program of the same name', () => {
-    const folder = temporaryFolder();
-    const [root, dev] = [join(folder, 'root'), join(folder, 'dev')];
-    mkdirSync(dev, { recursive: true });
-    writeFileSync(join(dev, 'etcd2.mjs'), '');
-    writeFileSync(join(dev, 'sh.mjs'), '');
+    const nodeDir = temporaryFolder();
+    const [root, devDir] = [join(nodeDir, 'root'), join(nodeDir, 'dev')];
+    mkdirSync(devDir, { recursive: true });
+    writeFileSync(join(devDir, 'etcd2.mjs'), '');
+    writeFileSync(join(devDir, 'sh.mjs'), '');
     const programs = { etcd2: '/repo/etcd2.js', etcdctl: '/repo/etcdctl.js' };
     const find = (path: string): unknown => resolveExecutable(path, root, programs, '/bin/node');
 
-    expect(find('/usr/bin/etcd2')).toEqual({ file: '/bin/node', words: [join(dev, 'etcd2.mjs')] });
+    expect(find('/usr/bin/etcd2')).toEqual({
+      file: '/bin/node',
+      words: [join(devDir, 'etcd2.mjs')],
+    });
     expect(find('/usr/bin/etcdctl')).toEqual({ file: '/bin/node', words: ['/repo/etcdctl.js'] });
     expect(find('/bin/sh')).toEqual({ file: '/bin/sh', words: [] });
   });

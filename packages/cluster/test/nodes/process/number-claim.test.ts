@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../support/folder.js';
 const spec = { name: 'one', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
 
 /** Chooses and locks a number as `corral up` would. The same home and name always try the same number first. */
-async function choose(
+async function chooseNumber(
   home: string,
 ): Promise<{ readonly number: number; readonly end: () => void }> {
   const provider = new ProcessProvider();
@@ -18,42 +18,42 @@ async function choose(
 }
 
 /** Whether the number is locked, for example because another cluster on this host has just taken it. */
-async function isTaken(number: number): Promise<boolean> {
-  const claims = await Promise.all([claimNumber(number, 'maker'), claimNumber(number, 'keeper')]);
-  for (const claim of claims) claim?.close();
-  return claims.includes(undefined);
+async function isLocked(number: number): Promise<boolean> {
+  const locks = await Promise.all([claimNumber(number, 'maker'), claimNumber(number, 'keeper')]);
+  for (const lock of locks) lock?.close();
+  return locks.includes(undefined);
 }
 
 it('gives different numbers to clusters that are created concurrently', async () => {
   const home = temporaryFolder();
 
-  const [first, second] = await Promise.all([choose(home), choose(home)]);
+  const [first, second] = await Promise.all([chooseNumber(home), chooseNumber(home)]);
 
   expect(first.number).not.toBe(second.number);
 });
 
 it('reuses a released number, but not one that a daemon has locked', async () => {
   const home = temporaryFolder();
-  const first = await choose(home);
+  const first = await chooseNumber(home);
   first.end();
-  const again = await choose(home);
-  const keeper = await claimNumber(again.number, 'keeper');
-  onTestFinished(() => void keeper?.close());
-  again.end();
+  const second = await chooseNumber(home);
+  const daemonLock = await claimNumber(second.number, 'keeper');
+  onTestFinished(() => void daemonLock?.close());
+  second.end();
 
-  const other = await choose(home);
+  const third = await chooseNumber(home);
 
-  expect(again.number === first.number || (await isTaken(first.number))).toBe(true);
-  expect(other.number).not.toBe(first.number);
+  expect(second.number === first.number || (await isLocked(first.number))).toBe(true);
+  expect(third.number).not.toBe(first.number);
 });
 
 it('chooses a number on other platforms too, so that a plan can be shown', async () => {
   const home = temporaryFolder();
-  const { number } = await choose(home);
+  const { number } = await chooseNumber(home);
   const { platform } = process;
   onTestFinished(() => void Object.defineProperty(process, 'platform', { value: platform }));
   Object.defineProperty(process, 'platform', { value: 'darwin' });
 
   // Other platforms have no locks, so the same number is chosen again.
-  expect((await choose(home)).number).toBe(number);
+  expect((await chooseNumber(home)).number).toBe(number);
 });

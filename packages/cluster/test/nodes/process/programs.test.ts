@@ -6,16 +6,16 @@ import { writePrograms } from '../../../src/nodes/process/inside/programs.js';
 import { temporaryFolder } from '../../support/folder.js';
 
 it('replaces a program atomically, so a running copy stays intact', () => {
-  const folder = temporaryFolder();
-  const path = join(folder, 'a');
-  writePrograms(folder, { a: 'old' });
-  const file = openSync(path, 'r');
+  const dir = temporaryFolder();
+  const path = join(dir, 'a');
+  writePrograms(dir, { a: 'old' });
+  const fd = openSync(path, 'r');
 
-  writePrograms(folder, { a: 'new' });
-  const seen = readFileSync(file, 'utf8');
-  closeSync(file);
+  writePrograms(dir, { a: 'new' });
+  const oldContents = readFileSync(fd, 'utf8');
+  closeSync(fd);
 
-  expect([seen, readFileSync(path, 'utf8')]).toEqual(['old', 'new']);
+  expect([oldContents, readFileSync(path, 'utf8')]).toEqual(['old', 'new']);
   expect(statSync(path).mode & 0o777).toBe(0o755);
-  expect(readdirSync(folder)).toEqual(['a']);
+  expect(readdirSync(dir)).toEqual(['a']);
 });

@@ -12,24 +12,24 @@ import { startPublicDiscovery } from '../../../src/nodes/process/discovery/publi
 
 const now = Date.parse('2026-05-01T12:00:00Z');
 
-async function tunnel(port: number, host: string): Promise<Socket> {
+async function openTunnel(port: number, host: string): Promise<Socket> {
   const socket = connect({ host: '127.0.0.1', port });
   onTestFinished(() => void socket.destroy());
   socket.write(`CONNECT ${host}:443 HTTP/1.1\r\nHost: ${host}:443\r\n\r\n`);
-  const [head] = (await once(socket, 'data')) as [Buffer];
-  expect(head.toString()).toMatch(/^HTTP\/1.1 200 /);
+  const [response] = (await once(socket, 'data')) as [Buffer];
+  expect(response.toString()).toMatch(/^HTTP\/1.1 200 /);
   return socket;
 }
 
 describe('the certificates of a cluster', () => {
   it('form a valid chain, name the hosts and last ten years', () => {
-    const { authority, server } = issueCertificates({
+    const { authority: caCert, server } = issueCertificates({
       authorityName: 'Corral demo',
       hosts: [publicHost, 'other.example'],
       now,
     });
 
-    const ca = new X509Certificate(authority);
+    const ca = new X509Certificate(caCert);
     const leaf = new X509Certificate(server.cert);
     expect(ca.ca).toBe(true);
     expect(leaf.ca).toBe(false);
@@ -44,7 +44,7 @@ describe('the certificates of a cluster', () => {
 
 describe('the discovery proxy', () => {
   it('serves the public host name with a certificate from the cluster CA', async () => {
-    const { authority, server } = issueCertificates({
+    const { authority: caCert, server } = issueCertificates({
       authorityName: 'Corral demo',
       hosts: [publicHost],
       now: Date.now(),
@@ -56,32 +56,40 @@ describe('the discovery proxy', () => {
     });
     onTestFinished(() => service.close());
 
-    const socket = await tunnel(service.port, publicHost);
-    const secure = tlsConnect({ socket, servername: publicHost, ca: authority });
-    await once(secure, 'secureConnect');
-    secure.write(`GET /token HTTP/1.1\r\nHost: ${publicHost}\r\nConnection: close\r\n\r\n`);
+    const socket = await openTunnel(service.port, publicHost);
+    const tlsSocket = tlsConnect({ socket, servername: publicHost, ca: caCert });
+    await once(tlsSocket, 'secureConnect');
+    tlsSocket.write(`GET /token HTTP/1.1\r\nHost: ${publicHost}\r\nConnection: close\r\n\r\n`);
     let text = '';
-    secure.on('data', (data: Buffer) => (text += data.toString()));
-    await once(secure, 'close');
+    tlsSocket.on('data', (data: Buffer) => (text += data.toString()));
+    await once(tlsSocket, 'close');
 
-    expect(secure.authorized).toBe(true);
+    expect(tlsSocket.authorized).toBe(true);
     expect(text).toContain('asked for /token');
   });
 
   it('fails verification against the CA of another cluster', async () => {
-    const mine = issueCertificates({ authorityName: 'a', hosts: [publicHost], now: Date.now() });
-    const other = issueCertificates({ authorityName: 'b', hosts: [publicHost], now: Date.now() });
+    const clusterCerts = issueCertificates({
+      authorityName: 'a',
+      hosts: [publicHost],
+      now: Date.now(),
+    });
+    const otherCerts = issueCertificates({
+      authorityName: 'b',
+      hosts: [publicHost],
+      now: Date.now(),
+    });
     const service = await startPublicDiscovery({
-      certificate: mine.server,
+      certificate: clusterCerts.server,
       handle: (_request, response) => response.end(),
       port: 0,
     });
     onTestFinished(() => service.close());
 
-    const socket = await tunnel(service.port, publicHost);
-    const secure = tlsConnect({ socket, servername: publicHost, ca: other.authority });
+    const socket = await openTunnel(service.port, publicHost);
+    const tlsSocket = tlsConnect({ socket, servername: publicHost, ca: otherCerts.authority });
 
-    await expect(once(secure, 'secureConnect')).rejects.toThrow(/verify|signature|issuer/);
+    await expect(once(tlsSocket, 'secureConnect')).rejects.toThrow(/verify|signature|issuer/);
   });
 
   it.each([
@@ -103,8 +111,8 @@ describe('the discovery proxy', () => {
     const socket = connect({ host: '127.0.0.1', port: service.port });
     onTestFinished(() => void socket.destroy());
     socket.write(`${line}\r\nHost: x\r\n\r\n`);
-    const [head] = (await once(socket, 'data')) as [Buffer];
+    const [response] = (await once(socket, 'data')) as [Buffer];
 
-    expect(head.toString().split(' ')[1]).toBe(status);
+    expect(response.toString().split(' ')[1]).toBe(status);
   });
 });

@@ -24,11 +24,15 @@ it('gets a new boot ID and an empty /run on reboot, and can be powered off', asy
   await until('the node to be off', async () => (await node.inspect()).state === 'stopped');
   await node.start();
 
-  const [first, firstFile, isEmpty, second, secondFile, isEmptyAgain] = boots;
+  const [firstBootId, firstProcId, firstRunListing, secondBootId, secondProcId, secondRunListing] =
+    boots;
   expect(state).toBe('running');
-  expect(first).toMatch(/^[0-9a-f]{32}$/);
-  expect(second).not.toBe(first);
-  expect([firstFile, secondFile].map((id) => id?.replaceAll('-', ''))).toEqual([first, second]);
-  expect([isEmpty, isEmptyAgain].join()).toMatch(/No such file.*No such file/);
+  expect(firstBootId).toMatch(/^[0-9a-f]{32}$/);
+  expect(secondBootId).not.toBe(firstBootId);
+  expect([firstProcId, secondProcId].map((id) => id?.replaceAll('-', ''))).toEqual([
+    firstBootId,
+    secondBootId,
+  ]);
+  expect([firstRunListing, secondRunListing].join()).toMatch(/No such file.*No such file/);
   expect((await node.inspect()).state).toBe('running');
 });

@@ -16,7 +16,7 @@ import { whyRefused } from '../../../src/nodes/process/inside/name-spaces.js';
 import { temporaryFolder } from '../../support/folder.js';
 import { longSleep, oneshot, running, startNode, until } from '../../support/process-node.js';
 
-const readFrom =
+const fakeReader =
   (files: Readonly<Record<string, string>>) =>
   (path: string): string | undefined =>
     files[path];
@@ -51,14 +51,14 @@ describe('explainNamespaceError', () => {
     ],
     [{}, true, 'this machine does not allow namespaces (unshare: no)'],
   ])('explains the settings %j (root: %s)', (files, isRoot, reason) => {
-    expect(whyRefused('unshare: no\nmore', readFrom(files), isRoot)).toBe(reason);
+    expect(whyRefused('unshare: no\nmore', fakeReader(files), isRoot)).toBe(reason);
   });
 
   it('names a missing util-linux program', () => {
-    const missing = 'unshare was not found on this machine: install util-linux';
+    const expected = 'unshare was not found on this machine: install util-linux';
 
-    expect(whyRefused('spawn unshare ENOENT', readFrom({}))).toBe(missing);
-    expect(whyRefused('sh: 1: setpriv: not found', readFrom({}))).toContain(
+    expect(whyRefused('spawn unshare ENOENT', fakeReader({}))).toBe(expected);
+    expect(whyRefused('sh: 1: setpriv: not found', fakeReader({}))).toContain(
       'setpriv was not found',
     );
   });
@@ -75,7 +75,7 @@ describe('explainNamespaceError', () => {
       },
     );
 
-    const read = readFrom({ '/proc/sys/user/max_user_namespaces': stdout.trim() });
+    const read = fakeReader({ '/proc/sys/user/max_user_namespaces': stdout.trim() });
     expect(whyRefused(stderr, read, true)).toContain('sysctl -w user.max_user_namespaces=15000');
   });
 });
@@ -140,47 +140,51 @@ describe('a node without namespaces', () => {
 });
 
 /** Returns the host PID of process 1 in the PID namespace of `pid`. */
-function firstIn(pid: number): number {
-  const spaces = readlinkSync(`/proc/${pid}/ns/pid`);
-  const found = readdirSync('/proc').find((name) => {
+function findInitPid(pid: number): number {
+  const pidNamespace = readlinkSync(`/proc/${pid}/ns/pid`);
+  const initPid = readdirSync('/proc').find((name) => {
     try {
-      const isFirst = /^NSpid:.*\d\t1$/m.test(readFileSync(`/proc/${name}/status`, 'utf8'));
-      return isFirst && readlinkSync(`/proc/${name}/ns/pid`) === spaces;
+      const isInit = /^NSpid:.*\d\t1$/m.test(readFileSync(`/proc/${name}/status`, 'utf8'));
+      return isInit && readlinkSync(`/proc/${name}/ns/pid`) === pidNamespace;
     } catch {
       return false;
     }
   });
-  return Number(found);
+  return Number(initPid);
 }
 
 describe('a node whose root file system cannot be created', () => {
   it('reports the cause without disabling namespaces for other nodes', async () => {
     const file = 'write_files:\n  - path: /srv\n    content: text';
-    const { refusals, unit } = await startNode({ a: oneshot('/bin/true') }, file);
+    const { refusals: namespaceSupport, unit } = await startNode({ a: oneshot('/bin/true') }, file);
 
     expect(await unit('a')).toMatchObject({
       state: 'skipped',
       reason: expect.stringMatching(/needs an isolated root file system: .*EEXIST.*srv/) as string,
     });
-    expect(refusals.reason).toBeUndefined();
+    expect(namespaceSupport.reason).toBeUndefined();
   });
 });
 
 describe('a running unit after namespaces become unavailable', () => {
-  it.each(['stop', 'restart'])('runs nothing on the host on %s', async (how) => {
-    const folder = temporaryFolder();
-    const touch = `/bin/sh -c 'touch ${folder}/mark'`;
-    const main = longSleep();
-    const { node, refusals, unit } = await startNode({
-      a: `Restart=always\nExecStart=/bin/sh -c 'touch ${folder}/mark; exec ${main}'
+  it.each(['stop', 'restart'])('runs nothing on the host on %s', async (action) => {
+    const hostDir = temporaryFolder();
+    const touch = `/bin/sh -c 'touch ${hostDir}/mark'`;
+    const mainCommand = longSleep();
+    const {
+      node,
+      refusals: namespaceSupport,
+      unit,
+    } = await startNode({
+      a: `Restart=always\nExecStart=/bin/sh -c 'touch ${hostDir}/mark; exec ${mainCommand}'
 ExecStop=${touch}\nExecStopPost=${touch}`,
     });
-    await until('the unit to start', () => running(main).length === 1);
-    const [pid = 0] = running(main);
-    refusals.reason = 'they are refused: allow them';
+    await until('the unit to start', () => running(mainCommand).length === 1);
+    const [pid = 0] = running(mainCommand);
+    namespaceSupport.reason = 'they are refused: allow them';
 
-    if (how === 'restart') {
-      process.kill(firstIn(pid), 'SIGKILL');
+    if (action === 'restart') {
+      process.kill(findInitPid(pid), 'SIGKILL');
       await until('the restart to be rejected', async () =>
         /needs an isolated root file system: they are refused/.test(
           (await unit('a'))?.reason ?? '',
@@ -189,6 +193,6 @@ ExecStop=${touch}\nExecStopPost=${touch}`,
     }
     await node.stop();
 
-    expect(readdirSync(folder)).toEqual([]);
+    expect(readdirSync(hostDir)).toEqual([]);
   });
 });

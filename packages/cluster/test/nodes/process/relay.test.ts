@@ -12,13 +12,13 @@ import { passRule } from '../../../src/model/runtime/runtime.js';
 
 const cutRule = { ...passRule, cut: true };
 
-let host = 10;
+let lastOctet = 10;
 
 /**
  * Starts an echo server behind a relay with a unique address. With `isMute`, the server only sends
  * what the test writes.
  */
-async function echoBehindRelay({
+async function startEchoBehindRelay({
   clock = systemClock,
   isMute = false,
 }: { readonly clock?: Clock; readonly isMute?: boolean } = {}): Promise<{
@@ -28,19 +28,19 @@ async function echoBehindRelay({
   readonly asked: (count: number) => Promise<void>;
   readonly dial: () => Promise<Client>;
 }> {
-  host += 1;
+  lastOctet += 1;
   const targets: Socket[] = [];
-  const heard = new EventEmitter();
+  const events = new EventEmitter();
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     targets.push(socket);
     socket.on('error', () => undefined);
     if (!isMute) socket.pipe(socket);
-    else socket.once('data', () => heard.emit('request'));
+    else socket.once('data', () => events.emit('request'));
   });
   server.listen({ host: '127.0.0.1', port: 0 });
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
-  const listenHost = `127.251.9.${host}`;
+  const listenHost = `127.251.9.${lastOctet}`;
   const prng = seededPrng(1);
   const relay = new LinkRelay({
     listenHost,
@@ -55,15 +55,15 @@ async function echoBehindRelay({
     for (const socket of targets) socket.destroy();
     server.close();
   });
-  const asked = (count: number): Promise<void> =>
+  const waitForRequests = (count: number): Promise<void> =>
     new Promise((resolve) => {
-      let left = count;
-      heard.on('request', () => {
-        left -= 1;
-        if (left === 0) resolve();
+      let remaining = count;
+      events.on('request', () => {
+        remaining -= 1;
+        if (remaining === 0) resolve();
       });
     });
-  return { relay, targets, asked, dial: () => Client.dial(listenHost, port) };
+  return { relay, targets, asked: waitForRequests, dial: () => Client.dial(listenHost, port) };
 }
 
 class Client {
@@ -98,18 +98,18 @@ class Client {
 }
 
 /** Makes two round trips over a healthy link. By then, data that the link under test lets through has arrived. */
-async function settle(dial: () => Promise<Client>): Promise<void> {
-  for (const word of ['one', 'two']) {
-    const other = await dial();
-    other.socket.write(word);
-    await other.hears(word);
-    other.socket.destroy();
+async function waitForRoundTrips(dial: () => Promise<Client>): Promise<void> {
+  for (const message of ['one', 'two']) {
+    const client = await dial();
+    client.socket.write(message);
+    await client.hears(message);
+    client.socket.destroy();
   }
 }
 
 describe('LinkRelay', () => {
   it('relays data and closes in both directions', async () => {
-    const { dial } = await echoBehindRelay();
+    const { dial } = await startEchoBehindRelay();
     const client = await dial();
 
     client.socket.write('hello');
@@ -121,26 +121,26 @@ describe('LinkRelay', () => {
   });
 
   it('holds data during a cut and delivers all of it after healing', async () => {
-    const { relay, dial } = await echoBehindRelay();
-    const free = await echoBehindRelay();
+    const { relay, dial } = await startEchoBehindRelay();
+    const healthyLink = await startEchoBehindRelay();
     const client = await dial();
     client.socket.write('a');
     await client.hears('a');
 
     await relay.setRules(cutRule, cutRule);
     for (const part of ['b', 'c', 'd']) client.socket.write(part);
-    await settle(free.dial);
-    const during = client.received;
+    await waitForRoundTrips(healthyLink.dial);
+    const receivedDuringCut = client.received;
     await relay.setRules(passRule, passRule);
     await client.hears('abcd');
 
-    expect(during).toBe('a');
+    expect(receivedDuringCut).toBe('a');
     expect(client.closed).toBe('no');
   });
 
   it('still relays the other direction during a one-way cut', async () => {
-    const { relay, targets, dial } = await echoBehindRelay();
-    const free = await echoBehindRelay();
+    const { relay, targets, dial } = await startEchoBehindRelay();
+    const healthyLink = await startEchoBehindRelay();
     const client = await dial();
     client.socket.write('a');
     await client.hears('a');
@@ -149,7 +149,7 @@ describe('LinkRelay', () => {
     client.socket.write('lost?');
     targets[0]?.write('from the target');
     await client.hears('afrom the target');
-    await settle(free.dial);
+    await waitForRoundTrips(healthyLink.dial);
 
     expect(client.received).toBe('afrom the target');
     await relay.setRules(passRule, passRule);
@@ -157,55 +157,55 @@ describe('LinkRelay', () => {
   });
 
   it('delays the close of a connection until the cut heals', async () => {
-    const { relay, targets, dial } = await echoBehindRelay();
-    const free = await echoBehindRelay();
+    const { relay, targets, dial } = await startEchoBehindRelay();
+    const healthyLink = await startEchoBehindRelay();
     const client = await dial();
     client.socket.write('a');
     await client.hears('a');
 
     await relay.setRules(cutRule, cutRule);
     targets[0]?.destroy();
-    await settle(free.dial);
-    const during = client.closed;
+    await waitForRoundTrips(healthyLink.dial);
+    const closeStateDuringCut = client.closed;
     await relay.setRules(passRule, passRule);
     await client.gone;
 
-    expect(during).toBe('no');
+    expect(closeStateDuringCut).toBe('no');
   });
 
   it('stalls a connection opened during a cut and resets it after healing', async () => {
-    const { relay, targets, dial } = await echoBehindRelay();
-    const free = await echoBehindRelay();
+    const { relay, targets, dial } = await startEchoBehindRelay();
+    const healthyLink = await startEchoBehindRelay();
     await relay.setRules(cutRule, cutRule);
 
     const client = await dial();
     client.socket.write('anybody?');
-    await settle(free.dial);
-    const { received, closed } = client;
+    await waitForRoundTrips(healthyLink.dial);
+    const { received, closed: closeState } = client;
     await relay.setRules(passRule, passRule);
     await client.gone;
 
-    expect([received, closed]).toEqual(['', 'no']);
+    expect([received, closeState]).toEqual(['', 'no']);
     expect(client.closed).toBe('reset');
     expect(targets.length).toBe(0);
   });
 
   it('applies the delay and preserves order despite jitter', async () => {
-    const { relay, dial } = await echoBehindRelay();
-    const slow = { ...passRule, delayMs: 20, jitterMs: 20 };
-    await relay.setRules(slow, slow);
+    const { relay, dial } = await startEchoBehindRelay();
+    const slowRule = { ...passRule, delayMs: 20, jitterMs: 20 };
+    await relay.setRules(slowRule, slowRule);
     const client = await dial();
-    const words = Array.from({ length: 50 }, (_, i) => `<${i}>`);
+    const messages = Array.from({ length: 50 }, (_, i) => `<${i}>`);
 
-    const begun = systemClock.now();
-    for (const word of words) client.socket.write(word);
-    await client.hears(words.join(''));
+    const startedAt = systemClock.now();
+    for (const message of messages) client.socket.write(message);
+    await client.hears(messages.join(''));
 
-    expect(systemClock.now() - begun).toBeGreaterThanOrEqual(39);
+    expect(systemClock.now() - startedAt).toBeGreaterThanOrEqual(39);
   });
 
   it('does not delay the opposite direction of a slow link', async () => {
-    const { relay, targets, dial } = await echoBehindRelay();
+    const { relay, targets, dial } = await startEchoBehindRelay();
     await relay.setRules({ ...passRule, delayMs: 60_000 }, passRule);
     const client = await dial();
     client.socket.write('takes a minute');
@@ -220,46 +220,50 @@ describe('LinkRelay', () => {
   });
 
   it('throttles data to the configured rate', async () => {
-    const { relay, dial } = await echoBehindRelay();
+    const { relay, dial } = await startEchoBehindRelay();
     await relay.setRules({ ...passRule, bytesPerSecond: 100_000 }, passRule);
     const client = await dial();
     const text = 'x'.repeat(5_000);
 
-    const begun = systemClock.now();
+    const startedAt = systemClock.now();
     client.socket.write(text);
     await client.hears(text);
 
-    expect(systemClock.now() - begun).toBeGreaterThanOrEqual(49);
+    expect(systemClock.now() - startedAt).toBeGreaterThanOrEqual(49);
   });
 
   it('applies backpressure to the writer once its queue is full', async () => {
-    const { relay, targets, dial } = await echoBehindRelay();
+    const { relay, targets, dial } = await startEchoBehindRelay();
     await relay.setRules({ ...passRule, delayMs: 3_600_000 }, passRule);
     const client = await dial();
     const chunk = Buffer.alloc(1024 * 1024);
 
     // Write more than the relay and the kernel buffers can hold, so that some writes must block.
-    let waiting = 0;
+    let completedWrites = 0;
     const written = new Set<Promise<void>>();
     for (let i = 0; i < 64; i += 1) {
       const done = new Promise<void>((resolve) => client.socket.write(chunk, () => resolve()));
       written.add(done);
-      void done.then(() => (waiting += 1));
+      void done.then(() => (completedWrites += 1));
     }
-    await settle((await echoBehindRelay()).dial);
+    await waitForRoundTrips((await startEchoBehindRelay()).dial);
 
-    expect(waiting).toBeLessThan(64);
+    expect(completedWrites).toBeLessThan(64);
     expect(client.socket.writableLength).toBeGreaterThan(32 * 1024 * 1024);
     expect(targets[0]?.bytesRead ?? 0).toBe(0);
   });
 
   it('passes a probe even if the store responds slowly', async () => {
     const clock = new ManualClock();
-    const { relay, targets, asked } = await echoBehindRelay({ clock, isMute: true });
+    const {
+      relay,
+      targets,
+      asked: waitForRequests,
+    } = await startEchoBehindRelay({ clock, isMute: true });
 
-    const both = asked(2);
+    const bothRequests = waitForRequests(2);
     const probing = relay.probe();
-    await both;
+    await bothRequests;
     await clock.advance(900);
     for (const target of targets) target.write('an answer');
 
@@ -267,27 +271,27 @@ describe('LinkRelay', () => {
   });
 
   it('passes a probe even if this process is blocked for a while', async () => {
-    const { relay, targets, asked } = await echoBehindRelay({ isMute: true });
+    const { relay, targets, asked: waitForRequests } = await startEchoBehindRelay({ isMute: true });
 
-    const both = asked(2);
+    const bothRequests = waitForRequests(2);
     const probing = relay.probe();
-    await both;
+    await bothRequests;
     // The direct connection arrives first, and the probe closes it after its first response.
-    const [direct, linked] = targets as [Socket, Socket];
+    const [direct, relayed] = targets as [Socket, Socket];
     direct.write('an answer');
     await once(direct, 'end');
-    linked.write('an answer');
-    const end = performance.now() + 400;
-    while (performance.now() < end);
+    relayed.write('an answer');
+    const busyUntil = performance.now() + 400;
+    while (performance.now() < busyUntil);
 
     expect(await probing).toBe('passes');
   });
 
   it('refuses connections while the refuse rule is set', async () => {
-    const { relay, dial } = await echoBehindRelay();
-    const refuse = { ...passRule, refuse: true };
+    const { relay, dial } = await startEchoBehindRelay();
+    const refuseRule = { ...passRule, refuse: true };
 
-    await relay.setRules(refuse, passRule);
+    await relay.setRules(refuseRule, passRule);
     await expect(dial()).rejects.toThrow('ECONNREFUSED');
     await relay.setRules(passRule, passRule);
     const client = await dial();
@@ -297,7 +301,7 @@ describe('LinkRelay', () => {
   });
 
   it('keeps refusing connections when the target comes up', async () => {
-    const { relay, dial } = await echoBehindRelay();
+    const { relay, dial } = await startEchoBehindRelay();
     relay.shut();
     await relay.setRules({ ...passRule, refuse: true }, passRule);
 
@@ -307,23 +311,23 @@ describe('LinkRelay', () => {
   });
 
   it('resets both ends of open connections and accepts new ones', async () => {
-    const { relay, targets, dial } = await echoBehindRelay();
+    const { relay, targets, dial } = await startEchoBehindRelay();
     const client = await dial();
     client.socket.write('a');
     await client.hears('a');
 
     relay.reset();
     await client.gone;
-    const again = await dial();
-    again.socket.write('b');
-    await again.hears('b');
+    const newClient = await dial();
+    newClient.socket.write('b');
+    await newClient.hears('b');
 
     expect(client.closed).toBe('reset');
     expect(targets[0]?.destroyed).toBe(true);
   });
 
   it('refuses new connections but keeps open ones when the target is down', async () => {
-    const { relay, dial } = await echoBehindRelay();
+    const { relay, dial } = await startEchoBehindRelay();
     const client = await dial();
     client.socket.write('a');
     await client.hears('a');
@@ -335,7 +339,7 @@ describe('LinkRelay', () => {
   });
 
   it('propagates a reset from the target to the client', async () => {
-    const { targets, dial } = await echoBehindRelay();
+    const { targets, dial } = await startEchoBehindRelay();
     const client = await dial();
     client.socket.write('a');
     await client.hears('a');

@@ -6,7 +6,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { StoreReach } from '../../../src/nodes/process/links/store-reach.js';
 
-async function freeUrl(): Promise<{ readonly url: string; listen(): Promise<void> }> {
+async function reserveUrl(): Promise<{ readonly url: string; listen(): Promise<void> }> {
   const server = createServer();
   const listen = async (port: number): Promise<number> => {
     server.listen({ host: '127.0.0.1', port });
@@ -24,56 +24,56 @@ async function freeUrl(): Promise<{ readonly url: string; listen(): Promise<void
   };
 }
 
-function reachOf(...urls: string[]): {
+function createFixture(...urls: string[]): {
   readonly reach: StoreReach;
   readonly clock: ManualClock;
   readonly told: boolean[];
 } {
   const clock = new ManualClock();
-  const told: boolean[] = [];
-  const tell = (isReached: boolean): Promise<void> => {
-    told.push(isReached);
+  const notifications: boolean[] = [];
+  const onChange = (isReachable: boolean): Promise<void> => {
+    notifications.push(isReachable);
     return Promise.resolve();
   };
-  return { reach: new StoreReach({ urls, clock, tell }), clock, told };
+  return { reach: new StoreReach({ urls, clock, tell: onChange }), clock, told: notifications };
 }
 
 /** Waits until a check has failed and the timer for the next one is pending. */
-function hasLooked(clock: ManualClock): Promise<true> {
-  return poll(() => (clock.pendingTimers === 1 ? true : undefined), waiting('a failed check'));
+function waitForFailedCheck(clock: ManualClock): Promise<true> {
+  return poll(() => (clock.pendingTimers === 1 ? true : undefined), pollOptions('a failed check'));
 }
 
-function waiting(what: string): Parameters<typeof poll>[1] {
-  return { clock: systemClock, what, timeoutMs: 5_000 };
+function pollOptions(description: string): Parameters<typeof poll>[1] {
+  return { clock: systemClock, what: description, timeoutMs: 5_000 };
 }
 
 it('reports a starting store as reachable once it listens on all its URLs', async () => {
-  const [client, peer] = [await freeUrl(), await freeUrl()];
-  const { reach, clock, told } = reachOf(client.url, peer.url);
+  const [client, peer] = [await reserveUrl(), await reserveUrl()];
+  const { reach: reachability, clock, told: notifications } = createFixture(client.url, peer.url);
 
-  await reach.follow('activating');
-  await hasLooked(clock);
+  await reachability.follow('activating');
+  await waitForFailedCheck(clock);
   await client.listen();
   await clock.advance(100);
-  await hasLooked(clock);
-  expect(told).toEqual([false]);
+  await waitForFailedCheck(clock);
+  expect(notifications).toEqual([false]);
 
   await peer.listen();
   await clock.advance(100);
-  await poll(() => told[1], waiting('the store to become reachable'));
-  expect(told).toEqual([false, true]);
+  await poll(() => notifications[1], pollOptions('the store to become reachable'));
+  expect(notifications).toEqual([false, true]);
 });
 
 it('stops checking if the store fails before it listens', async () => {
-  const client = await freeUrl();
-  const { reach, clock, told } = reachOf(client.url);
+  const client = await reserveUrl();
+  const { reach: reachability, clock, told: notifications } = createFixture(client.url);
 
-  await reach.follow('activating');
-  await hasLooked(clock);
-  await reach.follow('failed');
+  await reachability.follow('activating');
+  await waitForFailedCheck(clock);
+  await reachability.follow('failed');
   await client.listen();
   await clock.advance(100);
 
   expect(clock.pendingTimers).toBe(0);
-  expect(told).toEqual([false, false]);
+  expect(notifications).toEqual([false, false]);
 });

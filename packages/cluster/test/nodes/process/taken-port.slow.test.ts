@@ -16,8 +16,8 @@ it('names the process on a taken port, and starts once the port is free', async 
     await close();
   });
   const { address } = node.plan;
-  const other = createServer().listen(2379, address);
-  await once(other, 'listening');
+  const blockingServer = createServer().listen(2379, address);
+  await once(blockingServer, 'listening');
 
   const failure: unknown = await node.start().catch((error: unknown) => error);
 
@@ -30,8 +30,8 @@ it('names the process on a taken port, and starts once the port is free', async 
       `^Port 2379 is in use by ".+", pid ${process.pid}: cannot listen on ${address}:2379$`,
     ),
   );
-  other.close();
-  await once(other, 'close');
+  blockingServer.close();
+  await once(blockingServer, 'close');
   await node.start();
   expect((await node.inspect()).state).toBe('running');
 });

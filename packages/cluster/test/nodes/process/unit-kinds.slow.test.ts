@@ -15,7 +15,11 @@ it('activates services through timer, path and socket units', async () => {
     // the sandbox.
     notes: 'ExecStart=/bin/sh -c \'test "$$LISTEN_PID" = "$$$$" && head -c 5 <&3\'',
   };
-  const { node, root, said } = await startNode(
+  const {
+    node,
+    root,
+    said: waitForLog,
+  } = await startNode(
     {
       'tidy.timer': '[Timer]\nOnActiveSec=100ms\nOnCalendar=daily',
       'import.path': '[Path]\nDirectoryNotEmpty=/srv/in\nMakeDirectory=yes',
@@ -25,10 +29,10 @@ it('activates services through timer, path and socket units', async () => {
     '',
     {
       files(root) {
-        const folder = join(root, 'etc/systemd/system');
-        mkdirSync(folder, { recursive: true });
+        const unitDir = join(root, 'etc/systemd/system');
+        mkdirSync(unitDir, { recursive: true });
         for (const [name, lines] of Object.entries(services)) {
-          writeFileSync(join(folder, `${name}.service`), `[Service]\n${lines}\n`);
+          writeFileSync(join(unitDir, `${name}.service`), `[Service]\n${lines}\n`);
         }
       },
     },
@@ -39,15 +43,15 @@ it('activates services through timer, path and socket units', async () => {
   writeFileSync(join(root, 'srv/in/job'), 'a job\n');
   client.send('hello', 4200, node.plan.address);
 
-  await said('tidy', 'tidied');
-  await said('import', 'a job');
-  await said('notes', 'hello');
+  await waitForLog('tidy', 'tidied');
+  await waitForLog('import', 'a job');
+  await waitForLog('notes', 'hello');
   const { units } = await node.inspect();
-  const told = new Map(units.map(unitStatus).map(({ name, ...status }) => [name, status]));
+  const statusByName = new Map(units.map(unitStatus).map(({ name, ...status }) => [name, status]));
   for (const name of ['tidy.timer', 'import.path', 'notes.socket']) {
-    expect(told.get(name)).toEqual({ state: 'active' });
+    expect(statusByName.get(name)).toEqual({ state: 'active' });
   }
-  expect(told.get('data.mount')).toEqual({
+  expect(statusByName.get('data.mount')).toEqual({
     state: 'skipped',
     reason: 'process nodes cannot mount file systems; use --runtime docker',
   });

@@ -8,20 +8,20 @@ import { temporaryFolder } from '../../support/folder.js';
 import { oneshot, startNode } from '../../support/process-node.js';
 
 it('does not follow symlinks out of the node during a boot or a user command', async () => {
-  const folder = temporaryFolder();
+  const hostDir = temporaryFolder();
   const { root } = await startNode({ a: oneshot('/bin/true') }, '', {
-    files: (place) => {
-      mkdirSync(join(place, 'etc', 'systemd'), { recursive: true });
-      symlinkSync(join(folder, 'hostname'), join(place, 'etc', 'hostname'));
+    files: (nodeRoot) => {
+      mkdirSync(join(nodeRoot, 'etc', 'systemd'), { recursive: true });
+      symlinkSync(join(hostDir, 'hostname'), join(nodeRoot, 'etc', 'hostname'));
       for (const name of ['etc/systemd/system', 'srv', 'var']) {
-        symlinkSync(folder, join(place, name));
+        symlinkSync(hostDir, join(nodeRoot, name));
       }
     },
   });
-  expect(readdirSync(folder)).toEqual([]);
-  expect(existsSync(join(root, folder, 'hostname'))).toBe(true);
+  expect(readdirSync(hostDir)).toEqual([]);
+  expect(existsSync(join(root, hostDir, 'hostname'))).toBe(true);
 
-  const view = await showNode(
+  const sandbox = await showNode(
     {
       nodeFolder: dirname(root),
       hostname: 'n1',
@@ -33,61 +33,61 @@ it('does not follow symlinks out of the node during a boot or a user command', a
     },
     { environment: { PATH: '/usr/bin:/bin' }, folders: [dirname(dirname(dirname(root)))] },
   );
-  onTestFinished(() => view.kill());
-  const words = [...view.enter, '--', 'touch', '/srv/mark'];
-  expect(spawnSync('env', words, { encoding: 'utf8' }).stderr).toBe('');
+  onTestFinished(() => sandbox.kill());
+  const args = [...sandbox.enter, '--', 'touch', '/srv/mark'];
+  expect(spawnSync('env', args, { encoding: 'utf8' }).stderr).toBe('');
 
-  expect(readdirSync(folder)).toEqual([]);
-  expect(existsSync(join(root, folder, 'mark'))).toBe(true);
+  expect(readdirSync(hostDir)).toEqual([]);
+  expect(existsSync(join(root, hostDir, 'mark'))).toBe(true);
 });
 
 describe('a store that runs on the host', () => {
-  const store = (words: string): string =>
-    `WorkingDirectory=/srv\nExecStart=/usr/bin/etcd2 ${words}`;
+  const storeUnitText = (args: string): string =>
+    `WorkingDirectory=/srv\nExecStart=/usr/bin/etcd2 ${args}`;
 
   it.each([
     ['the data directory is a symlink', '-data-dir data', 'data'],
     ['the default data directory is a symlink', '-name mine', 'mine.etcd'],
-  ])('keeps its data inside the node if %s', async (_, words, link) => {
-    const folder = temporaryFolder();
-    const { unit, root } = await startNode({ a: store(words) }, '', {
-      files: (place) => {
-        mkdirSync(join(place, 'srv'), { recursive: true });
-        symlinkSync(folder, join(place, 'srv', link));
+  ])('keeps its data inside the node if %s', async (_, args, link) => {
+    const hostDir = temporaryFolder();
+    const { unit, root } = await startNode({ a: storeUnitText(args) }, '', {
+      files: (nodeRoot) => {
+        mkdirSync(join(nodeRoot, 'srv'), { recursive: true });
+        symlinkSync(hostDir, join(nodeRoot, 'srv', link));
       },
     });
 
     expect(await unit('a')).toMatchObject({ state: 'active' });
-    expect(readdirSync(folder)).toEqual([]);
-    expect(existsSync(join(root, folder, 'member'))).toBe(true);
+    expect(readdirSync(hostDir)).toEqual([]);
+    expect(existsSync(join(root, hostDir, 'member'))).toBe(true);
   });
 
   it('keeps its data inside the node if its name is a path', async () => {
-    const folder = temporaryFolder();
+    const hostDir = temporaryFolder();
     const { unit, root } = await startNode({
-      a: `ExecStart=/usr/bin/etcd2 -name=${folder}/mine`,
+      a: `ExecStart=/usr/bin/etcd2 -name=${hostDir}/mine`,
     });
 
     expect(await unit('a')).toMatchObject({ state: 'active' });
-    expect(readdirSync(folder)).toEqual([]);
-    expect(existsSync(join(root, folder, 'mine.etcd', 'member'))).toBe(true);
+    expect(readdirSync(hostDir)).toEqual([]);
+    expect(existsSync(join(root, hostDir, 'mine.etcd', 'member'))).toBe(true);
   });
 
   it('fails to start if a symlink in its data leaves the node', async () => {
-    const folder = temporaryFolder();
-    const { unit } = await startNode({ a: store('-data-dir /srv/data') }, '', {
-      files: (place) => {
-        mkdirSync(join(place, 'srv', 'data'), { recursive: true });
-        symlinkSync(folder, join(place, 'srv', 'data', 'member'));
+    const hostDir = temporaryFolder();
+    const { unit } = await startNode({ a: storeUnitText('-data-dir /srv/data') }, '', {
+      files: (nodeRoot) => {
+        mkdirSync(join(nodeRoot, 'srv', 'data'), { recursive: true });
+        symlinkSync(hostDir, join(nodeRoot, 'srv', 'data', 'member'));
       },
     });
 
     expect(await unit('a')).toMatchObject({
       state: 'failed',
       reason: expect.stringContaining(
-        `/srv/data/member is a symlink to ${folder}, which is outside the node`,
+        `/srv/data/member is a symlink to ${hostDir}, which is outside the node`,
       ) as string,
     });
-    expect(readdirSync(folder)).toEqual([]);
+    expect(readdirSync(hostDir)).toEqual([]);
   });
 });

@@ -9,12 +9,12 @@ import { startProcessRuntime } from '../../support/process-runtime.js';
 
 /** Boots a single-member node whose cloud-config starts `units` in the given order. */
 async function boot(units: Readonly<Record<string, string>>): Promise<NodeHandle> {
-  const listed = Object.entries(units).map(
+  const unitEntries = Object.entries(units).map(
     ([unit, content]) =>
       `    - name: ${unit}.service\n      command: start\n      content: |\n` +
       content.replace(/^/gm, '        '),
   );
-  const cloudConfigs = { central: alone(`  units:\n${listed.join('\n')}\n`) };
+  const cloudConfigs = { central: alone(`  units:\n${unitEntries.join('\n')}\n`) };
   const spec = { central: 1, workers: 0, cloudConfigs, ignoreUnknown: false };
   const { runtime, plan, close } = await startProcessRuntime('unit-order', spec);
   await runtime.setPlan(plan);

@@ -28,25 +28,25 @@ describe('the control socket of a node', () => {
 
 describe('a control socket that cannot be opened', () => {
   it('does not stop the node from booting, and is retried at the next start', async () => {
-    let folder = '';
+    let socketDir = '';
     const { node, root, log } = await startNode({ a: oneshot('/bin/echo hello') }, '', {
       files: (root) => {
-        folder = dirname(controlSocketOf(root));
-        mkdirSync(dirname(folder), { recursive: true });
-        writeFileSync(folder, '');
+        socketDir = dirname(controlSocketOf(root));
+        mkdirSync(dirname(socketDir), { recursive: true });
+        writeFileSync(socketDir, '');
       },
     });
 
     expect(log('a')).toBe('hello\n');
     await node.stop();
-    rmSync(folder);
+    rmSync(socketDir);
     await node.start();
     expect(existsSync(controlSocketOf(root))).toBe(true);
   });
 });
 
 describe('systemctl and journalctl', () => {
-  const sleeper = 'ExecStart=/bin/sh -c "echo hello; exec sleep 1000"';
+  const sleeperUnit = 'ExecStart=/bin/sh -c "echo hello; exec sleep 1000"';
 
   it('let a unit manage another unit that has not started yet', async () => {
     const { log, unit } = await startNode({
@@ -55,7 +55,7 @@ describe('systemctl and journalctl', () => {
         '/bin/sh -c "systemctl is-active b; until journalctl -u b -o cat | grep hello; do :; done"',
         '-/usr/bin/env -i systemctl stop b',
       ),
-      b: sleeper,
+      b: sleeperUnit,
     });
 
     expect(log('a')).toBe('active\nhello\n');
@@ -63,9 +63,9 @@ describe('systemctl and journalctl', () => {
   });
 
   it('work on a host that does not allow namespaces', async () => {
-    const refused = 'they are refused: allow them';
+    const deniedReason = 'they are refused: allow them';
     const { log } = await startNode({ a: oneshot('/usr/bin/systemctl is-failed a') }, '', {
-      refused,
+      refused: deniedReason,
     });
 
     await until('output from systemctl', () => log('a') !== '');

@@ -6,12 +6,12 @@ import { posix } from 'node:path';
 /** A changed path in a container's file system. (Engine API, /containers/{id}/changes) */
 export type Change = { readonly Path: string; readonly Kind: number };
 
-const deleted = 2;
+const deletedKind = 2;
 
-const notCarried = ['/usr', '/run', '/tmp', '/proc', '/sys', '/dev', '/etc/resolv.conf'];
+const excludedPaths = ['/usr', '/run', '/tmp', '/proc', '/sys', '/dev', '/etc/resolv.conf'];
 
 /** In a stopped container, Docker mounts its own files over these paths, which hides the node's versions. */
-export const covered = ['/etc/hosts', '/etc/hostname'];
+export const shadowedPaths = ['/etc/hosts', '/etc/hostname'];
 
 /**
  * A file that lists the paths that the node has deleted, each terminated by NUL. It is needed
@@ -22,7 +22,7 @@ export const deletedList = '/etc/corral/deleted';
 /** Maps the path of each archive to request from Docker to the paths to take from that archive. */
 export type Archives = ReadonlyMap<string, ReadonlySet<string>>;
 
-type Carried = {
+type MigrationPlan = {
   readonly deleted: readonly string[];
   /**
    * The archives to extract into each directory. Each directory takes one Docker call, because
@@ -34,23 +34,26 @@ type Carried = {
   readonly covered: ReadonlySet<string>;
 };
 
-export function carriedOf(changes: readonly Change[], mounts: readonly string[]): Carried {
-  const left = [...notCarried, ...mounts];
-  const own = changes.filter(
-    ({ Path: path }) => path !== deletedList && !left.some((one) => isIn(path, one)),
+export function carriedOf(changes: readonly Change[], mounts: readonly string[]): MigrationPlan {
+  const skippedPaths = [...excludedPaths, ...mounts];
+  const relevantChanges = changes.filter(
+    ({ Path: path }) =>
+      path !== deletedList && !skippedPaths.some((skipped) => isWithin(path, skipped)),
   );
-  const kept = own.filter(({ Kind }) => Kind !== deleted).map(({ Path }) => Path);
-  const folders = new Map<string, Map<string, Set<string>>>();
-  for (const path of kept.filter((one) => !covered.includes(one))) {
-    const archive = archiveOf(path, mounts);
-    const folder = posix.dirname(archive);
-    const archives = folders.get(folder) ?? new Map<string, Set<string>>();
-    folders.set(folder, archives.set(archive, (archives.get(archive) ?? new Set()).add(path)));
+  const changedPaths = relevantChanges
+    .filter(({ Kind }) => Kind !== deletedKind)
+    .map(({ Path }) => Path);
+  const archivesByDir = new Map<string, Map<string, Set<string>>>();
+  for (const path of changedPaths.filter((changed) => !shadowedPaths.includes(changed))) {
+    const archive = findArchiveRoot(path, mounts);
+    const dir = posix.dirname(archive);
+    const archives = archivesByDir.get(dir) ?? new Map<string, Set<string>>();
+    archivesByDir.set(dir, archives.set(archive, (archives.get(archive) ?? new Set()).add(path)));
   }
   return {
-    deleted: own.filter(({ Kind }) => Kind === deleted).map(({ Path }) => Path),
-    folders: [...folders].sort(([a], [b]) => (a < b ? 1 : -1)),
-    covered: new Set(kept.filter((one) => covered.includes(one))),
+    deleted: relevantChanges.filter(({ Kind }) => Kind === deletedKind).map(({ Path }) => Path),
+    folders: [...archivesByDir].sort(([a], [b]) => (a < b ? 1 : -1)),
+    covered: new Set(changedPaths.filter((changed) => shadowedPaths.includes(changed))),
   };
 }
 
@@ -58,13 +61,13 @@ export function carriedOf(changes: readonly Change[], mounts: readonly string[])
  * Returns the highest ancestor of `path` below `/` that contains no mount, or else `path` itself.
  * Large archives are preferred because links are preserved within an archive.
  */
-function archiveOf(path: string, mounts: readonly string[]): string {
+function findArchiveRoot(path: string, mounts: readonly string[]): string {
   const parent = posix.dirname(path);
   if (parent === '/') return path;
-  const above = archiveOf(parent, mounts);
-  return mounts.some((mount) => isIn(mount, above)) ? path : above;
+  const parentRoot = findArchiveRoot(parent, mounts);
+  return mounts.some((mount) => isWithin(mount, parentRoot)) ? path : parentRoot;
 }
 
-function isIn(path: string, folder: string): boolean {
-  return path === folder || path.startsWith(`${folder}/`);
+function isWithin(path: string, dir: string): boolean {
+  return path === dir || path.startsWith(`${dir}/`);
 }

@@ -32,18 +32,18 @@ export async function fileIn(archive: NodeJS.ReadableStream): Promise<string> {
   return Buffer.concat(chunks).toString('utf8');
 }
 
-const block = 512;
+const blockSize = 512;
 
 /**
  * The entry types whose contents describe the next entry: pax headers, and GNU long names and long
  * link targets.
  */
-const [paxHead, longName, longLink] = ['x', 'L', 'K'];
+const [paxHeaderType, longNameType, longLinkType] = ['x', 'L', 'K'];
 
 /** Turns entries, which may come from several archives, into one archive by appending the end marker. */
 export async function* archiveOf(entries: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
   yield* entries;
-  yield Buffer.alloc(2 * block);
+  yield Buffer.alloc(2 * blockSize);
 }
 
 /**
@@ -53,66 +53,66 @@ export async function* archiveOf(entries: AsyncIterable<Buffer>): AsyncGenerator
  */
 export async function* pickEntries(
   archive: AsyncIterable<Buffer>,
-  wanted: ReadonlySet<string>,
+  paths: ReadonlySet<string>,
 ): AsyncGenerator<Buffer, void> {
-  const missing = new Set(wanted);
-  const source = new Source(archive);
+  const remaining = new Set(paths);
+  const reader = new ByteReader(archive);
   try {
-    let before: Buffer[] = [];
-    let told: { path?: string | undefined; size?: string | undefined } = {};
-    while (missing.size > 0) {
-      const head = await source.whole(block);
-      if (head.every((byte) => byte === 0)) break;
-      const kind = String.fromCharCode(head[156] ?? 0);
-      const size = Number(told.size ?? sizeOf(head));
-      const padded = Math.ceil(size / block) * block;
-      if ([paxHead, longName, longLink].includes(kind)) {
-        const content = await source.whole(padded);
-        before.push(head, content);
+    let extendedHeaders: Buffer[] = [];
+    let overrides: { path?: string | undefined; size?: string | undefined } = {};
+    while (remaining.size > 0) {
+      const header = await reader.whole(blockSize);
+      if (header.every((byte) => byte === 0)) break;
+      const kind = String.fromCharCode(header[156] ?? 0);
+      const size = Number(overrides.size ?? parseSize(header));
+      const paddedSize = Math.ceil(size / blockSize) * blockSize;
+      if ([paxHeaderType, longNameType, longLinkType].includes(kind)) {
+        const content = await reader.whole(paddedSize);
+        extendedHeaders.push(header, content);
         const text = content.subarray(0, size);
-        if (kind === paxHead) told = { ...told, ...paxOf(text) };
-        if (kind === longName) told.path = textOf(text);
+        if (kind === paxHeaderType) overrides = { ...overrides, ...parsePaxRecords(text) };
+        if (kind === longNameType) overrides.path = readCString(text);
         continue;
       }
-      const path = (told.path ?? pathOf(head)).replace(/\/+$/, '');
-      const isWanted = missing.delete(path);
-      if (isWanted) yield* [...before, head];
-      for await (const bytes of source.pieces(padded)) if (isWanted) yield bytes;
-      before = [];
-      told = {};
+      const path = (overrides.path ?? parsePath(header)).replace(/\/+$/, '');
+      const isSelected = remaining.delete(path);
+      if (isSelected) yield* [...extendedHeaders, header];
+      for await (const bytes of reader.pieces(paddedSize)) if (isSelected) yield bytes;
+      extendedHeaders = [];
+      overrides = {};
     }
   } finally {
-    await source.end();
+    await reader.end();
   }
 }
 
 /** Reads exact numbers of bytes from a stream. */
-class Source {
+class ByteReader {
   readonly #stream: AsyncIterator<Buffer>;
-  #rest: Buffer = Buffer.alloc(0);
+  #buffered: Buffer = Buffer.alloc(0);
 
   constructor(stream: AsyncIterable<Buffer>) {
     this.#stream = stream[Symbol.asyncIterator]();
   }
 
   async *pieces(size: number): AsyncGenerator<Buffer, void> {
-    for (let left = size; left > 0;) {
-      if (this.#rest.length === 0) {
+    for (let remainingBytes = size; remainingBytes > 0;) {
+      if (this.#buffered.length === 0) {
         const next = await this.#stream.next();
         if (next.done === true) throw new ClusterError('E_FAILED', 'the archive is truncated');
-        this.#rest = next.value;
+        this.#buffered = next.value;
       }
-      const piece = this.#rest.subarray(0, left);
-      this.#rest = this.#rest.subarray(piece.length);
-      left -= piece.length;
-      if (piece.length > 0) yield piece;
+      const chunk = this.#buffered.subarray(0, remainingBytes);
+      this.#buffered = this.#buffered.subarray(chunk.length);
+      remainingBytes -= chunk.length;
+      if (chunk.length > 0) yield chunk;
     }
   }
 
   async whole(size: number): Promise<Buffer> {
-    const pieces: Buffer[] = [];
-    for await (const piece of this.pieces(size)) pieces.push(piece);
-    return Buffer.concat(pieces);
+    const chunks: Buffer[] = [];
+    for await (const chunk of this.pieces(size)) chunks.push(chunk);
+    return Buffer.concat(chunks);
   }
 
   async end(): Promise<void> {
@@ -120,38 +120,38 @@ class Source {
   }
 }
 
-function textOf(bytes: Buffer): string {
+function readCString(bytes: Buffer): string {
   const end = bytes.indexOf(0);
   return bytes.subarray(0, end === -1 ? bytes.length : end).toString();
 }
 
-function pathOf(head: Buffer): string {
-  const name = textOf(head.subarray(0, 100));
-  const isPosix = head.subarray(257, 263).equals(Buffer.from('ustar\0'));
-  const prefix = isPosix ? textOf(head.subarray(345, 500)) : '';
+function parsePath(header: Buffer): string {
+  const name = readCString(header.subarray(0, 100));
+  const isPosix = header.subarray(257, 263).equals(Buffer.from('ustar\0'));
+  const prefix = isPosix ? readCString(header.subarray(345, 500)) : '';
   return prefix === '' ? name : `${prefix}/${name}`;
 }
 
 /** Parses the size field. It is octal, or binary if the first bit is set (a GNU extension for large sizes). */
-function sizeOf(head: Buffer): number {
-  const field = head.subarray(124, 136);
+function parseSize(header: Buffer): number {
+  const field = header.subarray(124, 136);
   if (((field[0] ?? 0) & 0x80) !== 0) return field.readUIntBE(6, 6);
-  return Number.parseInt(textOf(field).trim(), 8) || 0;
+  return Number.parseInt(readCString(field).trim(), 8) || 0;
 }
 
 /**
  * Parses pax records such as `20 path=some/where
  * `, where the number is the record's length in bytes.
  */
-function paxOf(bytes: Buffer): { path?: string | undefined; size?: string | undefined } {
+function parsePaxRecords(bytes: Buffer): { path?: string | undefined; size?: string | undefined } {
   const records = new Map<string, string>();
-  for (let at = 0; at < bytes.length;) {
-    const length = Number.parseInt(bytes.subarray(at, at + 20).toString('latin1'), 10);
+  for (let offset = 0; offset < bytes.length;) {
+    const length = Number.parseInt(bytes.subarray(offset, offset + 20).toString('latin1'), 10);
     if (!(length > 0)) break;
-    const record = bytes.subarray(bytes.indexOf(' ', at) + 1, at + length - 1).toString();
-    const equals = record.indexOf('=');
-    records.set(record.slice(0, equals), record.slice(equals + 1));
-    at += length;
+    const record = bytes.subarray(bytes.indexOf(' ', offset) + 1, offset + length - 1).toString();
+    const equalsIndex = record.indexOf('=');
+    records.set(record.slice(0, equalsIndex), record.slice(equalsIndex + 1));
+    offset += length;
   }
   const [path, size] = [records.get('path'), records.get('size')];
   return { ...(path !== undefined && { path }), ...(size !== undefined && { size }) };

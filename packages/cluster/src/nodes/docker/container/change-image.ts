@@ -27,12 +27,12 @@ export type ContainerPlace = {
 const remedies = ['corral image ls', 'corral image build node'] as const;
 
 /** These two names are only in use during an image change. */
-const nextOf = (name: string): string => `${name}-next`;
-const formerOf = (name: string): string => `${name}-former`;
+const newContainerName = (name: string): string => `${name}-next`;
+const oldContainerName = (name: string): string => `${name}-former`;
 
 /** Checks that `image` exists and is a node image. Throws ClusterError E_IMAGE_MISSING or E_CONFIG. */
 export async function requireNodeImage({ docker }: Engine, image: string): Promise<void> {
-  const facts = await docker
+  const imageInfo = await docker
     .getImage(image)
     .inspect()
     .catch((error: unknown) => {
@@ -41,7 +41,7 @@ export async function requireNodeImage({ docker }: Engine, image: string): Promi
         remedies,
       });
     });
-  const labels = facts.Config.Labels as Readonly<Record<string, string>> | null;
+  const labels = imageInfo.Config.Labels as Readonly<Record<string, string>> | null;
   if (labels?.[imageLabel] === 'node') return;
   const message = `"${image}" is not a node image`;
   throw new ClusterError('E_CONFIG', message, { remedies });
@@ -52,29 +52,29 @@ export async function requireNodeImage({ docker }: Engine, image: string): Promi
  * without starting it.
  */
 export async function changeImage(
-  place: ContainerPlace,
+  ref: ContainerPlace,
   create: (name: string) => Promise<Docker.Container>,
 ): Promise<void> {
-  const { engine, name } = place;
-  await settleImage(place);
-  const former = engine.docker.getContainer(name);
-  const next = await create(nextOf(name));
+  const { engine, name } = ref;
+  await settleImage(ref);
+  const oldContainer = engine.docker.getContainer(name);
+  const newContainer = await create(newContainerName(name));
   try {
-    await carry(former, next);
+    await migrateFiles(oldContainer, newContainer);
   } catch (error) {
-    await removeContainer(engine, nextOf(name));
+    await removeContainer(engine, newContainerName(name));
     throw error;
   }
   // The new container is now complete. If the remaining steps are interrupted, `recoverImageChange`
   // finishes them.
-  await former.rename({ name: formerOf(name) });
-  await settleImage(place);
-  if ((await engine.docker.getContainer(name).inspect()).Id === next.id) return;
+  await oldContainer.rename({ name: oldContainerName(name) });
+  await settleImage(ref);
+  if ((await engine.docker.getContainer(name).inspect()).Id === newContainer.id) return;
   throw new ClusterError(
     'E_FAILED',
     'the node was started in the meantime, so it keeps its previous image',
     {
-      remedies: [`corral node stop ${place.node}${nameFlag(place.key.name)}  # then retry`],
+      remedies: [`corral node stop ${ref.node}${nameFlag(ref.key.name)}  # then retry`],
     },
   );
 }
@@ -85,23 +85,27 @@ export async function changeImage(
  */
 export async function settleImage({ engine, key, node, name }: ContainerPlace): Promise<void> {
   const filters = { label: [...clusterFilter(key).label, `${nodeLabel}=${node}`] };
-  const there = await engine.docker.listContainers({
+  const containers = await engine.docker.listContainers({
     all: true,
     filters: JSON.stringify(filters),
   });
   // Use container IDs, because another process may be doing the same recovery, and a name may move
   // to another container.
-  const idOf = (wanted: string): string | undefined =>
-    there.find(({ Names }) => Names.some((one) => one.replace(/^\//, '') === wanted))?.Id;
-  const [present, next, former] = [name, nextOf(name), formerOf(name)].map(idOf);
-  let heir = present;
-  if (heir === undefined && former !== undefined) {
+  const findId = (containerName: string): string | undefined =>
+    containers.find(({ Names }) =>
+      Names.some((alias) => alias.replace(/^\//, '') === containerName),
+    )?.Id;
+  const [currentId, newId, oldId] = [name, newContainerName(name), oldContainerName(name)].map(
+    findId,
+  );
+  let survivorId = currentId;
+  if (survivorId === undefined && oldId !== undefined) {
     const { docker } = engine;
-    heir = next === undefined || (await hasRunSince(docker, former, next)) ? former : next;
-    await docker.getContainer(heir).rename({ name });
+    survivorId = newId === undefined || (await hasRunSince(docker, oldId, newId)) ? oldId : newId;
+    await docker.getContainer(survivorId).rename({ name });
   }
-  for (const id of [next, former]) {
-    if (id !== undefined && id !== heir) await removeContainer(engine, id);
+  for (const id of [newId, oldId]) {
+    if (id !== undefined && id !== survivorId) await removeContainer(engine, id);
   }
 }
 
@@ -109,45 +113,55 @@ export async function settleImage({ engine, key, node, name }: ContainerPlace): 
  * Whether the old container was started after the new one was created. If so, the new one lacks the
  * latest writes.
  */
-async function hasRunSince(docker: Docker, former: string, next: string): Promise<boolean> {
-  const [{ State: state }, { Created: made }] = await Promise.all([
-    docker.getContainer(former).inspect(),
-    docker.getContainer(next).inspect(),
+async function hasRunSince(docker: Docker, oldId: string, newId: string): Promise<boolean> {
+  const [{ State: state }, { Created: createdAt }] = await Promise.all([
+    docker.getContainer(oldId).inspect(),
+    docker.getContainer(newId).inspect(),
   ]);
-  return state.Running || Date.parse(state.StartedAt) > Date.parse(made);
+  return state.Running || Date.parse(state.StartedAt) > Date.parse(createdAt);
 }
 
-async function carry(former: Docker.Container, next: Docker.Container): Promise<void> {
-  const { Mounts: mounts } = await former.inspect();
+async function migrateFiles(
+  oldContainer: Docker.Container,
+  newContainer: Docker.Container,
+): Promise<void> {
+  const { Mounts: mounts } = await oldContainer.inspect();
   // Docker returns null if there are no changes.
-  const changes = ((await former.changes()) ?? []) as readonly Change[];
-  const carried = carriedOf(
+  const changes = ((await oldContainer.changes()) ?? []) as readonly Change[];
+  const migration = carriedOf(
     changes,
     mounts.map(({ Destination }) => Destination),
   );
-  if (carried.covered.size > 0) {
-    const own = new Set([...carried.covered].map((path) => path.slice(1)));
-    await put(next, '/', pickEntries(bytesOf(await former.export()), own));
+  if (migration.covered.size > 0) {
+    const entryNames = new Set([...migration.covered].map((path) => path.slice(1)));
+    await uploadEntries(
+      newContainer,
+      '/',
+      pickEntries(toByteStream(await oldContainer.export()), entryNames),
+    );
   }
-  const deleted = new Set([...(await deletedBefore(former, changes)), ...carried.deleted]);
-  await deleteIn(next, [...deleted]);
-  for (const [folder, archives] of carried.folders) {
-    await put(next, folder, entriesOf(former, folder, archives));
+  const deleted = new Set([
+    ...(await readDeletedList(oldContainer, changes)),
+    ...migration.deleted,
+  ]);
+  await deletePaths(newContainer, [...deleted]);
+  for (const [dir, archives] of migration.folders) {
+    await uploadEntries(newContainer, dir, readEntries(oldContainer, dir, archives));
   }
 }
 
-async function* entriesOf(
+async function* readEntries(
   container: Docker.Container,
-  folder: string,
+  dir: string,
   archives: Archives,
 ): AsyncGenerator<Buffer, void> {
   for (const [path, paths] of archives) {
-    const names = new Set([...paths].map((one) => posix.relative(folder, one)));
-    yield* pickEntries(bytesOf(await container.getArchive({ path })), names);
+    const names = new Set([...paths].map((entryPath) => posix.relative(dir, entryPath)));
+    yield* pickEntries(toByteStream(await container.getArchive({ path })), names);
   }
 }
 
-async function deletedBefore(
+async function readDeletedList(
   container: Docker.Container,
   changes: readonly Change[],
 ): Promise<readonly string[]> {
@@ -162,10 +176,11 @@ async function deletedBefore(
  * Call it before copying the migrated files, which may be at a deleted path. Call it even if
  * `paths` is empty, because a container that never ran counts as empty and may be recreated.
  */
-async function deleteIn(container: Docker.Container, paths: readonly string[]): Promise<void> {
-  const { Path: first } = await container.inspect();
-  const own: Buffer[] = [];
-  for await (const piece of bytesOf(await container.getArchive({ path: first }))) own.push(piece);
+async function deletePaths(container: Docker.Container, paths: readonly string[]): Promise<void> {
+  const { Path: entrypoint } = await container.inspect();
+  const entrypointArchive: Buffer[] = [];
+  for await (const chunk of toByteStream(await container.getArchive({ path: entrypoint })))
+    entrypointArchive.push(chunk);
   const script = [
     '#!/bin/sh',
     'umount -l /etc/hosts /etc/hostname 2>/dev/null',
@@ -174,7 +189,7 @@ async function deleteIn(container: Docker.Container, paths: readonly string[]): 
   ].join('\n');
   const list = paths.map((path) => `${path}\0`).join('');
   const files = await tarOf([
-    { path: first, text: script, mode: 0o755 },
+    { path: entrypoint, text: script, mode: 0o755 },
     { path: deletedList, text: list, mode: 0o644 },
   ]);
   await container.putArchive(files, { path: '/' });
@@ -187,26 +202,26 @@ async function deleteIn(container: Docker.Container, paths: readonly string[]): 
       `files that the node had deleted could not be deleted from the new image (exit code ${code})`,
     );
   }
-  await container.putArchive(Buffer.concat(own), { path: posix.dirname(first) });
+  await container.putArchive(Buffer.concat(entrypointArchive), { path: posix.dirname(entrypoint) });
 }
 
 /**
  * Extracts `entries` into the container. Aborts the request if the input fails, because dockerode
  * does not notice that.
  */
-async function put(
+async function uploadEntries(
   container: Docker.Container,
   path: string,
   entries: AsyncIterable<Buffer>,
 ): Promise<void> {
-  const end = new AbortController();
+  const abortController = new AbortController();
   let cause: unknown;
   const body = Readable.from(archiveOf(entries), { objectMode: false }).once('error', (error) => {
     cause = error;
-    end.abort();
+    abortController.abort();
   });
   try {
-    await container.putArchive(body, { path, abortSignal: end.signal });
+    await container.putArchive(body, { path, abortSignal: abortController.signal });
   } catch (error) {
     throw cause ?? error;
   } finally {
@@ -214,6 +229,6 @@ async function put(
   }
 }
 
-function bytesOf(stream: NodeJS.ReadableStream): AsyncIterable<Buffer> {
+function toByteStream(stream: NodeJS.ReadableStream): AsyncIterable<Buffer> {
   return stream as unknown as AsyncIterable<Buffer>;
 }

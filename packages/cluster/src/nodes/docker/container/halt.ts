@@ -9,36 +9,42 @@ import type { NodeEnd } from '../../../model/runtime/runtime.js';
 import { fileIn } from '../archive/tar.js';
 import { killedUnitsCode, killedUnitsFile, stopSignal } from './node-container.js';
 
-const againMs = 2_000;
-const killedCode = 137;
+const resendIntervalMs = 2_000;
+const sigkillExitCode = 137;
 /** The HTTP statuses with which Docker rejects a signal for a container that has already exited. */
-const endedCodes = [304, 404, 409];
+const notRunningStatuses = [304, 404, 409];
 
 /** Halts a running container, whose restart policy must already be disabled. Rejects with Docker's error. */
 export async function halt(container: Docker.Container, clock: Clock): Promise<NodeEnd> {
-  const over = new AbortController();
-  const ended = container.wait({ condition: 'not-running' }) as Promise<{
+  const abortController = new AbortController();
+  const exited = container.wait({ condition: 'not-running' }) as Promise<{
     readonly StatusCode: number;
   }>;
-  ended.catch(() => undefined);
-  const order = async (): Promise<never> => {
+  exited.catch(() => undefined);
+  const signalUntilExit = async (): Promise<never> => {
     const deadline = clock.now() + endLimitMs;
     // Repeat the signal, because the shell that runs before systemd ignores it. systemd tolerates
     // repeated signals.
     while (clock.now() < deadline) {
       await container.kill({ signal: stopSignal });
-      await clock.sleep(againMs, { signal: over.signal });
+      await clock.sleep(resendIntervalMs, { signal: abortController.signal });
     }
     await container.kill({ signal: 'SIGKILL' });
     return new Promise<never>(() => undefined);
   };
-  const ordered = order().catch((error: unknown) => {
-    if (over.signal.aborted || endedCodes.includes(statusOf(error) ?? 0)) return ended;
+  const signaling = signalUntilExit().catch((error: unknown) => {
+    if (abortController.signal.aborted || notRunningStatuses.includes(statusOf(error) ?? 0))
+      return exited;
     throw error;
   });
-  const { StatusCode: code } = await Promise.race([ended, ordered]).finally(() => over.abort());
-  const names =
+  const { StatusCode: code } = await Promise.race([exited, signaling]).finally(() =>
+    abortController.abort(),
+  );
+  const killedUnitsArchive =
     code === killedUnitsCode ? await container.getArchive({ path: killedUnitsFile }) : undefined;
-  const killedUnits = names === undefined ? [] : (await fileIn(names)).split('\n').filter(Boolean);
-  return { killedUnits, isKilled: code === killedCode };
+  const killedUnits =
+    killedUnitsArchive === undefined
+      ? []
+      : (await fileIn(killedUnitsArchive)).split('\n').filter(Boolean);
+  return { killedUnits, isKilled: code === sigkillExitCode };
 }

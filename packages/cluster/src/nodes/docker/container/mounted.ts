@@ -7,21 +7,24 @@ import { tarOf } from '../archive/tar.js';
 import type { PutFile } from '../archive/tar.js';
 
 /** The mount points of the two directories inside the container. */
-const inside = { dev: '/usr/lib/corral/dev', given: '/usr/lib/corral/given' };
+const mountPoints = { dev: '/usr/lib/corral/dev', given: '/usr/lib/corral/given' };
 
 export class MountedFolders {
   /** The directory for code that was built from a working tree. */
   readonly dev: string;
   /** Holds `files.tar`, which the container extracts at its first start (see `take-given` in docker/node). */
-  readonly #given: string;
+  readonly #initialFilesDir: string;
 
-  constructor(folder: string) {
-    this.dev = join(folder, 'dev');
-    this.#given = join(folder, 'given');
+  constructor(dir: string) {
+    this.dev = join(dir, 'dev');
+    this.#initialFilesDir = join(dir, 'given');
   }
 
   get mounts(): Docker.MountConfig {
-    return [readOnly(this.dev, inside.dev), readOnly(this.#given, inside.given)];
+    return [
+      readOnly(this.dev, mountPoints.dev),
+      readOnly(this.#initialFilesDir, mountPoints.given),
+    ];
   }
 
   /**
@@ -29,7 +32,7 @@ export class MountedFolders {
    * after the loss of the cluster's directory.
    */
   make(): void {
-    for (const path of [this.dev, this.#given]) {
+    for (const path of [this.dev, this.#initialFilesDir]) {
       mkdirSync(path, { recursive: true });
       // Programs on the node may run as other users, and must be able to read the directory.
       chmodSync(path, 0o755);
@@ -37,7 +40,7 @@ export class MountedFolders {
   }
 
   async give(files: readonly PutFile[]): Promise<void> {
-    writeFileSync(join(this.#given, 'files.tar'), await tarOf(files), { mode: 0o644 });
+    writeFileSync(join(this.#initialFilesDir, 'files.tar'), await tarOf(files), { mode: 0o644 });
   }
 }
 

@@ -12,7 +12,7 @@ import type { MountedFolders } from './mounted.js';
 import { engineName, givenImageLabel, nodeLabels } from '../engine/labels.js';
 import type { ClusterKey } from '../engine/labels.js';
 
-export type NodeContainer = {
+export type NodeContainerSpec = {
   readonly key: ClusterKey;
   readonly node: NodePlan;
   readonly image: string;
@@ -60,29 +60,29 @@ export const systemCalls = {
   syscalls: [{ names: ['swapon', 'swapoff'], action: 'SCMP_ACT_ERRNO' }],
 };
 
-export function nodeContainer(wanted: NodeContainer): Docker.ContainerCreateOptions {
-  const { key, node, image, isGiven = false, name } = wanted;
+export function nodeContainer(spec: NodeContainerSpec): Docker.ContainerCreateOptions {
+  const { key, node, image, isGiven: isImagePinned = false, name } = spec;
   const ports = Object.entries(node.published ?? {});
   // dockerode's types lack `CgroupnsMode`.
-  const cgroups: Docker.HostConfig & { readonly CgroupnsMode: string } = {
+  const cgroupConfig: Docker.HostConfig & { readonly CgroupnsMode: string } = {
     CgroupnsMode: 'private',
   };
   return {
     name,
     Image: image,
     Hostname: node.hostname,
-    Labels: { ...nodeLabels(key, node), ...(isGiven && { [givenImageLabel]: image }) },
+    Labels: { ...nodeLabels(key, node), ...(isImagePinned && { [givenImageLabel]: image }) },
     StopSignal: stopSignal,
     // Applies to `docker stop` and to a shutdown of the Docker daemon. The units have their own
     // stop timeouts.
     StopTimeout: endLimitMs / 1000,
-    Env: ['container=docker', `container_uuid=${uuidOf(node.machineId)}`],
+    Env: ['container=docker', `container_uuid=${toUuid(node.machineId)}`],
     ExposedPorts: Object.fromEntries(ports.map(([port]) => [`${port}/tcp`, {}])),
     HostConfig: {
       NetworkMode: engineName(key, undefined),
       CapAdd: ['SYS_ADMIN', 'NET_ADMIN'],
       SecurityOpt: [`seccomp=${JSON.stringify(systemCalls)}`, 'apparmor=unconfined'],
-      ...cgroups,
+      ...cgroupConfig,
       Init: false,
       RestartPolicy: { Name: 'on-failure' },
       // Docker mounts tmpfs with noexec by default, but CoreOS allows running programs from /run
@@ -92,7 +92,7 @@ export function nodeContainer(wanted: NodeContainer): Docker.ContainerCreateOpti
         '/run/lock': 'rw,nosuid,nodev,noexec,size=5m',
         '/tmp': 'rw,exec,nosuid,nodev,mode=1777',
       },
-      Mounts: mountsOf(wanted),
+      Mounts: nodeMounts(spec),
       PortBindings: Object.fromEntries(
         ports.map(([port, published]) => [
           `${port}/tcp`,
@@ -113,10 +113,10 @@ export function nodeContainer(wanted: NodeContainer): Docker.ContainerCreateOpti
   };
 }
 
-function mountsOf(wanted: NodeContainer): Docker.MountConfig {
-  const { key, node, volume, folders, etcd, data } = wanted;
+function nodeMounts(spec: NodeContainerSpec): Docker.MountConfig {
+  const { key, node, volume, folders: mountedDirs, etcd, data } = spec;
   return [
-    ...folders.mounts,
+    ...mountedDirs.mounts,
     ...(etcd === undefined ? [] : [readOnly(etcd, etcdInside.docker)]),
     ...(data === undefined ? [] : [readOnly(data, initialDataInside)]),
     {
@@ -133,7 +133,7 @@ function mountsOf(wanted: NodeContainer): Docker.MountConfig {
 }
 
 /** Formats a 32-digit machine ID as a UUID, from which systemd reads it. (machine-id(5)) */
-function uuidOf(machineId: string): string {
+function toUuid(machineId: string): string {
   return machineId.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
 }
 
@@ -150,8 +150,8 @@ export function nodeStateOf(state: Docker.ContainerInspectInfo['State']): NodeSt
  */
 export function isLeftDown({
   State: state,
-  HostConfig: host,
+  HostConfig: hostConfig,
 }: Docker.ContainerInspectInfo): boolean {
-  const isWanted = host.RestartPolicy?.Name === 'on-failure';
-  return isWanted && state.Status === 'exited' && state.ExitCode !== 0;
+  const shouldRestart = hostConfig.RestartPolicy?.Name === 'on-failure';
+  return shouldRestart && state.Status === 'exited' && state.ExitCode !== 0;
 }

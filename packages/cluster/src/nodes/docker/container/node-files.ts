@@ -26,13 +26,13 @@ export type NodeFilesOptions = {
   readonly publicKey: string;
 };
 
-const bundle = '/etc/ssl/certs/ca-certificates.crt';
+const caBundlePath = '/etc/ssl/certs/ca-certificates.crt';
 
 export function nodeFiles({
   node,
   command = [],
-  before = '',
-  authority,
+  before: preStartCommand = '',
+  authority: caCert,
   publicKey,
 }: NodeFilesOptions): readonly PutFile[] {
   const environment = nodeVariables(node);
@@ -49,13 +49,13 @@ export function nodeFiles({
       text: `COREOS_PRIVATE_IPV4=${address}\nCOREOS_PUBLIC_IPV4=${address}\n`,
     },
     { path: fleetSettingsPath, text: fleetSettings(node) },
-    { path: '/etc/corral/ca.pem', text: authority },
+    { path: '/etc/corral/ca.pem', text: caCert },
     { path: '/etc/corral/authorized_keys', text: `${publicKey.trim()}\n` },
-    { path: '/etc/systemd/system.conf.d/50-corral.conf', text: managerConfig(environment) },
-    { path: '/etc/profile.d/corral.sh', text: profile(environment) },
-    ...namedUnits(node),
-    { path: '/etc/systemd/system/docker.service.d/20-flannel.conf', text: engineDropIn(node) },
-    ...storeOverrides(node, command, before),
+    { path: '/etc/systemd/system.conf.d/50-corral.conf', text: systemdManagerConfig(environment) },
+    { path: '/etc/profile.d/corral.sh', text: shellProfile(environment) },
+    ...unitTrackingFiles(node),
+    { path: '/etc/systemd/system/docker.service.d/20-flannel.conf', text: dockerDropIn(node) },
+    ...storeOverrides(node, command, preStartCommand),
   ];
 }
 
@@ -64,18 +64,18 @@ export function nodeFiles({
  * finished oneshot unit unless another unit refers to it. So `corral-node.service` refers to these
  * units, through a dependency that has no effect.
  */
-function namedUnits(node: NodePlan): readonly PutFile[] {
-  const data = userDataOf(node);
-  const units = data.kind === 'cloud-config' ? data.config.units : [];
+function unitTrackingFiles(node: NodePlan): readonly PutFile[] {
+  const userData = userDataOf(node);
+  const units = userData.kind === 'cloud-config' ? userData.config.units : [];
   const names = units.map(({ name }) => name).filter((name) => /^[\w:.@\\-]+$/.test(name));
   const isTemplate = (name: string): boolean => name.includes('@.');
   const patterns = names.map((name) => (isTemplate(name) ? name.replace('@.', '@*.') : name));
-  const kept = names.filter((name) => !isTemplate(name)).join(' ');
+  const referencedUnits = names.filter((name) => !isTemplate(name)).join(' ');
   return [
     { path: '/etc/corral/units', text: patterns.map((name) => `${name}\n`).join('') },
     {
       path: '/etc/systemd/system/corral-node.service.d/50-units.conf',
-      text: `[Unit]\nPropagatesReloadTo=${kept}\n`,
+      text: `[Unit]\nPropagatesReloadTo=${referencedUnits}\n`,
     },
   ];
 }
@@ -84,14 +84,14 @@ function namedUnits(node: NodePlan): readonly PutFile[] {
  * Returns a drop-in that makes Docker pull in flanneld if the cloud-config starts or enables it.
  * Docker then uses flannel's subnet, however it is activated.
  */
-function engineDropIn(node: NodePlan): string {
-  const data = userDataOf(node);
-  const units = data.kind === 'cloud-config' ? data.config.units : [];
-  const isWanted = units.some(
+function dockerDropIn(node: NodePlan): string {
+  const userData = userDataOf(node);
+  const units = userData.kind === 'cloud-config' ? userData.config.units : [];
+  const startsFlannel = units.some(
     ({ name, command, enable, mask }) =>
       name === 'flanneld.service' && !mask && (enable || /start$/.test(command)),
   );
-  return `[Unit]\n${isWanted ? 'Wants=flanneld.service\n' : ''}`;
+  return `[Unit]\n${startsFlannel ? 'Wants=flanneld.service\n' : ''}`;
 }
 
 /**
@@ -99,10 +99,10 @@ function engineDropIn(node: NodePlan): string {
  * systemd starts, it does not have to reload all units later.
  */
 export function unitFiles(node: NodePlan): readonly PutFile[] {
-  const data = userDataOf(node);
-  if (data.kind !== 'cloud-config') return [];
+  const userData = userDataOf(node);
+  if (userData.kind !== 'cloud-config') return [];
   // Ignore failures here. The node reports them when it applies the cloud-config.
-  const steps = planCloudConfig(data.config, {}, { onFailure: () => undefined });
+  const steps = planCloudConfig(userData.config, {}, { onFailure: () => undefined });
   return steps.flatMap((step): PutFile[] => {
     if (step.kind !== 'file' || step.owner !== '') return [];
     const { path, bytes, mode } = step;
@@ -114,27 +114,30 @@ export function unitFiles(node: NodePlan): readonly PutFile[] {
 
 /** Returns the environment variables of every unit and login shell on the node. */
 function nodeVariables(node: NodePlan): Readonly<Record<string, string>> {
-  const [store] = nodeUrls(node).client;
+  const [storeUrl] = nodeUrls(node).client;
   return {
     // The system bundle includes the cluster's CA, but Node.js does not read it by default.
-    SSL_CERT_FILE: bundle,
-    NODE_EXTRA_CA_CERTS: bundle,
-    ...(store === undefined
+    SSL_CERT_FILE: caBundlePath,
+    NODE_EXTRA_CA_CERTS: caBundlePath,
+    ...(storeUrl === undefined
       ? {}
-      : { ...withMarkerVariables({ ETCDCTL_ENDPOINTS: store }), FLANNELD_ETCD_ENDPOINTS: store }),
+      : {
+          ...withMarkerVariables({ ETCDCTL_ENDPOINTS: storeUrl }),
+          FLANNELD_ETCD_ENDPOINTS: storeUrl,
+        }),
     ...lockVariables(node),
   };
 }
 
 /** Formats the variables as the default environment of all units. (systemd-system.conf(5), DefaultEnvironment=) */
-function managerConfig(environment: Readonly<Record<string, string>>): string {
-  const words = Object.entries(environment).map(([name, value]) =>
+function systemdManagerConfig(environment: Readonly<Record<string, string>>): string {
+  const assignments = Object.entries(environment).map(([name, value]) =>
     quoteUnitFileWord(`${name}=${value}`),
   );
-  return `[Manager]\nDefaultEnvironment=${words.join(' ')}\n`;
+  return `[Manager]\nDefaultEnvironment=${assignments.join(' ')}\n`;
 }
 
-function profile(environment: Readonly<Record<string, string>>): string {
+function shellProfile(environment: Readonly<Record<string, string>>): string {
   const lines = Object.entries(environment).map(([name, value]) => `export ${name}='${value}'\n`);
   return lines.join('');
 }
@@ -142,8 +145,8 @@ function profile(environment: Readonly<Record<string, string>>): string {
 function storeOverrides(
   node: NodePlan,
   command: readonly string[],
-  before: string,
+  preStartCommand: string,
 ): readonly PutFile[] {
-  const text = storeDropIn(node, command, before);
+  const text = storeDropIn(node, command, preStartCommand);
   return text === '' ? [] : [{ path: storeDropInPath, text }];
 }

@@ -22,44 +22,46 @@ export class NodeMaker {
   readonly #options: DockerNodeOptions;
 
   constructor(options: DockerNodeOptions) {
-    const { key, node, folder } = options;
+    const { key, node, folder: clusterDir } = options;
     this.#options = options;
     this.name = engineName(key, node.name);
     this.volume = engineName(key, `${node.name}-docker`);
-    this.folders = new MountedFolders(join(folder, 'nodes', node.name));
+    this.folders = new MountedFolders(join(clusterDir, 'nodes', node.name));
   }
 
   /**
    * Creates the container, replacing `existing`, which never ran and so holds no data. Unless
    * `image` is set, keeps the image that the node was pinned to.
    */
-  async makeAnew(facts: Docker.ContainerInspectInfo | undefined, image?: string): Promise<void> {
-    const { engine, givenImage } = this.#options;
-    const given = image ?? facts?.Config.Labels[givenImageLabel] ?? givenImage;
-    if (facts !== undefined) await removeContainer(engine, this.name);
-    await this.make(this.name, given);
+  async makeAnew(existing: Docker.ContainerInspectInfo | undefined, image?: string): Promise<void> {
+    const { engine, givenImage: pinnedImage } = this.#options;
+    const selectedImage = image ?? existing?.Config.Labels[givenImageLabel] ?? pinnedImage;
+    if (existing !== undefined) await removeContainer(engine, this.name);
+    await this.make(this.name, selectedImage);
   }
 
   /** Creates a container from `pinnedImage`, or by default from the image that matches this copy of Corral. */
-  async make(name: string, givenImage: string | undefined): Promise<Docker.Container> {
-    const { engine, key, network, node, plan, folder } = this.#options;
-    const given = await this.#given();
-    const image = givenImage ?? (await this.#options.image());
-    await this.folders.give([...given, ...unitFiles(node)]);
+  async make(name: string, pinnedImage: string | undefined): Promise<Docker.Container> {
+    const { engine, key, network: ensureNetwork, node, plan, folder: clusterDir } = this.#options;
+    const configFiles = await this.#configFiles();
+    const image = pinnedImage ?? (await this.#options.image());
+    await this.folders.give([...configFiles, ...unitFiles(node)]);
     const options = nodeContainer({
       key,
       node,
       image,
-      isGiven: givenImage !== undefined,
+      isGiven: pinnedImage !== undefined,
       name,
       volume: this.volume,
       folders: this.folders,
       etcd: plan.etcd?.file,
-      data: plan.data && join(folder, initialDataName),
+      data: plan.data && join(clusterDir, initialDataName),
     });
-    await network();
-    const taken = engine.isPodman ? await forPodman(engine, options, this.#options) : options;
-    return createContainer(engine, taken).catch((error: unknown) => {
+    await ensureNetwork();
+    const engineOptions = engine.isPodman
+      ? await forPodman(engine, options, this.#options)
+      : options;
+    return createContainer(engine, engineOptions).catch((error: unknown) => {
       throw nodeError(node.name, 'created', error);
     });
   }
@@ -70,25 +72,28 @@ export class NodeMaker {
    */
   async giveAgain(container: Docker.Container): Promise<void> {
     const { node } = this.#options;
-    const dropIn = { path: storeDropInPath, text: storeDropIn(node, this.#command, this.#before) };
-    const files = await tarOf([...(await this.#given()), dropIn]);
+    const dropIn = {
+      path: storeDropInPath,
+      text: storeDropIn(node, this.#command, this.#preStartCommand),
+    };
+    const files = await tarOf([...(await this.#configFiles()), dropIn]);
     await container.putArchive(files, { path: '/' }).catch((error: unknown) => {
       throw nodeError(node.name, 'given its cloud-config', error);
     });
   }
 
-  async #given(): Promise<ReturnType<typeof nodeFiles>> {
-    const { node, authority, publicKey } = this.#options;
+  async #configFiles(): Promise<ReturnType<typeof nodeFiles>> {
+    const { node, authority: getCaCert, publicKey } = this.#options;
     return nodeFiles({
       node,
       command: this.#command,
-      before: this.#before,
-      authority: await authority(),
+      before: this.#preStartCommand,
+      authority: await getCaCert(),
       publicKey: await publicKey(),
     });
   }
 
-  get #before(): string {
+  get #preStartCommand(): string {
     return fetchCommand(this.#options.plan, this.#options.node);
   }
 

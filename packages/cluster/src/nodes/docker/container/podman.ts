@@ -15,7 +15,7 @@ import { systemCalls } from './node-container.js';
 export async function forPodman(
   engine: Pick<Engine, 'docker'>,
   options: Docker.ContainerCreateOptions,
-  { folder, plan }: { readonly folder: string; readonly plan: ClusterPlan },
+  { folder: clusterDir, plan }: { readonly folder: string; readonly plan: ClusterPlan },
 ): Promise<Docker.ContainerCreateOptions> {
   const { HostConfig: config = {} } = options;
   for (const { Type: type, Source: name, VolumeOptions: volume } of config.Mounts ?? []) {
@@ -23,14 +23,16 @@ export async function forPodman(
       await engine.docker.createVolume({ Name: name, Labels: volume?.Labels ?? {} });
     }
   }
-  const rules = join(folder, 'system-calls.json');
-  writeFileSync(rules, JSON.stringify(systemCalls));
-  const security = (config.SecurityOpt as readonly string[] | undefined) ?? [];
+  const profilePath = join(clusterDir, 'system-calls.json');
+  writeFileSync(profilePath, JSON.stringify(systemCalls));
+  const securityOptions = (config.SecurityOpt as readonly string[] | undefined) ?? [];
   return {
     ...options,
     HostConfig: {
       ...config,
-      SecurityOpt: security.map((one) => (one.startsWith('seccomp=') ? `seccomp=${rules}` : one)),
+      SecurityOpt: securityOptions.map((option) =>
+        option.startsWith('seccomp=') ? `seccomp=${profilePath}` : option,
+      ),
       ExtraHosts: [`${publicHost}:${clusterNetwork(plan.number).discovery}`],
     },
   };

@@ -28,13 +28,13 @@ export async function plansOnEngine(
   const filters = JSON.stringify(homeFilter(home));
   const networks = await docker.listNetworks({ filters });
   const containers = await docker.listContainers({ all: true, filters });
-  const nodes = containers.map((one) => one.Labels).filter((one) => nodeLabel in one);
+  const nodes = containers.map((item) => item.Labels).filter((item) => nodeLabel in item);
   return networks.flatMap(({ Labels: labels = {} }) => {
     const name = labels[clusterLabel] ?? '';
-    const own = nodes.filter((one) => one[clusterLabel] === name);
-    if (own.length === 0) return [];
+    const clusterNodes = nodes.filter((node) => node[clusterLabel] === name);
+    if (clusterNodes.length === 0) return [];
     try {
-      return [planFromLabels(labels, own)];
+      return [planFromLabels(labels, clusterNodes)];
     } catch (error) {
       if (error instanceof ClusterError) return [{ name }];
       throw error;
@@ -51,11 +51,12 @@ export async function namesOnEngine(
   home: string,
 ): Promise<{ readonly all: readonly string[]; readonly whole: readonly string[] }> {
   const { containers, volumes, networks } = await listAll(engine, homeFilter(home));
-  const names = (list: readonly { readonly Labels?: Labels | undefined }[]): readonly string[] =>
-    list.flatMap(({ Labels: labels }) => labels?.[clusterLabel] ?? []);
-  const withNetwork = names(networks);
-  const nodes = names(containers.filter(({ Labels: labels }) => nodeLabel in labels));
-  const all = [...withNetwork, ...names(containers), ...names(volumes)];
+  const clusterNames = (
+    list: readonly { readonly Labels?: Labels | undefined }[],
+  ): readonly string[] => list.flatMap(({ Labels: labels }) => labels?.[clusterLabel] ?? []);
+  const withNetwork = clusterNames(networks);
+  const nodes = clusterNames(containers.filter(({ Labels: labels }) => nodeLabel in labels));
+  const all = [...withNetwork, ...clusterNames(containers), ...clusterNames(volumes)];
   return {
     all: [...new Set(all)],
     whole: withNetwork.filter((name) => nodes.includes(name)),
@@ -80,10 +81,10 @@ function listNodes({ docker }: Engine, key: ClusterKey): Promise<Docker.Containe
   return docker.listContainers({ all: true, filters });
 }
 
-const destroyMs = 15_000;
+const destroyTimeoutMs = 15_000;
 
 /** The Docker resources of a cluster. */
-export type Belongings = {
+export type ClusterResources = {
   readonly containers: readonly string[];
   readonly volumes: readonly string[];
   readonly networks: readonly string[];
@@ -92,7 +93,7 @@ export type Belongings = {
 export async function belongings(
   engine: Engine,
   filter: { readonly label: string[] },
-): Promise<Belongings> {
+): Promise<ClusterResources> {
   const { containers, volumes, networks } = await listAll(engine, filter);
   return {
     containers: containers.map(({ Id }) => Id),
@@ -110,13 +111,13 @@ async function listAll(
   readonly networks: readonly Docker.NetworkInspectInfo[];
 }> {
   const filters = JSON.stringify(filter);
-  const [containers, { Volumes: found }, networks] = await Promise.all([
+  const [containers, { Volumes: listedVolumes }, networks] = await Promise.all([
     docker.listContainers({ all: true, filters }),
     docker.listVolumes({ filters }),
     docker.listNetworks({ filters }),
   ]);
   // Docker returns null if there are no volumes, although the types do not allow it.
-  const volumes = (found as Docker.VolumeInspectInfo[] | null) ?? [];
+  const volumes = (listedVolumes as Docker.VolumeInspectInfo[] | null) ?? [];
   return { containers, volumes, networks };
 }
 
@@ -128,22 +129,22 @@ export async function destroyCluster(
   engine: Engine,
   key: ClusterKey,
   clock: Clock = systemClock,
-): Promise<Belongings> {
+): Promise<ClusterResources> {
   const removed: { containers: string[]; volumes: string[]; networks: string[] } = {
     containers: [],
     volumes: [],
     networks: [],
   };
-  const deadline = clock.now() + destroyMs;
+  const deadline = clock.now() + destroyTimeoutMs;
   for (;;) {
-    const found = await belongings(engine, clusterFilter(key));
-    if (Object.values(found).every((list) => list.length === 0)) return removed;
+    const resources = await belongings(engine, clusterFilter(key));
+    if (Object.values(resources).every((list) => list.length === 0)) return removed;
     if (clock.now() > deadline) break;
-    await Promise.all(found.containers.map((one) => removeContainer(engine, one)));
-    await Promise.all(found.networks.map((one) => removeNetwork(engine, one)));
-    await Promise.all(found.volumes.map((one) => removeVolume(engine, one)));
+    await Promise.all(resources.containers.map((id) => removeContainer(engine, id)));
+    await Promise.all(resources.networks.map((id) => removeNetwork(engine, id)));
+    await Promise.all(resources.volumes.map((name) => removeVolume(engine, name)));
     for (const kind of ['containers', 'volumes', 'networks'] as const) {
-      removed[kind].push(...found[kind].filter((one) => !removed[kind].includes(one)));
+      removed[kind].push(...resources[kind].filter((id) => !removed[kind].includes(id)));
     }
     // Docker does not wait for a removal that was already in progress, so pause before checking again.
     await clock.sleep(20);

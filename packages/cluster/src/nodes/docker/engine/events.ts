@@ -7,16 +7,16 @@ import type { Engine } from '@corral/images/engine';
 import { clusterFilter, nodeLabel } from './labels.js';
 import type { ClusterKey } from './labels.js';
 
-const againMs = 500;
+const reconnectDelayMs = 500;
 
-export type NodeEvents = {
+export type NodeEventHandlers = {
   readonly onStart: (node: string) => void;
   readonly onEnd: (node: string) => void;
   /** Called if the node exited because one of its programs rebooted it or powered it off. */
   readonly onOrder: (node: string) => void;
 };
 
-export type EngineEvents = NodeEvents & {
+export type EngineEventHandlers = NodeEventHandlers & {
   /** Called when the Docker daemon responds again after the connection was lost. */
   readonly onBack: () => void;
 };
@@ -25,43 +25,45 @@ export type EngineEvents = NodeEvents & {
  * A node exits with 133 on a reboot (set by systemd-reboot.service.d in docker/node), and with 0
  * when systemd powers off.
  */
-const orderedCodes = ['133', '0'];
+const shutdownExitCodes = ['133', '0'];
 
 /** Calls `handlers` with the name of each node that starts or exits, until the watcher is closed. */
 export function watchStarts(
   { docker }: Engine,
   key: ClusterKey,
   clock: Clock,
-  tell: EngineEvents,
+  handlers: EngineEventHandlers,
 ): { close(): void } {
-  const end = new AbortController();
-  let close = (): void => undefined;
+  const abortController = new AbortController();
+  let closeStream = (): void => undefined;
   const filters = { ...clusterFilter(key), type: ['container'], event: ['start', 'die'] };
   // Docker replays the events since this time, so none is missed between two connections.
-  let heardMs = clock.wallTime();
+  let lastConnectedMs = clock.wallTime();
   const listen = async (): Promise<void> => {
-    for (let wasAway = false; !end.signal.aborted; wasAway = true) {
+    for (let isReconnect = false; !abortController.signal.aborted; isReconnect = true) {
       try {
-        const since = Math.floor(heardMs / 1000);
+        const since = Math.floor(lastConnectedMs / 1000);
         const events = await docker.getEvents({ since, filters: JSON.stringify(filters) });
-        const whole = Readable.from(events as AsyncIterable<unknown>);
-        close = () => void whole.destroy();
+        const stream = Readable.from(events as AsyncIterable<unknown>);
+        closeStream = () => void stream.destroy();
         // The watcher may have been closed while the stream was being opened.
-        end.signal.throwIfAborted();
-        if (wasAway) tell.onBack();
-        await readEvents(whole, tell).finally(() => (heardMs = clock.wallTime()));
+        abortController.signal.throwIfAborted();
+        if (isReconnect) handlers.onBack();
+        await readEvents(stream, handlers).finally(() => (lastConnectedMs = clock.wallTime()));
       } catch {
         // Retry below. The Docker daemon is unreachable for a while when it restarts.
       }
-      await clock.sleep(againMs, { signal: end.signal }).catch(() => undefined);
+      await clock
+        .sleep(reconnectDelayMs, { signal: abortController.signal })
+        .catch(() => undefined);
     }
-    close();
+    closeStream();
   };
   void listen();
   return {
     close() {
-      end.abort();
-      close();
+      abortController.abort();
+      closeStream();
     },
   };
 }
@@ -69,12 +71,12 @@ export function watchStarts(
 /** Dispatches the events in `stream` until it ends. A chunk may hold several lines or part of one. */
 export async function readEvents(
   stream: AsyncIterable<unknown>,
-  { onStart, onEnd, onOrder }: NodeEvents,
+  { onStart, onEnd: onExit, onOrder: onShutdown }: NodeEventHandlers,
 ): Promise<void> {
-  let rest = '';
-  for await (const piece of stream) {
-    const lines = (rest + String(piece)).split('\n');
-    rest = lines.pop() ?? '';
+  let partialLine = '';
+  for await (const chunk of stream) {
+    const lines = (partialLine + String(chunk)).split('\n');
+    partialLine = lines.pop() ?? '';
     for (const line of lines) {
       const event = JSON.parse(line) as {
         readonly Action?: string;
@@ -86,8 +88,8 @@ export async function readEvents(
         onStart(node);
         continue;
       }
-      onEnd(node);
-      if (orderedCodes.includes(exitCode)) onOrder(node);
+      onExit(node);
+      if (shutdownExitCodes.includes(exitCode)) onShutdown(node);
     }
   }
 }

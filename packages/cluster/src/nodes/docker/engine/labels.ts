@@ -30,8 +30,8 @@ export const tellsBootLabel = 'io.corral.tells-boot';
 export type ClusterKey = { readonly home: string; readonly name: string };
 
 /** Returns the key of the cluster with this state directory. */
-export function keyOf({ folder, name }: Pick<ClusterState, 'folder' | 'name'>): ClusterKey {
-  return { home: dirname(dirname(folder)), name };
+export function keyOf({ folder: dir, name }: Pick<ClusterState, 'folder' | 'name'>): ClusterKey {
+  return { home: dirname(dirname(dir)), name };
 }
 
 export type Labels = Readonly<Record<string, string>>;
@@ -70,11 +70,11 @@ export function homeFilter(home: string): { readonly label: string[] } {
 export function planFromLabels(network: Labels, nodes: readonly Labels[]): ClusterPlan {
   try {
     const plan = JSON.parse(network[planLabel] ?? '') as ClusterPlan;
-    const found = nodes
+    const nodePlans = nodes
       .filter((labels) => labels[nodePlanLabel] !== undefined)
       .map((labels) => JSON.parse(labels[nodePlanLabel] ?? '') as NodePlan);
     // Deduplicate, because a node has two containers during an image change.
-    const byNumber = new Map(found.map((node) => [node.number, node]));
+    const byNumber = new Map(nodePlans.map((node) => [node.number, node]));
     return { ...plan, nodes: [...byNumber.values()].sort((a, b) => a.number - b.number) };
   } catch (error) {
     const name = network[clusterLabel] ?? '?';
@@ -90,9 +90,9 @@ export function planFromLabels(network: Labels, nodes: readonly Labels[]): Clust
  * Returns the name of one of a cluster's Docker resources. It includes a hash of the home
  * directory, because two homes (of two users, or of a test) may have clusters with the same name.
  */
-export function engineName({ home, name }: ClusterKey, part: string | undefined): string {
-  const digits = createHash('sha256').update(home).digest('hex').slice(0, 6);
-  return `corral-${name}-${digits}${part === undefined ? '' : `-${part}`}`;
+export function engineName({ home, name }: ClusterKey, suffix: string | undefined): string {
+  const homeHash = createHash('sha256').update(home).digest('hex').slice(0, 6);
+  return `corral-${name}-${homeHash}${suffix === undefined ? '' : `-${suffix}`}`;
 }
 
 export function isOf(key: ClusterKey, labels: Labels | undefined): boolean {

@@ -16,8 +16,10 @@ export async function ensureNetwork(
   plan: ClusterPlan,
 ): Promise<void> {
   const { subnet, engineRange, gateway } = clusterNetwork(plan.number);
-  const there = await engine.docker.listNetworks({ filters: JSON.stringify(clusterFilter(key)) });
-  if (there.length > 0) return;
+  const existing = await engine.docker.listNetworks({
+    filters: JSON.stringify(clusterFilter(key)),
+  });
+  if (existing.length > 0) return;
   try {
     await createNetwork(engine, {
       Name: engineName(key, undefined),
@@ -48,10 +50,10 @@ export async function ensureNetwork(
 export async function removeNetwork({ docker }: Engine, name: string): Promise<void> {
   const network = docker.getNetwork(name);
   try {
-    const facts = await network.inspect();
-    const inside = Object.keys(facts.Containers ?? {});
+    const info = await network.inspect();
+    const containerIds = Object.keys(info.Containers ?? {});
     await Promise.all(
-      inside.map((container) =>
+      containerIds.map((container) =>
         network.disconnect({ Container: container, Force: true }).catch(() => undefined),
       ),
     );
@@ -72,26 +74,28 @@ export async function removeNetwork({ docker }: Engine, name: string): Promise<v
 /** Returns the cluster numbers whose subnet would overlap a Docker network or a network of the host. */
 export async function takenNumbers({ docker }: Engine): Promise<ReadonlySet<number>> {
   const networks = await docker.listNetworks();
-  const subnets = networks.flatMap((one) =>
-    (one.IPAM?.Config ?? []).flatMap(({ Subnet }) => (Subnet === undefined ? [] : [Subnet])),
+  const subnets = networks.flatMap((network) =>
+    (network.IPAM?.Config ?? []).flatMap(({ Subnet }) => (Subnet === undefined ? [] : [Subnet])),
   );
-  const own = Object.values(networkInterfaces()).flatMap((list) =>
-    (list ?? []).flatMap(({ cidr, family }) => (family === 'IPv4' && cidr !== null ? [cidr] : [])),
+  const hostSubnets = Object.values(networkInterfaces()).flatMap((addresses) =>
+    (addresses ?? []).flatMap(({ cidr, family }) =>
+      family === 'IPv4' && cidr !== null ? [cidr] : [],
+    ),
   );
-  const ranges = [...subnets, ...own].flatMap(rangeOf);
-  const taken = new Set<number>();
+  const ranges = [...subnets, ...hostSubnets].flatMap(parseCidr);
+  const usedNumbers = new Set<number>();
   for (let number = 2; number <= 250; number += 1) {
-    const [range] = rangeOf(clusterNetwork(number).subnet);
+    const [range] = parseCidr(clusterNetwork(number).subnet);
     if (range === undefined) continue;
-    if (ranges.some((one) => one.first <= range.last && range.first <= one.last)) {
-      taken.add(number);
+    if (ranges.some((used) => used.first <= range.last && range.first <= used.last)) {
+      usedNumbers.add(number);
     }
   }
-  return taken;
+  return usedNumbers;
 }
 
 /** Returns the address range of an IPv4 CIDR as a one-element list, or an empty list for other input. */
-function rangeOf(cidr: string): readonly { readonly first: number; readonly last: number }[] {
+function parseCidr(cidr: string): readonly { readonly first: number; readonly last: number }[] {
   const match = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\/(\d+)$/.exec(cidr);
   if (match === null) return [];
   const [a = 0, b = 0, c = 0, d = 0, bits = 0] = match.slice(1).map(Number);

@@ -7,39 +7,39 @@ import { ClusterError, systemErrorCode } from '@corral/kit';
  * Converts a Docker error to a ClusterError with a matching ID. `action` completes the message "n1
  * cannot be ...".
  */
-export function nodeError(node: string, what: string, error: unknown): ClusterError {
+export function nodeError(node: string, action: string, error: unknown): ClusterError {
   const message = engineMessage(error);
-  const cannot = `${node} cannot be ${what}: ${message}`;
+  const description = `${node} cannot be ${action}: ${message}`;
   const options = { cause: error, details: { node } };
-  if (statusOf(error) === undefined && isAway(systemErrorCode(error))) {
-    return new ClusterError('E_NO_DOCKER', `${cannot}: the Docker daemon is not responding`, {
+  if (statusOf(error) === undefined && isConnectionError(systemErrorCode(error))) {
+    return new ClusterError('E_NO_DOCKER', `${description}: the Docker daemon is not responding`, {
       ...options,
       remedies: ['start Docker: the nodes restart with it'],
     });
   }
   if (/port is already allocated|address already in use/i.test(message)) {
-    return new ClusterError('E_PORT_TAKEN', cannot, {
+    return new ClusterError('E_PORT_TAKEN', description, {
       ...options,
       remedies: ['ss -ltnp  # shows which process uses the port: stop it, then retry'],
     });
   }
   if (/no space left/i.test(message)) {
-    return new ClusterError('E_DISK_LOW', cannot, {
+    return new ClusterError('E_DISK_LOW', description, {
       ...options,
       remedies: ['corral gc', 'docker system df  # shows what uses the space'],
     });
   }
   if (/no such image/i.test(message)) {
-    return new ClusterError('E_IMAGE_MISSING', cannot, {
+    return new ClusterError('E_IMAGE_MISSING', description, {
       ...options,
       remedies: ['corral image build node  # then retry'],
     });
   }
-  return new ClusterError('E_FAILED', cannot, options);
+  return new ClusterError('E_FAILED', description, options);
 }
 
 /** Whether the error code means that the Docker daemon is not running, or stopped during the request. */
-function isAway(code: string | undefined): boolean {
+function isConnectionError(code: string | undefined): boolean {
   return ['ECONNREFUSED', 'ECONNRESET', 'ENOENT', 'EPIPE'].includes(code ?? '');
 }
 

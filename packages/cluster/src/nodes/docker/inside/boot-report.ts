@@ -6,10 +6,10 @@ import type { Engine } from '@corral/images/engine';
 import type { ExecResult } from './exec.js';
 
 /** Adds the `destroy` method, which dockerode's types omit. */
-type Stream = NodeJS.ReadWriteStream & { destroy(): void };
+type AttachStream = NodeJS.ReadWriteStream & { destroy(): void };
 
 /** Matches the last line of the report, which holds the exit code. The lines before it list the units. */
-const ending = /^ready\t(\d+)\n/m;
+const readyLinePattern = /^ready\t(\d+)\n/m;
 
 export type BootReport = {
   /** Resolves to undefined if the container exits or its output is closed before the node has booted. */
@@ -26,24 +26,24 @@ export async function listenToBoot(
   container: Docker.Container,
 ): Promise<BootReport> {
   const options = { stream: true, stdout: true, hijack: true };
-  const stream = (await container.attach(options)) as Stream;
+  const stream = (await container.attach(options)) as AttachStream;
   const output = new PassThrough({ encoding: 'utf8' });
   docker.modem.demuxStream(stream, output, new PassThrough().resume());
   const close = (): void => {
     stream.destroy();
   };
-  const told = new Promise<ExecResult | undefined>((resolve) => {
+  const result = new Promise<ExecResult | undefined>((resolve) => {
     let text = '';
-    output.on('data', (piece: string) => {
-      text += piece;
-      const end = ending.exec(text);
-      if (end === null) return;
-      resolve({ code: Number(end[1]), stdout: text.slice(0, end.index), stderr: '' });
+    output.on('data', (chunk: string) => {
+      text += chunk;
+      const match = readyLinePattern.exec(text);
+      if (match === null) return;
+      resolve({ code: Number(match[1]), stdout: text.slice(0, match.index), stderr: '' });
       close();
     });
     stream.once('error', close);
     stream.once('end', close);
     stream.once('close', () => resolve(undefined));
   });
-  return { told, close };
+  return { told: result, close };
 }

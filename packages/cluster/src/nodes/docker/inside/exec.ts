@@ -11,7 +11,7 @@ export type ExecResult = {
   readonly stderr: string;
 };
 
-const outputMax = 1024 * 1024;
+const outputBytesMax = 1024 * 1024;
 
 /**
  * Runs a command as root. A nonzero exit code is returned, not thrown. Throws ClusterError E_FAILED
@@ -20,12 +20,12 @@ const outputMax = 1024 * 1024;
 export async function execIn(
   { docker }: Engine,
   container: string,
-  words: readonly string[],
+  args: readonly string[],
   input?: string,
 ): Promise<ExecResult> {
   try {
     const exec = await docker.getContainer(container).exec({
-      Cmd: [...words],
+      Cmd: [...args],
       AttachStdout: true,
       AttachStderr: true,
       AttachStdin: input !== undefined,
@@ -42,14 +42,17 @@ export async function execIn(
     const { ExitCode: code } = await exec.inspect();
     return { code: code ?? -1, stdout: stdout.text(), stderr: stderr.text() };
   } catch (error) {
-    throw new ClusterError('E_FAILED', `cannot run ${words[0] ?? ''}: ${engineMessage(error)}`, {
+    throw new ClusterError('E_FAILED', `cannot run ${args[0] ?? ''}: ${engineMessage(error)}`, {
       cause: error,
     });
   }
 }
 
 /** Returns a stream that buffers a program's output, up to `bytesMax`. */
-export function collect(bytesMax = outputMax): { readonly stream: PassThrough; text(): string } {
+export function collect(bytesMax = outputBytesMax): {
+  readonly stream: PassThrough;
+  text(): string;
+} {
   const stream = new PassThrough();
   const chunks: Buffer[] = [];
   let size = 0;

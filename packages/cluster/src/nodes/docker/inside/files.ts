@@ -15,10 +15,10 @@ import { mapArchive } from '../../access/tar-entries.js';
 import { collect } from './exec.js';
 import { execForUser } from './user-exec.js';
 
-const saidMax = 16_384;
+const messageBytesMax = 16_384;
 /** The bits of Go's os.FileMode, in which Docker reports a file's type. */
-const [goDirectory, goSymlink] = [2 ** 31, 2 ** 27];
-const otherKinds = 2 ** 26 + 2 ** 25 + 2 ** 24 + 2 ** 21 + 2 ** 19;
+const [modeDirectory, modeSymlink] = [2 ** 31, 2 ** 27];
+const modeSpecialFile = 2 ** 26 + 2 ** 25 + 2 ** 24 + 2 ** 21 + 2 ** 19;
 
 export type DockerFilesOptions = {
   readonly node: string;
@@ -39,61 +39,61 @@ export class DockerFiles implements FileSide {
     path: string,
     { follow }: { readonly follow: boolean },
   ): Promise<FileKind | undefined> {
-    if (!this.#options.isRunning) return this.#kindAtRest(path, follow);
+    if (!this.#options.isRunning) return this.#kindViaArchiveApi(path, follow);
     const script =
       'if [ -L "$1" ] && [ -z "$2" ]; then echo link; elif [ -d "$1" ]; then echo folder; ' +
       'elif [ -f "$1" ]; then echo file; elif [ -e "$1" ]; then echo other; fi';
-    const said = collect(saidMax);
-    const { stream } = said;
+    const output = collect(messageBytesMax);
+    const { stream } = output;
     await this.#exec(['sh', '-c', script, 'sh', path, follow ? 'follow' : ''], stream, stream);
     const kinds: readonly FileKind[] = ['file', 'folder', 'link', 'other'];
-    return kinds.find((kind) => kind === said.text().trim());
+    return kinds.find((kind) => kind === output.text().trim());
   }
 
-  async pack(folder: string, name: string): Promise<Readable> {
-    const what = `${this.prefix}${folder}`;
+  async pack(dir: string, name: string): Promise<Readable> {
+    const displayPath = `${this.prefix}${dir}`;
     if (!this.#options.isRunning) {
       const container = await this.#options.container();
-      const path = name === '.' ? `${folder}/.` : posix.join(folder, name);
+      const path = name === '.' ? `${dir}/.` : posix.join(dir, name);
       const archive = await container.getArchive({ path });
       return pipeline(archive, new PassThrough(), () => undefined);
     }
     const out = new PassThrough();
-    const said = collect(saidMax);
-    this.#exec(packWords(folder, name), out, said.stream).then(
+    const stderr = collect(messageBytesMax);
+    this.#exec(packWords(dir, name), out, stderr.stream).then(
       (code) => {
-        const failure = tarFailure(code, said.text(), what, 'pack');
-        if (failure === undefined) out.end();
-        else out.destroy(failure);
+        const tarError = tarFailure(code, stderr.text(), displayPath, 'pack');
+        if (tarError === undefined) out.end();
+        else out.destroy(tarError);
       },
       (error: unknown) => out.destroy(error as Error),
     );
     return out;
   }
 
-  async unpack(folder: string, archive: Readable): Promise<void> {
-    const what = `${this.prefix}${folder}`;
+  async unpack(dir: string, archive: Readable): Promise<void> {
+    const displayPath = `${this.prefix}${dir}`;
     if (!this.#options.isRunning) {
-      await this.#unpackAtRest(folder, archive);
+      await this.#unpackViaArchiveApi(dir, archive);
       return;
     }
-    let broken: Error | undefined;
-    archive.once('error', (error) => (broken = error));
+    let archiveError: Error | undefined;
+    archive.once('error', (error) => (archiveError = error));
     // Use a separate input stream, so that tar also sees EOF if the archive fails.
     const input = new PassThrough();
     archive.pipe(input);
     archive.once('error', () => input.end());
-    const said = collect(saidMax);
+    const output = collect(messageBytesMax);
     const script = 'mkdir -p -- "$1" && shift && exec "$@"';
-    const words = ['sh', '-c', script, 'sh', folder, ...unpackWords(folder)];
-    const code = await this.#exec(words, said.stream, said.stream, input);
-    if (broken !== undefined) throw broken;
-    const failure = tarFailure(code, said.text(), what, 'unpack');
-    if (failure !== undefined) throw failure;
+    const args = ['sh', '-c', script, 'sh', dir, ...unpackWords(dir)];
+    const code = await this.#exec(args, output.stream, output.stream, input);
+    if (archiveError !== undefined) throw archiveError;
+    const tarError = tarFailure(code, output.text(), displayPath, 'unpack');
+    if (tarError !== undefined) throw tarError;
   }
 
   async #exec(
-    words: readonly string[],
+    args: readonly string[],
     stdout: Writable,
     stderr: Writable,
     stdin?: Readable,
@@ -101,31 +101,32 @@ export class DockerFiles implements FileSide {
     const options = { environment: {}, folder: '/', tty: false };
     try {
       const container = await this.#options.container();
-      return await execForUser(container, words, { stdin, stdout, stderr }, options);
+      return await execForUser(container, args, { stdin, stdout, stderr }, options);
     } catch (error) {
-      throw this.#failed(error);
+      throw this.#wrapError(error);
     }
   }
 
-  async #kindAtRest(path: string, follow: boolean): Promise<FileKind | undefined> {
+  async #kindViaArchiveApi(path: string, follow: boolean): Promise<FileKind | undefined> {
     const container = await this.#options.container();
     try {
-      const head = (await container.infoArchive({ path })) as IncomingMessage;
+      const response = (await container.infoArchive({ path })) as IncomingMessage;
       // Consume the response to release its connection.
-      head.resume();
-      const text = String(head.headers['x-docker-container-path-stat'] ?? '');
+      response.resume();
+      const text = String(response.headers['x-docker-container-path-stat'] ?? '');
       const { mode, linkTarget } = JSON.parse(Buffer.from(text, 'base64').toString()) as {
         readonly mode: number;
         readonly linkTarget: string;
       };
       const bits = BigInt(mode);
-      const has = (bit: number): boolean => (bits & BigInt(bit)) !== 0n;
-      if (has(goSymlink)) return follow ? await this.#kindAtRest(linkTarget, true) : 'link';
-      if (has(goDirectory)) return 'folder';
-      return has(otherKinds) ? 'other' : 'file';
+      const hasBit = (bit: number): boolean => (bits & BigInt(bit)) !== 0n;
+      if (hasBit(modeSymlink))
+        return follow ? await this.#kindViaArchiveApi(linkTarget, true) : 'link';
+      if (hasBit(modeDirectory)) return 'folder';
+      return hasBit(modeSpecialFile) ? 'other' : 'file';
     } catch (error) {
       if (statusOf(error) === 404) return undefined;
-      throw this.#failed(error);
+      throw this.#wrapError(error);
     }
   }
 
@@ -133,29 +134,31 @@ export class DockerFiles implements FileSide {
    * Extracts through Docker's archive API. That preserves the archive's owners, so they are first
    * changed to root.
    */
-  async #unpackAtRest(folder: string, archive: Readable): Promise<void> {
+  async #unpackViaArchiveApi(dir: string, archive: Readable): Promise<void> {
     const container = await this.#options.container();
     try {
-      if ((await this.#kindAtRest(folder, true)) === undefined) {
-        const one = pack();
-        one.entry({ name: posix.basename(folder), type: 'directory', mode: 0o755 });
-        one.finalize();
-        await container.putArchive(one.pipe(new PassThrough()), { path: posix.dirname(folder) });
+      if ((await this.#kindViaArchiveApi(dir, true)) === undefined) {
+        const dirArchive = pack();
+        dirArchive.entry({ name: posix.basename(dir), type: 'directory', mode: 0o755 });
+        dirArchive.finalize();
+        await container.putArchive(dirArchive.pipe(new PassThrough()), {
+          path: posix.dirname(dir),
+        });
       }
-      const owned = mapArchive(archive, (header) => ({
+      const rootOwnedArchive = mapArchive(archive, (header) => ({
         ...header,
         uid: 0,
         gid: 0,
         uname: 'root',
         gname: 'root',
       }));
-      await container.putArchive(owned, { path: folder });
+      await container.putArchive(rootOwnedArchive, { path: dir });
     } catch (error) {
-      throw this.#failed(error);
+      throw this.#wrapError(error);
     }
   }
 
-  #failed(error: unknown): ClusterError {
+  #wrapError(error: unknown): ClusterError {
     if (error instanceof ClusterError) return error;
     const { node } = this.#options;
     return new ClusterError(

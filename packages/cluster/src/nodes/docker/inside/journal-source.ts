@@ -28,7 +28,7 @@ export type JournalOptions = {
  * drops the unused fields, which are several times as long as the messages. (journalctl(1),
  * --output=json)
  */
-const asJson = [
+const jsonFlags = [
   '-q',
   '-a',
   '--no-pager',
@@ -37,17 +37,17 @@ const asJson = [
   '--output-fields=MESSAGE,_PID,SYSLOG_IDENTIFIER',
 ];
 /** When a tail has a filter, this many lines are read first. The number is quadrupled until enough lines match. */
-const searchedLines = 1_000;
+const initialSearchLines = 1_000;
 /** Backpressure pauses journalctl while this many lines are unread. */
-const unreadMax = 10_000;
+const bufferedLinesMax = 10_000;
 /** Runs journalctl, and kills it when stdin closes. That happens however the reader exits. */
-const whileRead = 'journalctl "$@" & journal=$!; cat >/dev/null; kill "$journal"';
+const followScript = 'journalctl "$@" & journal=$!; cat >/dev/null; kill "$journal"';
 const retryMs = 500;
 /** Exit codes from this value up mean that the program could not be started or was killed. */
-const notRun = 126;
+const abnormalExitCodeMin = 126;
 /** Docker reports a container as running for a moment after its processes have died. */
-const [dyingMs, dyingPauseMs] = [2_000, 50];
-const journalFolder = '/var/log/journal';
+const [exitGraceMs, exitPollMs] = [2_000, 50];
+const journalDir = '/var/log/journal';
 
 export class Journal {
   readonly #options: JournalOptions;
@@ -57,33 +57,33 @@ export class Journal {
   }
 
   open(query: LogQuery): LogSource {
-    const words = ['-u', query.unit, ...sinceWords(query.since)];
-    const hasAny = async (): Promise<boolean> =>
-      (await this.#entries(['-u', query.unit, '-n', '1'])).length > 0;
-    const past = (): Promise<readonly JournalEntry[]> => this.#past(words, query.last);
+    const args = ['-u', query.unit, ...sinceArgs(query.since)];
+    const hasEntries = async (): Promise<boolean> =>
+      (await this.#readEntries(['-u', query.unit, '-n', '1'])).length > 0;
+    const readHistory = (): Promise<readonly JournalEntry[]> => this.#readHistory(args, query.last);
     return query.follow
-      ? new FollowedJournal(this.#options, words, past)
-      : new WholeJournal(past, hasAny);
+      ? new JournalFollower(this.#options, args, readHistory)
+      : new JournalSnapshot(readHistory, hasEntries);
   }
 
-  async #past(
-    words: readonly string[],
-    last: LastLines | undefined,
+  async #readHistory(
+    args: readonly string[],
+    tail: LastLines | undefined,
   ): Promise<readonly JournalEntry[]> {
-    if (last === undefined) return this.#entries(words);
-    const { count, fits } = last;
+    if (tail === undefined) return this.#readEntries(args);
+    const { count, fits: matches } = tail;
     // Read at least one entry, because a follower needs the cursor at the end of the journal.
-    let read = Math.max(count, fits === undefined ? 1 : searchedLines);
+    let lineCount = Math.max(count, matches === undefined ? 1 : initialSearchLines);
     for (;;) {
-      const entries = await this.#entries([...words, '-n', String(read)]);
-      const isEnough = fits === undefined || entries.filter(fits).length >= count;
-      if (isEnough || entries.length < read) return entries;
-      read *= 4;
+      const entries = await this.#readEntries([...args, '-n', String(lineCount)]);
+      const isEnough = matches === undefined || entries.filter(matches).length >= count;
+      if (isEnough || entries.length < lineCount) return entries;
+      lineCount *= 4;
     }
   }
 
   async lastLines(unit: string, count: number): Promise<readonly string[]> {
-    const entries = await this.#entries(['-u', unit, '-n', String(count)]);
+    const entries = await this.#readEntries(['-u', unit, '-n', String(count)]);
     return entries.map(({ text }) => text);
   }
 
@@ -93,43 +93,43 @@ export class Journal {
     return text.split('\n').filter((name) => /\.(?!scope$|slice$)[a-z]+$/.test(name));
   }
 
-  async #entries(words: readonly string[]): Promise<readonly JournalEntry[]> {
-    const text = await this.#read([...asJson, ...words]);
+  async #readEntries(args: readonly string[]): Promise<readonly JournalEntry[]> {
+    const text = await this.#read([...jsonFlags, ...args]);
     return readEntries(text, this.#options.node);
   }
 
-  async #read(words: readonly string[]): Promise<string> {
+  async #read(args: readonly string[]): Promise<string> {
     try {
-      const asked = this.#options.isRunning ? await this.#readInside(words) : undefined;
-      return asked ?? (await this.#readAtRest(words));
+      const output = this.#options.isRunning ? await this.#readFromRunningNode(args) : undefined;
+      return output ?? (await this.#readFromStoppedNode(args));
     } catch (error) {
       if (error instanceof ClusterError) throw error;
-      throw unreadable(this.#options.node, error);
+      throw journalError(this.#options.node, error);
     }
   }
 
   /** Runs journalctl in the node. Returns undefined if that fails because the node has stopped or been paused. */
-  async #readInside(words: readonly string[]): Promise<string | undefined> {
+  async #readFromRunningNode(args: readonly string[]): Promise<string | undefined> {
     const container = await this.#options.container();
     const options = { environment: {}, folder: '/', tty: false };
-    const deadline = systemClock.now() + dyingMs;
+    const deadline = systemClock.now() + exitGraceMs;
     for (;;) {
-      const [out, err] = [collect(Infinity), collect()];
-      const ends = { stdin: undefined, stdout: out.stream, stderr: err.stream };
-      const code = await execForUser(container, ['journalctl', ...words], ends, options).catch(
+      const [stdout, stderr] = [collect(Infinity), collect()];
+      const stdio = { stdin: undefined, stdout: stdout.stream, stderr: stderr.stream };
+      const code = await execForUser(container, ['journalctl', ...args], stdio, options).catch(
         (error: unknown) => error,
       );
-      if (code === 0) return out.text();
-      if (!isAwake(await container.inspect())) return undefined;
-      const isOwnFailure = typeof code === 'number' && code < notRun;
-      if (isOwnFailure || systemClock.now() >= deadline) {
+      if (code === 0) return stdout.text();
+      if (!canExec(await container.inspect())) return undefined;
+      const journalctlFailed = typeof code === 'number' && code < abnormalExitCodeMin;
+      if (journalctlFailed || systemClock.now() >= deadline) {
         if (typeof code !== 'number') throw code;
-        throw unreadable(
+        throw journalError(
           this.#options.node,
-          `journalctl exited with ${code}: ${err.text().trim()}`,
+          `journalctl exited with ${code}: ${stderr.text().trim()}`,
         );
       }
-      await systemClock.sleep(dyingPauseMs);
+      await systemClock.sleep(exitPollMs);
     }
   }
 
@@ -137,11 +137,11 @@ export class Journal {
    * Runs journalctl in a temporary container. The output goes to a file, because the last output of
    * a container that exits quickly can be lost.
    */
-  async #readAtRest(words: readonly string[]): Promise<string> {
+  async #readFromStoppedNode(args: readonly string[]): Promise<string> {
     const docker = await this.#options.docker();
     const container = await this.#options.container();
     const { Image: image } = await container.inspect();
-    const archive = await container.getArchive({ path: journalFolder }).catch((error: unknown) => {
+    const archive = await container.getArchive({ path: journalDir }).catch((error: unknown) => {
       if (statusOf(error) === 404) return undefined;
       throw error;
     });
@@ -151,7 +151,7 @@ export class Journal {
       {
         Image: image,
         Entrypoint: ['sh', '-c', 'exec journalctl -D /journal "$@" >/read 2>&1', 'sh'],
-        Cmd: [...words],
+        Cmd: [...args],
         Labels: this.#options.labels,
         NetworkDisabled: true,
       },
@@ -162,14 +162,14 @@ export class Journal {
       const { StatusCode: code } = (await reader.wait()) as { readonly StatusCode: number };
       const text = await fileIn(await reader.getArchive({ path: '/read' }));
       if (code === 0) return text;
-      throw unreadable(this.#options.node, `journalctl exited with ${code}: ${text.trim()}`);
+      throw journalError(this.#options.node, `journalctl exited with ${code}: ${text.trim()}`);
     } finally {
       await reader.remove({ force: true, v: true });
     }
   }
 }
 
-function isAwake({ State: state }: Docker.ContainerInspectInfo): boolean {
+function canExec({ State: state }: Docker.ContainerInspectInfo): boolean {
   return state.Running && !state.Paused;
 }
 
@@ -181,20 +181,20 @@ function isGone(container: Docker.Container): Promise<boolean> {
   );
 }
 
-function unreadable(node: string, cause: unknown): ClusterError {
-  const why = typeof cause === 'string' ? cause : engineMessage(cause);
-  return new ClusterError('E_FAILED', `cannot read the journal of ${node}: ${why}`, { cause });
+function journalError(node: string, cause: unknown): ClusterError {
+  const reason = typeof cause === 'string' ? cause : engineMessage(cause);
+  return new ClusterError('E_FAILED', `cannot read the journal of ${node}: ${reason}`, { cause });
 }
 
-class WholeJournal implements LogSource {
+class JournalSnapshot implements LogSource {
   readonly #read: () => Promise<readonly JournalEntry[]>;
-  readonly #hasAny: () => Promise<boolean>;
+  readonly #hasEntries: () => Promise<boolean>;
   #isRead = false;
   #seen = false;
 
-  constructor(read: () => Promise<readonly JournalEntry[]>, hasAny: () => Promise<boolean>) {
+  constructor(read: () => Promise<readonly JournalEntry[]>, hasEntries: () => Promise<boolean>) {
     this.#read = read;
-    this.#hasAny = hasAny;
+    this.#hasEntries = hasEntries;
   }
 
   get seen(): boolean {
@@ -205,7 +205,7 @@ class WholeJournal implements LogSource {
     if (this.#isRead) return [];
     this.#isRead = true;
     const entries = await this.#read();
-    this.#seen = entries.length > 0 || (await this.#hasAny());
+    this.#seen = entries.length > 0 || (await this.#hasEntries());
     return entries;
   }
 
@@ -223,33 +223,33 @@ class WholeJournal implements LogSource {
 }
 
 /** Follows a node's journal. When the node restarts, even as another container, it resumes from the last entry. */
-class FollowedJournal implements LogSource {
+class JournalFollower implements LogSource {
   readonly #options: JournalOptions;
-  readonly #words: readonly string[];
-  readonly #atRest: () => Promise<readonly JournalEntry[]>;
+  readonly #args: readonly string[];
+  readonly #readHistory: () => Promise<readonly JournalEntry[]>;
   #lines: JournalEntry[] = [];
   /**
    * Whether the last call to `next` returned all buffered lines, so that the following call must
    * return an empty batch.
    */
-  #isTold = false;
+  #isEndOfBatch = false;
   /** Resumes journalctl's output. Set only while backpressure has paused it. */
-  #onRoom: (() => void) | undefined;
+  #resumeWrite: (() => void) | undefined;
   #cursor: string | undefined;
   #seen = false;
   #isClosed = false;
   /** The stdin of the running follow script. Ending it stops journalctl. Undefined while none is running. */
   #input: PassThrough | undefined;
-  #nextTry = -Infinity;
+  #nextAttemptAt = -Infinity;
 
   constructor(
     options: JournalOptions,
-    words: readonly string[],
-    atRest: () => Promise<readonly JournalEntry[]>,
+    args: readonly string[],
+    readHistory: () => Promise<readonly JournalEntry[]>,
   ) {
     this.#options = options;
-    this.#words = words;
-    this.#atRest = atRest;
+    this.#args = args;
+    this.#readHistory = readHistory;
   }
 
   get seen(): boolean {
@@ -257,15 +257,15 @@ class FollowedJournal implements LogSource {
   }
 
   async next(): Promise<readonly LogLine[]> {
-    await this.#goOn();
-    if (this.#isTold) {
-      this.#isTold = false;
+    await this.#ensureFollowing();
+    if (this.#isEndOfBatch) {
+      this.#isEndOfBatch = false;
       return [];
     }
     const lines = this.#lines;
     this.#lines = [];
-    this.#isTold = lines.length > 0;
-    this.#letGoOn();
+    this.#isEndOfBatch = lines.length > 0;
+    this.#resumeOutput();
     return lines;
   }
 
@@ -280,68 +280,70 @@ class FollowedJournal implements LogSource {
   close(): void {
     this.#isClosed = true;
     this.#input?.end();
-    this.#letGoOn();
+    this.#resumeOutput();
   }
 
-  async #goOn(): Promise<void> {
-    if (this.#isClosed || this.#input !== undefined || systemClock.now() < this.#nextTry) return;
-    const isFirst = this.#nextTry === -Infinity;
-    this.#nextTry = systemClock.now() + retryMs;
+  async #ensureFollowing(): Promise<void> {
+    if (this.#isClosed || this.#input !== undefined || systemClock.now() < this.#nextAttemptAt)
+      return;
+    const isFirst = this.#nextAttemptAt === -Infinity;
+    this.#nextAttemptAt = systemClock.now() + retryMs;
     const container = await this.#options.container();
     try {
-      await this.#goOnWith(container, isFirst);
+      await this.#startFollowing(container, isFirst);
     } catch (error) {
       if (await isGone(container)) return;
-      throw error instanceof ClusterError ? error : unreadable(this.#options.node, error);
+      throw error instanceof ClusterError ? error : journalError(this.#options.node, error);
     }
   }
 
-  async #goOnWith(container: Docker.Container, isFirst: boolean): Promise<void> {
-    if (!isAwake(await container.inspect())) {
+  async #startFollowing(container: Docker.Container, isFirst: boolean): Promise<void> {
+    if (!canExec(await container.inspect())) {
       // The node is not running. Read its history on the first attempt only, and then wait for it
       // to start.
-      if (isFirst) this.#take(await this.#atRest());
+      if (isFirst) this.#append(await this.#readHistory());
       return;
     }
-    const before = isFirst ? await this.#atRest() : [];
-    this.#take(before);
+    const history = isFirst ? await this.#readHistory() : [];
+    this.#append(history);
     this.#follow(container);
   }
 
   #follow(container: Docker.Container): void {
     const input = new PassThrough();
     this.#input = input;
-    const from = this.#cursor === undefined ? this.#words : this.#words.slice(0, 2);
-    const after = this.#cursor === undefined ? ['-n', 'all'] : [`--after-cursor=${this.#cursor}`];
-    const words = [...asJson, '-f', ...from, ...after];
+    const filterArgs = this.#cursor === undefined ? this.#args : this.#args.slice(0, 2);
+    const positionArgs =
+      this.#cursor === undefined ? ['-n', 'all'] : [`--after-cursor=${this.#cursor}`];
+    const args = [...jsonFlags, '-f', ...filterArgs, ...positionArgs];
     // Do not limit the line length, because a truncated JSON entry cannot be parsed.
     const splitter = new LineSplitter(Infinity);
     const sink = new Writable({
       write: (data: Buffer, _encoding, done) => {
         const lines = splitter.push(data).map(({ text }) => text);
-        this.#take(readEntries(lines.join('\n'), this.#options.node));
-        if (this.#lines.length < unreadMax || this.#isClosed) done();
-        else this.#onRoom = done;
+        this.#append(readEntries(lines.join('\n'), this.#options.node));
+        if (this.#lines.length < bufferedLinesMax || this.#isClosed) done();
+        else this.#resumeWrite = done;
       },
     });
-    const ends = { stdin: input, stdout: sink, stderr: collect().stream };
+    const stdio = { stdin: input, stdout: sink, stderr: collect().stream };
     const options = { environment: {}, folder: '/', tty: false };
-    const line = ['sh', '-c', whileRead, 'sh', ...words];
-    const over = (): void => {
+    const command = ['sh', '-c', followScript, 'sh', ...args];
+    const onExit = (): void => {
       input.end();
       this.#input = undefined;
-      this.#nextTry = systemClock.now() + retryMs;
+      this.#nextAttemptAt = systemClock.now() + retryMs;
     };
-    execForUser(container, line, ends, options).then(over, over);
+    execForUser(container, command, stdio, options).then(onExit, onExit);
   }
 
-  #letGoOn(): void {
-    const onRoom = this.#onRoom;
-    this.#onRoom = undefined;
-    onRoom?.();
+  #resumeOutput(): void {
+    const resumeWrite = this.#resumeWrite;
+    this.#resumeWrite = undefined;
+    resumeWrite?.();
   }
 
-  #take(entries: readonly JournalEntry[]): void {
+  #append(entries: readonly JournalEntry[]): void {
     for (const entry of entries) this.#lines.push(entry);
     this.#cursor = entries.at(-1)?.cursor ?? this.#cursor;
     this.#seen ||= entries.length > 0;
@@ -349,7 +351,7 @@ class FollowedJournal implements LogSource {
 }
 
 /** Builds the `--since` flag from an ISO 8601 time. (systemd.time(7): `@` and seconds) */
-function sinceWords(since: string | undefined): readonly string[] {
+function sinceArgs(since: string | undefined): readonly string[] {
   return since === undefined ? [] : [`--since=@${Math.floor(Date.parse(since) / 1000)}`];
 }
 
@@ -365,23 +367,23 @@ export function readEntries(text: string, node: string): readonly JournalEntry[]
   return text.split('\n').flatMap((line): JournalEntry[] => {
     if (line === '') return [];
     const entry = JSON.parse(line) as Readonly<Record<string, unknown>>;
-    const message = messageOf(entry['MESSAGE']);
+    const message = decodeField(entry['MESSAGE']);
     // The timestamp is in microseconds since the Unix epoch.
     const time = new Date(Math.floor(Number(entry['__REALTIME_TIMESTAMP']) / 1000)).toISOString();
-    const pid = messageOf(entry['_PID']);
-    const who = `${messageOf(entry['SYSLOG_IDENTIFIER'])}${pid === '' ? '' : `[${pid}]`}`;
-    const shown = message.startsWith('{"') ? message : `${time} ${who}: ${message}`;
-    return [{ node, text: shown, time, cursor: messageOf(entry['__CURSOR']) }];
+    const pid = decodeField(entry['_PID']);
+    const source = `${decodeField(entry['SYSLOG_IDENTIFIER'])}${pid === '' ? '' : `[${pid}]`}`;
+    const formatted = message.startsWith('{"') ? message : `${time} ${source}: ${message}`;
+    return [{ node, text: formatted, time, cursor: decodeField(entry['__CURSOR']) }];
   });
 }
 
 /** Decodes a journal field. journalctl prints a value that is not valid UTF-8 as an array of bytes. */
-function messageOf(message: unknown): string {
-  if (typeof message === 'string') return message;
-  if (!Array.isArray(message)) return '';
-  const list: readonly unknown[] = message;
+function decodeField(value: unknown): string {
+  if (typeof value === 'string') return value;
+  if (!Array.isArray(value)) return '';
+  const values: readonly unknown[] = value;
   // An array of other values means that the field occurs several times. Use its last value.
-  return list.every((one) => typeof one === 'number')
-    ? Buffer.from(list).toString('utf8')
-    : messageOf(list.at(-1));
+  return values.every((item) => typeof item === 'number')
+    ? Buffer.from(values).toString('utf8')
+    : decodeField(values.at(-1));
 }

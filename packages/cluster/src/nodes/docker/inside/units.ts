@@ -23,7 +23,7 @@ fi || exit
 exit 0`;
 
 /** The prefix of a line that reports a cloud-config failure instead of a unit. */
-const unapplied = '!\t';
+const failurePrefix = '!\t';
 
 /**
  * Parses one unit per line. The tab-separated fields are NAME, ActiveState, SubState, Result,
@@ -32,14 +32,14 @@ const unapplied = '!\t';
  */
 export function readUnits(text: string): readonly UnitFacts[] {
   return text.split('\n').flatMap((line): UnitFacts[] => {
-    if (line.startsWith(unapplied)) return [];
-    const [name = '', state = '', sub = '', result = '', condition = '', , type, status = ''] =
+    if (line.startsWith(failurePrefix)) return [];
+    const [name = '', state = '', subState = '', result = '', condition = '', , type, status = ''] =
       line.split('\t');
     if (name === '' || state === '') return [];
     // Skip a unit that was never started, which is why its conditions were never evaluated.
     if (state === 'inactive' && condition === '-') return [];
-    if (state === 'failed') return [{ name, state, reason: `${sub}, ${result}` }];
-    if (state === 'activating' && sub === 'auto-restart') {
+    if (state === 'failed') return [{ name, state, reason: `${subState}, ${result}` }];
+    if (state === 'activating' && subState === 'auto-restart') {
       const reason = `it exited (${result})${status === '' ? '' : `: ${status}`}`;
       return [{ name, state, detail: 'restarting', reason }];
     }
@@ -58,19 +58,19 @@ export function readUnits(text: string): readonly UnitFacts[] {
 
 /** Returns the parts of the cloud-config that could not be applied during this boot. */
 export function readUnapplied(text: string): readonly string[] {
-  const lines = text.split('\n').filter((line) => line.startsWith(unapplied));
-  return lines.map((line) => line.slice(unapplied.length));
+  const lines = text.split('\n').filter((line) => line.startsWith(failurePrefix));
+  return lines.map((line) => line.slice(failurePrefix.length));
 }
 
 /** Returns the main PID of a unit in the node's PID namespace, or null if it has no main process. */
 export function mainPid(text: string, unit: string): number | null {
-  const line = text.split('\n').find((one) => one.startsWith(`${unit}\t`));
+  const line = text.split('\n').find((candidate) => candidate.startsWith(`${unit}\t`));
   const pid = Number(line?.split('\t')[5] ?? 0);
   return pid > 0 ? pid : null;
 }
 
-const keptMs = 1_000;
-const lateMs = 2_000;
+const cacheTtlMs = 1_000;
+const queryTimeoutMs = 2_000;
 
 /**
  * Caches a node's unit list. Each query starts a process on both the host and the node, so frequent
@@ -78,13 +78,13 @@ const lateMs = 2_000;
  */
 export class KnownUnits {
   readonly #clock: Clock;
-  readonly #ask: () => Promise<ExecResult>;
-  #last: { readonly at: number; readonly read: Promise<void> } | undefined;
+  readonly #query: () => Promise<ExecResult>;
+  #lastQuery: { readonly at: number; readonly read: Promise<void> } | undefined;
   #text = '';
 
-  constructor(clock: Clock, ask: () => Promise<ExecResult>) {
+  constructor(clock: Clock, query: () => Promise<ExecResult>) {
     this.#clock = clock;
-    this.#ask = ask;
+    this.#query = query;
   }
 
   /** The last unit list, or an empty string before the first one has been read. */
@@ -95,12 +95,12 @@ export class KnownUnits {
   /** Stores a unit list that the node printed as part of another command or its boot. */
   keep(text: string): void {
     this.#text = text;
-    this.#last = { at: this.#clock.now(), read: Promise.resolve() };
+    this.#lastQuery = { at: this.#clock.now(), read: Promise.resolve() };
   }
 
   /** Makes the next `refresh` query the node again. */
   forget(): void {
-    this.#last = undefined;
+    this.#lastQuery = undefined;
   }
 
   /**
@@ -108,28 +108,30 @@ export class KnownUnits {
    * because it was just paused, `text` keeps its previous value.
    */
   async refresh(): Promise<void> {
-    if (this.#last === undefined || this.#clock.now() - this.#last.at > keptMs) {
-      const read = this.#ask().then(
+    if (this.#lastQuery === undefined || this.#clock.now() - this.#lastQuery.at > cacheTtlMs) {
+      const done = this.#query().then(
         ({ stdout }) => {
           this.#text = stdout;
         },
         () => undefined,
       );
-      this.#last = { at: this.#clock.now(), read };
+      this.#lastQuery = { at: this.#clock.now(), read: done };
     }
-    const { read } = this.#last;
-    await within(this.#clock, lateMs, () => read);
+    const { read: done } = this.#lastQuery;
+    await within(this.#clock, queryTimeoutMs, () => done);
   }
 }
 
 /** Waits until `work` settles or `timeoutMs` passes, and then aborts the signal. Ignores a rejection of `work`. */
 export async function within(
   clock: Clock,
-  ms: number,
+  timeoutMs: number,
   work: (signal: AbortSignal) => Promise<unknown>,
 ): Promise<void> {
-  const over = new AbortController();
-  const late = clock.sleep(ms, { signal: over.signal });
-  const settled = [work(over.signal), late].map((one) => one.catch(() => undefined));
-  await Promise.race(settled).finally(() => over.abort());
+  const abortController = new AbortController();
+  const timeout = clock.sleep(timeoutMs, { signal: abortController.signal });
+  const settled = [work(abortController.signal), timeout].map((promise) =>
+    promise.catch(() => undefined),
+  );
+  await Promise.race(settled).finally(() => abortController.abort());
 }

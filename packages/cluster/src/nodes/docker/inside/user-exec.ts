@@ -7,7 +7,7 @@ import type Docker from 'dockerode';
 import { poll, systemClock } from '@corral/kit';
 import type { Ends } from '../../access/access.js';
 
-export type UserExecOptions = {
+export type StreamingExecOptions = {
   readonly environment: Readonly<Record<string, string>>;
   readonly folder: string;
   readonly tty: boolean;
@@ -17,11 +17,11 @@ export type UserExecOptions = {
  * The environment variable that identifies the processes of one exec. Docker can start them, but
  * has no API to signal them.
  */
-const markVariable = 'CORRAL_EXEC';
+const execIdVariable = 'CORRAL_EXEC';
 /** A detach sequence that nobody will type. The default, Ctrl-P Ctrl-Q, conflicts with shell key bindings. */
 const detachKeys = 'ctrl-@,ctrl-^,ctrl-_,ctrl-@';
-const frameHead = 8;
-const stderrFrame = 2;
+const frameHeaderBytes = 8;
+const stderrStreamType = 2;
 
 /**
  * Runs a program as root, and returns the exit code that Docker reports (128 plus the signal number
@@ -29,15 +29,15 @@ const stderrFrame = 2;
  */
 export async function execForUser(
   container: Docker.Container,
-  words: readonly string[],
-  ends: Ends,
-  options: UserExecOptions,
+  args: readonly string[],
+  stdio: Ends,
+  options: StreamingExecOptions,
 ): Promise<number> {
-  const { stdin, stdout, stderr, onSignal } = ends;
-  const mark = randomUUID();
-  const environment = { ...options.environment, [markVariable]: mark };
+  const { stdin, stdout, stderr, onSignal } = stdio;
+  const execId = randomUUID();
+  const environment = { ...options.environment, [execIdVariable]: execId };
   const exec = await container.exec({
-    Cmd: [...words],
+    Cmd: [...args],
     Env: Object.entries(environment).map(([name, value]) => `${name}=${value}`),
     WorkingDir: options.folder,
     Tty: options.tty,
@@ -51,31 +51,33 @@ export async function execForUser(
     stdin: stdin !== undefined,
     Tty: options.tty,
   });
-  const unlisten = onSignal?.((signal) => void signalMarked(container, mark, signal));
-  const leaveTerminal = options.tty ? takeTerminal(exec, ends) : undefined;
-  const stopFeeding = stdin === undefined ? undefined : feed(stdin, stream);
+  const unsubscribe = onSignal?.((signal) => void signalExec(container, execId, signal));
+  const restoreTerminal = options.tty ? attachTerminal(exec, stdio) : undefined;
+  const stopInput = stdin === undefined ? undefined : forwardInput(stdin, stream);
   try {
-    if (options.tty) await passOn(stream, stdout);
+    if (options.tty) await forwardOutput(stream, stdout);
     else await demultiplex(stream, stdout, stderr);
-    return await exitCodeOf(exec);
+    return await waitForExitCode(exec);
   } finally {
-    stopFeeding?.();
-    leaveTerminal?.();
-    unlisten?.();
+    stopInput?.();
+    restoreTerminal?.();
+    unsubscribe?.();
     stream.destroy();
   }
 }
 
 /** Whether both stdin and stdout are terminals. */
 export function isTerminal({ stdin, stdout }: Ends): boolean {
-  return [stdin, stdout].every((end) => (end as { readonly isTTY?: boolean } | undefined)?.isTTY);
+  return [stdin, stdout].every(
+    (stream) => (stream as { readonly isTTY?: boolean } | undefined)?.isTTY,
+  );
 }
 
 /**
  * Pipes `stdin` to the program. EOF closes only the program's input, so its output continues.
  * Returns a function that stops the piping.
  */
-function feed(stdin: Readable, stream: Duplex): () => void {
+function forwardInput(stdin: Readable, stream: Duplex): () => void {
   // Ignore write errors, because a program may exit before it has read all its input.
   stream.on('error', () => undefined);
   stdin.pipe(stream);
@@ -89,15 +91,15 @@ function feed(stdin: Readable, stream: Duplex): () => void {
  * Puts the terminal in raw mode and keeps the program informed of its size. Returns a function that
  * undoes this.
  */
-function takeTerminal(exec: Docker.Exec, { stdin, stdout }: Ends): () => void {
-  const keys = stdin as Partial<{ setRawMode(raw: boolean): void }> | undefined;
-  const screen = stdout as { readonly columns?: number; readonly rows?: number } & Writable;
-  let isLeft = false;
+function attachTerminal(exec: Docker.Exec, { stdin, stdout }: Ends): () => void {
+  const input = stdin as Partial<{ setRawMode(raw: boolean): void }> | undefined;
+  const output = stdout as { readonly columns?: number; readonly rows?: number } & Writable;
+  let isDetached = false;
   // Retry, because Docker responds to the start before the program runs, and rejects a resize until
   // then.
-  const tellSize = async (): Promise<void> => {
-    for (let pauseMs = 5; !isLeft; pauseMs = Math.min(2 * pauseMs, 1_000)) {
-      const { columns: w = 0, rows: h = 0 } = screen;
+  const sendSize = async (): Promise<void> => {
+    for (let pauseMs = 5; !isDetached; pauseMs = Math.min(2 * pauseMs, 1_000)) {
+      const { columns: w = 0, rows: h = 0 } = output;
       // Some terminals do not report a size.
       if (w === 0 || h === 0) return;
       try {
@@ -108,18 +110,18 @@ function takeTerminal(exec: Docker.Exec, { stdin, stdout }: Ends): () => void {
       }
     }
   };
-  const onResize = (): void => void tellSize();
-  keys?.setRawMode?.(true);
-  screen.on('resize', onResize);
+  const onResize = (): void => void sendSize();
+  input?.setRawMode?.(true);
+  output.on('resize', onResize);
   onResize();
   return () => {
-    isLeft = true;
-    screen.off('resize', onResize);
-    keys?.setRawMode?.(false);
+    isDetached = true;
+    output.off('resize', onResize);
+    input?.setRawMode?.(false);
   };
 }
 
-async function passOn(stream: Readable, sink: Writable): Promise<void> {
+async function forwardOutput(stream: Readable, sink: Writable): Promise<void> {
   for await (const chunk of stream) await write(sink, chunk as Buffer);
 }
 
@@ -133,14 +135,18 @@ async function demultiplex(
   stdout: Writable,
   stderr: Writable,
 ): Promise<void> {
-  let rest: Buffer = Buffer.alloc(0);
+  let buffered: Buffer = Buffer.alloc(0);
   for await (const chunk of stream) {
-    rest = rest.length === 0 ? (chunk as Buffer) : Buffer.concat([rest, chunk as Buffer]);
-    while (rest.length >= frameHead) {
-      const end = frameHead + rest.readUInt32BE(4);
-      if (rest.length < end) break;
-      await write(rest[0] === stderrFrame ? stderr : stdout, rest.subarray(frameHead, end));
-      rest = rest.subarray(end);
+    buffered =
+      buffered.length === 0 ? (chunk as Buffer) : Buffer.concat([buffered, chunk as Buffer]);
+    while (buffered.length >= frameHeaderBytes) {
+      const end = frameHeaderBytes + buffered.readUInt32BE(4);
+      if (buffered.length < end) break;
+      await write(
+        buffered[0] === stderrStreamType ? stderr : stdout,
+        buffered.subarray(frameHeaderBytes, end),
+      );
+      buffered = buffered.subarray(end);
     }
   }
 }
@@ -151,7 +157,7 @@ async function write(sink: Writable, data: Buffer): Promise<void> {
 }
 
 /** Polls for the exit code, because the output may end just before Docker notices the exit. */
-async function exitCodeOf(exec: Docker.Exec): Promise<number> {
+async function waitForExitCode(exec: Docker.Exec): Promise<number> {
   return poll(
     async () => {
       const { Running, ExitCode } = await exec.inspect();
@@ -162,18 +168,18 @@ async function exitCodeOf(exec: Docker.Exec): Promise<number> {
 }
 
 /** Sends a signal to the program and all the processes that it started, as a terminal does. */
-async function signalMarked(
+async function signalExec(
   container: Docker.Container,
-  mark: string,
+  execId: string,
   signal: NodeJS.Signals,
 ): Promise<void> {
   const script =
     'for one in /proc/[0-9]*; do ' +
     'tr "\\0" "\\n" <"$one/environ" 2>/dev/null | grep -qx "$1" && ' +
     'kill -s "$2" "${one#/proc/}"; done';
-  const words = ['sh', '-c', script, 'sh', `${markVariable}=${mark}`, signal.replace('SIG', '')];
+  const args = ['sh', '-c', script, 'sh', `${execIdVariable}=${execId}`, signal.replace('SIG', '')];
   try {
-    const exec = await container.exec({ Cmd: words, AttachStdout: true, AttachStderr: true });
+    const exec = await container.exec({ Cmd: args, AttachStdout: true, AttachStderr: true });
     const stream = await exec.start({ hijack: true, stdin: false });
     stream.resume();
   } catch {

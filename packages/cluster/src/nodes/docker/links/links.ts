@@ -19,9 +19,9 @@ export type LinksOptions = {
   readonly run: (node: string, script: string) => Promise<ExecResult | undefined>;
 };
 
-const probeSeconds = 0.5;
+const probeTimeoutSeconds = 0.5;
 /** curl's exit code when it cannot connect. (curl(1)) */
-const curlRefused = 7;
+const curlConnectFailedCode = 7;
 
 export class DockerLinks {
   readonly #options: LinksOptions;
@@ -30,8 +30,8 @@ export class DockerLinks {
    * Rule updates run one at a time per node, with at most one more queued. The queued update
    * applies the rules that are current when it starts.
    */
-  readonly #setting = new Map<string, Promise<void>>();
-  readonly #waiting = new Map<string, Promise<void>>();
+  readonly #lastUpdates = new Map<string, Promise<void>>();
+  readonly #queuedUpdates = new Map<string, Promise<void>>();
   #plan: ClusterPlan;
 
   constructor(options: LinksOptions) {
@@ -49,9 +49,9 @@ export class DockerLinks {
 
   /** Sets the rule of a link. Throws ClusterError E_FAULT_UNAVAILABLE if the kernel does not support it. */
   async setRule(link: LinkName, rule: LinkRule): Promise<void> {
-    if (isDelayed(rule)) await this.#checkDelay(link);
-    if (rule === passRule) this.#rules.delete(keyOf(link));
-    else this.#rules.set(keyOf(link), rule);
+    if (isDelayed(rule)) await this.#checkDelaySupport(link);
+    if (rule === passRule) this.#rules.delete(linkKey(link));
+    else this.#rules.set(linkKey(link), rule);
     await Promise.all([this.apply(link.from), this.apply(link.to)]);
   }
 
@@ -60,31 +60,31 @@ export class DockerLinks {
    * node has to drop the packets.
    */
   async setLossOfClients(link: LinkName, lossRatio: number): Promise<void> {
-    if (lossRatio === (this.#rules.get(keyOf(link))?.lossRatio ?? 0)) return;
+    if (lossRatio === (this.#rules.get(linkKey(link))?.lossRatio ?? 0)) return;
     await this.setRule(link, lossRatio === 0 ? passRule : { ...passRule, lossRatio });
   }
 
   /** Applies all current rules of a node, which may just have started. */
   apply(node: string): Promise<void> {
-    const waiting = this.#waiting.get(node);
-    if (waiting !== undefined) return waiting;
-    const before = this.#setting.get(node) ?? Promise.resolve();
-    const set = before.then(() => {
-      this.#waiting.delete(node);
-      return this.#set(node);
+    const queued = this.#queuedUpdates.get(node);
+    if (queued !== undefined) return queued;
+    const previous = this.#lastUpdates.get(node) ?? Promise.resolve();
+    const update = previous.then(() => {
+      this.#queuedUpdates.delete(node);
+      return this.#applyNow(node);
     });
-    this.#waiting.set(node, set);
-    this.#setting.set(
+    this.#queuedUpdates.set(node, update);
+    this.#lastUpdates.set(
       node,
-      set.catch(() => undefined),
+      update.catch(() => undefined),
     );
-    return set;
+    return update;
   }
 
   /** Reapplies the rules of a node that has restarted and lost them. Does nothing if it has no rules. */
   async applyAgain(node: string): Promise<void> {
-    const touched = [...this.#rules.keys()].some((key) => key.split('>').includes(node));
-    if (touched) await this.apply(node);
+    const hasRules = [...this.#rules.keys()].some((key) => key.split('>').includes(node));
+    if (hasRules) await this.apply(node);
   }
 
   /** Removes the rules that a previous cluster daemon left in `nodes`, by applying only this object's rules. */
@@ -97,17 +97,17 @@ export class DockerLinks {
    * E_FAULT_UNAVAILABLE if the kernel cannot close them.
    */
   async reset({ from, to }: LinkName): Promise<void> {
-    const flag = nameFlag(this.#plan.name);
-    const ends = [this.#node(from), this.#node(to)] as const;
+    const clusterFlag = nameFlag(this.#plan.name);
+    const endpoints = [this.#getNode(from), this.#getNode(to)] as const;
     const { run } = this.#options;
-    const containers = await Promise.all(ends.map(({ name }) => run(name, containersScript)));
+    const subnets = await Promise.all(endpoints.map(({ name }) => run(name, flannelSubnetScript)));
     const results = await Promise.all(
-      ends.map(({ name }, i) => {
-        const far = containers[1 - i]?.stdout.trim() ?? '';
-        return run(name, resetScript(ends[1 - i]?.address ?? '', far));
+      endpoints.map(({ name }, i) => {
+        const peerSubnet = subnets[1 - i]?.stdout.trim() ?? '';
+        return run(name, resetScript(endpoints[1 - i]?.address ?? '', peerSubnet));
       }),
     );
-    if (!results.some((result) => result?.code === connectionsStay)) return;
+    if (!results.some((result) => result?.code === resetFailedCode)) return;
     throw new ClusterError(
       'E_FAULT_UNAVAILABLE',
       "reset is not available here, because this machine's kernel cannot close the connections " +
@@ -115,7 +115,7 @@ export class DockerLinks {
       {
         details: { fault: 'reset' },
         remedies: [
-          `corral fault partition ${from} / ${to} --for 2s${flag}  # cuts the link instead`,
+          `corral fault partition ${from} / ${to} --for 2s${clusterFlag}  # cuts the link instead`,
           'corral up OTHER-NAME --runtime process  # supports resets',
         ],
       },
@@ -127,25 +127,25 @@ export class DockerLinks {
    * connects in the opposite direction.
    */
   async probe({ from, to }: LinkName): Promise<LinkProbe> {
-    const [near, far] = [this.#node(from), this.#node(to)];
-    const own = storeOf(far);
-    if (own !== undefined) return this.#dial(near, own);
-    const other = storeOf(near);
-    return other === undefined ? 'refused' : this.#dial(far, other);
+    const [source, target] = [this.#getNode(from), this.#getNode(to)];
+    const targetUrl = memberUrl(target);
+    if (targetUrl !== undefined) return this.#dial(source, targetUrl);
+    const sourceUrl = memberUrl(source);
+    return sourceUrl === undefined ? 'refused' : this.#dial(target, sourceUrl);
   }
 
   async #dial(from: NodePlan, url: string): Promise<LinkProbe> {
-    const script = `curl -s -o /dev/null --max-time ${probeSeconds} ${url}/version`;
+    const script = `curl -s -o /dev/null --max-time ${probeTimeoutSeconds} ${url}/version`;
     const result = await this.#options.run(from.name, script);
     if (result === undefined) return 'silent';
     if (result.code === 0) return 'passes';
-    return result.code === curlRefused ? 'refused' : 'silent';
+    return result.code === curlConnectFailedCode ? 'refused' : 'silent';
   }
 
-  async #set(name: string): Promise<void> {
-    const node = this.#plan.nodes.find((one) => one.name === name);
+  async #applyNow(name: string): Promise<void> {
+    const node = this.#plan.nodes.find((candidate) => candidate.name === name);
     if (node === undefined) return;
-    const rules = this.#rulesOf(node);
+    const rules = this.#rulesForNode(node);
     // Run both scripts, even if the first one fails.
     const script = `(${filterScript(rules, node.address)})
 filter=$?
@@ -160,20 +160,20 @@ exit $filter`;
     );
   }
 
-  #rulesOf(node: NodePlan): NodeRule[] {
+  #rulesForNode(node: NodePlan): NodeRule[] {
     const { nodes, number } = this.#plan;
-    const machine = { name: client, address: clusterNetwork(number).gateway };
-    const isMachineKnown = !nodes.some(({ name }) => name === client);
-    return [...nodes, ...(isMachineKnown ? [machine] : [])].flatMap((peer): NodeRule[] => {
-      const out = this.#rules.get(keyOf({ from: node.name, to: peer.name }));
-      const incoming = this.#rules.get(keyOf({ from: peer.name, to: node.name }));
-      if (out === undefined && incoming === undefined) return [];
-      return [{ peer: peer.address, out, in: incoming, isMachine: peer === machine }];
+    const host = { name: client, address: clusterNetwork(number).gateway };
+    const includesHost = !nodes.some(({ name }) => name === client);
+    return [...nodes, ...(includesHost ? [host] : [])].flatMap((peer): NodeRule[] => {
+      const outgoing = this.#rules.get(linkKey({ from: node.name, to: peer.name }));
+      const incoming = this.#rules.get(linkKey({ from: peer.name, to: node.name }));
+      if (outgoing === undefined && incoming === undefined) return [];
+      return [{ peer: peer.address, out: outgoing, in: incoming, isMachine: peer === host }];
     });
   }
 
   /** Checks that the kernel supports netem, by briefly adding it to the loopback device. */
-  async #checkDelay({ from, to }: LinkName): Promise<void> {
+  async #checkDelaySupport({ from, to }: LinkName): Promise<void> {
     const script =
       'tc qdisc add dev lo root netem delay 1ms 2>&1 && tc qdisc del dev lo root 2>/dev/null';
     const result = await this.#options.run(from, script);
@@ -193,9 +193,9 @@ exit $filter`;
     );
   }
 
-  #node(name: string): NodePlan {
-    const found = this.#plan.nodes.find((node) => node.name === name);
-    if (found !== undefined) return found;
+  #getNode(name: string): NodePlan {
+    const nodePlan = this.#plan.nodes.find((node) => node.name === name);
+    if (nodePlan !== undefined) return nodePlan;
     throw new ClusterError('E_UNKNOWN_NODE', `no node "${name}"`);
   }
 }
@@ -204,19 +204,20 @@ exit $filter`;
  * Returns the client URL of a central node. Workers have none here, because their proxy only
  * forwards to other nodes.
  */
-function storeOf(node: NodePlan): string | undefined {
+function memberUrl(node: NodePlan): string | undefined {
   return node.role === 'central' ? nodeUrls(node).client[0] : undefined;
 }
 
-function keyOf({ from, to }: LinkName): string {
+function linkKey({ from, to }: LinkName): string {
   return `${from}>${to}`;
 }
 
 /** The exit code of `resetScript` if some connections survived. */
-const connectionsStay = 3;
+const resetFailedCode = 3;
 
 /** A shell script that prints the flannel subnet, at which other nodes reach this node's containers. */
-const containersScript = "sed -n 's/^FLANNEL_SUBNET=//p' /run/flannel/subnet.env 2>/dev/null; true";
+const flannelSubnetScript =
+  "sed -n 's/^FLANNEL_SUBNET=//p' /run/flannel/subnet.env 2>/dev/null; true";
 
 /**
  * Returns a shell script that makes the kernel close a node's connections to `address` and
@@ -224,16 +225,16 @@ const containersScript = "sed -n 's/^FLANNEL_SUBNET=//p' /run/flannel/subnet.env
  * ss(8) reports no error if the kernel cannot close connections, so the script checks that the
  * previous ones are gone. New connections use other ports and do not affect that check.
  */
-function resetScript(address: string, containers: string): string {
-  const subnet = /^[\d.]+\/\d+$/.test(containers) ? ` or dst ${containers}` : '';
-  return `far='( dst ${address}${subnet} )'
+function resetScript(address: string, peerSubnet: string): string {
+  const subnetFilter = /^[\d.]+\/\d+$/.test(peerSubnet) ? ` or dst ${peerSubnet}` : '';
+  return `far='( dst ${address}${subnetFilter} )'
 code=0
 for pid in $(lsns --raw --noheadings --type net --output PID || echo $$); do
   list() { nsenter --target $pid --net ss -Htn state established "$far" | awk '{ print $3, $4 }'; }
   before=$(list)
   nsenter --target $pid --net ss -K "$far" >/dev/null
   [ -n "$before" ] || continue
-  ! list | grep -qxF -- "$before" || code=${connectionsStay}
+  ! list | grep -qxF -- "$before" || code=${resetFailedCode}
 done
 exit $code`;
 }

@@ -25,7 +25,7 @@ export type NodeRule = {
 const device = 'eth0';
 const chain = 'CORRAL';
 /** The chain for rules that match MAC addresses, which iptables only knows for incoming packets. */
-const arrivals = 'CORRAL-IN';
+const inboundChain = 'CORRAL-IN';
 
 /**
  * Returns a node's complete chains as input for `iptables-restore --noflush`. A cut drops packets
@@ -33,14 +33,14 @@ const arrivals = 'CORRAL-IN';
  * receiver, so that it holds if the sender loses its rules. To refuse a connection, the receiver
  * responds with a TCP reset.
  */
-export function filterTable(rules: readonly NodeRule[], own: string): string {
-  const peers = rules.filter(({ isMachine }) => isMachine !== true);
-  return tableOf([...rules.flatMap(rulesByAddress), ...routedRules(peers, own)]);
+export function filterTable(rules: readonly NodeRule[], nodeAddress: string): string {
+  const peers = rules.filter(({ isMachine: isHost }) => isHost !== true);
+  return formatTable([...rules.flatMap(rulesByAddress), ...routedRules(peers, nodeAddress)]);
 }
 
-function tableOf(lines: readonly string[]): string {
-  const heads = [chain, arrivals].map((name) => `:${name} - [0:0]`);
-  return ['*filter', ...heads, ...lines, 'COMMIT', ''].join('\n');
+function formatTable(lines: readonly string[]): string {
+  const chainHeaders = [chain, inboundChain].map((name) => `:${name} - [0:0]`);
+  return ['*filter', ...chainHeaders, ...lines, 'COMMIT', ''].join('\n');
 }
 
 function rulesByAddress(rule: NodeRule): readonly string[] {
@@ -64,26 +64,26 @@ function rulesByAddress(rule: NodeRule): readonly string[] {
  * other than this node. Packets to the node's own address are exempt from loss, which the sender
  * has already applied, even if NAT has redirected them to a container.
  */
-function routedRules(rules: readonly NodeRule[], own: string): readonly string[] {
-  const from = ({ peer }: NodeRule): string =>
-    `-A ${arrivals} -m mac --mac-source ${hardwareAddress(peer)}`;
+function routedRules(rules: readonly NodeRule[], nodeAddress: string): readonly string[] {
+  const matchSender = ({ peer }: NodeRule): string =>
+    `-A ${inboundChain} -m mac --mac-source ${hardwareAddress(peer)}`;
   const losses = rules.flatMap((rule) =>
     rule.in !== undefined && rule.in.lossRatio > 0
-      ? [`${from(rule)} ${lossMatch(rule.in.lossRatio)} -j DROP`]
+      ? [`${matchSender(rule)} ${lossMatch(rule.in.lossRatio)} -j DROP`]
       : [],
   );
   return [
-    ...rules.flatMap((rule) => (rule.in?.cut === true ? [`${from(rule)} -j DROP`] : [])),
+    ...rules.flatMap((rule) => (rule.in?.cut === true ? [`${matchSender(rule)} -j DROP`] : [])),
     ...rules.flatMap((rule) =>
       rule.in?.refuse === true
-        ? [`${from(rule)} -p tcp --syn -j REJECT --reject-with tcp-reset`]
+        ? [`${matchSender(rule)} -p tcp --syn -j REJECT --reject-with tcp-reset`]
         : [],
     ),
     ...(losses.length === 0
       ? []
       : [
-          `-A ${arrivals} -m conntrack --ctdir ORIGINAL --ctorigdst ${own}/32 -j RETURN`,
-          `-A ${arrivals} -m conntrack --ctdir REPLY --ctrepldst ${own}/32 -j RETURN`,
+          `-A ${inboundChain} -m conntrack --ctdir ORIGINAL --ctorigdst ${nodeAddress}/32 -j RETURN`,
+          `-A ${inboundChain} -m conntrack --ctdir REPLY --ctrepldst ${nodeAddress}/32 -j RETURN`,
           ...losses,
         ]),
   ];
@@ -94,18 +94,18 @@ function routedRules(rules: readonly NodeRule[], own: string): readonly string[]
  * rules. Some kernels cannot match MAC addresses. There the IP rules are enough, unless the node
  * routes traffic for containers.
  */
-export function filterScript(rules: readonly NodeRule[], own: string): string {
-  const set = (table: string): string => `iptables-restore -w -n <<'END'
+export function filterScript(rules: readonly NodeRule[], nodeAddress: string): string {
+  const restoreScript = (table: string): string => `iptables-restore -w -n <<'END'
 ${table}END
 code=$?
 count=${table.split('\n').filter((line) => line.startsWith('-A')).length}`;
-  return `${set(filterTable(rules, own))}
+  return `${restoreScript(filterTable(rules, nodeAddress))}
 if [ $code != 0 ] && ! ip -4 route show dev ${device} | grep -v ^default | grep -q ' via '; then
-${set(tableOf(rules.flatMap(rulesByAddress)))}
+${restoreScript(formatTable(rules.flatMap(rulesByAddress)))}
 fi
 [ $code = 0 ] || exit 1
 ${hookScript}
-[ "$(iptables -w -S | grep -cE -- '^-A (${chain}|${arrivals}) ')" = $count ] || exit 2`;
+[ "$(iptables -w -S | grep -cE -- '^-A (${chain}|${inboundChain}) ')" = $count ] || exit 2`;
 }
 
 /**
@@ -114,16 +114,16 @@ ${hookScript}
  */
 export const hookScript = [
   ...['INPUT', 'OUTPUT', 'FORWARD'].map((name) => [name, chain] as const),
-  ...['INPUT', 'FORWARD'].map((name) => [name, arrivals] as const),
+  ...['INPUT', 'FORWARD'].map((name) => [name, inboundChain] as const),
 ]
   .map(
-    ([name, own]) =>
-      `iptables -w -C ${name} -j ${own} 2>/dev/null || iptables -w -I ${name} 1 -j ${own}`,
+    ([builtinChain, customChain]) =>
+      `iptables -w -C ${builtinChain} -j ${customChain} 2>/dev/null || iptables -w -I ${builtinChain} 1 -j ${customChain}`,
   )
   .join('\n');
 
 /** The rate of the traffic class that is not throttled. */
-const freeRate = '10gbit';
+const unlimitedRate = '10gbit';
 
 /**
  * Returns a shell script that replaces all traffic shaping of a node's outgoing packets. It removes
@@ -137,23 +137,26 @@ export function trafficScript(rules: readonly NodeRule[]): string {
     `${clear} || true`,
     'set -e',
     `tc qdisc add dev ${device} root handle 1: htb default 1`,
-    `tc class add dev ${device} parent 1: classid 1:1 htb rate ${freeRate} quantum 60000`,
+    `tc class add dev ${device} parent 1: classid 1:1 htb rate ${unlimitedRate} quantum 60000`,
   ];
   slowed.forEach(({ peer, out }, i) => {
-    const id = (i + 16).toString(16);
-    const bytes = out?.bytesPerSecond;
-    const rate = bytes === undefined ? freeRate : `${Math.max(8, Math.round(bytes * 8))}bit`;
-    const burst = bytes === undefined ? '' : ' burst 16kb cburst 16kb';
+    const classId = (i + 16).toString(16);
+    const bytesPerSecond = out?.bytesPerSecond;
+    const rate =
+      bytesPerSecond === undefined
+        ? unlimitedRate
+        : `${Math.max(8, Math.round(bytesPerSecond * 8))}bit`;
+    const burst = bytesPerSecond === undefined ? '' : ' burst 16kb cburst 16kb';
     lines.push(
-      `tc class add dev ${device} parent 1: classid 1:${id} htb rate ${rate} quantum 60000${burst}`,
+      `tc class add dev ${device} parent 1: classid 1:${classId} htb rate ${rate} quantum 60000${burst}`,
       ...[`ip dst ${peer}/32`, `ether dst ${hardwareAddress(peer)}`].map(
         (match) =>
-          `tc filter add dev ${device} parent 1: protocol ip prio 1 u32 match ${match} flowid 1:${id}`,
+          `tc filter add dev ${device} parent 1: protocol ip prio 1 u32 match ${match} flowid 1:${classId}`,
       ),
     );
     if (out !== undefined && isDelayed(out)) {
       lines.push(
-        `tc qdisc add dev ${device} parent 1:${id} handle ${id}: netem delay ${out.delayMs + out.jitterMs / 2}ms ${out.jitterMs / 2}ms limit 100000`,
+        `tc qdisc add dev ${device} parent 1:${classId} handle ${classId}: netem delay ${out.delayMs + out.jitterMs / 2}ms ${out.jitterMs / 2}ms limit 100000`,
       );
     }
   });

@@ -2,7 +2,7 @@
 // the public service's name, with a certificate from the cluster's CA.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import * as installed from '@corral/discovery-service';
+import * as installedService from '@corral/discovery-service';
 import type { RunningDiscoveryService } from '@corral/discovery-service';
 import { errorMessage, issueCertificates } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
@@ -27,8 +27,8 @@ export type ClusterDiscoveryOptions = {
 export class ClusterDiscovery implements DiscoveryHandle {
   readonly #options: ClusterDiscoveryOptions;
   #service: RunningDiscoveryService | undefined;
-  #public: PublicDiscovery | undefined;
-  #lives = 0;
+  #publicProxy: PublicDiscovery | undefined;
+  #startCount = 0;
   #starting: Promise<void> | undefined;
   /** Reused after a restart, because the nodes are already configured with this port. */
   #proxyPort = 0;
@@ -61,39 +61,39 @@ export class ClusterDiscovery implements DiscoveryHandle {
   }
 
   async #start(): Promise<void> {
-    const { plan, folder, clock, prng, logger, pid } = this.#options;
+    const { plan, folder: clusterDir, clock, prng, logger, pid } = this.#options;
     const { discoveryPort: port, token, size, publicTokens } = plan;
     if (this.#service === undefined) await requireFree('127.0.0.1', port);
     const { startDiscoveryService } = await loadCode(
       this.devFolder,
       'discovery-service',
-      installed,
+      installedService,
     );
     this.#service ??= await startDiscoveryService({
       listen: { host: '127.0.0.1', port },
-      dataDir: join(folder, 'discovery'),
+      dataDir: join(clusterDir, 'discovery'),
       tokens: [token, ...publicTokens].map((name) => ({ name, size })),
       strict: false,
       clock,
       // Use new random numbers for each start, so that the service gets a new session. Otherwise
       // its requests would be mistaken for retries from the previous run.
-      prng: prng.fork(`discovery ${this.#lives++}`),
+      prng: prng.fork(`discovery ${this.#startCount++}`),
       logger: logger.child({ part: 'discovery' }),
       pid,
       onFatal: (error) =>
         logger.error('the discovery service failed', { error: errorMessage(error) }),
     });
     const { handle } = this.#service;
-    if (this.#public === undefined) {
-      const { authority, server } = issueCertificates({
+    if (this.#publicProxy === undefined) {
+      const { authority: caCert, server: serverCert } = issueCertificates({
         authorityName: `Corral ${plan.name}`,
         hosts: [publicHost],
         now: clock.wallTime(),
       });
-      writeFileSync(authorityFileOf(folder), authority, { mode: 0o644 });
-      const options = { certificate: server, handle, port: this.#proxyPort };
-      this.#public = await startPublicDiscovery(options);
-      this.#proxyPort = this.#public.port;
+      writeFileSync(authorityFileOf(clusterDir), caCert, { mode: 0o644 });
+      const options = { certificate: serverCert, handle, port: this.#proxyPort };
+      this.#publicProxy = await startPublicDiscovery(options);
+      this.#proxyPort = this.#publicProxy.port;
     }
   }
 
@@ -103,11 +103,11 @@ export class ClusterDiscovery implements DiscoveryHandle {
    */
   async stop(): Promise<void> {
     await this.#starting?.catch(() => undefined);
-    const outer = this.#public;
+    const publicProxy = this.#publicProxy;
     const service = this.#service;
-    this.#public = undefined;
+    this.#publicProxy = undefined;
     this.#service = undefined;
-    await outer?.close();
+    await publicProxy?.close();
     await service?.close();
   }
 }

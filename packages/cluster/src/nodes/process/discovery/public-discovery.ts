@@ -19,10 +19,10 @@ export async function startPublicDiscovery(options: {
   readonly port: number;
 }): Promise<PublicDiscovery> {
   const { certificate, handle } = options;
-  const inner = createTlsServer({ cert: certificate.cert, key: certificate.key }, handle);
+  const tlsServer = createTlsServer({ cert: certificate.cert, key: certificate.key }, handle);
   const sockets = new Set<Socket>();
   const proxy: Server = createServer((request, response) => {
-    const url = safeUrl(request.url ?? '');
+    const url = tryParseUrl(request.url ?? '');
     if (url?.protocol !== 'http:') {
       response
         .writeHead(400)
@@ -31,13 +31,13 @@ export async function startPublicDiscovery(options: {
       request.url = url.pathname + url.search;
       handle(request, response);
     } else {
-      const onward = httpRequest(url, { method: request.method, headers: request.headers });
-      onward.on('response', (answer) => {
-        response.writeHead(answer.statusCode ?? 502, answer.headers);
-        answer.pipe(response);
+      const upstream = httpRequest(url, { method: request.method, headers: request.headers });
+      upstream.on('response', (upstreamResponse) => {
+        response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers);
+        upstreamResponse.pipe(response);
       });
-      onward.on('error', (error) => response.writeHead(502).end(`${error.message}\n`));
-      request.pipe(onward);
+      upstream.on('error', (error) => response.writeHead(502).end(`${error.message}\n`));
+      request.pipe(upstream);
     }
   });
   proxy.on('connection', (socket) => {
@@ -54,16 +54,16 @@ export async function startPublicDiscovery(options: {
     if (target.host === publicHost) {
       socket.write('HTTP/1.1 200 Connection Established\r\n\r\n');
       if (head.length > 0) socket.unshift(head);
-      inner.emit('connection', socket);
+      tlsServer.emit('connection', socket);
       return;
     }
-    const onward = connect(target, () => {
+    const upstream = connect(target, () => {
       socket.write('HTTP/1.1 200 Connection Established\r\n\r\n');
-      onward.write(head);
-      onward.pipe(socket).pipe(onward);
+      upstream.write(head);
+      upstream.pipe(socket).pipe(upstream);
     });
-    onward.on('error', () => socket.end('HTTP/1.1 502 Bad Gateway\r\n\r\n'));
-    socket.on('close', () => onward.destroy());
+    upstream.on('error', () => socket.end('HTTP/1.1 502 Bad Gateway\r\n\r\n'));
+    socket.on('close', () => upstream.destroy());
   });
   await new Promise<void>((resolve, reject) => {
     proxy.once('error', reject);
@@ -74,7 +74,7 @@ export async function startPublicDiscovery(options: {
     close: () =>
       new Promise((resolve) => {
         for (const socket of sockets) socket.destroy();
-        inner.closeAllConnections();
+        tlsServer.closeAllConnections();
         proxy.closeAllConnections();
         proxy.close(() => resolve());
       }),
@@ -89,7 +89,7 @@ function parseTarget(text: string): { readonly host: string; readonly port: numb
   return host === undefined || port > 65_535 ? undefined : { host, port };
 }
 
-function safeUrl(text: string): URL | undefined {
+function tryParseUrl(text: string): URL | undefined {
   try {
     return new URL(text);
   } catch {

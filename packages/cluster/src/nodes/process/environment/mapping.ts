@@ -23,10 +23,10 @@ const urlVariables = new Set([
 ]);
 const pathVariables = /^(ETCD|DISC)_(\w+_)?DIR$|_FILE$/;
 /** Variables that the runtime sets to a host path, so they must not be mapped. */
-const ownVariables = new Set(['SSL_CERT_FILE']);
+const hostPathVariables = new Set(['SSL_CERT_FILE']);
 
 /** A node's address and root directory on the host. */
-type Place = {
+type NodeLocation = {
   readonly address: string;
   readonly root: string;
   /** The address of the client proxy, which the member advertises to clients. (plan/doors.ts) */
@@ -39,14 +39,14 @@ type Place = {
  */
 export function mapEnvironment(
   environment: Readonly<Record<string, string>>,
-  { address, root, door }: Place,
-  folder = root,
+  { address, root, door: proxyAddress }: NodeLocation,
+  cwd = root,
 ): Record<string, string> {
-  const mapped = tellDoor(mapAddresses(environment, address), { address, door });
+  const mapped = tellDoor(mapAddresses(environment, address), { address, door: proxyAddress });
   for (const [name, value] of Object.entries(mapped)) {
-    if (!pathVariables.test(name) || ownVariables.has(name) || value === '') continue;
-    const path = pathHere(root, folder, value);
-    if (name.endsWith('_DIR')) checkFolder(root, resolve(folder, path));
+    if (!pathVariables.test(name) || hostPathVariables.has(name) || value === '') continue;
+    const path = pathHere(root, cwd, value);
+    if (name.endsWith('_DIR')) rejectEscapingLinks(root, resolve(cwd, path));
     mapped[name] = path;
   }
   return mapped;
@@ -56,13 +56,13 @@ export function mapEnvironment(
  * Throws if `dir` contains a symlink that leaves the node. `toHostPath` resolves the links to the
  * directory, but Corral's servers open its contents directly on the host.
  */
-function checkFolder(root: string, folder: string): void {
-  const found = findWayOut(root, folder);
-  if (found === undefined) return;
-  const { link, to } = found;
+function rejectEscapingLinks(root: string, dir: string): void {
+  const escape = findWayOut(root, dir);
+  if (escape === undefined) return;
+  const { link, to: target } = escape;
   throw new UnitError(
     'E_UNIT_START',
-    `${link} is a symlink to ${to}, which is outside the node, because the node's servers ` +
+    `${link} is a symlink to ${target}, which is outside the node, because the node's servers ` +
       'run on the host. Replace it with a directory or a relative symlink',
   );
 }
@@ -79,7 +79,7 @@ export function ownEnvironment(
   const isOption = ([name]: readonly [string, string]): boolean =>
     /^(ETCD|ETCDCTL|DISC)_/.test(name);
   return Object.fromEntries([
-    ...Object.entries(base).filter((one) => !isOption(one)),
+    ...Object.entries(base).filter((entry) => !isOption(entry)),
     ...Object.entries(environment).filter(isOption),
   ]);
 }
@@ -103,30 +103,38 @@ export function mapAddresses(
  */
 export function tellDoor(
   environment: Readonly<Record<string, string>>,
-  { address, door }: Pick<Place, 'address' | 'door'>,
+  { address, door: proxyAddress }: Pick<NodeLocation, 'address' | 'door'>,
 ): Record<string, string> {
   const name = 'ETCD_ADVERTISE_CLIENT_URLS';
   // With discovery the variable is optional, and a member advertises its listen URLs by default.
-  const isFound = (environment['ETCD_DISCOVERY'] ?? '') !== '';
-  const told = environment[name] ?? (isFound ? environment['ETCD_LISTEN_CLIENT_URLS'] : undefined);
-  if (door === undefined || told === undefined) return { ...environment };
-  return { ...environment, [name]: told.replaceAll(`http://${address}:`, `http://${door}:`) };
+  const usesDiscovery = (environment['ETCD_DISCOVERY'] ?? '') !== '';
+  const advertisedUrls =
+    environment[name] ?? (usesDiscovery ? environment['ETCD_LISTEN_CLIENT_URLS'] : undefined);
+  if (proxyAddress === undefined || advertisedUrls === undefined) return { ...environment };
+  return {
+    ...environment,
+    [name]: advertisedUrls.replaceAll(`http://${address}:`, `http://${proxyAddress}:`),
+  };
 }
 
 /**
  * Maps the flags of one of Corral's servers, which run on the host. Each flag is mapped like the
  * environment variable of the same name.
  */
-export function mapFlags(words: readonly string[], node: Place, folder = node.root): string[] {
+export function mapFlags(
+  args: readonly string[],
+  location: NodeLocation,
+  cwd = location.root,
+): string[] {
   const mapValue = (flag: string, value: string): string => {
     const name = `ETCD_${flag.replace(/^--?/, '').replaceAll('-', '_').toUpperCase()}`;
-    return mapEnvironment({ [name]: value }, node, folder)[name] ?? value;
+    return mapEnvironment({ [name]: value }, location, cwd)[name] ?? value;
   };
-  return words.map((word, index) => {
-    const [, flag, value] = /^(--?[\w-]+)=(.*)$/s.exec(word) ?? [];
+  return args.map((arg, index) => {
+    const [, flag, value] = /^(--?[\w-]+)=(.*)$/s.exec(arg) ?? [];
     if (flag !== undefined && value !== undefined) return `${flag}=${mapValue(flag, value)}`;
-    const before = words[index - 1] ?? '';
-    return /^--?[\w-]+$/.test(before) ? mapValue(before, word) : word;
+    const previousArg = args[index - 1] ?? '';
+    return /^--?[\w-]+$/.test(previousArg) ? mapValue(previousArg, arg) : arg;
   });
 }
 
@@ -136,40 +144,40 @@ export function mapFlags(words: readonly string[], node: Place, folder = node.ro
  * URLs.
  */
 export function withDefaults(
-  words: readonly string[],
+  args: readonly string[],
   path: string,
   environment: Readonly<Record<string, string>>,
 ): readonly string[] {
-  const told = (flag: string, prefix = 'ETCD'): string => {
-    const at = words.findLastIndex((word) => /^--?([\w-]+)/.exec(word)?.[1] === flag);
-    const [, value = at < 0 ? '' : words[at + 1]] = (words[at] ?? '').split(/=(.*)/s);
+  const getSetting = (flag: string, prefix = 'ETCD'): string => {
+    const index = args.findLastIndex((arg) => /^--?([\w-]+)/.exec(arg)?.[1] === flag);
+    const [, value = index < 0 ? '' : args[index + 1]] = (args[index] ?? '').split(/=(.*)/s);
     return value || (environment[`${prefix}_${flag.toUpperCase().replaceAll('-', '_')}`] ?? '');
   };
   if (basename(path) !== 'etcd2') {
-    const isTold = told('data-dir', 'DISC') !== '';
-    return isTold ? words : [...words, '--data-dir', 'discovery.data'];
+    const hasDataDir = getSetting('data-dir', 'DISC') !== '';
+    return hasDataDir ? args : [...args, '--data-dir', 'discovery.data'];
   }
-  const name = told('name') || 'default';
-  const clients = 'http://localhost:2379,http://localhost:4001';
-  const peers = ['http://localhost:2380', 'http://localhost:7001'];
-  const usual: string[] = [];
+  const name = getSetting('name') || 'default';
+  const clientUrls = 'http://localhost:2379,http://localhost:4001';
+  const peerUrls = ['http://localhost:2380', 'http://localhost:7001'];
+  const defaultFlags: string[] = [];
   /** Adds a group of defaults that depend on each other, unless one of them is already set. */
-  const fill = (values: Readonly<Record<string, string>>): void => {
-    if (Object.keys(values).some((flag) => told(flag) !== '')) return;
-    for (const [flag, value] of Object.entries(values)) usual.push(`--${flag}`, value);
+  const addDefaults = (values: Readonly<Record<string, string>>): void => {
+    if (Object.keys(values).some((flag) => getSetting(flag) !== '')) return;
+    for (const [flag, value] of Object.entries(values)) defaultFlags.push(`--${flag}`, value);
   };
-  fill({ 'data-dir': `${name}.etcd` });
-  fill({ 'listen-client-urls': clients, 'advertise-client-urls': clients });
-  const isProxy = !['', 'off'].includes(told('proxy'));
-  const meets = told('discovery') !== '' || told('discovery-srv') !== '';
-  if (!isProxy && !meets) {
-    fill({
-      'listen-peer-urls': peers.join(),
-      'initial-advertise-peer-urls': peers.join(),
-      'initial-cluster': peers.map((url) => `${name}=${url}`).join(),
+  addDefaults({ 'data-dir': `${name}.etcd` });
+  addDefaults({ 'listen-client-urls': clientUrls, 'advertise-client-urls': clientUrls });
+  const isProxy = !['', 'off'].includes(getSetting('proxy'));
+  const usesDiscovery = getSetting('discovery') !== '' || getSetting('discovery-srv') !== '';
+  if (!isProxy && !usesDiscovery) {
+    addDefaults({
+      'listen-peer-urls': peerUrls.join(),
+      'initial-advertise-peer-urls': peerUrls.join(),
+      'initial-cluster': peerUrls.map((url) => `${name}=${url}`).join(),
     });
   }
-  return [...words, ...usual];
+  return [...args, ...defaultFlags];
 }
 
 /**
@@ -199,7 +207,7 @@ export function codeNotRun(
     );
 }
 
-const servers = new Set(['etcd2', 'discovery-service']);
+const serverNames = new Set(['etcd2', 'discovery-service']);
 
 /**
  * Whether the command is one of Corral's servers. They hold a pipe to the daemon, so they run on
@@ -209,9 +217,9 @@ export function isServer(
   path: string,
   root: string,
   programs: OwnPrograms,
-  words: readonly string[] = [],
+  args: readonly string[] = [],
 ): boolean {
-  return servers.has(basename(path)) && words[0] !== 'backup' && isOwn(path, root, programs);
+  return serverNames.has(basename(path)) && args[0] !== 'backup' && isOwn(path, root, programs);
 }
 
 /** Whether `path` names one of Corral's programs that the node has not replaced with its own file. */
@@ -223,13 +231,14 @@ export function resolveExecutable(
   path: string,
   root: string,
   programs: OwnPrograms,
-  node: string,
+  nodeBinary: string,
 ): { readonly file: string; readonly words: readonly string[] } | undefined {
-  const own = programs[basename(path)];
-  const dev = join(devFolderOf(root), `${basename(path)}.mjs`);
-  if (own !== undefined && existsSync(dev)) return { file: node, words: [dev] };
-  const below = resolveInRoot(root, path);
-  if (existsSync(below)) return { file: below, words: [] };
-  if (own !== undefined) return { file: node, words: [own] };
+  const builtinFile = programs[basename(path)];
+  const devFile = join(devFolderOf(root), `${basename(path)}.mjs`);
+  if (builtinFile !== undefined && existsSync(devFile))
+    return { file: nodeBinary, words: [devFile] };
+  const nodeFile = resolveInRoot(root, path);
+  if (existsSync(nodeFile)) return { file: nodeFile, words: [] };
+  if (builtinFile !== undefined) return { file: nodeBinary, words: [builtinFile] };
   return existsSync(path) ? { file: path, words: [] } : undefined;
 }

@@ -25,8 +25,8 @@ export function controlSocketOf(root: string): string {
 }
 
 /** Returns the path of the cluster's CA certificate, which the nodes trust. */
-export function authorityFileOf(clusterFolder: string): string {
-  return join(clusterFolder, 'ca.pem');
+export function authorityFileOf(clusterDir: string): string {
+  return join(clusterDir, 'ca.pem');
 }
 
 export function nodeEnvironment(options: {
@@ -34,14 +34,17 @@ export function nodeEnvironment(options: {
   readonly node: NodePlan;
   readonly clusterFolder: string;
 }): Record<string, string> {
-  const { plan, node, clusterFolder } = options;
-  const [store] = nodeUrls(node).client;
+  const { plan, node, clusterFolder: clusterDir } = options;
+  const [storeUrl] = nodeUrls(node).client;
   return {
     [dialVariable]: `${plan.number}.${node.number}`,
-    SSL_CERT_FILE: authorityFileOf(clusterFolder),
-    ...(store === undefined
+    SSL_CERT_FILE: authorityFileOf(clusterDir),
+    ...(storeUrl === undefined
       ? {}
-      : { ...withMarkerVariables({ ETCDCTL_ENDPOINTS: store }), FLANNELD_ETCD_ENDPOINTS: store }),
+      : {
+          ...withMarkerVariables({ ETCDCTL_ENDPOINTS: storeUrl }),
+          FLANNELD_ETCD_ENDPOINTS: storeUrl,
+        }),
     ...lockVariables(node),
   };
 }

@@ -8,10 +8,10 @@ import { pathExists, resolveInRoot } from '@corral/units';
  * Returns the host path with which a program in `cwd` opens the node's `path`. A relative path that
  * already resolves to that file is returned unchanged.
  */
-export function pathHere(root: string, folder: string, path: string): string {
-  const inside = path.startsWith('/') ? path : `/${relative(root, folder)}/${path}`;
-  const place = resolveInRoot(root, inside);
-  return resolve(folder, path) === place ? path : place;
+export function pathHere(root: string, cwd: string, path: string): string {
+  const nodePath = path.startsWith('/') ? path : `/${relative(root, cwd)}/${path}`;
+  const hostPath = resolveInRoot(root, nodePath);
+  return resolve(cwd, path) === hostPath ? path : hostPath;
 }
 
 /** Whether the host resolves the symlink to a different file than the node would. */
@@ -26,21 +26,21 @@ export function leadsOut(root: string, link: string): boolean {
  */
 export function findWayOut(
   root: string,
-  place: string,
+  hostPath: string,
   seen = new Set<string>(),
 ): { readonly link: string; readonly to: string } | undefined {
-  if (seen.has(place) || !pathExists(place)) return undefined;
-  seen.add(place);
-  const stats = lstatSync(place);
+  if (seen.has(hostPath) || !pathExists(hostPath)) return undefined;
+  seen.add(hostPath);
+  const stats = lstatSync(hostPath);
   if (stats.isSymbolicLink()) {
-    const link = `/${relative(root, place)}`;
-    if (leadsOut(root, place)) return { link, to: readlinkSync(place) };
+    const link = `/${relative(root, hostPath)}`;
+    if (leadsOut(root, hostPath)) return { link, to: readlinkSync(hostPath) };
     return findWayOut(root, resolveInRoot(root, link), seen);
   }
   if (!stats.isDirectory()) return undefined;
-  for (const name of readdirSync(place)) {
-    const found = findWayOut(root, join(place, name), seen);
-    if (found !== undefined) return found;
+  for (const name of readdirSync(hostPath)) {
+    const escape = findWayOut(root, join(hostPath, name), seen);
+    if (escape !== undefined) return escape;
   }
   return undefined;
 }

@@ -13,7 +13,7 @@ import { ownPlace } from './places.js';
 /** The PATH of systemd on CoreOS, with the runtime's programs first. */
 export const nodePath = `${ownPlace}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin`;
 
-export type InsideOptions = {
+export type ChrootMappingOptions = {
   readonly root: string;
   readonly programs: OwnPrograms;
   readonly holder: NodeHolder;
@@ -23,31 +23,33 @@ export type InsideOptions = {
   mapUrls(environment: Readonly<Record<string, string>>): Record<string, string>;
 };
 
-export function insideMapping(options: InsideOptions): ChrootMapping {
-  const { root, programs, holder, translate } = options;
-  const staysOutside = (path: string, words: readonly string[]): boolean =>
-    isServer(path, root, programs, words) ||
-    (holder.problem !== undefined && mayRunOutside(path, words, root, programs));
-  const problem = (path: string, words: readonly string[]): string | undefined =>
-    holder.problem === undefined || staysOutside(path, words)
+export function insideMapping(options: ChrootMappingOptions): ChrootMapping {
+  const { root, programs, holder: sandbox, translate: substitutions } = options;
+  const runsOnHost = (path: string, args: readonly string[]): boolean =>
+    isServer(path, root, programs, args) ||
+    (sandbox.problem !== undefined && mayRunUnsandboxed(path, args, root, programs));
+  const findProblem = (path: string, args: readonly string[]): string | undefined =>
+    sandbox.problem === undefined || runsOnHost(path, args)
       ? undefined
-      : `it runs ${path}, which needs an isolated root file system: ${holder.problem}`;
+      : `it runs ${path}, which needs an isolated root file system: ${sandbox.problem}`;
   return {
-    runsInside: (path, words) => !staysOutside(path, words),
-    problem,
+    runsInside: (path, args) => !runsOnHost(path, args),
+    problem: findProblem,
     async refusal(lines: readonly ExecLine[]) {
       // If the first argument is a variable or specifier, it may expand to a subcommand that is not
       // a server.
-      const isSure = ({ path, words }: ExecLine): boolean =>
-        isServer(path, root, programs, words) && !/^[$%]/.test(words[0] ?? '');
-      const others = lines.filter((line) => !isSure(line));
-      if (others.length === 0) return undefined;
-      await holder.prepare();
-      return others.map(({ path, words }) => problem(path, words)).find((one) => one !== undefined);
+      const isCertainlyServer = ({ path, words: args }: ExecLine): boolean =>
+        isServer(path, root, programs, args) && !/^[$%]/.test(args[0] ?? '');
+      const sandboxedLines = lines.filter((line) => !isCertainlyServer(line));
+      if (sandboxedLines.length === 0) return undefined;
+      await sandbox.prepare();
+      return sandboxedLines
+        .map(({ path, words: args }) => findProblem(path, args))
+        .find((reason) => reason !== undefined);
     },
     mapEnvironment(environment) {
       const mapped = options.mapUrls(environment);
-      for (const [name, { from, to }] of Object.entries(translate)) {
+      for (const [name, { from, to }] of Object.entries(substitutions)) {
         if (mapped[name] === from) mapped[name] = to;
       }
       return mapped;
@@ -60,37 +62,37 @@ export function insideMapping(options: InsideOptions): ChrootMapping {
  * binaries under the node's root. Scripts are rejected, because they would use the host's
  * interpreter. So is the program that applies cloud-configs, which would modify the host.
  */
-function mayRunOutside(
+function mayRunUnsandboxed(
   path: string,
-  words: readonly string[],
+  args: readonly string[],
   root: string,
   programs: OwnPrograms,
 ): boolean {
-  const place = resolveInRoot(root, path);
-  if (!existsSync(place)) return isOwn(path, root, programs) && isClient(path, words);
-  return isBinary(place);
+  const hostPath = resolveInRoot(root, path);
+  if (!existsSync(hostPath)) return isOwn(path, root, programs) && isSafeClient(path, args);
+  return isElfBinary(hostPath);
 }
 
 /** The etcdctl commands that run programs, or read or write files. */
-const reaching = new Set(['exec-watch', 'backup', 'import']);
+const unsafeEtcdctlCommands = new Set(['exec-watch', 'backup', 'import']);
 
 /**
  * Whether the command is a client that cannot affect the host. It errs on the safe side, and also
  * rejects a key that has the name of an unsafe command.
  */
-function isClient(path: string, words: readonly string[]): boolean {
+function isSafeClient(path: string, args: readonly string[]): boolean {
   const name = basename(path);
   // systemctl and journalctl are safe, because they only talk to the node's control socket.
   return (
     programNamesIn('process nodes').includes(name) ||
-    (name === 'etcdctl' && !words.some((word) => reaching.has(word)))
+    (name === 'etcdctl' && !args.some((arg) => unsafeEtcdctlCommands.has(arg)))
   );
 }
 
-function isBinary(file: string): boolean {
-  const head = Buffer.alloc(4);
+function isElfBinary(file: string): boolean {
+  const magic = Buffer.alloc(4);
   const descriptor = openSync(file, 'r');
-  readSync(descriptor, head, 0, head.length, 0);
+  readSync(descriptor, magic, 0, magic.length, 0);
   closeSync(descriptor);
-  return head.toString('latin1') === '\x7fELF';
+  return magic.toString('latin1') === '\x7fELF';
 }

@@ -13,7 +13,7 @@ import { specOf, upCommand } from '../../../model/make-plan/up-command.js';
 /** The PATH for helper programs. The user's PATH must not take precedence over the system's tools. */
 export const systemPath = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'].join(delimiter);
 
-export type HoldOptions = {
+export type NamespaceOptions = {
   /** `unit` also isolates processes. `person` (for a user's command) isolates only the files and the host name. */
   readonly kind: 'unit' | 'person';
   /**
@@ -37,7 +37,7 @@ export type Holder = {
   readonly ended: Promise<void>;
 };
 
-const flags = {
+const unshareFlags = {
   unit: ['--mount', '--uts', '--ipc', '--pid', '--fork'],
   person: ['--mount', '--uts'],
 } as const;
@@ -53,67 +53,69 @@ export class NoNameSpaces extends ClusterError {
  * Creates the namespaces and runs the script in them. Rejects with `NoNameSpaces` if they are not
  * allowed, or with the script's error if it fails later.
  */
-export async function hold(options: HoldOptions): Promise<Holder> {
-  const { kind, script, words, environment } = options;
+export async function hold(options: NamespaceOptions): Promise<Holder> {
+  const { kind, script, words: args, environment } = options;
   // Wait for the ID mapping between the two unshare calls. Only then is the shell root, which may
   // create the other namespaces.
-  const begin = `echo mapped >&3; read -r go; exec unshare ${flags[kind].join(' ')} sh "$@"`;
-  const child = spawn('unshare', ['--user', 'sh', '-c', begin, 'sh', script, ...words], {
+  const bootstrap = `echo mapped >&3; read -r go; exec unshare ${unshareFlags[kind].join(' ')} sh "$@"`;
+  const child = spawn('unshare', ['--user', 'sh', '-c', bootstrap, 'sh', script, ...args], {
     env: { ...environment, PATH: systemPath },
     cwd: '/',
     detached: true,
     stdio: ['pipe', 'ignore', 'pipe', 'pipe'],
   });
-  const ended = new Promise<void>((resolve) => {
+  const exited = new Promise<void>((resolve) => {
     child.once('error', () => resolve());
     child.once('exit', () => resolve());
   });
-  const said = { text: '' };
+  const progress = { text: '' };
   try {
-    await readyToEnter(child, said);
+    await waitUntilReady(child, progress);
   } catch (error) {
     child.kill('SIGKILL');
-    throw said.text.includes('given') ? error : new NoNameSpaces(error);
+    throw progress.text.includes('given') ? error : new NoNameSpaces(error);
   }
-  const first = child.pid ?? 0;
-  const pid = kind === 'unit' ? (childOf(first) ?? first) : first;
+  const unsharePid = child.pid ?? 0;
+  const pid = kind === 'unit' ? (childOf(unsharePid) ?? unsharePid) : unsharePid;
   child.unref();
   return {
     pid,
-    enter: ['nsenter', `--target=${pid}`, '--preserve-credentials', ...entered(kind)],
+    enter: ['nsenter', `--target=${pid}`, '--preserve-credentials', ...nsenterFlags(kind)],
     isAlive: () => child.exitCode === null && child.signalCode === null,
     kill() {
-      signal(pid, 'SIGKILL');
+      trySignal(pid, 'SIGKILL');
       // unshare exits after the processes in the namespaces, but not while it is stopped, so resume it.
-      signal(first, 'SIGCONT');
+      trySignal(unsharePid, 'SIGCONT');
     },
-    ended,
+    ended: exited,
   };
 }
 
-function entered(kind: HoldOptions['kind']): readonly string[] {
-  const names = ['--user', '--mount', '--uts'];
-  return kind === 'unit' ? [...names, '--ipc', '--pid', '--no-fork'] : [...names, '--wd'];
+function nsenterFlags(kind: NamespaceOptions['kind']): readonly string[] {
+  const commonFlags = ['--user', '--mount', '--uts'];
+  return kind === 'unit'
+    ? [...commonFlags, '--ipc', '--pid', '--no-fork']
+    : [...commonFlags, '--wd'];
 }
 
 /** Writes the ID mappings once the user namespace exists, and resolves when the script reports `ready`. */
-function readyToEnter(child: ChildProcess, said: { text: string }): Promise<void> {
+function waitUntilReady(child: ChildProcess, progress: { text: string }): Promise<void> {
   const { stdin, stderr, stdio } = child;
-  let problem = '';
+  let stderrTail = '';
   stdin?.on('error', () => undefined);
   stderr?.on('data', (data: Buffer) => {
-    problem = (problem + data.toString()).slice(-2000);
+    stderrTail = (stderrTail + data.toString()).slice(-2000);
   });
   return new Promise((resolve, reject) => {
     child.once('error', reject);
     child.once('close', (code) => {
-      reject(new Error(problem.trim() === '' ? `it exited with ${code}` : problem.trim()));
+      reject(new Error(stderrTail.trim() === '' ? `it exited with ${code}` : stderrTail.trim()));
     });
     stdio[3]?.on('data', (data: Buffer) => {
-      const isMapped = said.text.includes('mapped');
-      said.text += data.toString();
-      if (said.text.includes('ready')) resolve();
-      if (isMapped || !said.text.includes('mapped')) return;
+      const isMapped = progress.text.includes('mapped');
+      progress.text += data.toString();
+      if (progress.text.includes('ready')) resolve();
+      if (isMapped || !progress.text.includes('mapped')) return;
       try {
         mapIds(child.pid ?? 0);
         stdin?.write('go\n');
@@ -129,11 +131,11 @@ function readyToEnter(child: ChildProcess, said: { text: string }): Promise<void
  * to root. (user_namespaces(7))
  */
 function mapIds(pid: number): void {
-  const own = (file: string): string =>
+  const identityMap = (file: string): string =>
     readFileSync(`/proc/self/${file}`, 'utf8').replace(/^ *(\d+) +\d+ +(\d+)$/gm, '$1 $1 $2');
   if (hasManyIds()) {
-    writeFileSync(`/proc/${pid}/uid_map`, own('uid_map'));
-    writeFileSync(`/proc/${pid}/gid_map`, own('gid_map'));
+    writeFileSync(`/proc/${pid}/uid_map`, identityMap('uid_map'));
+    writeFileSync(`/proc/${pid}/gid_map`, identityMap('gid_map'));
     return;
   }
   writeFileSync(`/proc/${pid}/uid_map`, `0 ${process.geteuid?.() ?? 0} 1\n`);
@@ -154,12 +156,12 @@ export function hasManyIds(): boolean {
 /** Returns the first child of a process. Without CONFIG_PROC_CHILDREN it has to scan all processes. (proc(5)) */
 export function childOf(pid: number): number | undefined {
   try {
-    const [first] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ');
-    return first === undefined || first === '' ? undefined : Number(first);
+    const [firstPid] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ');
+    return firstPid === undefined || firstPid === '' ? undefined : Number(firstPid);
   } catch (error) {
     if (systemErrorCode(error) !== 'ENOENT') throw error;
   }
-  const found = readdirSync('/proc').find((name) => {
+  const childPid = readdirSync('/proc').find((name) => {
     if (!/^\d+$/.test(name)) return false;
     try {
       const stat = readFileSync(`/proc/${name}/stat`, 'utf8');
@@ -168,10 +170,10 @@ export function childOf(pid: number): number | undefined {
       return false;
     }
   });
-  return found === undefined ? undefined : Number(found);
+  return childPid === undefined ? undefined : Number(childPid);
 }
 
-function signal(pid: number, name: NodeJS.Signals): void {
+function trySignal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch {
@@ -180,7 +182,7 @@ function signal(pid: number, name: NodeJS.Signals): void {
 }
 
 /** A minimal script that prints the messages that `createNamespaces` waits for. */
-const script = 'echo given >&3; mount -t proc proc /proc; echo ready >&3; exec cat >/dev/null';
+const probeScript = 'echo given >&3; mount -t proc proc /proc; echo ready >&3; exec cat >/dev/null';
 
 /**
  * Checks that namespaces are available. A real etcd needs them to see its node's host names and
@@ -188,15 +190,20 @@ const script = 'echo given >&3; mount -t proc proc /proc; echo ready >&3; exec c
  */
 export async function requireNameSpaces(plan: ClusterPlan): Promise<void> {
   try {
-    const holder = await hold({ kind: 'unit', script: '-c', words: [script], environment: {} });
-    holder.kill();
+    const namespaces = await hold({
+      kind: 'unit',
+      script: '-c',
+      words: [probeScript],
+      environment: {},
+    });
+    namespaces.kill();
   } catch (error) {
     if (!(error instanceof NoNameSpaces)) throw error;
-    const own = upCommand({ ...specOf(plan), store: undefined });
+    const fallbackCommand = upCommand({ ...specOf(plan), store: undefined });
     const message = `a real etcd must run in the namespaces of its node, but ${error.message}`;
     throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
       cause: error,
-      remedies: [`${own}  # uses Corral's etcd, which needs no namespaces`],
+      remedies: [`${fallbackCommand}  # uses Corral's etcd, which needs no namespaces`],
     });
   }
 }
@@ -205,7 +212,7 @@ export async function requireNameSpaces(plan: ClusterPlan): Promise<void> {
 type ReadSetting = (path: string) => string | undefined;
 
 /** The kernel settings that can block namespaces. */
-const refusingSettings = [
+const blockingSysctls = [
   {
     file: '/proc/sys/kernel/apparmor_restrict_unprivileged_userns',
     refuses: '1',
@@ -234,29 +241,29 @@ const refusingSettings = [
  * to allow them. `errorText` is the output of the failed attempt.
  */
 export function whyRefused(
-  problem: string,
+  errorText: string,
   read: ReadSetting = readSetting,
   isRoot = process.geteuid?.() === 0,
 ): string {
-  const missing = /\b(unshare|nsenter|setpriv|setsid|mount|pivot_root)\b.*(ENOENT|not found)/.exec(
-    problem,
-  );
-  if (missing !== null) {
-    return `${missing[1]} was not found on this machine: install util-linux`;
+  const missingTool =
+    /\b(unshare|nsenter|setpriv|setsid|mount|pivot_root)\b.*(ENOENT|not found)/.exec(errorText);
+  if (missingTool !== null) {
+    return `${missingTool[1]} was not found on this machine: install util-linux`;
   }
-  const found = refusingSettings.find(
-    ({ file, refuses, spares }) => read(file) === refuses && !(isRoot && spares === 'root'),
+  const sysctl = blockingSysctls.find(
+    ({ file, refuses: blockingValue, spares: exempt }) =>
+      read(file) === blockingValue && !(isRoot && exempt === 'root'),
   );
-  if (found !== undefined) {
-    const { name, refuses, allows } = found;
-    return `this machine does not allow namespaces (${name}=${refuses}): sudo sysctl -w ${name}=${allows}` satisfies Hint;
+  if (sysctl !== undefined) {
+    const { name, refuses: blockingValue, allows: allowingValue } = sysctl;
+    return `this machine does not allow namespaces (${name}=${blockingValue}): sudo sysctl -w ${name}=${allowingValue}` satisfies Hint;
   }
-  const said = problem.split('\n').at(0) ?? '';
+  const firstLine = errorText.split('\n').at(0) ?? '';
   const isContainer = read('/.dockerenv') !== undefined || read('/run/.containerenv') !== undefined;
-  if (!isContainer) return `this machine does not allow namespaces (${said})`;
+  if (!isContainer) return `this machine does not allow namespaces (${firstLine})`;
   const options = ['seccomp=unconfined', 'apparmor=unconfined', 'systempaths=unconfined'];
-  const cure = options.map((option) => `--security-opt ${option}`).join(' ');
-  return `the container that Corral runs in does not allow namespaces (${said}): start it with ${cure}`;
+  const flagsHint = options.map((option) => `--security-opt ${option}`).join(' ');
+  return `the container that Corral runs in does not allow namespaces (${firstLine}): start it with ${flagsHint}`;
 }
 
 function readSetting(path: string): string | undefined {

@@ -16,7 +16,7 @@ import { refusedCalls, takeRefusal } from './refused-calls.js';
  * host's, reaps orphans, changes the host name on request, and exits when the daemon does. As root
  * it also forbids nested namespaces, in which a program could regain dropped privileges.
  */
-const script = `set -e
+const initScript = `set -e
 for tool in nsenter setpriv setsid; do
   command -v $tool >/dev/null || { echo "$tool: not found" >&2; exit 1; }
 done
@@ -55,7 +55,7 @@ do
 done
 `;
 
-export type NodeHolderOptions = {
+export type NodeSandboxOptions = {
   readonly plan: () => RootPlan;
   /** Marks the sandbox's processes, so that leftovers can be found. */
   readonly environment: Readonly<Record<string, string>>;
@@ -74,25 +74,25 @@ export class Refusals {
 }
 
 export class NodeHolder {
-  readonly #options: NodeHolderOptions;
+  readonly #options: NodeSandboxOptions;
   #starting: Promise<Holder | undefined> | undefined;
-  #holder: Holder | undefined;
+  #namespaces: Holder | undefined;
   /** The reason why this node's root file system could not be created. */
-  #ownProblem: string | undefined;
+  #setupProblem: string | undefined;
 
-  constructor(options: NodeHolderOptions) {
+  constructor(options: NodeSandboxOptions) {
     this.#options = options;
   }
 
   /** The namespace process, or undefined if none is running. */
   get current(): Holder | undefined {
-    return this.#holder?.isAlive() === true ? this.#holder : undefined;
+    return this.#namespaces?.isAlive() === true ? this.#namespaces : undefined;
   }
 
   /** The reason why programs cannot run in the sandbox, if one is known. */
   get problem(): string | undefined {
     if (this.current !== undefined) return undefined;
-    return this.#options.refusals.reason ?? this.#ownProblem;
+    return this.#options.refusals.reason ?? this.#setupProblem;
   }
 
   /** Creates the sandbox if it does not exist. If that fails, `problem` says why. */
@@ -105,53 +105,53 @@ export class NodeHolder {
   }
 
   /** Returns and clears the reason why a shim rejected a call during this invocation of a unit. */
-  takeRefusal(invocation: string): string | undefined {
-    return takeRefusal(this.#options.plan().nodeFolder, invocation);
+  takeRefusal(invocationId: string): string | undefined {
+    return takeRefusal(this.#options.plan().nodeFolder, invocationId);
   }
 
   /** Kills all processes in the sandbox. The next program creates a new one. */
   async end(): Promise<void> {
-    const holder = this.#holder ?? (await this.#starting);
-    this.#holder = undefined;
-    holder?.kill();
-    await holder?.ended;
+    const namespaces = this.#namespaces ?? (await this.#starting);
+    this.#namespaces = undefined;
+    namespaces?.kill();
+    await namespaces?.ended;
   }
 
   async #start(): Promise<Holder | undefined> {
-    const { plan, environment, refusals, overlays = true } = this.#options;
-    const root = plan();
+    const { plan, environment, refusals: namespaceSupport, overlays = true } = this.#options;
+    const rootPlan = plan();
     try {
-      const own = prepareRoot(root);
-      const devices = unitDevices(root.nodeFolder, hasManyIds());
-      const table = readMountTable();
-      const folder = join(root.nodeFolder, 'inside');
-      const lists = {
-        system: systemMounts(root.nodeFolder),
-        needed: [...devices.needed, ...own.needed, refusedCalls(root.nodeFolder)],
-        wanted: [...devices.wanted, ...own.wanted],
+      const rootMounts = prepareRoot(rootPlan);
+      const devices = unitDevices(rootPlan.nodeFolder, hasManyIds());
+      const mountTable = readMountTable();
+      const sandboxDir = join(rootPlan.nodeFolder, 'inside');
+      const fstabs = {
+        system: systemMounts(rootPlan.nodeFolder),
+        needed: [...devices.needed, ...rootMounts.needed, refusedCalls(rootPlan.nodeFolder)],
+        wanted: [...devices.wanted, ...rootMounts.wanted],
       };
-      for (const [name, mounts] of Object.entries(lists)) {
-        writeFileSync(join(folder, name), fstab(mounts, table));
+      for (const [name, mounts] of Object.entries(fstabs)) {
+        writeFileSync(join(sandboxDir, name), fstab(mounts, mountTable));
       }
-      const file = join(folder, 'init');
-      writeFileSync(file, script);
-      this.#holder = await hold({
+      const initFile = join(sandboxDir, 'init');
+      writeFileSync(initFile, initScript);
+      this.#namespaces = await hold({
         kind: 'unit',
-        script: file,
+        script: initFile,
         words: [
-          root.nodeFolder,
-          root.hostname,
+          rootPlan.nodeFolder,
+          rootPlan.hostname,
           hasManyIds() ? 'root' : 'user',
           overlays ? 'overlay' : 'binds',
         ],
         environment,
       });
-      this.#ownProblem = undefined;
-      return this.#holder;
+      this.#setupProblem = undefined;
+      return this.#namespaces;
     } catch (error) {
-      if (error instanceof NoNameSpaces) refusals.reason = error.message;
+      if (error instanceof NoNameSpaces) namespaceSupport.reason = error.message;
       else
-        this.#ownProblem = `cannot create the root file system of this node (${errorMessage(error)})`;
+        this.#setupProblem = `cannot create the root file system of this node (${errorMessage(error)})`;
       return undefined;
     }
   }

@@ -43,50 +43,54 @@ export type RootMounts = {
   readonly wanted: readonly Mount[];
 };
 
-const ownFolders = '/usr /var/log /tmp /home /opt/bin /root /srv /run /mnt /media'.split(' ');
+const nodeDirs = '/usr /var/log /tmp /home /opt/bin /root /srv /run /mnt /media'.split(' ');
 /** Files in the host's /etc that the host's programs read. The node's own versions take precedence. */
-const systemFiles = (
+const hostEtcFiles = (
   'ld.so.cache ld.so.conf ld.so.conf.d alternatives services protocols mime.types ssl/certs ' +
   'ssl/openssl.cnf pki ca-certificates crypto-policies terminfo inputrc bash.bashrc profile ' +
   'login.defs pam.d security'
 ).split(' ');
-const ownMark = '# Written by Corral; without this line the file stays as it is.\n';
+const generatedHeader = '# Written by Corral; without this line the file stays as it is.\n';
 
 /**
  * Creates or updates the node's unmounted files, and returns the mounts for the rest.
  * `programsSubdir` selects a separate directory of programs for callers other than the node's
  * units. Such a caller may be another installation of Corral, whose code is at other paths.
  */
-export function prepareRoot(plan: RootPlan, view = '.'): RootMounts {
+export function prepareRoot(plan: RootPlan, programsSubdir = '.'): RootMounts {
   const root = join(plan.nodeFolder, 'root');
-  const folder = join(plan.nodeFolder, 'inside');
-  const place = (path: string): string => makeFolder(root, path);
-  for (const path of ownFolders) place(path);
-  chmodSync(place('/tmp'), 0o1777);
-  writeFiles(root, plan);
-  const { code, mounts: codeMounts } = layCode(plan, place(ownPlace), folder);
-  mkdirSync(join(folder, 'own', 'bin'), { recursive: true });
-  layPrograms(join(folder, view), insidePrograms(code));
-  writeChanged(join(folder, 'own', 'address'), `${plan.address}\n`);
+  const sandboxDir = join(plan.nodeFolder, 'inside');
+  const ensureDir = (path: string): string => makeFolder(root, path);
+  for (const path of nodeDirs) ensureDir(path);
+  chmodSync(ensureDir('/tmp'), 0o1777);
+  writeEtcFiles(root, plan);
+  const { code: programPaths, mounts: codeMounts } = prepareCodeMounts(
+    plan,
+    ensureDir(ownPlace),
+    sandboxDir,
+  );
+  mkdirSync(join(sandboxDir, 'own', 'bin'), { recursive: true });
+  installPrograms(join(sandboxDir, programsSubdir), insidePrograms(programPaths));
+  writeChanged(join(sandboxDir, 'own', 'address'), `${plan.address}\n`);
   if (existsSync(plan.authorityFile)) {
-    writeChanged(join(folder, 'own', 'ca.pem'), readFileSync(plan.authorityFile, 'utf8'));
+    writeChanged(join(sandboxDir, 'own', 'ca.pem'), readFileSync(plan.authorityFile, 'utf8'));
   }
-  const own = show(join(folder, 'own'), place(ownPlace));
-  const dev = devFolderOf(root);
-  mkdirSync(dev, { recursive: true });
+  const runtimeMount = show(join(sandboxDir, 'own'), ensureDir(ownPlace));
+  const devDir = devFolderOf(root);
+  mkdirSync(devDir, { recursive: true });
   return {
     needed: [
-      own,
-      show(join(folder, view, 'usr', 'bin'), join(place(ownPlace), 'bin')),
-      show(dev, join(place(ownPlace), 'dev')),
+      runtimeMount,
+      show(join(sandboxDir, programsSubdir, 'usr', 'bin'), join(ensureDir(ownPlace), 'bin')),
+      show(devDir, join(ensureDir(ownPlace), 'dev')),
       ...codeMounts,
-      ...layEtcd(plan, folder, root),
+      ...prepareEtcdMount(plan, sandboxDir, root),
     ],
-    wanted: systemFiles.flatMap((path) => borrow(root, path)),
+    wanted: hostEtcFiles.flatMap((path) => mountHostEtcFile(root, path)),
   };
 }
 
-function writeFiles(root: string, plan: RootPlan): void {
+function writeEtcFiles(root: string, plan: RootPlan): void {
   writeHosts(root, plan.hosts);
   writeOwn(root, '/etc/nsswitch.conf', 'passwd: files\ngroup: files\nhosts: files dns\n');
   if (existsSync('/etc/resolv.conf')) {
@@ -97,8 +101,8 @@ function writeFiles(root: string, plan: RootPlan): void {
 
 /** Writes the node's /etc/hosts. Running programs pick up the change. */
 export function writeHosts(root: string, hosts: readonly Host[]): void {
-  const names = hosts.map(({ name, address }) => `${address} ${name}\n`).join('');
-  writeOwn(root, '/etc/hosts', `127.0.0.1 localhost\n::1 localhost\n${names}`);
+  const entries = hosts.map(({ name, address }) => `${address} ${name}\n`).join('');
+  writeOwn(root, '/etc/hosts', `127.0.0.1 localhost\n::1 localhost\n${entries}`);
 }
 
 /**
@@ -106,26 +110,27 @@ export function writeHosts(root: string, hosts: readonly Host[]): void {
  * and is not overwritten.
  */
 export function writeOwn(root: string, path: string, text: string): void {
-  const place = resolveInRoot(root, path);
-  mkdirSync(dirname(place), { recursive: true });
-  if (existsSync(place) && !readFileSync(place, 'utf8').startsWith(ownMark)) return;
-  writeChanged(place, ownMark + text);
+  const hostPath = resolveInRoot(root, path);
+  mkdirSync(dirname(hostPath), { recursive: true });
+  if (existsSync(hostPath) && !readFileSync(hostPath, 'utf8').startsWith(generatedHeader)) return;
+  writeChanged(hostPath, generatedHeader + text);
 }
 
 /** Returns a mount for a file or directory of the host's /etc, unless the node has its own. */
-function borrow(root: string, path: string): readonly Mount[] {
+function mountHostEtcFile(root: string, path: string): readonly Mount[] {
   const from = `/etc/${path}`;
   if (!existsSync(from)) return [];
   const to = resolveInRoot(root, from);
-  const isFolder = statSync(from).isDirectory();
+  const isDirectory = statSync(from).isDirectory();
   if (pathExists(to) && !isEmpty(to)) {
     // If the node has its own certificates, copy in the host's CA bundle so that both are trusted.
     const bundle = 'ca-certificates.crt';
-    const [known, own] = [join(from, bundle), join(to, bundle)];
-    if (path === 'ssl/certs' && existsSync(known) && !pathExists(own)) copyFileSync(known, own);
+    const [hostBundle, nodeBundle] = [join(from, bundle), join(to, bundle)];
+    if (path === 'ssl/certs' && existsSync(hostBundle) && !pathExists(nodeBundle))
+      copyFileSync(hostBundle, nodeBundle);
     return [];
   }
-  if (isFolder) mkdirSync(to, { recursive: true });
+  if (isDirectory) mkdirSync(to, { recursive: true });
   else touch(to);
   return [show(from, to)];
 }
@@ -140,25 +145,25 @@ function isEmpty(path: string): boolean {
  * Writes the programs to usr/bin, and links them from usr/sbin. The links are skipped if the host's
  * /usr/sbin is a symlink, because an overlay directory would hide its contents.
  */
-function layPrograms(folder: string, programs: Readonly<Record<string, string>>): void {
-  writePrograms(join(folder, 'usr', 'bin'), programs);
+function installPrograms(dir: string, programs: Readonly<Record<string, string>>): void {
+  writePrograms(join(dir, 'usr', 'bin'), programs);
   if (!pathExists('/usr/sbin') || lstatSync('/usr/sbin').isSymbolicLink()) return;
-  mkdirSync(join(folder, 'usr', 'sbin'), { recursive: true });
+  mkdirSync(join(dir, 'usr', 'sbin'), { recursive: true });
   for (const name of Object.keys(programs)) {
-    link(`../bin/${name}`, join(folder, 'usr', 'sbin', name));
+    link(`../bin/${name}`, join(dir, 'usr', 'sbin', name));
   }
 }
 
 /** Returns the bind mounts that provide /usr with Corral's programs, for a kernel without overlay file systems. */
-export function systemMounts(nodeFolder: string): readonly Mount[] {
-  const [own, root] = [join(nodeFolder, 'inside'), join(nodeFolder, 'root')];
+export function systemMounts(nodeDir: string): readonly Mount[] {
+  const [sandboxDir, root] = [join(nodeDir, 'inside'), join(nodeDir, 'root')];
   const programs = ['/usr/bin', '/usr/sbin']
-    .filter((folder) => existsSync(own + folder))
-    .flatMap((folder) => readdirSync(own + folder).map((name) => `${folder}/${name}`))
+    .filter((dir) => existsSync(sandboxDir + dir))
+    .flatMap((dir) => readdirSync(sandboxDir + dir).map((name) => `${dir}/${name}`))
     .filter((path) => existsSync(path));
   return [
     show('/usr', join(root, 'usr'), true),
-    ...programs.map((path) => show(own + path, root + path)),
+    ...programs.map((path) => show(sandboxDir + path, root + path)),
   ];
 }
 
@@ -166,46 +171,46 @@ export function systemMounts(nodeFolder: string): readonly Mount[] {
  * Returns the mounts for Corral's programs, the Node.js binary, and the modules that they import.
  * The rest of the installation directory is not exposed.
  */
-function layCode(
+function prepareCodeMounts(
   { programs, nodeBinary }: RootPlan,
-  place: string,
-  folder: string,
+  runtimeDirPath: string,
+  sandboxDir: string,
 ): { readonly code: OwnPrograms; readonly mounts: readonly Mount[] } {
-  const code: Record<string, string> = {};
-  const shown = new Map<string, string>();
+  const programPaths: Record<string, string> = {};
+  const sourcesByPart = new Map<string, string>();
   for (const [name, file] of Object.entries(programs)) {
     // A program without a node_modules directory above it is a self-contained bundle.
-    const modules = modulesAbove(file);
-    const base = modules ?? dirname(dirname(file));
-    const [first = ''] = relative(base, file).split(sep);
-    for (const part of modules === undefined ? [first] : new Set(['node_modules', first])) {
-      shown.set(join('code', part), join(base, part));
+    const modulesRoot = findModulesRoot(file);
+    const base = modulesRoot ?? dirname(dirname(file));
+    const [topDir = ''] = relative(base, file).split(sep);
+    for (const part of modulesRoot === undefined ? [topDir] : new Set(['node_modules', topDir])) {
+      sourcesByPart.set(join('code', part), join(base, part));
     }
-    code[name] = join(ownPlace, 'code', relative(base, file));
+    programPaths[name] = join(ownPlace, 'code', relative(base, file));
   }
-  for (const part of [...shown.keys(), 'dev']) {
-    mkdirSync(join(folder, 'own', part), { recursive: true });
+  for (const part of [...sourcesByPart.keys(), 'dev']) {
+    mkdirSync(join(sandboxDir, 'own', part), { recursive: true });
   }
-  touch(join(folder, 'own', 'node'));
+  touch(join(sandboxDir, 'own', 'node'));
   return {
-    code,
+    code: programPaths,
     mounts: [
-      show(nodeBinary, join(place, 'node')),
-      ...[...shown].map(([part, from]) => show(from, join(place, part))),
+      show(nodeBinary, join(runtimeDirPath, 'node')),
+      ...[...sourcesByPart].map(([part, from]) => show(from, join(runtimeDirPath, part))),
     ],
   };
 }
 
 /** Mounts the etcd binary at a fixed path, because it can be anywhere on the host. */
-function layEtcd({ etcd }: RootPlan, folder: string, root: string): readonly Mount[] {
+function prepareEtcdMount({ etcd }: RootPlan, sandboxDir: string, root: string): readonly Mount[] {
   if (etcd === undefined) return [];
-  touch(join(folder, 'own', relative(ownPlace, etcdInside.process)));
+  touch(join(sandboxDir, 'own', relative(ownPlace, etcdInside.process)));
   return [show(etcd, join(root, etcdInside.process))];
 }
 
-function modulesAbove(file: string): string | undefined {
-  for (let folder = dirname(file); folder !== dirname(folder); folder = dirname(folder)) {
-    if (existsSync(join(folder, 'node_modules', '@corral', 'kit'))) return folder;
+function findModulesRoot(file: string): string | undefined {
+  for (let dir = dirname(file); dir !== dirname(dir); dir = dirname(dir)) {
+    if (existsSync(join(dir, 'node_modules', '@corral', 'kit'))) return dir;
   }
   return undefined;
 }

@@ -14,30 +14,30 @@ import { makeFolder, share } from './places.js';
 import type { RootPlan } from './node-root.js';
 
 /** The directories that the node replaces. All others come from the host, as does the process list. */
-const covered = ['/etc', '/var', '/run', '/opt', '/srv', '/home', '/root', '/tmp'];
+const replacedDirs = ['/etc', '/var', '/run', '/opt', '/srv', '/home', '/root', '/tmp'];
 
 /** The directory of the session's programs, under the node's `inside` directory. */
-const view = 'person';
+const programsSubdir = 'person';
 
 /**
  * Sets up the mounts. The /usr overlay comes last, because it has its own `node` command, which
  * would hide the host binary that an earlier mount uses as its source.
  */
-const script = `set -e
+const setupScript = `set -e
 mount --make-rprivate /
 echo given >&3
 cd "$1"
 hostname "$3" 2>/dev/null || :
 mount --all --fstab "$2.wanted" 2>/dev/null || :
 mount --all --fstab "$2"
-mount -t overlay overlay -o ro,lowerdir=inside/${view}/usr:root/usr:/usr /usr 2>/dev/null || :
+mount -t overlay overlay -o ro,lowerdir=inside/${programsSubdir}/usr:root/usr:/usr /usr 2>/dev/null || :
 cd "$1/root"
 echo ready >&3
 exec 3>&-
 exec cat >/dev/null
 `;
 
-export type Person = {
+export type UserContext = {
   readonly environment: Environment;
   /** Host directories that the program always needs, whatever the user's environment is. */
   readonly folders: readonly string[];
@@ -47,78 +47,87 @@ export type Person = {
  * Whether `program` can be found in the session's sandbox. A program that is only on the host, or
  * missing, is run without the sandbox.
  */
-export function isInView(program: string, nodeFolder: string, person: Person): boolean {
-  const root = join(nodeFolder, 'root');
-  const own = ownFolders(person);
-  const isShown = (path: string): boolean =>
-    !covered.some((folder) => isBelow(path, folder)) || own.some((folder) => isBelow(path, folder));
-  const isThere = (path: string): boolean =>
-    isProgram(resolveInRoot(root, path)) || (isShown(path) && isProgram(path));
-  if (isAbsolute(program)) return isThere(program);
-  if (program.includes('/')) return isProgram(resolve(root, program));
-  const path = (person.environment['PATH'] ?? '').split(':').filter(isAbsolute);
-  return path.some((folder) => isThere(join(folder, program)));
+export function isInView(program: string, nodeDir: string, user: UserContext): boolean {
+  const root = join(nodeDir, 'root');
+  const userDirs = findUserDirs(user);
+  const isVisible = (path: string): boolean =>
+    !replacedDirs.some((dir) => isWithin(path, dir)) || userDirs.some((dir) => isWithin(path, dir));
+  const isAvailable = (path: string): boolean =>
+    isExecutableFile(resolveInRoot(root, path)) || (isVisible(path) && isExecutableFile(path));
+  if (isAbsolute(program)) return isAvailable(program);
+  if (program.includes('/')) return isExecutableFile(resolve(root, program));
+  const searchPath = (user.environment['PATH'] ?? '').split(':').filter(isAbsolute);
+  return searchPath.some((dir) => isAvailable(join(dir, program)));
 }
 
 /** Creates the namespaces for a user's command. Rejects if the host does not allow namespaces. */
-export async function showNode(plan: RootPlan, person: Person): Promise<Holder> {
+export async function showNode(plan: RootPlan, user: UserContext): Promise<Holder> {
   const root = join(plan.nodeFolder, 'root');
-  const prepared = prepareRoot(plan, view);
+  const rootMounts = prepareRoot(plan, programsSubdir);
   const devices = personDevices(plan.nodeFolder);
-  const mounts: Mount[] = [...prepared.needed, ...devices.needed];
-  const own = ownFolders(person);
-  for (const folder of own.filter((one) => !covered.includes(one))) {
-    mounts.push(share(folder, makeFolder(root, folder)));
+  const mounts: Mount[] = [...rootMounts.needed, ...devices.needed];
+  const userDirs = findUserDirs(user);
+  for (const dir of userDirs.filter((candidate) => !replacedDirs.includes(candidate))) {
+    mounts.push(share(dir, makeFolder(root, dir)));
   }
   // Mount the directory that contains the node's root last, because it hides the sources of the
   // other mounts.
-  const tops = covered.filter((folder) => existsSync(folder) && !own.includes(folder));
-  const last = tops.filter((folder) => isBelow(root, folder));
-  for (const folder of [...tops.filter((one) => !last.includes(one)), ...last]) {
-    mounts.push(share(makeFolder(root, folder), folder));
+  const topDirs = replacedDirs.filter((dir) => existsSync(dir) && !userDirs.includes(dir));
+  const nodeAncestors = topDirs.filter((dir) => isWithin(root, dir));
+  for (const dir of [
+    ...topDirs.filter((candidate) => !nodeAncestors.includes(candidate)),
+    ...nodeAncestors,
+  ]) {
+    mounts.push(share(makeFolder(root, dir), dir));
   }
-  const table = readMountTable();
-  const file = join(plan.nodeFolder, 'inside', `person-${process.pid}`);
-  const files = { [file]: mounts, [`${file}.wanted`]: [...prepared.wanted, ...devices.wanted] };
-  for (const [path, list] of Object.entries(files)) writeFileSync(path, fstab(list, table));
-  writeFileSync(`${file}.sh`, script);
+  const mountTable = readMountTable();
+  const fstabFile = join(plan.nodeFolder, 'inside', `person-${process.pid}`);
+  const fstabs = {
+    [fstabFile]: mounts,
+    [`${fstabFile}.wanted`]: [...rootMounts.wanted, ...devices.wanted],
+  };
+  for (const [path, entries] of Object.entries(fstabs))
+    writeFileSync(path, fstab(entries, mountTable));
+  writeFileSync(`${fstabFile}.sh`, setupScript);
   try {
-    const words = [plan.nodeFolder, file, plan.hostname];
-    return await hold({ kind: 'person', script: `${file}.sh`, words, environment: {} });
+    const args = [plan.nodeFolder, fstabFile, plan.hostname];
+    return await hold({ kind: 'person', script: `${fstabFile}.sh`, words: args, environment: {} });
   } finally {
-    for (const path of [...Object.keys(files), `${file}.sh`]) rmSync(path, { force: true });
+    for (const path of [...Object.keys(fstabs), `${fstabFile}.sh`]) rmSync(path, { force: true });
   }
 }
 
 /** Returns the user's directories that must stay visible, omitting those inside another one. */
-function ownFolders({ environment, folders }: Person): readonly string[] {
+function findUserDirs({ environment, folders: directories }: UserContext): readonly string[] {
   const { HOME = '', PWD = '', PATH = '' } = environment;
-  const programs = PATH.split(':')
+  const programDirs = PATH.split(':')
     // The node has its own programs in /opt/bin.
-    .filter((folder) => folder !== '/opt/bin')
+    .filter((dir) => dir !== '/opt/bin')
     // Keep the parent of a bin directory, because an installation needs more than its executables.
-    .map((folder) => (/^[.]?bin$/.test(basename(folder)) ? dirname(folder) : folder));
-  const isFolder = (path: string): boolean =>
+    .map((dir) => (/^[.]?bin$/.test(basename(dir)) ? dirname(dir) : dir));
+  const isDirectory = (path: string): boolean =>
     isAbsolute(path) && existsSync(path) && statSync(path).isDirectory();
-  const found = [HOME, PWD, ...folders, ...programs]
-    .filter(isFolder)
+  const candidates = [HOME, PWD, ...directories, ...programDirs]
+    .filter(isDirectory)
     .map((path) => resolve(path))
     // Keep only paths inside a replaced directory. The one exception is /root itself, if it is the
     // user's home.
-    .filter((path) => (path === HOME && path === '/root') || isBelowAny(path));
-  const all = [...new Set(found)];
-  return all.filter((path) => !all.some((other) => other !== path && isBelow(path, other)));
+    .filter((path) => (path === HOME && path === '/root') || isInsideReplacedDir(path));
+  const uniqueDirs = [...new Set(candidates)];
+  return uniqueDirs.filter(
+    (path) => !uniqueDirs.some((other) => other !== path && isWithin(path, other)),
+  );
 }
 
-function isBelowAny(path: string): boolean {
-  return covered.some((folder) => path !== folder && isBelow(path, folder));
+function isInsideReplacedDir(path: string): boolean {
+  return replacedDirs.some((dir) => path !== dir && isWithin(path, dir));
 }
 
-function isBelow(path: string, folder: string): boolean {
-  return path === folder || path.startsWith(`${folder}/`);
+function isWithin(path: string, dir: string): boolean {
+  return path === dir || path.startsWith(`${dir}/`);
 }
 
-function isProgram(path: string): boolean {
+function isExecutableFile(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
     return statSync(path).isFile();

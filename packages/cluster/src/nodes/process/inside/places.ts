@@ -9,9 +9,9 @@ export const ownPlace = '/run/corral';
 
 /** Creates a directory in a node and returns its host path. Symlinks are resolved within `root`. */
 export function makeFolder(root: string, path: string): string {
-  const place = resolveInRoot(root, path);
-  mkdirSync(place, { recursive: true });
-  return place;
+  const hostPath = resolveInRoot(root, path);
+  mkdirSync(hostPath, { recursive: true });
+  return hostPath;
 }
 
 export function touch(path: string): void {
@@ -24,8 +24,8 @@ export function link(target: string, path: string): void {
 }
 
 /** A read-only bind mount. With `recursive` it includes the mounts under `from`. */
-export function show(from: string, to: string, deep = false): Mount {
-  return { kind: 'bind', from, to, readOnly: true, deep };
+export function show(from: string, to: string, recursive = false): Mount {
+  return { kind: 'bind', from, to, readOnly: true, deep: recursive };
 }
 
 /** A writable bind mount that includes the mounts under `from`. */

@@ -10,7 +10,7 @@ import { ownPlace } from './places.js';
 import { refuse } from './refused-calls.js';
 
 /** The unsupported programs, grouped by the reason. */
-const refused: Readonly<Record<string, readonly string[]>> = {
+const unsupportedPrograms: Readonly<Record<string, readonly string[]>> = {
   'no systemd': [
     'loginctl',
     'localectl',
@@ -36,7 +36,7 @@ const refused: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-const hostname = `#!/bin/sh
+const hostnameShim = `#!/bin/sh
 # The node's own host name; a change is told to the one who may make it.
 case $1 in
   '') cat /proc/sys/kernel/hostname ;;
@@ -60,7 +60,7 @@ case $1 in
 esac
 `;
 
-const hostnamectl = `#!/bin/sh
+const hostnamectlShim = `#!/bin/sh
 ${refuse}
 case $1 in
   set-hostname | hostname)
@@ -70,7 +70,7 @@ case $1 in
 esac
 `;
 
-const timedatectl = `#!/bin/sh
+const timedatectlShim = `#!/bin/sh
 ${refuse}
 zones=/usr/share/zoneinfo
 case $1 in
@@ -88,7 +88,7 @@ esac
  * A systemd-notify(1) shim with which a unit's scripts report their status. The host's version may
  * be missing, or may expect a running systemd.
  */
-const systemdNotify = `#!/usr/bin/perl
+const systemdNotifyShim = `#!/usr/bin/perl
 use Socket;
 my @notes;
 while (defined($_ = shift @ARGV)) {
@@ -113,10 +113,10 @@ send($socket, join("\\n", @notes), 0, pack_sockaddr_un($path)) or die "systemd-n
 `;
 
 /** Provides `nodeShim`, as container nodes do. On the host it may be in a user's home directory. */
-const node = `#!/bin/sh\nexec ${ownPlace}/node "$@"\n`;
+const nodeShim = `#!/bin/sh\nexec ${ownPlace}/node "$@"\n`;
 
-function refusal(name: string, why: string): string {
-  const text = `${name}: process nodes have ${why}; use --runtime docker`;
+function unsupportedShim(name: string, reason: string): string {
+  const text = `${name}: process nodes have ${reason}; use --runtime docker`;
   return `#!/bin/sh\n${refuse}\nrefuse '${text}'\n`;
 }
 
@@ -124,7 +124,7 @@ function refusal(name: string, why: string): string {
  * Returns a wrapper for one of Corral's programs. As for units, code from a working tree takes
  * precedence over the installed code.
  */
-function ownProgram(name: string, file: string): string {
+function builtinWrapper(name: string, file: string): string {
   return `#!/bin/sh
 code=${ownPlace}/dev/${name}.mjs
 [ -e "$code" ] || code='${file.replaceAll("'", `'\\''`)}'
@@ -133,20 +133,20 @@ exec ${ownPlace}/node "$code" "$@"
 }
 
 /** Returns the sandbox's scripts by name. `builtins` holds the paths of Corral's programs inside the sandbox. */
-export function insidePrograms(own: OwnPrograms): Readonly<Record<string, string>> {
+export function insidePrograms(builtins: OwnPrograms): Readonly<Record<string, string>> {
   const programs: Record<string, string> = {
-    hostname,
-    hostnamectl,
-    timedatectl,
-    node,
-    'systemd-notify': systemdNotify,
+    hostname: hostnameShim,
+    hostnamectl: hostnamectlShim,
+    timedatectl: timedatectlShim,
+    node: nodeShim,
+    'systemd-notify': systemdNotifyShim,
     ...powerPrograms('/usr/bin/systemctl'),
   };
-  for (const [why, names] of Object.entries(refused)) {
-    for (const name of names) programs[name] = refusal(name, why);
+  for (const [reason, names] of Object.entries(unsupportedPrograms)) {
+    for (const name of names) programs[name] = unsupportedShim(name, reason);
   }
   // Add these last, so that a program that Corral provides replaces its "unsupported" shim.
-  for (const [name, file] of Object.entries(own)) programs[name] = ownProgram(name, file);
+  for (const [name, file] of Object.entries(builtins)) programs[name] = builtinWrapper(name, file);
   return programs;
 }
 
@@ -159,10 +159,10 @@ export function writeChanged(
   if (!existsSync(path) || readFileSync(path, 'utf8') !== text) write(path, text);
 }
 
-export function writePrograms(folder: string, programs: Readonly<Record<string, string>>): void {
-  mkdirSync(folder, { recursive: true });
+export function writePrograms(dir: string, programs: Readonly<Record<string, string>>): void {
+  mkdirSync(dir, { recursive: true });
   for (const [name, text] of Object.entries(programs)) {
-    writeChanged(join(folder, name), text, writeProgram);
+    writeChanged(join(dir, name), text, writeProgram);
   }
 }
 
@@ -173,10 +173,10 @@ export function writePrograms(folder: string, programs: Readonly<Record<string, 
 export function powerPrograms(systemctl: string): Readonly<Record<string, string>> {
   const file = shellQuote(systemctl);
   return {
-    reboot: atOnce(`${file} reboot`),
-    poweroff: atOnce(`${file} poweroff`),
-    halt: atOnce(`${file} poweroff`),
-    shutdown: shutdown(file),
+    reboot: powerShim(`${file} reboot`),
+    poweroff: powerShim(`${file} poweroff`),
+    halt: powerShim(`${file} poweroff`),
+    shutdown: shutdownShim(file),
   };
 }
 
@@ -184,7 +184,7 @@ export function powerPrograms(systemctl: string): Readonly<Record<string, string
  * Returns a script that runs `command`. It ignores the options that control how a machine prepares
  * for shutdown, because they do not apply to a node.
  */
-function atOnce(command: string): string {
+function powerShim(command: string): string {
   return `#!/bin/sh
 for word; do
   case $word in
@@ -200,7 +200,7 @@ exec ${command}
  * Returns the `shutdown` script. It ignores the arguments after the time, which are the message for
  * logged-in users.
  */
-function shutdown(systemctl: string): string {
+function shutdownShim(systemctl: string): string {
   return `#!/bin/sh
 verb=poweroff
 while [ $# -gt 0 ]; do

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import type { Mount } from '../../../model/home/mounts.js';
 import { makeFolder, ownPlace, share } from './places.js';
 
-const name = 'refused';
+const dirName = 'refused';
 const bytesMax = 400;
 
 /**
@@ -23,7 +23,7 @@ const bytesMax = 400;
  */
 export const refuse = `refuse() {
   echo "$1" >&2
-  { echo "$1" >"${ownPlace}/${name}/$INVOCATION_ID"; } 2>/dev/null
+  { echo "$1" >"${ownPlace}/${dirName}/$INVOCATION_ID"; } 2>/dev/null
   exit 1
 }`;
 
@@ -31,36 +31,36 @@ export const refuse = `refuse() {
  * Creates the directory for rejections and returns its mount. Every user of the node may write to
  * it, but only the supervisor may list it.
  */
-export function refusedCalls(nodeFolder: string): Mount {
-  const folder = join(nodeFolder, 'inside', name);
-  rmSync(folder, { recursive: true, force: true });
-  mkdirSync(folder, { recursive: true });
-  chmodSync(folder, 0o1733);
-  mkdirSync(join(nodeFolder, 'inside', 'own', name), { recursive: true });
-  return share(folder, join(makeFolder(join(nodeFolder, 'root'), ownPlace), name));
+export function refusedCalls(nodeDir: string): Mount {
+  const dir = join(nodeDir, 'inside', dirName);
+  rmSync(dir, { recursive: true, force: true });
+  mkdirSync(dir, { recursive: true });
+  chmodSync(dir, 0o1733);
+  mkdirSync(join(nodeDir, 'inside', 'own', dirName), { recursive: true });
+  return share(dir, join(makeFolder(join(nodeDir, 'root'), ownPlace), dirName));
 }
 
 /**
  * Reads and removes the rejection of an invocation. The file is untrusted, because a unit can put
  * anything there, including a symlink.
  */
-export function takeRefusal(nodeFolder: string, invocation: string): string | undefined {
-  if (invocation === '') return undefined;
-  const path = join(nodeFolder, 'inside', name, invocation);
-  let file: number;
+export function takeRefusal(nodeDir: string, invocationId: string): string | undefined {
+  if (invocationId === '') return undefined;
+  const path = join(nodeDir, 'inside', dirName, invocationId);
+  let fd: number;
   try {
-    file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    fd = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   } catch {
     return undefined;
   }
   try {
-    if (!fstatSync(file).isFile()) return undefined;
+    if (!fstatSync(fd).isFile()) return undefined;
     const buffer = Buffer.alloc(bytesMax);
-    const text = buffer.toString('utf8', 0, readSync(file, buffer, 0, bytesMax, 0));
+    const text = buffer.toString('utf8', 0, readSync(fd, buffer, 0, bytesMax, 0));
     const line = (text.split('\n')[0] ?? '').replace(/\p{Cc}/gu, '?');
     return line === '' ? undefined : line;
   } finally {
-    closeSync(file);
+    closeSync(fd);
     rmSync(path, { recursive: true, force: true });
   }
 }

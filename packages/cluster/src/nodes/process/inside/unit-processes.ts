@@ -33,99 +33,99 @@ const capabilities = (
  * The first shell command in the sandbox. It reports its PID on `pipe`, and then reads and
  * evaluates the script that starts the program or reports why it cannot.
  */
-const entry = (pipe: number): string =>
+const bootstrapScript = (pipe: number): string =>
   `echo "pid $$" >&${pipe}; script=$(cat <&${pipe}); eval "$script"`;
 
-type Inside = {
+type SandboxedProcess = {
   program: NamespacedPid | undefined;
   /** Signals that arrived before the program's PID was known. */
   readonly early: NodeJS.Signals[];
 };
 
 export class UnitProcesses implements ProcessManager {
-  readonly #holder: NodeHolder;
+  readonly #sandbox: NodeHolder;
   readonly #environment: Readonly<Record<string, string>>;
-  readonly #inside = new Map<number, Inside>();
+  readonly #sandboxed = new Map<number, SandboxedProcess>();
 
   /** `environment` is for the waiting wrapper process, and marks it as belonging to the node. */
-  constructor(holder: NodeHolder, environment: Readonly<Record<string, string>>) {
-    this.#holder = holder;
+  constructor(sandbox: NodeHolder, environment: Readonly<Record<string, string>>) {
+    this.#sandbox = sandbox;
     this.#environment = environment;
   }
 
   start(request: ProcessRequest): StartedProcess {
     const { account } = request;
     if (account === undefined) return hostProcessManager.start(request);
-    const holder = this.#holder.current;
-    if (holder === undefined) {
+    const namespaces = this.#sandbox.current;
+    if (namespaces === undefined) {
       // The sandbox was killed. Recreate it for the next start.
-      void this.#holder.prepare();
+      void this.#sandbox.prepare();
       const problem = 'the namespaces of the node no longer exist';
       return {
         pid: undefined,
         exited: Promise.resolve({ code: execFailedExitCode, signal: null, problem }),
       };
     }
-    const [file, ...words] = [
-      ...holder.enter,
+    const [file, ...args] = [
+      ...namespaces.enter,
       'unshare',
       '--fork',
-      ...identity(account),
+      ...switchUserCommand(account),
       'setsid',
       'sh',
       '-c',
-      entry(pipeOf(request)),
+      bootstrapScript(controlPipeFd(request)),
     ];
-    const inside: Inside = { program: undefined, early: [] };
-    const said = { problem: '' };
-    let markBegun = (): void => undefined;
-    const begun = new Promise<void>((resolve) => {
-      markBegun = resolve;
+    const sandboxed: SandboxedProcess = { program: undefined, early: [] };
+    const startup = { problem: '' };
+    let markStarted = (): void => undefined;
+    const programStarted = new Promise<void>((resolve) => {
+      markStarted = resolve;
     });
-    const { setup, ...others } = request;
-    const started = startProcess(
+    const { setup, ...baseRequest } = request;
+    const child = startProcess(
       {
-        ...others,
+        ...baseRequest,
         file,
-        words,
+        words: args,
         argv0: undefined,
         environment: { ...this.#environment, PATH: systemPath },
         workingDirectory: '/',
       },
       (pipe) => {
-        converse(pipe, commandScript(request, setup), {
-          onNumber: (number) => this.#attach(started.pid ?? 0, inside, number),
-          onProblem: (problem) => (said.problem = problem),
-          onRun: markBegun,
+        runHandshake(pipe, commandScript(request, setup), {
+          onNumber: (namespacePid) => this.#attach(child.pid ?? 0, sandboxed, namespacePid),
+          onProblem: (problem) => (startup.problem = problem),
+          onRun: markStarted,
         });
       },
     );
-    if (started.pid !== undefined) this.#inside.set(started.pid, inside);
-    const exited = started.exited.then((exit): ProcessExit => {
-      if (said.problem !== '') return { ...exit, problem: said.problem };
-      const refusal = this.#holder.takeRefusal(request.environment['INVOCATION_ID'] ?? '');
-      return refusal === undefined ? exit : { ...exit, refusal };
+    if (child.pid !== undefined) this.#sandboxed.set(child.pid, sandboxed);
+    const exited = child.exited.then((exit): ProcessExit => {
+      if (startup.problem !== '') return { ...exit, problem: startup.problem };
+      const rejection = this.#sandbox.takeRefusal(request.environment['INVOCATION_ID'] ?? '');
+      return rejection === undefined ? exit : { ...exit, refusal: rejection };
     });
-    return { pid: started.pid, exited, begun };
+    return { pid: child.pid, exited, begun: programStarted };
   }
 
   programOf(pid: number): NamespacedPid | undefined {
-    return this.#inside.get(pid)?.program;
+    return this.#sandboxed.get(pid)?.program;
   }
 
   signalGroup(group: number, signal: NodeJS.Signals): void {
-    this.#send(group, signal, (to) => hostProcessManager.signalGroup(to, signal));
+    this.#send(group, signal, (targetPid) => hostProcessManager.signalGroup(targetPid, signal));
   }
 
   signalProcess(pid: number, signal: NodeJS.Signals): void {
-    this.#send(pid, signal, (to) => hostProcessManager.signalProcess(to, signal));
+    this.#send(pid, signal, (targetPid) => hostProcessManager.signalProcess(targetPid, signal));
   }
 
   isGroupAlive(group: number): boolean {
     const program = this.programOf(group);
     if (hostProcessManager.isGroupAlive(group)) return true;
     if (program !== undefined && hostProcessManager.isGroupAlive(program.pid)) return true;
-    this.#inside.delete(group);
+    this.#sandboxed.delete(group);
     return false;
   }
 
@@ -133,52 +133,52 @@ export class UnitProcesses implements ProcessManager {
     return hostProcessManager.isProcessAlive(pid);
   }
 
-  processesOf(invocation: string): readonly ProcessInfo[] {
-    return hostProcessManager.processesOf?.(invocation) ?? [];
+  processesOf(invocationId: string): readonly ProcessInfo[] {
+    return hostProcessManager.processesOf?.(invocationId) ?? [];
   }
 
-  find(inside: number): ProcessInfo | undefined {
-    const holder = this.#holder.current;
-    return holder === undefined ? undefined : findInSameNamespace(holder.pid, inside);
+  find(namespacePid: number): ProcessInfo | undefined {
+    const namespaces = this.#sandbox.current;
+    return namespaces === undefined ? undefined : findInSameNamespace(namespaces.pid, namespacePid);
   }
 
-  listen(path: string, onNote: (text: string) => void): Promise<NotifySocket> {
-    return hostProcessManager.listen(path, onNote);
+  listen(path: string, onMessage: (text: string) => void): Promise<NotifySocket> {
+    return hostProcessManager.listen(path, onMessage);
   }
 
-  #send(pid: number, signal: NodeJS.Signals, send: (to: number) => void): void {
-    const inside = this.#inside.get(pid);
-    if (inside === undefined) send(pid);
-    else if (inside.program === undefined) inside.early.push(signal);
-    else send(inside.program.pid);
+  #send(pid: number, signal: NodeJS.Signals, send: (targetPid: number) => void): void {
+    const sandboxed = this.#sandboxed.get(pid);
+    if (sandboxed === undefined) send(pid);
+    else if (sandboxed.program === undefined) sandboxed.early.push(signal);
+    else send(sandboxed.program.pid);
   }
 
-  #attach(waiter: number, inside: Inside, number: number): void {
-    const pid = childOf(waiter);
+  #attach(wrapperPid: number, sandboxed: SandboxedProcess, namespacePid: number): void {
+    const pid = childOf(wrapperPid);
     if (pid === undefined) return;
-    inside.program = { pid, inside: number };
-    for (const signal of inside.early) hostProcessManager.signalGroup(pid, signal);
+    sandboxed.program = { pid, inside: namespacePid };
+    for (const signal of sandboxed.early) hostProcessManager.signalGroup(pid, signal);
   }
 }
 
 /** Returns the command prefix that runs a program as the given account. */
-function identity({ name, uid, gid }: Account): readonly string[] {
-  const bounds = ['-all', ...capabilities.map((one) => `+${one}`)].join(',');
-  const bounded = ['setpriv', `--bounding-set=${bounds}`];
+function switchUserCommand({ name, uid, gid }: Account): readonly string[] {
+  const boundingSet = ['-all', ...capabilities.map((capability) => `+${capability}`)].join(',');
+  const dropCapabilities = ['setpriv', `--bounding-set=${boundingSet}`];
   if (hasManyIds()) {
     const groups = name === String(uid) ? '--clear-groups' : '--init-groups';
-    return [...bounded, `--reuid=${uid}`, `--regid=${gid}`, groups];
+    return [...dropCapabilities, `--reuid=${uid}`, `--regid=${gid}`, groups];
   }
   // Only one ID is mapped. A nested user namespace can give it another number.
-  if (uid === 0 && gid === 0) return bounded;
-  return ['sh', '-c', renumber, String(uid), String(gid)];
+  if (uid === 0 && gid === 0) return dropCapabilities;
+  return ['sh', '-c', mapUserScript, String(uid), String(gid)];
 }
 
 /**
  * Runs a command in a user namespace with the given IDs. If it cannot, exits with 217, as systemd
  * does when it cannot switch users.
  */
-const renumber = `if unshare --help | grep -q -e --map-user; then
+const mapUserScript = `if unshare --help | grep -q -e --map-user; then
   gid=$1
   shift
   exec unshare --user --map-user="$0" --map-group="$gid" "$@"
@@ -187,10 +187,10 @@ echo 'User= needs root or a newer util-linux: this unshare has no --map-user' >&
 exit 217`;
 
 /** Variables that are read-only in some shells. */
-const shellOwn = new Set(['UID', 'EUID', 'PPID', 'SHELLOPTS', 'BASHOPTS']);
+const readOnlyShellVariables = new Set(['UID', 'EUID', 'PPID', 'SHELLOPTS', 'BASHOPTS']);
 
 /** Returns the file descriptor of the control pipe, which follows those of the program's sockets. */
-function pipeOf({ sockets = [] }: ProcessRequest): number {
+function controlPipeFd({ sockets = [] }: ProcessRequest): number {
   return 3 + sockets.length;
 }
 
@@ -199,34 +199,34 @@ function pipeOf({ sockets = [] }: ProcessRequest): number {
  * appear in the process list.
  */
 function commandScript(request: ProcessRequest, setup = ''): string {
-  const { file, words, argv0, environment, workingDirectory } = request;
-  const pipe = pipeOf(request);
+  const { file, words: args, argv0, environment, workingDirectory } = request;
+  const pipe = controlPipeFd(request);
   const variables = Object.entries(environment).filter(([name]) => /^[A-Za-z_]\w*$/.test(name));
   const exports = variables
-    .filter(([name]) => !shellOwn.has(name))
+    .filter(([name]) => !readOnlyShellVariables.has(name))
     .map(([name, value]) => `export ${name}=${quote(value)}\n`);
-  const changes = [
+  const envArgs = [
     ...['PWD', 'OLDPWD', 'SHLVL', '_']
       .filter((name) => !(name in environment))
       .map((name) => `-u ${name}`),
     ...variables.flatMap(([name, value]) =>
-      shellOwn.has(name) ? [`${name}=${quote(value)}`] : [],
+      readOnlyShellVariables.has(name) ? [`${name}=${quote(value)}`] : [],
     ),
   ];
   // Without overlay file systems, Corral's programs and shims may exist only in the runtime's own
   // bin directory.
-  const own = /^\/(usr\/)?s?bin\//.test(file) ? `${ownPlace}/bin/${basename(file)}` : file;
-  const renamed = `bash -c 'exec -a "$0" "$@"' ${quote(argv0 ?? '')}`;
+  const fallbackFile = /^\/(usr\/)?s?bin\//.test(file) ? `${ownPlace}/bin/${basename(file)}` : file;
+  const argv0Wrapper = `bash -c 'exec -a "$0" "$@"' ${quote(argv0 ?? '')}`;
   return `fail() { echo "problem $1" >&${pipe}; exit "$2"; }
 cd ${quote(workingDirectory)} || fail ${quote(`${workingDirectory} cannot be entered`)} 200
-set -- ${[file, ...words].map(quote).join(' ')}
-if [ ! -e "$1" ] && [ -e ${quote(own)} ]; then shift; set -- ${quote(own)} "$@"; fi
+set -- ${[file, ...args].map(quote).join(' ')}
+if [ ! -e "$1" ] && [ -e ${quote(fallbackFile)} ]; then shift; set -- ${quote(fallbackFile)} "$@"; fi
 [ -e "$1" ] || fail ${quote(`${file} does not exist on the node`)} ${execFailedExitCode}
 [ -x "$1" ] && [ ! -d "$1" ] || fail ${quote(`${file} is not executable`)} ${execFailedExitCode}
 ${setup}
 echo run >&${pipe}
 exec ${pipe}>&-
-${exports.join('')}exec /usr/bin/env ${changes.join(' ')} ${argv0 === undefined ? '' : renamed} "$@"
+${exports.join('')}exec /usr/bin/env ${envArgs.join(' ')} ${argv0 === undefined ? '' : argv0Wrapper} "$@"
 `;
 }
 
@@ -234,11 +234,11 @@ function quote(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
-function converse(
+function runHandshake(
   pipe: Duplex,
   script: string,
-  on: {
-    readonly onNumber: (number: number) => void;
+  handlers: {
+    readonly onNumber: (namespacePid: number) => void;
     readonly onProblem: (problem: string) => void;
     readonly onRun: () => void;
   },
@@ -250,11 +250,11 @@ function converse(
     const lines = text.split('\n');
     text = lines.pop() ?? '';
     for (const line of lines) {
-      const [word = '', ...rest] = line.split(' ');
-      if (word === 'run') on.onRun();
-      if (word === 'problem') on.onProblem(rest.join(' '));
-      if (word !== 'pid') continue;
-      on.onNumber(Number(rest[0]));
+      const [keyword = '', ...rest] = line.split(' ');
+      if (keyword === 'run') handlers.onRun();
+      if (keyword === 'problem') handlers.onProblem(rest.join(' '));
+      if (keyword !== 'pid') continue;
+      handlers.onNumber(Number(rest[0]));
       pipe.end(script);
     }
   });

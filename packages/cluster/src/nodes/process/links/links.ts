@@ -12,7 +12,7 @@ import { LinkRelay } from './relay.js';
 
 /** The services that nodes connect to. Each has its own relays, because one can be up while the other is down. */
 export type Dialled = 'store' | 'fleet';
-const dialled = ['store', 'fleet'] as const satisfies readonly Dialled[];
+const linkedServices = ['store', 'fleet'] as const satisfies readonly Dialled[];
 
 export class Links {
   readonly #clock: Clock;
@@ -20,47 +20,50 @@ export class Links {
   readonly #relays = new Map<string, LinkRelay>();
   readonly #rules = new Map<string, LinkRule>();
   /** The services that are up and accept connections, keyed by `endpointKey`. */
-  readonly #up = new Set<string>();
+  readonly #upEndpoints = new Set<string>();
   #plan: ClusterPlan;
 
   constructor(options: { readonly plan: ClusterPlan; readonly clock: Clock; readonly prng: Prng }) {
     this.#plan = options.plan;
     this.#clock = options.clock;
     this.#prng = options.prng;
-    this.#create();
+    this.#syncRelays();
   }
 
   /** Updates the relays after nodes were added or removed. */
   async setPlan(plan: ClusterPlan): Promise<void> {
     this.#plan = plan;
-    await Promise.all(this.#create().map((link) => this.#apply(link)));
-    await Promise.all([...this.#up].map((end) => this.#open(end)));
+    await Promise.all(this.#syncRelays().map((link) => this.#applyRules(link)));
+    await Promise.all([...this.#upEndpoints].map((endpoint) => this.#openRelaysTo(endpoint)));
   }
 
   /** Makes the relays to a node's store or fleetd accept connections while it is up, and refuse them otherwise. */
-  async setUp(node: string, what: Dialled, up: boolean): Promise<void> {
-    const end = endOf(node, what);
-    if (up) {
-      this.#up.add(end);
-      await this.#open(end);
+  async setUp(node: string, service: Dialled, isUp: boolean): Promise<void> {
+    const endpoint = endpointKey(node, service);
+    if (isUp) {
+      this.#upEndpoints.add(endpoint);
+      await this.#openRelaysTo(endpoint);
       return;
     }
-    this.#up.delete(end);
-    for (const relay of this.#towards(end)) relay.shut();
+    this.#upEndpoints.delete(endpoint);
+    for (const relay of this.#relaysTo(endpoint)) relay.shut();
   }
 
   /** Sets the rule for the bytes that flow from `from` to `to`, whichever side opened the connection. */
   async setRule(link: LinkName, rule: LinkRule): Promise<void> {
-    if (rule === passRule) this.#rules.delete(nameOf(link));
-    else this.#rules.set(nameOf(link), rule);
-    await this.#apply(link);
-    await this.#apply({ from: link.to, to: link.from });
+    if (rule === passRule) this.#rules.delete(linkKey(link));
+    else this.#rules.set(linkKey(link), rule);
+    await this.#applyRules(link);
+    await this.#applyRules({ from: link.to, to: link.from });
   }
 
   /** Resets all connections between the two nodes, whichever side opened them. */
   reset({ from, to }: LinkName): void {
-    const both = [...this.#of({ from, to }), ...this.#of({ from: to, to: from })];
-    for (const relay of both) relay.reset();
+    const relays = [
+      ...this.#relaysOnLink({ from, to }),
+      ...this.#relaysOnLink({ from: to, to: from }),
+    ];
+    for (const relay of relays) relay.reset();
   }
 
   /**
@@ -68,8 +71,8 @@ export class Links {
    * store, connects in the opposite direction.
    */
   async probe({ from, to }: LinkName): Promise<LinkProbe> {
-    const own = this.#relays.get(keyOf({ from, to }, 'store'));
-    const relay = own ?? this.#relays.get(keyOf({ from: to, to: from }, 'store'));
+    const forwardRelay = this.#relays.get(relayKey({ from, to }, 'store'));
+    const relay = forwardRelay ?? this.#relays.get(relayKey({ from: to, to: from }, 'store'));
     return (await relay?.probe()) ?? 'refused';
   }
 
@@ -78,61 +81,65 @@ export class Links {
   }
 
   /** Creates the missing relays and closes those of removed nodes. Returns the links of the new relays. */
-  #create(): LinkName[] {
-    const made: LinkName[] = [];
-    const wanted = new Set<string>();
-    for (const [source, target, what] of this.#pairs()) {
+  #syncRelays(): LinkName[] {
+    const newLinks: LinkName[] = [];
+    const requiredKeys = new Set<string>();
+    for (const [source, target, service] of this.#listRoutes()) {
       const link = { from: source.name, to: target.name };
-      const key = keyOf(link, what);
-      wanted.add(key);
-      const ports = what === 'store' ? portsOf(nodeUrls(target)) : [fleetReportsPort];
-      const there = this.#relays.get(key);
-      if (there?.serves(ports) === true) continue;
-      there?.close();
-      this.#relays.set(key, this.#relay(source, target, ports));
-      made.push(link);
+      const key = relayKey(link, service);
+      requiredKeys.add(key);
+      const ports = service === 'store' ? portsOf(nodeUrls(target)) : [fleetReportsPort];
+      const existing = this.#relays.get(key);
+      if (existing?.serves(ports) === true) continue;
+      existing?.close();
+      this.#relays.set(key, this.#createRelay(source, target, ports));
+      newLinks.push(link);
     }
     for (const [key, relay] of this.#relays) {
-      if (wanted.has(key)) continue;
+      if (requiredKeys.has(key)) continue;
       relay.close();
       this.#relays.delete(key);
     }
-    return made;
+    return newLinks;
   }
 
   /** Lists each source, target and service that needs a relay. No node connects to a worker's store. */
-  #pairs(): (readonly [source: NodePlan, target: NodePlan, what: Dialled])[] {
+  #listRoutes(): (readonly [source: NodePlan, target: NodePlan, what: Dialled])[] {
     const { nodes } = this.#plan;
     return nodes.flatMap((target) =>
-      dialled
-        .filter((what) => what !== 'store' || target.role !== 'worker')
-        .flatMap((what) =>
+      linkedServices
+        .filter((service) => service !== 'store' || target.role !== 'worker')
+        .flatMap((service) =>
           nodes
             .filter((source) => source.name !== target.name)
-            .map((source) => [source, target, what] as const),
+            .map((source) => [source, target, service] as const),
         ),
     );
   }
 
-  #of(link: LinkName): LinkRelay[] {
-    return dialled.flatMap((what) => this.#relays.get(keyOf(link, what)) ?? []);
+  #relaysOnLink(link: LinkName): LinkRelay[] {
+    return linkedServices.flatMap((service) => this.#relays.get(relayKey(link, service)) ?? []);
   }
 
-  #towards(end: string): LinkRelay[] {
-    return [...this.#relays].filter(([key]) => key.endsWith(`>${end}`)).map(([, relay]) => relay);
+  #relaysTo(endpoint: string): LinkRelay[] {
+    return [...this.#relays]
+      .filter(([key]) => key.endsWith(`>${endpoint}`))
+      .map(([, relay]) => relay);
   }
 
-  async #open(end: string): Promise<void> {
-    await Promise.all(this.#towards(end).map((relay) => relay.open()));
+  async #openRelaysTo(endpoint: string): Promise<void> {
+    await Promise.all(this.#relaysTo(endpoint).map((relay) => relay.open()));
   }
 
-  async #apply({ from, to }: LinkName): Promise<void> {
-    const forward = this.#rules.get(nameOf({ from, to })) ?? passRule;
-    const backward = this.#rules.get(nameOf({ from: to, to: from })) ?? passRule;
-    await Promise.all(this.#of({ from, to }).map((relay) => relay.setRules(forward, backward)));
+  async #applyRules({ from, to }: LinkName): Promise<void> {
+    const forward = this.#rules.get(linkKey({ from, to })) ?? passRule;
+    const backward = this.#rules.get(linkKey({ from: to, to: from })) ?? passRule;
+    await Promise.all(
+      this.#relaysOnLink({ from, to }).map((relay) => relay.setRules(forward, backward)),
+    );
   }
 
-  #relay(source: NodePlan, target: NodePlan, ports: readonly number[]): LinkRelay {
+  #createRelay(source: NodePlan, target: NodePlan, ports: readonly number[]): LinkRelay {
     return new LinkRelay({
       listenHost: linkAddress(this.#plan.number, source.number, target.number),
       targetHost: target.address,
@@ -143,14 +150,14 @@ export class Links {
   }
 }
 
-function nameOf({ from, to }: LinkName): string {
+function linkKey({ from, to }: LinkName): string {
   return `${from}>${to}`;
 }
 
-function endOf(node: string, what: Dialled): string {
-  return `${node} ${what}`;
+function endpointKey(node: string, service: Dialled): string {
+  return `${node} ${service}`;
 }
 
-function keyOf({ from, to }: LinkName, what: Dialled): string {
-  return `${from}>${endOf(to, what)}`;
+function relayKey({ from, to }: LinkName, service: Dialled): string {
+  return `${from}>${endpointKey(to, service)}`;
 }

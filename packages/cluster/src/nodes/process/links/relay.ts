@@ -11,13 +11,13 @@ import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import { RelayedPair } from '../../relay/relayed-pair.js';
 
 /** The minimum wait for a probe's response. A store on the same host responds within a few milliseconds. */
-const silentMs = 150;
+const probeTimeoutMinMs = 150;
 /**
  * A busy store is slower, so a probe through the relay may take this many times as long as a direct
  * request. A paused store never responds, which `directTimeoutMs` covers.
  */
-const linkFactor = 3;
-const directMs = 1_000;
+const relayLatencyFactor = 3;
+const directTimeoutMs = 1_000;
 const versionRequest = 'GET /version HTTP/1.1\r\nHost: probe\r\nConnection: close\r\n\r\n';
 
 export type RelayOptions = {
@@ -30,13 +30,13 @@ export type RelayOptions = {
 
 export class LinkRelay {
   readonly #options: RelayOptions;
-  readonly #pairs = new Set<RelayedPair>();
+  readonly #connections = new Set<RelayedPair>();
   /** Connections that were accepted during a cut. They receive nothing, and are reset when the cut heals. */
-  readonly #silent = new Set<Socket>();
+  readonly #stalledSockets = new Set<Socket>();
   #servers: Server[] = [];
   #forward: LinkRule = passRule;
   #backward: LinkRule = passRule;
-  #up = false;
+  #isTargetUp = false;
 
   constructor(options: RelayOptions) {
     this.#options = options;
@@ -49,34 +49,34 @@ export class LinkRelay {
 
   /** Marks the target as up. Connections are then accepted, unless a rule refuses them. */
   async open(): Promise<void> {
-    this.#up = true;
+    this.#isTargetUp = true;
     await this.#listen();
   }
 
   /** Marks the target as down. Connections are then refused, as they would be without a relay. */
   shut(): void {
-    this.#up = false;
-    this.#close();
+    this.#isTargetUp = false;
+    this.#closeServers();
   }
 
   /** Sets the rules for the bytes from the connecting node (`forward`) and from the target (`backward`). */
   async setRules(forward: LinkRule, backward: LinkRule): Promise<void> {
     this.#forward = forward;
     this.#backward = backward;
-    for (const pair of this.#pairs) pair.setRules(forward, backward);
+    for (const connection of this.#connections) connection.setRules(forward, backward);
     if (!this.#isCut) {
-      for (const socket of this.#silent) resetConnection(socket);
-      this.#silent.clear();
+      for (const socket of this.#stalledSockets) resetConnection(socket);
+      this.#stalledSockets.clear();
     }
-    if (this.#isRefused) this.#close();
-    else if (this.#up) await this.#listen();
+    if (this.#isRefused) this.#closeServers();
+    else if (this.#isTargetUp) await this.#listen();
   }
 
   /** Resets both sides of every connection. */
   reset(): void {
-    for (const pair of this.#pairs) pair.reset();
-    for (const socket of this.#silent) resetConnection(socket);
-    this.#silent.clear();
+    for (const connection of this.#connections) connection.reset();
+    for (const socket of this.#stalledSockets) resetConnection(socket);
+    this.#stalledSockets.clear();
   }
 
   /**
@@ -86,39 +86,42 @@ export class LinkRelay {
   probe(): Promise<LinkProbe> {
     const { listenHost, targetHost, ports, clock } = this.#options;
     const port = ports[0] ?? 0;
-    const begun = clock.now();
+    const startedAt = clock.now();
     return new Promise((resolve) => {
       const sockets = [listenHost, targetHost].map((host) => connect({ host, port }));
-      const end = (result: LinkProbe): void => {
+      const finish = (result: LinkProbe): void => {
         timer.cancel();
         for (const socket of sockets) socket.destroy();
         resolve(result);
       };
       // Use a pause-aware timer, because the relay runs in this process and forwards nothing while
       // the process is paused.
-      const silentAfter = (ms: number): Timer => setPauseAwareTimer(clock, ms, () => end('silent'));
-      let timer = silentAfter(directMs);
-      const onDirect = (): void => {
+      const startTimeout = (ms: number): Timer =>
+        setPauseAwareTimer(clock, ms, () => finish('silent'));
+      let timer = startTimeout(directTimeoutMs);
+      const onDirectResult = (): void => {
         direct?.destroy();
         timer.cancel();
-        timer = silentAfter(Math.max(silentMs, linkFactor * (clock.now() - begun)));
+        timer = startTimeout(
+          Math.max(probeTimeoutMinMs, relayLatencyFactor * (clock.now() - startedAt)),
+        );
       };
-      const [linked, direct] = sockets;
-      linked?.on('error', (error) =>
-        end(systemErrorCode(error) === 'ECONNREFUSED' ? 'refused' : 'silent'),
+      const [relayed, direct] = sockets;
+      relayed?.on('error', (error) =>
+        finish(systemErrorCode(error) === 'ECONNREFUSED' ? 'refused' : 'silent'),
       );
-      linked?.on('end', () => end('silent'));
-      linked?.on('data', () => end('passes'));
-      direct?.once('data', onDirect);
-      direct?.once('error', onDirect);
+      relayed?.on('end', () => finish('silent'));
+      relayed?.on('data', () => finish('passes'));
+      direct?.once('data', onDirectResult);
+      direct?.once('error', onDirectResult);
       for (const socket of sockets) socket.write(versionRequest);
     });
   }
 
   close(): void {
     this.shut();
-    for (const pair of this.#pairs) pair.destroy();
-    for (const socket of this.#silent) socket.destroy();
+    for (const connection of this.#connections) connection.destroy();
+    for (const socket of this.#stalledSockets) socket.destroy();
   }
 
   /** A cut in either direction blocks new connections, because a handshake needs both. */
@@ -133,7 +136,7 @@ export class LinkRelay {
   async #listen(): Promise<void> {
     if (this.#servers.length > 0 || this.#isRefused) return;
     const { listenHost, ports } = this.#options;
-    this.#servers = ports.map((port) => this.#serve(port));
+    this.#servers = ports.map((port) => this.#createServer(port));
     await Promise.all(
       this.#servers.map(
         (server, i) =>
@@ -146,25 +149,25 @@ export class LinkRelay {
           }),
       ),
     ).catch((error: unknown) => {
-      this.#close();
+      this.#closeServers();
       throw error;
     });
   }
 
-  #close(): void {
+  #closeServers(): void {
     for (const server of this.#servers) server.close();
     this.#servers = [];
   }
 
-  #serve(port: number): Server {
+  #createServer(port: number): Server {
     return createServer(
       { allowHalfOpen: true, pauseOnConnect: true, noDelay: true },
       (accepted) => {
         if (this.#isCut) {
           // Behave like a stopped process, which leaves the connection open but never responds.
-          this.#silent.add(accepted);
+          this.#stalledSockets.add(accepted);
           accepted.on('error', () => undefined);
-          accepted.on('close', () => this.#silent.delete(accepted));
+          accepted.on('close', () => this.#stalledSockets.delete(accepted));
           return;
         }
         const { targetHost, clock, prng } = this.#options;
@@ -174,12 +177,12 @@ export class LinkRelay {
         target.once('connect', () => {
           target.removeAllListeners('error');
           accepted.removeAllListeners('error');
-          const pair = new RelayedPair({ accepted, target, clock, prng }, () =>
-            this.#pairs.delete(pair),
+          const connection = new RelayedPair({ accepted, target, clock, prng }, () =>
+            this.#connections.delete(connection),
           );
-          this.#pairs.add(pair);
-          pair.setRules(this.#forward, this.#backward);
-          pair.start();
+          this.#connections.add(connection);
+          connection.setRules(this.#forward, this.#backward);
+          connection.start();
         });
       },
     );

@@ -7,19 +7,19 @@ import type { Clock } from '@corral/kit';
 import type { UnitState } from '@corral/units';
 import { listenersAt } from '../../machine/socket-holder.js';
 
-const lookMs = 20;
+const pollIntervalMs = 20;
 
-export type StoreReachOptions = {
+export type StoreReachabilityOptions = {
   readonly urls: readonly string[];
   readonly clock: Clock;
-  readonly tell: (isReached: boolean) => Promise<void>;
+  readonly tell: (isReachable: boolean) => Promise<void>;
 };
 
 export class StoreReach {
-  readonly #options: StoreReachOptions;
-  #changes = 0;
+  readonly #options: StoreReachabilityOptions;
+  #generation = 0;
 
-  constructor(options: StoreReachOptions) {
+  constructor(options: StoreReachabilityOptions) {
     this.#options = options;
   }
 
@@ -28,21 +28,21 @@ export class StoreReach {
    * without waiting for the store to listen.
    */
   follow(state: UnitState['state']): Promise<void> {
-    this.#changes += 1;
-    const told = this.#options.tell(state === 'active');
-    if (state === 'activating') void this.#tellOnceItListens(this.#changes);
-    return told;
+    this.#generation += 1;
+    const notified = this.#options.tell(state === 'active');
+    if (state === 'activating') void this.#notifyWhenListening(this.#generation);
+    return notified;
   }
 
-  async #tellOnceItListens(change: number): Promise<void> {
-    const { urls, clock, tell } = this.#options;
+  async #notifyWhenListening(generation: number): Promise<void> {
+    const { urls, clock, tell: onChange } = this.#options;
     for (const url of urls) {
-      while (!(await isListenedOn(url))) {
-        await clock.sleep(lookMs);
-        if (change !== this.#changes) return;
+      while (!(await isListening(url))) {
+        await clock.sleep(pollIntervalMs);
+        if (generation !== this.#generation) return;
       }
     }
-    if (change === this.#changes) await tell(true);
+    if (generation === this.#generation) await onChange(true);
   }
 }
 
@@ -51,12 +51,12 @@ export class StoreReach {
  * https it reads /proc anyway, because a TLS server logs an error for a connection that sends
  * nothing.
  */
-function isListenedOn(url: string): boolean | Promise<boolean> {
+function isListening(url: string): boolean | Promise<boolean> {
   const { protocol, hostname, port } = new URL(url);
-  const [host, number] = [unbracketHost(hostname), Number(port)];
-  if (protocol === 'https:') return listenersAt(host, number).size > 0;
+  const [host, portNumber] = [unbracketHost(hostname), Number(port)];
+  if (protocol === 'https:') return listenersAt(host, portNumber).size > 0;
   return new Promise((resolve) => {
-    const socket = connect({ host, port: number });
+    const socket = connect({ host, port: portNumber });
     socket.on('error', () => resolve(false));
     socket.on('connect', () => {
       resolve(true);
