@@ -9,23 +9,23 @@ const { env, stdin, stdout, stderr } = process;
 // Node leaves `isTTY` and `columns` undefined on a stream that is not a terminal, although its
 // types say otherwise.
 type MaybeTerminal = { readonly isTTY?: boolean; readonly columns?: number };
-const [input, output, errors]: readonly MaybeTerminal[] = [stdin, stdout, stderr];
+const [stdinTty, stdoutTty, stderrTty]: readonly MaybeTerminal[] = [stdin, stdout, stderr];
 
 // `bin/corral` sets this variable if it was started with SIGHUP ignored, as by nohup.
 const ignoresHangUp = env['CORRAL_HANGUP'] === 'ignored';
 delete env['CORRAL_HANGUP'];
-const endings = new Endings({ process, ignoresHangUp });
+const interrupts = new Endings({ process, ignoresHangUp });
 
-async function ask(question: string, { isSecret = false } = {}): Promise<string> {
+async function prompt(question: string, { isSecret = false } = {}): Promise<string> {
   const { createInterface } = await import('node:readline/promises');
   const { Writable } = await import('node:stream');
   // readline echoes the input to its output stream, so a muted stream hides a secret.
   const muted = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const how = isSecret ? { output: muted, terminal: true } : { output: stderr };
-  const reader = createInterface({ input: stdin, ...how });
+  const outputOptions = isSecret ? { output: muted, terminal: true } : { output: stderr };
+  const reader = createInterface({ input: stdin, ...outputOptions });
   if (isSecret) stderr.write(question);
   try {
-    return await reader.question(isSecret ? '' : question, { signal: endings.signal });
+    return await reader.question(isSecret ? '' : question, { signal: interrupts.signal });
   } finally {
     reader.close();
     if (isSecret) stderr.write('\n');
@@ -33,7 +33,7 @@ async function ask(question: string, { isSecret = false } = {}): Promise<string>
 }
 
 /** Returns the arguments, or exits with code 2 if their original bytes cannot be recovered. */
-function givenWords(): readonly string[] {
+function readArgsOrExit(): readonly string[] {
   try {
     return readRawArgs();
   } catch (error) {
@@ -43,26 +43,26 @@ function givenWords(): readonly string[] {
 }
 
 async function main(): Promise<void> {
-  const exitCode = await runCommand(givenWords(), {
+  const exitCode = await runCommand(readArgsOrExit(), {
     streams: {
       stdout: (text) => stdout.write(text),
       stderr: (text) => stderr.write(text),
     },
     terminal: describeTerminal(env, {
-      stdoutIsTty: output?.isTTY === true,
-      stderrIsTty: errors?.isTTY === true,
-      columns: output?.columns ?? errors?.columns,
+      stdoutIsTty: stdoutTty?.isTTY === true,
+      stderrIsTty: stderrTty?.isTTY === true,
+      columns: stdoutTty?.columns ?? stderrTty?.columns,
     }),
-    ends: { stdin, stdout, stderr, onSignal: endings.onForeign },
+    ends: { stdin, stdout, stderr, onSignal: interrupts.onForeign },
     folder: process.cwd(),
     environment: env,
     home: stateHome(env),
-    signal: endings.signal,
-    ask: input?.isTTY === true && !isCi(env) ? ask : undefined,
-    onLeave: endings.onLeave,
+    signal: interrupts.signal,
+    ask: stdinTty?.isTTY === true && !isCi(env) ? prompt : undefined,
+    onLeave: interrupts.onLeave,
     hideWords: () => void (process.title = 'corral'),
   });
-  endings.finish(exitCode);
+  interrupts.finish(exitCode);
 }
 
 void main();

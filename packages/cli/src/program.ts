@@ -26,9 +26,9 @@ import { gatherSshOptions } from './words/ssh-words.js';
 import { commandNamed, sortWords } from './words/typed-words.js';
 
 /** Runs one command line and returns the exit code. */
-export async function runCommand(given: readonly string[], context: Context): Promise<number> {
+export async function runCommand(rawArgs: readonly string[], context: Context): Promise<number> {
   let exitCode = 0;
-  let complaint = '';
+  let commanderMessage = '';
   const { width } = context.terminal;
   const program = new Command('corral')
     .description(about)
@@ -41,7 +41,7 @@ export async function runCommand(given: readonly string[], context: Context): Pr
       writeOut: (text) => show(context, text),
       writeErr: (text) => tell(context, text),
       // Capture the message. `handleError` prints it later, with an error ID or as JSON.
-      outputError: (text) => (complaint += text),
+      outputError: (text) => (commanderMessage += text),
       getOutHelpWidth: () => width,
       getErrHelpWidth: () => width,
     })
@@ -62,33 +62,38 @@ export async function runCommand(given: readonly string[], context: Context): Pr
   addExport(program, context);
   addCheck(program, context, exit);
   addCloudConfigs(program, context, exit);
-  const sorted = sortWords(program, given);
-  const words = delimitForeignWords(program, gatherSshOptions(sorted));
-  const { command, path } = commandOf(program, words);
-  let style = { ...styleOf(words), help: path };
-  program.hook('preAction', (_program, chosen) => {
-    const { output, verbose } = chosen.opts<{ output?: string; verbose?: boolean }>();
+  const normalizedArgs = sortWords(program, rawArgs);
+  const args = delimitForeignWords(program, gatherSshOptions(normalizedArgs));
+  const { command, path } = findCommand(program, args);
+  let style = { ...guessErrorStyle(args), help: path };
+  program.hook('preAction', (_program, actionCommand) => {
+    const { output, verbose } = actionCommand.opts<{ output?: string; verbose?: boolean }>();
     style = { form: output, verbose: verbose === true, help: path };
   });
   try {
-    await program.parseAsync([...words], { from: 'user' });
+    await program.parseAsync([...args], { from: 'user' });
     return exitCode;
   } catch (error) {
-    const said = complaint.trim().replace(/^error: /, '');
-    const hinted = await withSuggestion(said, command, words, context);
-    return fail(await withMeant(error, path, given), hinted, style, context);
+    const message = commanderMessage.trim().replace(/^error: /, '');
+    const messageWithHint = await withSuggestion(message, command, args, context);
+    return handleError(
+      await addClusterSuggestions(error, path, rawArgs),
+      messageWithHint,
+      style,
+      context,
+    );
   }
 }
 
 /** Returns the subcommand that `args` select, and its path, such as `check run`. */
-function commandOf(
+function findCommand(
   program: Command,
-  words: readonly string[],
+  args: readonly string[],
 ): { readonly command: Command; readonly path: string } {
   let command = program;
   const path: string[] = [];
-  for (const word of words.filter((one) => !one.startsWith('-'))) {
-    const next = commandNamed(command, word);
+  for (const arg of args.filter((arg) => !arg.startsWith('-'))) {
+    const next = commandNamed(command, arg);
     if (next === undefined) break;
     command = next;
     path.push(next.name());
@@ -97,51 +102,58 @@ function commandOf(
   return { command, path: path[0] === 'help' ? '' : path.join(' ') };
 }
 
-async function withMeant(error: unknown, path: string, given: readonly string[]): Promise<unknown> {
+async function addClusterSuggestions(
+  error: unknown,
+  path: string,
+  rawArgs: readonly string[],
+): Promise<unknown> {
   if (!(error instanceof ClusterError) || error.code !== 'E_UNKNOWN_CLUSTER') return error;
   const { withMeantCluster } = await import('./words/meant-cluster.js');
-  return withMeantCluster(error, path, given);
+  return withMeantCluster(error, path, rawArgs);
 }
 
 /**
  * Converts a system error about one of Corral's directories into a user-facing error. Other system
  * errors stay unchanged, and are reported as bugs.
  */
-async function withCause(error: unknown, { home }: Context): Promise<unknown> {
+async function translateSystemError(error: unknown, { home }: Context): Promise<unknown> {
   if (systemErrorCode(error) === undefined || error instanceof CommanderError) return error;
   const { asUnfitFolder } = await import('@corral/cluster');
   return asUnfitFolder(error, home);
 }
 
-async function fail(
+async function handleError(
   error: unknown,
-  complaint: string,
+  commanderMessage: string,
   style: ErrorStyle,
   context: Context,
 ): Promise<number> {
   if (context.signal.aborted) return 130;
-  if (error instanceof CommanderError && (error.exitCode === 0 || complaint === '')) {
+  if (error instanceof CommanderError && (error.exitCode === 0 || commanderMessage === '')) {
     return error.exitCode === 0 ? 0 : 2;
   }
   const { UsageError, exitCodeOf, reportError } = await import('./render/error.js');
-  const known =
+  const reportedError =
     error instanceof CommanderError
-      ? new UsageError(complaint, { code: error.code })
-      : await withCause(error, context);
-  await reportError(known, context, style);
-  return exitCodeOf(known);
+      ? new UsageError(commanderMessage, { code: error.code })
+      : await translateSystemError(error, context);
+  await reportError(reportedError, context, style);
+  return exitCodeOf(reportedError);
 }
 
 /**
  * Extracts `-o` and `-v` from the raw arguments, for errors that occur before the options are
  * parsed. Arguments meant for another program are ignored.
  */
-function styleOf(words: readonly string[]): ErrorStyle {
-  const end = words.findIndex((word) => ['--', 'etcdctl', 'fleetctl'].includes(word));
-  const own = end === -1 ? words : words.slice(0, end);
-  const given = own.map((word, i) => {
-    if (/^(-o|--output)$/.test(word)) return own[i + 1];
-    return /^(?:-o=?|--output=)(.+)$/.exec(word)?.[1];
+function guessErrorStyle(args: readonly string[]): ErrorStyle {
+  const end = args.findIndex((arg) => ['--', 'etcdctl', 'fleetctl'].includes(arg));
+  const corralArgs = end === -1 ? args : args.slice(0, end);
+  const formats = corralArgs.map((arg, i) => {
+    if (/^(-o|--output)$/.test(arg)) return corralArgs[i + 1];
+    return /^(?:-o=?|--output=)(.+)$/.exec(arg)?.[1];
   });
-  return { form: given.find((form) => form !== undefined), verbose: own.includes('-v') };
+  return {
+    form: formats.find((format) => format !== undefined),
+    verbose: corralArgs.includes('-v'),
+  };
 }

@@ -9,10 +9,10 @@ import type { Ran } from './run.js';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 120_000 });
 
-const isHere = await hasEngine();
+const hasContainers = await hasEngine();
 
 const home = newHome(afterAll);
-const corral = (...words: readonly string[]): Promise<Ran> => asProcess(words, { home });
+const corral = (...args: readonly string[]): Promise<Ran> => asProcess(args, { home });
 const name = `cli-${process.pid}`;
 const config = `#cloud-config
 coreos:
@@ -40,19 +40,19 @@ async function freePort(): Promise<number> {
 }
 
 beforeAll(async () => {
-  if (!isHere) return;
+  if (!hasContainers) return;
   const file = join(home, 'one.yaml');
   writeFileSync(file, config);
-  const nodes = ['--central', '1', '--workers', '1', '--cloud-config', `central=${file}`];
-  const { code, stderr } = await corral('up', name, '--runtime', 'docker', ...nodes);
+  const nodeArgs = ['--central', '1', '--workers', '1', '--cloud-config', `central=${file}`];
+  const { code, stderr } = await corral('up', name, '--runtime', 'docker', ...nodeArgs);
   expect(code, stderr).toBe(0);
 });
 
 afterAll(async () => {
-  if (isHere) await corral('down', name);
+  if (hasContainers) await corral('down', name);
 });
 
-describe.runIf(isHere)('access to a container node', () => {
+describe.runIf(hasContainers)('access to a container node', () => {
   it('runs commands with exec and passes their exit codes through', async () => {
     const health = await corral('exec', 'leader', '-n', name, '--', 'etcdctl', 'cluster-health');
     const failed = await corral('exec', 'n1', '--', 'sh', '-c', 'echo no >&2; exit 7');
@@ -68,47 +68,47 @@ describe.runIf(isHere)('access to a container node', () => {
 
   it('reads shell commands from stdin without a terminal', async () => {
     const stdin = Buffer.from('echo $CORRAL_NODE_NAME in $PWD; exit 5\n');
-    const ran = await inProcess(['shell', 'n1', '-n', name], { home, stdin });
+    const result = await inProcess(['shell', 'n1', '-n', name], { home, stdin });
 
-    expect([ran.code, ran.stdout]).toEqual([5, 'n1 in /root\n']);
+    expect([result.code, result.stdout]).toEqual([5, 'n1 in /root\n']);
   });
 
   it('logs in over ssh as core repeatedly, without prompting', async () => {
     const first = await corral('ssh', 'n1', '-n', name, '--', 'id', '-un;', 'exit 9');
     const second = await corral('ssh', 'leader', 'sudo -n id -un');
-    const known = readFileSync(join(home, 'clusters', name, 'ssh', 'known_hosts'), 'utf8');
+    const knownHosts = readFileSync(join(home, 'clusters', name, 'ssh', 'known_hosts'), 'utf8');
 
     expect([first.code, first.stdout], first.stderr).toEqual([9, 'core\n']);
     expect([second.code, second.stdout], second.stderr).toEqual([0, 'root\n']);
     expect(first.stderr).toBe('');
-    expect(known).toMatch(new RegExp(`^${name}\\.n1\\.[0-9a-f]{12} ssh-ed25519 `));
+    expect(knownHosts).toMatch(new RegExp(`^${name}\\.n1\\.[0-9a-f]{12} ssh-ed25519 `));
   });
 
   it('passes a port forwarding option through to ssh', async () => {
     const port = await freePort();
     const forward = ['-o', 'ExitOnForwardFailure=yes', '-L', `127.0.0.1:${port}:127.0.0.1:2379`];
-    let answer: Promise<string> | undefined;
-    const words = ['ssh', ...forward, 'n1', '-T', '-n', name, 'echo there; exec sleep 60'];
-    const ran = await asProcess(words, {
+    let versionBody: Promise<string> | undefined;
+    const args = ['ssh', ...forward, 'n1', '-T', '-n', name, 'echo there; exec sleep 60'];
+    const result = await asProcess(args, {
       home,
       onOutput: (text, kill) => {
         if (!text.includes('there')) return;
-        answer = fetch(`http://127.0.0.1:${port}/version`).then((got) => got.text());
-        const end = (): void => kill('SIGTERM');
-        answer.then(end, end);
+        versionBody = fetch(`http://127.0.0.1:${port}/version`).then((response) => response.text());
+        const stop = (): void => kill('SIGTERM');
+        versionBody.then(stop, stop);
       },
     });
 
-    expect(ran.stdout, ran.stderr).toBe('there\n');
-    expect(await answer).toContain('etcdserver');
+    expect(result.stdout, result.stderr).toBe('there\n');
+    expect(await versionBody).toContain('etcdserver');
   });
 
   it('exits with 127 if ssh is not installed on the host', async () => {
     const environment = { PATH: '/nowhere' };
-    const ran = await inProcess(['ssh', 'n1', '-n', name], { home, environment });
+    const result = await inProcess(['ssh', 'n1', '-n', name], { home, environment });
 
-    expect(ran.code).toBe(127);
-    expect(ran.stderr).toMatch(
+    expect(result.code).toBe(127);
+    expect(result.stderr).toMatch(
       /E_PROGRAM_MISSING \(127\) {2}command ssh not found on this machine/,
     );
   });
@@ -123,49 +123,49 @@ describe.runIf(isHere)('access to a container node', () => {
   });
 
   it('unsets DOCKER_HOST for a node without a reachable Docker daemon', async () => {
-    const inside = 'tcp://127.0.0.1:23308';
-    const environment = { DOCKER_HOST: inside, CORRAL_NODE_ENGINE: inside };
-    const ran = await inProcess(['env', 'w1', '-n', name], { home, environment });
+    const nodeDockerHost = 'tcp://127.0.0.1:23308';
+    const environment = { DOCKER_HOST: nodeDockerHost, CORRAL_NODE_ENGINE: nodeDockerHost };
+    const result = await inProcess(['env', 'w1', '-n', name], { home, environment });
 
-    expect(ran.code, ran.stderr).toBe(0);
-    const [own] = /(?<=^export ETCDCTL_ENDPOINTS=)[^,]+(?=,)/.exec(ran.stdout) ?? [];
-    expect(ran.stdout).toContain(`export CORRAL_URL=${own}\n`);
-    expect(ran.stdout).toMatch(/\nunset DOCKER_HOST CORRAL_NODE_ENGINE CORRAL_OUTER_ENGINE\n$/);
+    expect(result.code, result.stderr).toBe(0);
+    const [workerUrl] = /(?<=^export ETCDCTL_ENDPOINTS=)[^,]+(?=,)/.exec(result.stdout) ?? [];
+    expect(result.stdout).toContain(`export CORRAL_URL=${workerUrl}\n`);
+    expect(result.stdout).toMatch(/\nunset DOCKER_HOST CORRAL_NODE_ENGINE CORRAL_OUTER_ENGINE\n$/);
     // There is no warning, because the worker's cloud-config does not mention Docker.
-    expect(ran.stderr).toBe('');
+    expect(result.stderr).toBe('');
   });
 
   it('copies a file to a tmpfs and back, preserving its mode', async () => {
     writeFileSync(join(home, 'tool'), '#!/bin/sh\n', { mode: 0o751 });
 
-    const there = await corral('cp', '-n', name, join(home, 'tool'), 'n1:/run/tool');
-    const back = await corral('cp', '-n', name, 'n1:/run/tool', join(home, 'back'));
+    const upload = await corral('cp', '-n', name, join(home, 'tool'), 'n1:/run/tool');
+    const download = await corral('cp', '-n', name, 'n1:/run/tool', join(home, 'back'));
 
-    expect([there.code, back.code], there.stderr + back.stderr).toEqual([0, 0]);
+    expect([upload.code, download.code], upload.stderr + download.stderr).toEqual([0, 0]);
     expect(statSync(join(home, 'back')).mode & 0o777).toBe(0o751);
   });
 
   it('reads the log of any unit from the journal', async () => {
-    const store = await corral('logs', '-n', name, '--grep', '^\\{');
-    const boot = await corral('logs', '-n', name, 'n1', '--unit', 'corral-node');
-    const none = await corral('logs', '-n', name, 'n1', '--unit', 'nothing');
+    const storeLog = await corral('logs', '-n', name, '--grep', '^\\{');
+    const bootLog = await corral('logs', '-n', name, 'n1', '--unit', 'corral-node');
+    const missingLog = await corral('logs', '-n', name, 'n1', '--unit', 'nothing');
 
-    expect(store.stdout).toMatch(/^n1 {2}\{"time":.*"ready to serve client requests"/m);
-    expect(boot.stdout).toMatch(/^\S+Z systemd\[1\]: Finished corral-node\.service/m);
-    expect([none.code, none.stderr]).toEqual([
+    expect(storeLog.stdout).toMatch(/^n1 {2}\{"time":.*"ready to serve client requests"/m);
+    expect(bootLog.stdout).toMatch(/^\S+Z systemd\[1\]: Finished corral-node\.service/m);
+    expect([missingLog.code, missingLog.stderr]).toEqual([
       1,
       expect.stringMatching(/no log of nothing on n1; units with logs: .*etcd2\.service/),
     ]);
   });
 
   it('follows the log until Ctrl-C', async () => {
-    const ran = await asProcess(['logs', '-f', '-n', name, 'n1'], {
+    const result = await asProcess(['logs', '-f', '-n', name, 'n1'], {
       home,
       onOutput: (text, kill) => {
         if (text.includes('ready to serve')) kill('SIGINT');
       },
     });
 
-    expect(ran.code).toBe(130);
+    expect(result.code).toBe(130);
   });
 });

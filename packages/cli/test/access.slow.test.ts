@@ -14,11 +14,10 @@ vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 const home = newHome(afterAll);
 const environment = { HOME: home };
-const corral = (...words: readonly string[]): Promise<Ran> =>
-  inProcess(words, { home, environment });
+const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home, environment });
 const root = join(home, 'clusters', 'acc', 'nodes', 'n1', 'root');
 
-let booted = '';
+let upOutput = '';
 beforeAll(async () => {
   const { code, stderr, stdout } = await corral(
     'up',
@@ -30,7 +29,7 @@ beforeAll(async () => {
     '--enable-v3',
   );
   expect(code, stderr).toBe(0);
-  booted = stdout;
+  upOutput = stdout;
 });
 
 afterAll(async () => {
@@ -39,9 +38,9 @@ afterAll(async () => {
 
 describe('exec', () => {
   it("finds a node by role and accepts Corral's options before --", async () => {
-    const ran = await corral('exec', 'leader', '-n', 'acc', '--', 'sh', '-c', 'pwd; exit 7');
+    const result = await corral('exec', 'leader', '-n', 'acc', '--', 'sh', '-c', 'pwd; exit 7');
 
-    expect([ran.code, ran.stdout, ran.stderr]).toEqual([7, `${root}\n`, '']);
+    expect([result.code, result.stdout, result.stderr]).toEqual([7, `${root}\n`, '']);
   });
 
   it('exits with 127 if the program does not exist', async () => {
@@ -60,14 +59,14 @@ describe('exec', () => {
 
   it('forwards a signal to the program and returns its exit code', async () => {
     const script = 'trap "echo stopped; exit 9" TERM; echo ready; while :; do sleep 0.05; done';
-    const ran = await asProcess(['exec', 'n1', '--', 'sh', '-c', script], {
+    const result = await asProcess(['exec', 'n1', '--', 'sh', '-c', script], {
       home,
       onOutput: (text, kill) => {
         if (text === 'ready\n') kill('SIGTERM');
       },
     });
 
-    expect([ran.code, ran.stdout]).toEqual([9, 'ready\nstopped\n']);
+    expect([result.code, result.stdout]).toEqual([9, 'ready\nstopped\n']);
   });
 });
 
@@ -77,19 +76,19 @@ it('does not start the program if a signal arrives first', async () => {
     ['exec', 'n1', '--', 'echo', 'ran'],
     ['etcdctl', 'ls'],
   ];
-  for (const words of lines) {
-    const ran = await inProcess(words, { home, environment, signal });
+  for (const args of lines) {
+    const result = await inProcess(args, { home, environment, signal });
 
-    expect([ran.code, ran.stdout]).toEqual([130, '']);
+    expect([result.code, result.stdout]).toEqual([130, '']);
   }
 });
 
 describe('shell', () => {
   it('reads commands from stdin without a terminal', async () => {
     const stdin = Buffer.from('echo $CORRAL_NODE_NAME; exit 5\n');
-    const ran = await inProcess(['shell', 'n1', '-n', 'acc'], { home, environment, stdin });
+    const result = await inProcess(['shell', 'n1', '-n', 'acc'], { home, environment, stdin });
 
-    expect([ran.code, ran.stdout]).toEqual([5, 'n1\n']);
+    expect([result.code, result.stdout]).toEqual([5, 'n1\n']);
   });
 });
 
@@ -106,11 +105,11 @@ describe('ssh', () => {
 
 describe('env', () => {
   it("lists the named node's address first", async () => {
-    const url = async (node: string): Promise<string> => {
+    const clientUrl = async (node: string): Promise<string> => {
       const { nodes } = JSON.parse((await corral('status', '-o', 'json')).stdout) as ClusterStatus;
       return nodes.filter(({ name }) => name === node).flatMap(urlsForClients)[0] ?? '';
     };
-    const [central, worker] = [await url('n1'), await url('w1')];
+    const [central, worker] = [await clientUrl('n1'), await clientUrl('w1')];
 
     const { code, stderr, stdout } = await corral('env', 'w1');
 
@@ -132,37 +131,37 @@ describe('env', () => {
   });
 
   it('keeps the etcdctl command that up suggests working', () => {
-    const [, write = ''] = /^ {2}next {3}corral (etcdctl .*?) {2}/m.exec(booted) ?? [];
-    const [, variables = ''] = /^ {2}env {4}(eval .*?) {2}/m.exec(booted) ?? [];
+    const [, write = ''] = /^ {2}next {3}corral (etcdctl .*?) {2}/m.exec(upOutput) ?? [];
+    const [, variables = ''] = /^ {2}env {4}(eval .*?) {2}/m.exec(upOutput) ?? [];
     const script = `corral() { '${launcher}' "$@"; }; ${variables} && corral ${write}`;
     const env = { ...process.env, CORRAL_HOME: home };
 
-    const ran = spawnSync('sh', ['-c', script], { env, encoding: 'utf8' });
+    const result = spawnSync('sh', ['-c', script], { env, encoding: 'utf8' });
 
-    expect(ran).toMatchObject({ status: 0, stdout: 'OK\n' });
+    expect(result).toMatchObject({ status: 0, stdout: 'OK\n' });
   });
 
   it('adds the nodes to no_proxy if an HTTP proxy is set', async () => {
-    const proxied = {
+    const proxyEnvironment = {
       ...environment,
       http_proxy: 'http://127.0.0.1:1',
       no_proxy: 'localhost,127.0.0.1',
     };
-    const ask =
+    const pythonScript =
       'import os, urllib.request as u; print(u.urlopen(os.environ["CORRAL_URL"] + "/version").status)';
-    const behind = (...words: readonly string[]): Promise<Ran> =>
-      inProcess(words, { home, environment: proxied });
+    const corralWithProxy = (...args: readonly string[]): Promise<Ran> =>
+      inProcess(args, { home, environment: proxyEnvironment });
 
-    const { stdout: variables } = await behind('env');
-    const told = await behind('up', 'acc');
-    const python = spawnSync('sh', ['-c', `${variables}exec python3 -c '${ask}'`], {
-      env: { ...process.env, ...proxied },
+    const { stdout: variables } = await corralWithProxy('env');
+    const up = await corralWithProxy('up', 'acc');
+    const python = spawnSync('sh', ['-c', `${variables}exec python3 -c '${pythonScript}'`], {
+      env: { ...process.env, ...proxyEnvironment },
       encoding: 'utf8',
     });
-    const onNode = await behind('exec', 'n1', '--', 'sh', '-c', 'echo "$no_proxy"');
+    const onNode = await corralWithProxy('exec', 'n1', '--', 'sh', '-c', 'echo "$no_proxy"');
 
     expect(python).toMatchObject({ status: 0, stdout: '200\n' });
-    expect(told.stdout).toContain(
+    expect(up.stdout).toContain(
       '  proxy  http_proxy is set, and no_proxy does not list the nodes; corral env adds them\n',
     );
     expect(onNode.stdout).toMatch(/^localhost,127\.0\.0\.1,127\.\d+\.0\.\d+,/);
@@ -172,39 +171,42 @@ describe('env', () => {
     const names =
       'ETCDCTL_ENDPOINTS ETCDCTL_API CORRAL_NAME CORRAL_URL ETCD_ENDPOINTS ' +
       'CORRAL_DIRECT_ENDPOINTS CORRAL_ETCDCTL_ENDPOINTS';
-    const inside = 'tcp://127.0.0.1:23308';
-    const ours = { DOCKER_HOST: inside, CORRAL_NODE_ENGINE: inside };
-    const before = { ...ours, CORRAL_OUTER_ENGINE: "unix:///it's mine/docker.sock" };
-    const theirs = { DOCKER_HOST: 'tcp://h:1', CORRAL_NODE_ENGINE: inside };
+    const nodeDockerHost = 'tcp://127.0.0.1:23308';
+    const nodeEnvironment = { DOCKER_HOST: nodeDockerHost, CORRAL_NODE_ENGINE: nodeDockerHost };
+    const withOuterHost = {
+      ...nodeEnvironment,
+      CORRAL_OUTER_ENGINE: "unix:///it's mine/docker.sock",
+    };
+    const userEnvironment = { DOCKER_HOST: 'tcp://h:1', CORRAL_NODE_ENGINE: nodeDockerHost };
     const unset = async (environment: Record<string, string>): Promise<string> =>
       (await inProcess(['env', '--unset'], { home, environment })).stdout;
-    const all = `unset ${names} DOCKER_HOST CORRAL_NODE_ENGINE CORRAL_OUTER_ENGINE\n`;
+    const unsetAll = `unset ${names} DOCKER_HOST CORRAL_NODE_ENGINE CORRAL_OUTER_ENGINE\n`;
 
     expect(await unset({})).toBe(`unset ${names}\n`);
-    expect(await unset(ours)).toBe(all);
-    expect(await unset(before)).toBe(
-      `${all}export DOCKER_HOST='unix:///it'\\''s mine/docker.sock'\n`,
+    expect(await unset(nodeEnvironment)).toBe(unsetAll);
+    expect(await unset(withOuterHost)).toBe(
+      `${unsetAll}export DOCKER_HOST='unix:///it'\\''s mine/docker.sock'\n`,
     );
-    expect(await unset(theirs)).toBe(`unset ${names}\n`);
+    expect(await unset(userEnvironment)).toBe(`unset ${names}\n`);
   });
 });
 
 describe('etcdctl', () => {
-  const onV3 = (...words: readonly string[]): Promise<Ran> =>
-    inProcess(words, { home, environment: { ...environment, ETCDCTL_API: '3' } });
+  const corralV3 = (...args: readonly string[]): Promise<Ran> =>
+    inProcess(args, { home, environment: { ...environment, ETCDCTL_API: '3' } });
 
   it('infers the API from the command, even if ETCDCTL_API is set', async () => {
     const lines = ['set /both/a 1', 'put both/b 2', 'ls /both', 'get both/b', 'get --prefix both/'];
-    const ran: (readonly [number | null, string])[] = [];
-    for (const run of [corral, onV3]) {
+    const results: (readonly [number | null, string])[] = [];
+    for (const run of [corral, corralV3]) {
       for (const line of lines) {
         const { code, stdout } = await run('etcdctl', ...line.split(' '));
-        ran.push([code, stdout]);
+        results.push([code, stdout]);
       }
     }
 
-    const answers = ['1\n', 'OK\n', '/both/a\n', 'both/b\n2\n', 'both/b\n2\n'];
-    expect(ran).toEqual([...answers, ...answers].map((answer) => [0, answer]));
+    const outputs = ['1\n', 'OK\n', '/both/a\n', 'both/b\n2\n', 'both/b\n2\n'];
+    expect(results).toEqual([...outputs, ...outputs].map((output) => [0, output]));
   });
 
   it('suggests the v3 command when a v2 listing finds nothing', async () => {
@@ -212,14 +214,14 @@ describe('etcdctl', () => {
 
     const { code, stdout, stderr } = await corral('etcdctl', 'ls', 'colours');
 
-    const inV3 = 'get --prefix --keys-only colours';
+    const v3Command = 'get --prefix --keys-only colours';
     expect([code, stdout]).toEqual([4, '']);
     expect(stderr.split('\n')).toEqual([
       expect.stringMatching(/^Error: {2}100: Key not found /),
-      `corral: that key exists in the v3 API: ETCDCTL_API=3 corral etcdctl -n acc ${inV3}`,
+      `corral: that key exists in the v3 API: ETCDCTL_API=3 corral etcdctl -n acc ${v3Command}`,
       '',
     ]);
-    expect((await onV3('etcdctl', ...inV3.split(' '))).stdout).toMatch(/^colours\/sky\n/);
+    expect((await corralV3('etcdctl', ...v3Command.split(' '))).stdout).toMatch(/^colours\/sky\n/);
   });
 
   it('suggests the v3 key without its leading slash', async () => {
@@ -232,24 +234,28 @@ describe('etcdctl', () => {
 
   it('suggests the v2 command after an empty v3 result on a terminal', async () => {
     await corral('etcdctl', 'set', '/old/key', 'here');
-    const ask = (live: boolean, ...words: readonly string[]): Promise<Ran> => {
-      const given = { home, environment: { ...environment, ETCDCTL_API: '3' }, terminal: { live } };
-      return inProcess(['etcdctl', ...words], given);
+    const etcdctl = (live: boolean, ...args: readonly string[]): Promise<Ran> => {
+      const options = {
+        home,
+        environment: { ...environment, ETCDCTL_API: '3' },
+        terminal: { live },
+      };
+      return inProcess(['etcdctl', ...args], options);
     };
 
-    const said = (line: string): Ran => {
+    const expectedHint = (line: string): Ran => {
       const stderr = `corral: that key exists in the v2 API: ETCDCTL_API=2 corral etcdctl -n acc ${line}\n`;
       return { code: 0, stdout: '', stderr };
     };
-    expect(await ask(true, 'get', 'old/key')).toEqual(said('get /old/key'));
-    expect(await ask(true, 'get', '--prefix', '/old/')).toEqual(said('ls /old'));
-    expect(await ask(false, 'get', '/old/key')).toEqual({ code: 0, stdout: '', stderr: '' });
-    expect(await ask(true, 'get', 'nowhere')).toEqual({ code: 0, stdout: '', stderr: '' });
-    const shown = await inProcess(['etcdctl', 'get', '/old/key'], {
+    expect(await etcdctl(true, 'get', 'old/key')).toEqual(expectedHint('get /old/key'));
+    expect(await etcdctl(true, 'get', '--prefix', '/old/')).toEqual(expectedHint('ls /old'));
+    expect(await etcdctl(false, 'get', '/old/key')).toEqual({ code: 0, stdout: '', stderr: '' });
+    expect(await etcdctl(true, 'get', 'nowhere')).toEqual({ code: 0, stdout: '', stderr: '' });
+    const v2Result = await inProcess(['etcdctl', 'get', '/old/key'], {
       home,
       environment: { ...environment, ETCDCTL_API: '2' },
     });
-    expect(shown.stdout).toBe('here\n');
+    expect(v2Result.stdout).toBe('here\n');
   });
 
   it('adds no hint if the key exists in neither API', async () => {
@@ -270,15 +276,15 @@ describe('cp', () => {
     writeFileSync(join(home, 'tool'), '#!/bin/sh\n', { mode: 0o751 });
     mkdirSync(join(home, 'back'));
 
-    const there = await corral('cp', 'tool', 'n1:/opt-tool');
-    const back = await corral('cp', 'leader:opt-tool', './back/', '-q');
+    const upload = await corral('cp', 'tool', 'n1:/opt-tool');
+    const download = await corral('cp', 'leader:opt-tool', './back/', '-q');
 
-    expect([there.code, back.code], there.stderr + back.stderr).toEqual([0, 0]);
-    expect(there.stdout).toBe('');
-    expect(there.stderr).toContain('copied tool to n1:/opt-tool\n');
+    expect([upload.code, download.code], upload.stderr + download.stderr).toEqual([0, 0]);
+    expect(upload.stdout).toBe('');
+    expect(upload.stderr).toContain('copied tool to n1:/opt-tool\n');
     expect(statSync(join(root, 'opt-tool')).mode & 0o777).toBe(0o751);
     expect(readFileSync(join(home, 'back', 'opt-tool'), 'utf8')).toBe('#!/bin/sh\n');
-    expect(back.stderr).toBe('');
+    expect(download.stderr).toBe('');
   });
 
   it('treats - as a tar archive on stdout or stdin', async () => {
@@ -286,13 +292,13 @@ describe('cp', () => {
     mkdirSync(join(root, 'to'), { recursive: true });
     writeFileSync(join(root, 'from', 'a'), 'a\n');
 
-    const out = await asProcess(['cp', 'n1:/from', '-', '-n', 'acc'], { home });
-    const stdin = Buffer.from(out.stdout, 'latin1');
-    const into = await inProcess(['cp', '-', 'n1:/to'], { home, environment, stdin });
+    const packed = await asProcess(['cp', 'n1:/from', '-', '-n', 'acc'], { home });
+    const stdin = Buffer.from(packed.stdout, 'latin1');
+    const unpacked = await inProcess(['cp', '-', 'n1:/to'], { home, environment, stdin });
 
     const names = spawnSync('tar', ['-t'], { input: stdin, encoding: 'utf8' }).stdout;
     expect(names).toBe('from/\nfrom/a\n');
-    expect(into.code, into.stderr).toBe(0);
+    expect(unpacked.code, unpacked.stderr).toBe(0);
     expect(readFileSync(join(root, 'to', 'from', 'a'), 'utf8')).toBe('a\n');
   });
 
@@ -302,11 +308,11 @@ describe('cp', () => {
     [['cp', 'n1:', 'b'], 2, 'n1:: expected a path after the colon'],
     [['cp', 'n9:/a', 'b'], 3, 'E_UNKNOWN_NODE (3)'],
     [['cp', 'n1:/none', 'b'], 1, 'no such file or directory: n1:/none'],
-  ])('rejects %j', async (words, code, message) => {
-    const ran = await corral(...words);
+  ])('rejects %j', async (args, code, message) => {
+    const result = await corral(...args);
 
-    expect(ran.code).toBe(code);
-    expect(ran.stderr).toContain(message);
+    expect(result.code).toBe(code);
+    expect(result.stderr).toContain(message);
   });
 
   it.each([
@@ -316,37 +322,37 @@ describe('cp', () => {
     ['/a:b', { node: undefined, path: '/a:b' }],
     ['a/b:c', { node: undefined, path: 'a/b:c' }],
     ['plain', { node: undefined, path: 'plain' }],
-  ])('parses %s as %j', (text, place) => {
-    expect(readPlace(text)).toEqual(place);
+  ])('parses %s as %j', (text, operand) => {
+    expect(readPlace(text)).toEqual(operand);
   });
 });
 
 it('rejects exec on a killed node, but still allows cp and logs', async () => {
   await corral('fault', 'kill', 'n1');
 
-  const ran = await corral('exec', 'n1', '-n', 'acc', '--', 'true');
+  const result = await corral('exec', 'n1', '-n', 'acc', '--', 'true');
   const copied = await corral('cp', 'n1:/etc/hostname', '.');
-  const logged = await corral('logs', 'n1', '--grep', 'starting member');
+  const logs = await corral('logs', 'n1', '--grep', 'starting member');
 
-  expect(ran.code).toBe(1);
-  expect(ran.stderr).toMatch(
+  expect(result.code).toBe(1);
+  expect(result.stderr).toMatch(
     /E_FAILED \(1\) {2}n1 is killed: cannot run commands on it\n +fix +corral node start n1 -n acc\n/,
   );
-  expect([copied.code, logged.code], copied.stderr).toEqual([0, 0]);
-  expect(logged.stdout).toContain('starting member');
+  expect([copied.code, logs.code], copied.stderr).toEqual([0, 0]);
+  expect(logs.stdout).toContain('starting member');
 });
 
 it('lets a node stop its own cluster, but not remove it', async () => {
-  const inside = (word: string): Promise<Ran> =>
-    asProcess(['exec', 'w1', '--', launcher, word], { home });
+  const runOnNode = (command: string): Promise<Ran> =>
+    asProcess(['exec', 'w1', '--', launcher, command], { home });
 
-  const removed = await inside('down');
-  const between = await corral('exec', 'w1', '--', 'true');
-  const stopped = await inside('stop');
+  const removed = await runOnNode('down');
+  const execResult = await corral('exec', 'w1', '--', 'true');
+  const stopped = await runOnNode('stop');
 
   expect([removed.code, removed.stdout], removed.stderr).toEqual([1, '']);
   expect(removed.stderr).toContain('run the command on the host, not on the node');
-  expect(between.code, between.stderr).toBe(0);
+  expect(execResult.code, execResult.stderr).toBe(0);
   expect([stopped.code, stopped.stdout], stopped.stderr).toEqual([
     0,
     'stopped acc; to restart it: corral start acc\n',

@@ -11,8 +11,8 @@ vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 const hasContainers = await hasEngine();
 
 const home = newHome(afterAll);
-const folder = join(import.meta.dirname, '../../../examples/architectures');
-const corral = (...words: readonly string[]): Promise<Ran> => inProcess(words, { home });
+const examplesDir = join(import.meta.dirname, '../../../examples/architectures');
+const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home });
 
 afterEach(async () => {
   await corral('down', '--all');
@@ -21,14 +21,21 @@ afterEach(async () => {
 /** Boots one central node, and a worker if `files` has one. */
 async function boot(
   files: { readonly central: string; readonly worker?: string },
-  ...more: readonly string[]
+  ...extraArgs: readonly string[]
 ): Promise<ClusterStatus> {
-  const given = Object.entries(files).flatMap(([role, file]) => [
+  const configArgs = Object.entries(files).flatMap(([role, file]) => [
     '--cloud-config',
-    `${role}=${join(folder, file)}`,
+    `${role}=${join(examplesDir, file)}`,
   ]);
-  const numbers = ['--central', '1', '--workers', files.worker === undefined ? '0' : '1'];
-  const { code, stdout, stderr } = await corral('up', ...numbers, ...given, '-o', 'json', ...more);
+  const sizeArgs = ['--central', '1', '--workers', files.worker === undefined ? '0' : '1'];
+  const { code, stdout, stderr } = await corral(
+    'up',
+    ...sizeArgs,
+    ...configArgs,
+    '-o',
+    'json',
+    ...extraArgs,
+  );
   expect(code, stderr).toBe(0);
   expect(stderr).not.toContain('warning');
   return JSON.parse(stdout) as ClusterStatus;

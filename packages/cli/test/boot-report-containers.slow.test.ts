@@ -8,11 +8,11 @@ import type { Ran } from './run.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
-const isHere = await hasEngine();
+const hasContainers = await hasEngine();
 
 const home = newHome(afterAll);
 const name = `report-${process.pid}`;
-const corral = (...words: readonly string[]): Promise<Ran> => asProcess(words, { home });
+const corral = (...args: readonly string[]): Promise<Ran> => asProcess(args, { home });
 const config = `#cloud-config
 users:
   - name: ada
@@ -46,47 +46,55 @@ coreos:
 `;
 
 afterAll(async () => {
-  if (isHere) await corral('down', name);
+  if (hasContainers) await corral('down', name);
 });
 
-it.runIf(isHere)(
+it.runIf(hasContainers)(
   'reports a partly applied cloud-config, and recreates the cluster as suggested',
   async () => {
     const file = join(home, 'part.yaml');
     writeFileSync(file, config);
-    const size = ['--runtime', 'docker', '--central', '1', '--workers', '0'];
+    const sizeArgs = ['--runtime', 'docker', '--central', '1', '--workers', '0'];
 
-    const up = await corral('up', name, ...size, '--cloud-config', `central=${file}`);
+    const up = await corral('up', name, ...sizeArgs, '--cloud-config', `central=${file}`);
     const status = await corral('status', '-n', name, '-o', 'json');
-    const forget = ['journalctl', '--rotate', '--vacuum-time=1us'];
-    await corral('exec', 'n1', '-n', name, '--', ...forget);
+    const clearJournal = ['journalctl', '--rotate', '--vacuum-time=1us'];
+    await corral('exec', 'n1', '-n', name, '--', ...clearJournal);
     // Simulates journal rotation. Wait for the change, because a node's units are polled at most once
     // a second.
     await vi.waitFor(async () => {
-      const later = await corral('status', '-n', name, '-o', 'json');
-      expect((JSON.parse(later.stdout) as Status).nodes[0]?.warnings).toEqual([
+      const laterStatus = await corral('status', '-n', name, '-o', 'json');
+      expect((JSON.parse(laterStatus.stdout) as Status).nodes[0]?.warnings).toEqual([
         expect.stringContaining('not all of the cloud-config was applied'),
       ]);
     }, 30_000);
-    const other = await corral('up', name, ...size.slice(0, 2), '--central', '2', '--workers', '0');
-    const anew = await corral('up', name, ...size, '--recreate', '--yes');
+    const conflicting = await corral(
+      'up',
+      name,
+      ...sizeArgs.slice(0, 2),
+      '--central',
+      '2',
+      '--workers',
+      '0',
+    );
+    const recreated = await corral('up', name, ...sizeArgs, '--recreate', '--yes');
 
     expect(up.code, up.stderr).toBe(0);
     const [node] = (JSON.parse(status.stdout) as Status).nodes;
-    expect(node?.warnings).toEqual([`${file}:3 creating user 'ada' failed: ${noGroup}`]);
+    expect(node?.warnings).toEqual([`${file}:3 creating user 'ada' failed: ${missingGroupError}`]);
     const units = new Map(node?.units.map((unit) => [unit.name, unit.state]));
     expect(units.get('before.service')).toBe('active');
     expect(units.get('broken.service')).toBe('failed');
     expect(units.get('web@1.service')).toBe('active');
-    const said = `${up.stdout}${up.stderr}`;
-    expect(said).toContain(node?.warnings?.[0]);
-    expect(said).toMatch(/broken\.service {2}failed/);
-    expect(other.stderr).toContain(`corral up ${name} --recreate`);
-    expect(anew.code, anew.stderr).toBe(0);
+    const output = `${up.stdout}${up.stderr}`;
+    expect(output).toContain(node?.warnings?.[0]);
+    expect(output).toMatch(/broken\.service {2}failed/);
+    expect(conflicting.stderr).toContain(`corral up ${name} --recreate`);
+    expect(recreated.code, recreated.stderr).toBe(0);
   },
 );
 
-const noGroup = "useradd: group 'nosuch' does not exist";
+const missingGroupError = "useradd: group 'nosuch' does not exist";
 type Status = {
   readonly nodes: readonly {
     readonly warnings?: readonly string[];

@@ -10,11 +10,11 @@ import type { Ran } from './run.js';
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
 const home = newHome(afterAll);
-const corral = (...words: readonly string[]): Promise<Ran> => inProcess(words, { home });
-const trouble = '"trouble":"waited for health","troubleId":"E_TIMEOUT"';
+const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home });
+const recoveryErrorJson = '"trouble":"waited for health","troubleId":"E_TIMEOUT"';
 /** Limits the request rate to reduce the load on the members. This rate is enough for a verdict. */
-const check = (...words: readonly string[]): Promise<Ran> =>
-  corral('check', 'run', '--rate', '50', '--seed', '5', ...words);
+const check = (...args: readonly string[]): Promise<Ran> =>
+  corral('check', 'run', '--rate', '50', '--seed', '5', ...args);
 
 afterAll(async () => {
   await corral('down', '--all');
@@ -23,8 +23,8 @@ afterAll(async () => {
 describe('check without an existing cluster', () => {
   // The v3 API also enables the watch and lock workloads.
   it('boots a cluster, injects faults, passes and leaves only the results', async () => {
-    const words = ['--api', 'v3', '--faults', 'kill', '--time', '1s'];
-    const { code, stdout, stderr } = await check(...words);
+    const args = ['--api', 'v3', '--faults', 'kill', '--time', '1s'];
+    const { code, stdout, stderr } = await check(...args);
 
     expect(code, stdout + stderr).toBe(0);
     expect(stdout).toMatch(
@@ -62,8 +62,8 @@ describe('check without an existing cluster', () => {
   });
 
   it('reaches the same verdict from the saved history', async () => {
-    const named = await corral('check', 'report', 'corral-check-5/history.ndjson');
-    expect(named.stdout).toContain(' corral-check-5/timeline.html\n');
+    const byFile = await corral('check', 'report', 'corral-check-5/history.ndjson');
+    expect(byFile.stdout).toContain(' corral-check-5/timeline.html\n');
 
     const { code, stdout } = await corral('check', 'report', 'corral-check-5', '-o', 'json');
 
@@ -83,7 +83,7 @@ describe('check without an existing cluster', () => {
 
   it('fails if the cluster did not recover, even with a linearizable history', async () => {
     const file = join(home, 'corral-check-5/history.ndjson');
-    const text = readFileSync(file, 'utf8').replace(/"equalAfterMs":\d+/, trouble);
+    const text = readFileSync(file, 'utf8').replace(/"equalAfterMs":\d+/, recoveryErrorJson);
     writeFileSync(file, text);
     const { code, stdout } = await corral('check', 'report', 'corral-check-5');
 
@@ -102,9 +102,9 @@ describe('check of an existing cluster', () => {
 
   it('fails and names the key if an acknowledged write is lost', async () => {
     const client = await Cluster.attach(home, 'one').client();
-    const out = join(home, 'lossy');
-    const running = check('--workload', 'set', '--faults', 'none', '--time', '2s', '--out', out);
-    const stolen = await vi.waitFor(
+    const outDir = join(home, 'lossy');
+    const running = check('--workload', 'set', '--faults', 'none', '--time', '2s', '--out', outDir);
+    const deletedKey = await vi.waitFor(
       async () => {
         const { node } = await client.keys.get('/corral-check', { recursive: true });
         const key = node.nodes[0]?.nodes[0]?.nodes[0]?.key ?? '';
@@ -118,12 +118,14 @@ describe('check of an existing cluster', () => {
     const report = await corral('check', 'report', 'lossy');
 
     expect(code, stdout).toBe(9);
-    expect(stdout).toMatch(new RegExp(`^FAIL {2}${stolen}: .*\\n acknowledged writes lost +1 of`));
+    expect(stdout).toMatch(
+      new RegExp(`^FAIL {2}${deletedKey}: .*\\n acknowledged writes lost +1 of`),
+    );
     expect(stdout).toMatch(/\n linearizable +no\n/);
     expect(report.code).toBe(9);
     expect(report.stdout.split('\n')[0]).toBe(stdout.split('\n')[0]);
-    expect(readFileSync(join(out, 'timeline.html'), 'utf8')).toContain('Not linearizable');
-    expect(readFileSync(join(out, 'logs/n1.log'), 'utf8')).toContain('leader');
+    expect(readFileSync(join(outDir, 'timeline.html'), 'utf8')).toContain('Not linearizable');
+    expect(readFileSync(join(outDir, 'logs/n1.log'), 'utf8')).toContain('leader');
   });
 
   it('passes the queue workload', async () => {
@@ -149,9 +151,9 @@ describe('check of an existing cluster', () => {
     const url = nodes[0]?.clientUrls[0] ?? '';
     const client = await Cluster.attach(home, 'one').client();
     const before = (await client.keys.get('')).node.nodes.map(({ key }) => key);
-    const words = ['--endpoints', url, '--nemesis', 'echo', '--time', '1s', '--out', 'guest'];
-    const first = await check(...words);
-    const again = await corral(
+    const args = ['--endpoints', url, '--nemesis', 'echo', '--time', '1s', '--out', 'guest'];
+    const first = await check(...args);
+    const repeated = await corral(
       ...(/ reproduce +corral (.*)/.exec(first.stdout)?.[1] ?? '').split(' '),
     );
     const after = (await client.keys.get('')).node.nodes.map(({ key }) => key);
@@ -162,7 +164,7 @@ describe('check of an existing cluster', () => {
       /^writing only under \/corral-check-\w{8}; these keys are deleted/,
     );
     expect(first.stdout).toMatch(/\n faults +nemesis 1, in /);
-    expect(again.code, again.stdout + again.stderr).toBe(0);
+    expect(repeated.code, repeated.stdout + repeated.stderr).toBe(0);
     expect(after).toEqual(before);
     expect(readFileSync(join(home, 'guest/events.ndjson'), 'utf8')).toContain('"text":"start"');
     expect(readFileSync(join(home, 'guest/nemesis.log'), 'utf8')).toMatch(/\nstop\n$/);
@@ -172,8 +174,8 @@ describe('check of an existing cluster', () => {
     [['--endpoints', 'a:1', '--faults', 'kill'], 'cannot inject faults into an external cluster'],
     [['--endpoints', 'a:1', '-n', 'one'], 'this option selects a Corral cluster'],
     [['--nemesis', './break.sh'], 'add --endpoints URL,URL'],
-  ])('rejects the conflicting options %j', async (words, message) => {
-    const { code, stderr } = await check(...words);
+  ])('rejects the conflicting options %j', async (args, message) => {
+    const { code, stderr } = await check(...args);
 
     expect(stderr).toContain(message);
     expect(code).toBe(2);
@@ -210,8 +212,8 @@ describe('check of an existing cluster', () => {
     [['--faults', 'slow'], 8, '"one" has 1 central node, but slow needs at least two'],
     [['--faults', 'drop'], 5, 'fault drop is not available here'],
     [['--out', 'clusters'], 8, 'results need a directory of their own'],
-  ])('rejects %j before injecting any fault', async (words, exitCode, message) => {
-    const { code, stderr } = await check('-n', 'one', ...words);
+  ])('rejects %j before injecting any fault', async (args, exitCode, message) => {
+    const { code, stderr } = await check('-n', 'one', ...args);
 
     expect(stderr).toContain(message);
     expect(stderr).not.toMatch(/^seed /m);

@@ -8,35 +8,35 @@ import type { Ran } from './run.js';
 
 /** Starts the validator, runs `whileServing` once it is ready, and then interrupts it. */
 async function serve(
-  words: readonly string[],
-  { PATH = '/nowhere', meanwhile = () => Promise.resolve() } = {},
+  args: readonly string[],
+  { PATH = '/nowhere', meanwhile: whileServing = () => Promise.resolve() } = {},
 ): Promise<Ran> {
-  const ending = new AbortController();
+  const interrupt = new AbortController();
   let work = Promise.resolve();
-  const ran = await inProcess(['cloud-config', 'serve', '--port', '0', ...words], {
+  const result = await inProcess(['cloud-config', 'serve', '--port', '0', ...args], {
     home: newHome(onTestFinished),
     environment: { PATH, DISPLAY: ':0' },
-    signal: ending.signal,
+    signal: interrupt.signal,
     onStderr: (text) => {
       if (text.includes('press Ctrl-C to stop it'))
-        work = meanwhile().finally(() => ending.abort());
+        work = whileServing().finally(() => interrupt.abort());
     },
   });
   await work;
-  return ran;
+  return result;
 }
 
 it('opens the page in a browser and serves it until Ctrl-C', async () => {
-  const folder = newHome(onTestFinished);
-  const told = join(folder, 'told');
-  const opener = `#!/bin/sh\necho "$1" >'${told}.new' && /bin/mv '${told}.new' '${told}'\n`;
-  writeFileSync(join(folder, 'xdg-open'), opener, { mode: 0o755 });
+  const binDir = newHome(onTestFinished);
+  const urlFile = join(binDir, 'told');
+  const opener = `#!/bin/sh\necho "$1" >'${urlFile}.new' && /bin/mv '${urlFile}.new' '${urlFile}'\n`;
+  writeFileSync(join(binDir, 'xdg-open'), opener, { mode: 0o755 });
   let url = '';
   let page = '';
   const { code, stdout } = await serve(['--open'], {
-    PATH: folder,
+    PATH: binDir,
     meanwhile: async () => {
-      const read = () => (existsSync(told) ? readFileSync(told, 'utf8').trim() : undefined);
+      const read = () => (existsSync(urlFile) ? readFileSync(urlFile, 'utf8').trim() : undefined);
       url = await poll(read, {
         clock: systemClock,
         what: 'the browser to be opened',

@@ -3,14 +3,14 @@ import { expect, it, onTestFinished } from 'vitest';
 import { asProcess, launcher, newHome } from './run.js';
 
 it('stops reading an endless stdin at the limit, and exits normally', async () => {
-  const by = ['sh', '-c', 'yes 2>/dev/null | "$@"', 'sh', launcher];
+  const command = ['sh', '-c', 'yes 2>/dev/null | "$@"', 'sh', launcher];
 
-  const ran = await asProcess(['cloud-config', 'check', '-'], {
+  const result = await asProcess(['cloud-config', 'check', '-'], {
     home: newHome(onTestFinished),
-    by,
+    by: command,
   });
 
-  expect(ran).toEqual({
+  expect(result).toEqual({
     code: 8,
     stdout: 'stdin:1:1  error: larger than the limit of 1 MiB\n\nstdin is not valid (1 error)\n',
     stderr: '',

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { inProcess, newHome } from './run.js';
 import type { Ran } from './run.js';
 
-const good = `#cloud-config
+const validConfig = `#cloud-config
 hostname: n1
 write_files:
   - {path: /etc/motd, content: hello, permissions: "0640"}
@@ -25,22 +25,22 @@ coreos:
 `;
 
 /** Writes `files` to a temporary directory, and returns a function that runs `corral cloud-config` there. */
-function world(files: Readonly<Record<string, string>>) {
+function createFixture(files: Readonly<Record<string, string>>) {
   const home = newHome(onTestFinished);
   for (const [name, text] of Object.entries(files)) writeFileSync(join(home, name), text);
-  const run = (...words: readonly string[]): Promise<Ran> =>
-    inProcess(['cloud-config', ...words], { home });
+  const run = (...args: readonly string[]): Promise<Ran> =>
+    inProcess(['cloud-config', ...args], { home });
   return { home, run };
 }
 
 describe('check', () => {
-  const warned = '#cloud-config\ncoreos: {units: [{name: web, command: start}]}\n';
+  const configWithWarning = '#cloud-config\ncoreos: {units: [{name: web, command: start}]}\n';
 
   it('shows each finding with its source line, followed by a summary', async () => {
-    const { run } = world({
+    const { run } = createFixture({
       'a.yaml': '#cloud-config\nhostname: n1\n',
       'b.yaml': '#cloud-config\nhostnam: n1\n',
-      'c.yaml': warned,
+      'c.yaml': configWithWarning,
     });
 
     expect(await run('check', 'a.yaml')).toEqual({
@@ -57,7 +57,7 @@ describe('check', () => {
   });
 
   it('groups identical findings in text, but lists each one in JSON', async () => {
-    const { run } = world({ 'a.yaml': `#cloud-config\n${'hostnam: a\n'.repeat(30)}` });
+    const { run } = createFixture({ 'a.yaml': `#cloud-config\n${'hostnam: a\n'.repeat(30)}` });
     const { stdout } = await run('check', 'a.yaml');
     const json = await run('check', 'a.yaml', '-o', 'json');
 
@@ -68,7 +68,7 @@ describe('check', () => {
   });
 
   it('treats warnings as errors with --strict', async () => {
-    const { run } = world({ 'c.yaml': warned });
+    const { run } = createFixture({ 'c.yaml': configWithWarning });
 
     expect((await run('check', 'c.yaml')).code).toBe(0);
     expect(await run('check', 'c.yaml', '--strict')).toMatchObject({
@@ -78,11 +78,14 @@ describe('check', () => {
   });
 
   it('warns about a byte order mark, and applies the release given by --rules', async () => {
-    const old = '\ufeff#cloud-config\ncoreos: {update: {reboot-strategy: best-effort}}\n';
-    const { run } = world({ 'a.yaml': old });
-    const usual = await run('check', 'a.yaml');
+    const legacyConfig = '\ufeff#cloud-config\ncoreos: {update: {reboot-strategy: best-effort}}\n';
+    const { run } = createFixture({ 'a.yaml': legacyConfig });
+    const defaultRules = await run('check', 'a.yaml');
 
-    expect([usual.code, usual.stdout]).toEqual([0, expect.stringContaining('a.yaml:1:1  warning')]);
+    expect([defaultRules.code, defaultRules.stdout]).toEqual([
+      0,
+      expect.stringContaining('a.yaml:1:1  warning'),
+    ]);
     expect((await run('check', 'a.yaml', '--rules', '1.14')).code).toBe(8);
     expect((await run('check', 'a.yaml', '--rules', '2')).stderr).toContain(
       'must be 1.9.3 or 1.14',
@@ -90,7 +93,7 @@ describe('check', () => {
   });
 
   it('prints JSON and SARIF', async () => {
-    const { run } = world({ 'b.yaml': '#cloud-config\nhostnam: n1\n' });
+    const { run } = createFixture({ 'b.yaml': '#cloud-config\nhostnam: n1\n' });
     const json = await run('check', 'b.yaml', '-o', 'json');
     const sarif = await run('check', 'b.yaml', '-o', 'sarif');
 
@@ -107,47 +110,50 @@ describe('check', () => {
   });
 
   it('continues with the other files if one is missing', async () => {
-    const { run } = world({
+    const { run } = createFixture({
       'a.yaml': '#cloud-config\nhostname: a\n',
       'c.yaml': '#cloud-config\nhostnam: c\n',
     });
     const { code, stdout } = await run('check', 'a.yaml', 'b.yaml', 'c.yaml');
-    const nameless = await run('check', '');
+    const emptyName = await run('check', '');
 
     expect(code).toBe(8);
     expect(stdout).toContain('b.yaml  error: cannot read b.yaml: ENOENT');
     expect(stdout).toContain('c.yaml:2:');
-    expect([nameless.code, nameless.stderr]).toEqual([
+    expect([emptyName.code, emptyName.stderr]).toEqual([
       2,
       expect.stringContaining('the file name is empty'),
     ]);
   });
 
   it('reports invalid UTF-8 on stdin, a directory and a missing file', async () => {
-    const { home, run } = world({});
+    const { home, run } = createFixture({});
     mkdirSync(join(home, 'files'));
     const stdin = Buffer.from('#cloud-config\nhostname: \u00e9\n', 'latin1');
     const piped = await inProcess(['cloud-config', 'check', '-'], { home, stdin });
-    const folder = await run('check', 'files/');
-    const gone = await run('check', 'gone.yaml');
+    const directory = await run('check', 'files/');
+    const missing = await run('check', 'gone.yaml');
 
     expect(piped).toMatchObject({ code: 8, stderr: '' });
     expect(piped.stdout).toMatch(
       /^stdin:2:11 {2}error: the byte 0xE9 is not valid UTF-8.*\n\nstdin is not valid/,
     );
-    expect([folder.code, folder.stderr]).toEqual([
+    expect([directory.code, directory.stderr]).toEqual([
       8,
       expect.stringMatching(
         /files\/ is a directory[^]*fix {5}corral cloud-config check files\/\*\.yaml\n/,
       ),
     ]);
-    expect([gone.code, gone.stderr]).toEqual([8, expect.stringContaining('cannot read gone.yaml')]);
+    expect([missing.code, missing.stderr]).toEqual([
+      8,
+      expect.stringContaining('cannot read gone.yaml'),
+    ]);
   });
 });
 
 describe('plan', () => {
   it("lists a node's steps and what a process node skips", async () => {
-    const { run } = world({ 'a.yaml': good });
+    const { run } = createFixture({ 'a.yaml': validConfig });
     const { code, stdout, stderr } = await run('plan', 'a.yaml');
 
     expect([code, stderr]).toEqual([0, '']);
@@ -163,7 +169,7 @@ describe('plan', () => {
   });
 
   it('depends on the runtime, role and address', async () => {
-    const { run } = world({ 'a.yaml': good });
+    const { run } = createFixture({ 'a.yaml': validConfig });
     const container = await run('plan', 'a.yaml', '--runtime', 'docker', '--address', '10.0.0.1');
     const central = await run('plan', 'a.yaml', '--role', 'central');
     const json = await run('plan', 'a.yaml', '--role', 'worker', '--show-content', '-o', 'json');
@@ -188,48 +194,55 @@ describe('plan', () => {
     [['--role', 'leader'], '--role leader: must be central or worker'],
     [['--runtime', 'vm'], '--runtime vm: must be process or docker'],
     [['--address', '10.0.0'], '--address 10.0.0: must be an IPv4 address'],
-  ])('rejects %j', async (words, message) => {
-    const { code, stderr } = await world({ 'a.yaml': good }).run('plan', 'a.yaml', ...words);
+  ])('rejects %j', async (args, message) => {
+    const { code, stderr } = await createFixture({ 'a.yaml': validConfig }).run(
+      'plan',
+      'a.yaml',
+      ...args,
+    );
 
     expect([code, stderr]).toEqual([2, expect.stringContaining(message)]);
   });
 
   it("prints a file's errors, and fails only if it cannot be parsed", async () => {
-    const { run } = world({
+    const { run } = createFixture({
       'b.yaml': '#cloud-config\nhostnam: n1\n',
       'c.yaml': '#cloud-config\n- a: b: c\n',
     });
-    const part = await run('plan', 'b.yaml');
-    const none = await run('plan', 'c.yaml');
+    const partial = await run('plan', 'b.yaml');
+    const unparsable = await run('plan', 'c.yaml');
 
-    expect([part.code, part.stderr]).toEqual([0, expect.stringMatching(/^b\.yaml:2:1 {2}error: /)]);
-    expect([none.code, none.stderr]).toEqual([8, expect.stringContaining('c.yaml:2:')]);
+    expect([partial.code, partial.stderr]).toEqual([
+      0,
+      expect.stringMatching(/^b\.yaml:2:1 {2}error: /),
+    ]);
+    expect([unparsable.code, unparsable.stderr]).toEqual([8, expect.stringContaining('c.yaml:2:')]);
   });
 
   it('escapes all control characters that come from a file', async () => {
-    const evil =
+    const maliciousConfig =
       '#cloud-config\nhostname: "\\e]0;x\\a"\nwrite_files: [{path: /a, content: "\\e[2J\\r\\x9b"}]\n';
-    const { run } = world({ 'e.yaml': evil, 'a.yaml': good });
-    const shown = await Promise.all([
+    const { run } = createFixture({ 'e.yaml': maliciousConfig, 'a.yaml': validConfig });
+    const results = await Promise.all([
       run('plan', 'e.yaml', '--show-content'),
       run('plan', 'e.yaml', '--show-content', '-o', 'json'),
       run('diff', 'e.yaml', 'a.yaml'),
       run('check', 'e.yaml'),
     ]);
 
-    for (const { stdout, stderr } of shown) expect(stdout + stderr).not.toMatch(/(?!\n)\p{Cc}/u);
+    for (const { stdout, stderr } of results) expect(stdout + stderr).not.toMatch(/(?!\n)\p{Cc}/u);
   });
 });
 
 describe('render', () => {
   it('fills in addresses, or writes the files under a directory', async () => {
-    const { home, run } = world({ 'a.yaml': good });
+    const { home, run } = createFixture({ 'a.yaml': validConfig });
     const text = await run('render', 'a.yaml');
     const files = await run('render', 'a.yaml', '--to', 'root', '--address', '10.0.0.1', '-q');
 
     expect(text).toEqual({
       code: 0,
-      stdout: good.replace('$private_ipv4', '192.0.2.1'),
+      stdout: validConfig.replace('$private_ipv4', '192.0.2.1'),
       stderr: 'using 192.0.2.1 as the node address; set it with --address\n',
     });
     expect(files).toEqual({ code: 0, stdout: '', stderr: '' });
@@ -240,13 +253,13 @@ describe('render', () => {
 
 describe('diff', () => {
   it('compares the resulting nodes and exits like diff(1)', async () => {
-    const other = good
+    const changedConfig = validConfig
       .replace('content: hello', 'content: goodbye')
       .replace('hostname: n1', 'hostname: n2');
-    const { run } = world({
-      'a.yaml': good,
-      'same.yaml': good.replace('coreos:', '# comment\ncoreos:'),
-      'b.yaml': other,
+    const { run } = createFixture({
+      'a.yaml': validConfig,
+      'same.yaml': validConfig.replace('coreos:', '# comment\ncoreos:'),
+      'b.yaml': changedConfig,
     });
 
     expect(await run('diff', 'a.yaml', 'same.yaml')).toEqual({ code: 0, stdout: '', stderr: '' });
@@ -267,16 +280,16 @@ describe('diff', () => {
 });
 
 describe('a cloud-config larger than 1 MiB', () => {
-  const large = '#cloud-config\n#'.padEnd(1024 * 1024 + 1, 'x');
+  const oversizedConfig = '#cloud-config\n#'.padEnd(1024 * 1024 + 1, 'x');
 
   it('is reported as a finding by check, from a file or stdin', async () => {
-    const { home } = world({ 'a.yaml': large });
+    const { home } = createFixture({ 'a.yaml': oversizedConfig });
 
     const { code, stdout } = await inProcess(
       ['cloud-config', 'check', '-o', 'json', 'a.yaml', '-'],
       {
         home,
-        stdin: Buffer.from(large),
+        stdin: Buffer.from(oversizedConfig),
       },
     );
 
@@ -286,7 +299,10 @@ describe('a cloud-config larger than 1 MiB', () => {
   });
 
   it.each(['plan', 'render'])('is rejected by %s', async (command) => {
-    const { code, stderr } = await world({ 'a.yaml': large }).run(command, 'a.yaml');
+    const { code, stderr } = await createFixture({ 'a.yaml': oversizedConfig }).run(
+      command,
+      'a.yaml',
+    );
 
     expect(stderr).toContain('cannot read a.yaml: larger than the limit of 1 MiB');
     expect(code).toBe(8);

@@ -7,7 +7,7 @@ import { inProcess, newHome } from './run.js';
 import type { Ran } from './run.js';
 
 const home = newHome(afterAll);
-const corral = (...words: readonly string[]): Promise<Ran> => inProcess(words, { home });
+const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home });
 const file = join(home, 'a.yaml');
 const text = `#cloud-config
 coreos:
@@ -23,13 +23,13 @@ afterAll(async () => {
 });
 
 it('lists skipped units, and suggests a restart when the file has changed', async () => {
-  const words = ['up', 'c', '--central', '1', '--workers', '0', '--cloud-config'];
-  const up = (): Promise<Ran> => corral(...words, `central=${file}`);
+  const args = ['up', 'c', '--central', '1', '--workers', '0', '--cloud-config'];
+  const up = (): Promise<Ran> => corral(...args, `central=${file}`);
   // Use a byte order mark and CRLF, as some editors do.
   writeFileSync(file, `\ufeff${text.replaceAll('\n', '\r\n')}`);
   const first = await up();
   const log = await corral('logs', 'n1', '--unit', 'docker', '-n', 'c');
-  const again = await up();
+  const repeated = await up();
   writeFileSync(file, `${text}write_files: [{path: /etc/added, content: now}]\n`);
   const bootId = (): Promise<Ran> =>
     corral('exec', 'n1', '-n', 'c', '--', 'cat', '/proc/sys/kernel/random/boot_id');
@@ -37,12 +37,12 @@ it('lists skipped units, and suggests a restart when the file has changed', asyn
   const rebooted = await corral('node', 'reboot', 'n1', '-n', 'c');
   const after = await bootId();
   const changed = await up();
-  const plain = await corral('up', 'c');
+  const withoutFlag = await corral('up', 'c');
   const restarted = await corral('node', 'restart', 'n1', '-n', 'c');
-  const last = await up();
-  const lastPlain = await corral('up', 'c');
+  const afterRestart = await up();
+  const afterRestartWithoutFlag = await corral('up', 'c');
   rmSync(file);
-  const gone = await corral('up', 'c');
+  const afterDeletion = await corral('up', 'c');
 
   expect(first.code, first.stderr).toBe(0);
   expect(first.stderr).toContain(
@@ -50,7 +50,7 @@ it('lists skipped units, and suggests a restart when the file has changed', asyn
   );
   expect(first.stdout).toMatch(/^ {2}n1 {2}docker\.service {2}skipped: .+$/m);
   expect(log.stderr).toMatch(/no log of docker on n1 \(skipped: .+\); units with logs: /);
-  expect(again.stdout).toMatch(/^Unchanged/);
+  expect(repeated.stdout).toMatch(/^Unchanged/);
   // A reboot uses the node's existing copy of the file.
   expect(rebooted.stdout, rebooted.stderr).toMatch(/^ reboot: n1\n/);
   expect([before.stdout, after.stdout].join('')).toMatch(
@@ -61,26 +61,29 @@ it('lists skipped units, and suggests a restart when the file has changed', asyn
     expect.stringContaining(`${file} has changed since n1 started`),
   ]);
   expect(changed.stderr).toMatch(/fix {5}corral node restart n1 -n c$/m);
-  expect([plain.code, plain.stdout]).toEqual([0, expect.stringMatching(/^Unchanged/)]);
-  expect(plain.stderr).toContain(
+  expect([withoutFlag.code, withoutFlag.stdout]).toEqual([0, expect.stringMatching(/^Unchanged/)]);
+  expect(withoutFlag.stderr).toContain(
     `central cloud-config: ${file} has changed since n1 started: corral node restart n1 -n c\n`,
   );
   expect(restarted.code, restarted.stderr).toBe(0);
-  expect(last.stdout).toMatch(/^Unchanged/);
-  for (const { code, stderr } of [lastPlain, gone]) {
+  expect(afterRestart.stdout).toMatch(/^Unchanged/);
+  for (const { code, stderr } of [afterRestartWithoutFlag, afterDeletion]) {
     expect([code, stderr]).toEqual([0, expect.not.stringContaining('has changed')]);
   }
 });
 
 it('keeps the cluster running and asks for a fix if the changed file is invalid', async () => {
   writeFileSync(file, text.replace('listen-client-urls', 'listen-client-url'));
-  const named = await corral('up', 'c', '--cloud-config', `central=${file}`);
-  const plain = await corral('up', 'c');
+  const withFlag = await corral('up', 'c', '--cloud-config', `central=${file}`);
+  const withoutFlag = await corral('up', 'c');
 
-  expect([named.code, named.stderr]).toEqual([8, expect.stringContaining(`${file}:4:5  unrec`)]);
-  expect(named.stderr).toMatch(/fix {5}correct the file$/m);
-  expect(plain.stdout).toMatch(/^Unchanged/);
-  expect(plain.stderr).toContain(
+  expect([withFlag.code, withFlag.stderr]).toEqual([
+    8,
+    expect.stringContaining(`${file}:4:5  unrec`),
+  ]);
+  expect(withFlag.stderr).toMatch(/fix {5}correct the file$/m);
+  expect(withoutFlag.stdout).toMatch(/^Unchanged/);
+  expect(withoutFlag.stderr).toContain(
     `${file} has changed since n1 started: correct ${file}:4:5 first: unrecognized key "listen_client_url"`,
   );
 });

@@ -24,18 +24,17 @@ type Status = {
 
 const home = newHome(afterAll);
 const environment = { HOME: home };
-const corral = (...words: readonly string[]): Promise<Ran> =>
-  inProcess(words, { home, environment });
-const program = (...words: readonly string[]): Promise<Ran> => asProcess(words, { home });
-const json = async (...words: readonly string[]): Promise<Status> => {
-  const ran = await corral(...words, '-o', 'json');
-  expect(ran.code, ran.stderr).toBe(0);
-  return JSON.parse(ran.stdout) as Status;
+const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home, environment });
+const corralBinary = (...args: readonly string[]): Promise<Ran> => asProcess(args, { home });
+const corralJson = async (...args: readonly string[]): Promise<Status> => {
+  const result = await corral(...args, '-o', 'json');
+  expect(result.code, result.stderr).toBe(0);
+  return JSON.parse(result.stdout) as Status;
 };
 let up: Ran;
 
 beforeAll(async () => {
-  up = await program('up', '--central', '3', '--workers', '1', '--failover', 'quick');
+  up = await corralBinary('up', '--central', '3', '--workers', '1', '--failover', 'quick');
 });
 
 afterAll(async () => {
@@ -63,16 +62,16 @@ describe('up', () => {
   });
 
   it('changes nothing when it is run again', async () => {
-    const before = await json('status');
-    const again = await corral('up');
-    const same = await corral('up', '--central', '3', '--workers', '1');
+    const before = await corralJson('status');
+    const repeated = await corral('up');
+    const sameOptions = await corral('up', '--central', '3', '--workers', '1');
 
-    expect(again.code, again.stderr).toBe(0);
-    expect(again.stdout).toMatch(
+    expect(repeated.code, repeated.stderr).toBe(0);
+    expect(repeated.stdout).toMatch(
       /^Unchanged, \d\.\d s\. Healthy: can lose 1 of 3 central nodes\.\n/,
     );
-    expect(same.stdout).toMatch(/^Unchanged/);
-    expect((await json('status')).leader).toBe(before.leader);
+    expect(sameOptions.stdout).toMatch(/^Unchanged/);
+    expect((await corralJson('status')).leader).toBe(before.leader);
   });
 
   it('rejects different options, and shows the difference and a remedy', async () => {
@@ -89,21 +88,21 @@ describe('up', () => {
   });
 
   it('suggests node add or node rm for a different number of workers', async () => {
-    const more = await corral('up', '--workers', '3');
-    const fewer = await corral('up', '--workers', '0');
+    const moreWorkers = await corral('up', '--workers', '3');
+    const fewerWorkers = await corral('up', '--workers', '0');
 
-    expect([more.code, fewer.code]).toEqual([4, 4]);
-    expect(more.stderr).toMatch(
+    expect([moreWorkers.code, fewerWorkers.code]).toEqual([4, 4]);
+    expect(moreWorkers.stderr).toMatch(
       /fix {5}for i in \$\(seq 2\); do corral node add --role worker \|\| break; done$/m,
     );
-    expect(fewer.stderr).toMatch(/fix {5}corral node rm w1$/m);
+    expect(fewerWorkers.stderr).toMatch(/fix {5}corral node rm w1$/m);
   });
 });
 
 describe('status and ls', () => {
   it('prints the status as a table or as JSON', async () => {
     const text = (await corral('status')).stdout;
-    const status = await json('status');
+    const status = await corralJson('status');
 
     expect(text).toMatch(/^HEALTHY {2}can lose 1 of 3 central nodes\nNODE +ROLE +STATE +TERM/);
     expect(status).toMatchObject({ schema: 1, name: 'default', state: 'healthy' });
@@ -127,7 +126,7 @@ describe('status and ls', () => {
 
 describe('commands on a running cluster', () => {
   it('runs etcdctl against the cluster and passes its exit code through', async () => {
-    expect(await program('etcdctl', 'set', '/hello', 'world')).toMatchObject({
+    expect(await corralBinary('etcdctl', 'set', '/hello', 'world')).toMatchObject({
       code: 0,
       stdout: 'world\n',
     });
@@ -137,17 +136,17 @@ describe('commands on a running cluster', () => {
   });
 
   it("runs exec with the node's own store and root directory", async () => {
-    const through = await corral('exec', 'w1', '--', 'etcdctl', 'get', '/hello');
-    const folder = await corral('exec', 'n1', '--', 'pwd');
+    const viaWorker = await corral('exec', 'w1', '--', 'etcdctl', 'get', '/hello');
+    const pwd = await corral('exec', 'n1', '--', 'pwd');
     const failed = await corral('exec', 'n1', '--', 'sh', '-c', 'exit 7');
 
-    expect(through.stdout).toBe('world\n');
-    expect(folder.stdout).toMatch(/\/nodes\/n1\/root\n$/);
+    expect(viaWorker.stdout).toBe('world\n');
+    expect(pwd.stdout).toMatch(/\/nodes\/n1\/root\n$/);
     expect(failed.code).toBe(7);
   });
 
   it('applies link faults to a program that exec runs on a node', async () => {
-    const { nodes } = await json('status');
+    const { nodes } = await corralJson('status');
     const [url = ''] = nodes.find((node) => node.name === 'n2')?.clientUrls ?? [];
     const get = [
       'exec',
@@ -183,7 +182,7 @@ describe('commands on a running cluster', () => {
   it('prints and unsets the variables for etcd clients', async () => {
     const { stdout } = await corral('env');
     const unset = await corral('env', '--unset');
-    const urlOf = (text: string): string | undefined => /CORRAL_URL=(.*)/.exec(text)?.[1];
+    const extractUrl = (text: string): string | undefined => /CORRAL_URL=(.*)/.exec(text)?.[1];
     await corral('fault', 'partition', 'n1', '/', 'n2,n3');
     const during = await corral('env');
     await corral('fault', 'heal', '--all');
@@ -195,19 +194,19 @@ describe('commands on a running cluster', () => {
       'unset ETCDCTL_ENDPOINTS ETCDCTL_API CORRAL_NAME CORRAL_URL ETCD_ENDPOINTS CORRAL_DIRECT_ENDPOINTS CORRAL_ETCDCTL_ENDPOINTS\n',
     );
     expect((await corral('env', '--api', 'v3')).stdout).toContain('export ETCDCTL_API=3\n');
-    expect(urlOf(during.stdout), 'n1 is cut off').not.toBe(urlOf(stdout));
+    expect(extractUrl(during.stdout), 'n1 is cut off').not.toBe(extractUrl(stdout));
   });
 
   it('prints the logs of one node or all nodes, with a filter', async () => {
-    const one = await corral('logs', 'n1');
-    const all = await corral('logs', '--grep', 'ready to serve');
-    const none = await corral('logs', 'n1', '--unit', 'nothing');
+    const singleNode = await corral('logs', 'n1');
+    const allNodes = await corral('logs', '--grep', 'ready to serve');
+    const missingUnit = await corral('logs', 'n1', '--unit', 'nothing');
 
-    expect(one.stdout).toMatch(/"msg":"starting member"/);
-    expect(all.stdout).toMatch(/^n1 {2}.*ready to serve/m);
-    expect(all.stdout).toMatch(/^n3 {2}.*ready to serve/m);
-    expect(all.stdout).not.toContain('starting member');
-    expect([none.code, none.stderr]).toEqual([
+    expect(singleNode.stdout).toMatch(/"msg":"starting member"/);
+    expect(allNodes.stdout).toMatch(/^n1 {2}.*ready to serve/m);
+    expect(allNodes.stdout).toMatch(/^n3 {2}.*ready to serve/m);
+    expect(allNodes.stdout).not.toContain('starting member');
+    expect([missingUnit.code, missingUnit.stderr]).toEqual([
       1,
       expect.stringMatching(/no log of nothing on n1; units with logs: .*etcd2\.service/),
     ]);
@@ -224,15 +223,15 @@ describe('commands on a running cluster', () => {
     expect((await corral('wait', '--for', 'ready')).code).toBe(0);
     expect((await corral('wait', 'converged')).code).toBe(0);
     expect((await corral('wait', '--for', 'key/hello')).code).toBe(0);
-    const late = await corral('wait', '--for', 'key/never', '--timeout', '200ms');
-    const wrong = await corral('wait', '--for', 'luck');
+    const timedOut = await corral('wait', '--for', 'key/never', '--timeout', '200ms');
+    const invalid = await corral('wait', '--for', 'luck');
 
-    expect(late.code).toBe(6);
-    expect(late.stderr).toMatch(
+    expect(timedOut.code).toBe(6);
+    expect(timedOut.stderr).toMatch(
       /E_TIMEOUT \(6\) {2}timed out after 200ms waiting for "key\/never"; current state: healthy, leader n\d, applied n1:\d+ n2:\d+ n3:\d+\n/,
     );
-    expect(wrong.code).toBe(2);
-    expect(wrong.stderr).toContain(
+    expect(invalid.code).toBe(2);
+    expect(invalid.stderr).toContain(
       '--for luck: expected ready, leader, converged, key/PATH or unit/UNIT=STATE',
     );
   });
@@ -247,10 +246,10 @@ describe('commands on a running cluster', () => {
 
 describe('injecting and healing faults', () => {
   it('kills the leader by role and names the new leader', async () => {
-    const before = await json('status');
+    const before = await corralJson('status');
     const killed = await corral('fault', 'kill', 'leader');
-    const during = await json('status');
-    const listed = await corral('fault', 'ls');
+    const during = await corralJson('status');
+    const faultList = await corral('fault', 'ls');
 
     expect(killed.stdout).toMatch(
       new RegExp(
@@ -263,7 +262,7 @@ describe('injecting and healing faults', () => {
     expect(killed.stdout).toContain('next: corral fault heal --all');
     expect(during.state).toBe('degraded');
     expect(during.leader).not.toBe(before.leader);
-    expect(listed.stdout).toMatch(
+    expect(faultList.stdout).toMatch(
       new RegExp(
         `^ID +FAULT +WHERE +AGE +ENDS\\n\\d+ +kill +${before.leader} +\\d+ s +when healed\\n$`,
       ),
@@ -272,26 +271,26 @@ describe('injecting and healing faults', () => {
 
   it('rejects membership changes without a quorum, and recovers after healing', async () => {
     // The previous test may already have killed a node.
-    const { leader, nodes } = await json('status');
-    const others = nodes.filter((node) => node.role === 'central' && node.name !== leader);
-    for (const { name, state } of others) {
+    const { leader, nodes } = await corralJson('status');
+    const followers = nodes.filter((node) => node.role === 'central' && node.name !== leader);
+    for (const { name, state } of followers) {
       if (state === 'running') await corral('fault', 'kill', name);
     }
 
-    const refused = await corral('node', 'add', '--role', 'central');
+    const rejected = await corral('node', 'add', '--role', 'central');
     const written = await corral('etcdctl', '--timeout', '1s', 'set', '/a', 'b');
     const status = await corral('status');
     const healed = await corral('fault', 'heal', '--all');
 
-    expect(refused.code).toBe(7);
-    const why = others.map(({ name }) => `${name} killed \\d+ s ago by fault #\\d+`);
-    expect(refused.stderr).toMatch(
+    expect(rejected.code).toBe(7);
+    const reasons = followers.map(({ name }) => `${name} killed \\d+ s ago by fault #\\d+`);
+    expect(rejected.stderr).toMatch(
       new RegExp(
-        `cannot change the membership: 1 of 3 central nodes reachable \\(${leader}\\), ${why.join(', ')}`,
+        `cannot change the membership: 1 of 3 central nodes reachable \\(${leader}\\), ${reasons.join(', ')}`,
       ),
     );
-    expect(refused.stderr).toMatch(/fix +corral fault heal \d+ && corral fault heal \d+\n/);
-    const [first, second] = others.map(
+    expect(rejected.stderr).toMatch(/fix +corral fault heal \d+ && corral fault heal \d+\n/);
+    const [first, second] = followers.map(
       ({ name }) => `${name} killed \\d+ s ago by fault #\\d+ \\(fix: corral fault heal \\d+\\)`,
     );
     expect([written.code, written.stdout]).not.toEqual([0, '']);
@@ -306,7 +305,7 @@ describe('injecting and healing faults', () => {
     );
     expect(status.stdout).toMatch(
       new RegExp(
-        `\n {2}${others[0]?.name} {2}killed \\d+ s ago by fault #(\\d+) +fix: corral fault heal \\1\n`,
+        `\n {2}${followers[0]?.name} {2}killed \\d+ s ago by fault #(\\d+) +fix: corral fault heal \\1\n`,
       ),
     );
     expect(status.stdout).toMatch(/active faults\n {2}#\d+ +kill {2}n\d {2}\d+ s ago\n/);
@@ -315,36 +314,38 @@ describe('injecting and healing faults', () => {
   });
 
   it('cuts a link in one direction for a limited time', async () => {
-    const words = ['fault', 'cut', 'n1:w1', '--for', '10m'];
-    const cut = await inProcess(words, { home, environment, terminal: { live: true } });
-    const listed = await corral('fault', 'ls');
+    const args = ['fault', 'cut', 'n1:w1', '--for', '10m'];
+    const cut = await inProcess(args, { home, environment, terminal: { live: true } });
+    const faultList = await corral('fault', 'ls');
     await corral('fault', 'heal', '--all');
 
     expect(cut.stdout).toMatch(/^ n1 -> w1 cut\n/);
     expect(cut.stderr, 'a spinner is shown while the cluster settles').toContain(' settling ');
     expect(cut.stdout).toContain('cut:n1>w1');
-    expect(listed.stdout).toMatch(/\n\d+ +cut +n1:w1 +\d+ s +in \d+ s\n$/);
+    expect(faultList.stdout).toMatch(/\n\d+ +cut +n1:w1 +\d+ s +in \d+ s\n$/);
   });
 
   it('injects client faults at the addresses that corral env prints', async () => {
     const { stdout } = await corral('env', 'n1');
     const url = /CORRAL_URL=(.*)/.exec(stdout)?.[1] ?? '';
-    const ask = (): Promise<string> =>
+    const fetchStatus = (): Promise<string> =>
       fetch(`${url}/version`).then(
         ({ status }) => String(status),
         (error: unknown) => String((error as Error).cause),
       );
 
-    const refused = await corral('fault', 'refuse', 'client:n1');
-    const during = await ask();
+    const refuseResult = await corral('fault', 'refuse', 'client:n1');
+    const during = await fetchStatus();
     const cut = await corral('fault', 'cut', 'client', '--for', '10m');
     const healed = await corral('fault', 'heal', 'client');
 
-    expect(refused.stdout).toMatch(/^ client -> n1 refused\nDEGRADED {2}3 of 3 central nodes /);
+    expect(refuseResult.stdout).toMatch(
+      /^ client -> n1 refused\nDEGRADED {2}3 of 3 central nodes /,
+    );
     expect(during).toContain('ECONNREFUSED');
     expect(cut.stdout).toMatch(/^ client -x- n1,n2,n3,w1\n/);
     expect(healed.stdout).toMatch(/^ healed client\nHEALTHY /);
-    expect(await ask()).toBe('200');
+    expect(await fetchStatus()).toBe('200');
   });
 
   it.each([
@@ -358,8 +359,8 @@ describe('injecting and healing faults', () => {
       'means the applications on this machine, and is only valid in link faults',
     ],
     [['refuse', 'client:n9'], 'No node "n9" in "default".'],
-  ])('rejects the invalid fault %j', async (words, message) => {
-    const { code, stderr } = await corral('fault', ...words);
+  ])('rejects the invalid fault %j', async (args, message) => {
+    const { code, stderr } = await corral('fault', ...args);
 
     expect(code).toBeGreaterThan(0);
     expect(stderr).toContain(message);
@@ -373,14 +374,14 @@ describe('injecting and healing faults', () => {
   });
 
   it('keeps the cluster leaderless until a central node is healed', async () => {
-    const broken = await corral('fault', 'no-leader', '--for', '10m');
-    const listed = await corral('fault', 'ls');
+    const injected = await corral('fault', 'no-leader', '--for', '10m');
+    const faultList = await corral('fault', 'ls');
     const healed = await corral('fault', 'heal', 'n2');
 
-    expect(broken.stdout).toMatch(
+    expect(injected.stdout).toMatch(
       /^ cut all links between central nodes · no leader\nNO QUORUM [^]*\n {2}#\d+ +no-leader +all central nodes /,
     );
-    expect(listed.stdout).toMatch(/\n\d+ +no-leader +all central nodes +\d+ s +in \d+ s\n$/);
+    expect(faultList.stdout).toMatch(/\n\d+ +no-leader +all central nodes +\d+ s +in \d+ s\n$/);
     expect(healed.stdout).toMatch(/^ healed n2\nHEALTHY /);
   });
 
@@ -396,10 +397,13 @@ describe('injecting and healing faults', () => {
     const slowed = await corral('fault', 'slow', 'n1:n3', '--delay', '20ms', '--rate', '1mbit');
     const refused = await corral('fault', 'refuse', 'w1:n1', '-o', 'json');
     const reset = await corral('fault', 'reset', 'n1:n2');
-    const listed = await corral('fault', 'ls', '-o', 'json');
-    const faults = JSON.parse(listed.stdout) as { readonly id: number; readonly spec: unknown }[];
+    const faultList = await corral('fault', 'ls', '-o', 'json');
+    const faults = JSON.parse(faultList.stdout) as {
+      readonly id: number;
+      readonly spec: unknown;
+    }[];
     const healed = await corral('fault', 'heal', String(faults[0]?.id));
-    const left = await corral('fault', 'ls', '-o', 'json');
+    const remaining = await corral('fault', 'ls', '-o', 'json');
     await corral('fault', 'heal', '--all');
 
     expect(slowed.stdout).toMatch(/^ n1 -> n3 slowed: 20ms, 1mbit\n/);
@@ -416,7 +420,7 @@ describe('injecting and healing faults', () => {
       { kind: 'refuse', links: [{ from: 'w1', to: 'n1' }] },
     ]);
     expect(healed.stdout).toMatch(new RegExp(`^ healed ${faults[0]?.id}\\n`));
-    expect(JSON.parse(left.stdout)).toEqual([faults[1]]);
+    expect(JSON.parse(remaining.stdout)).toEqual([faults[1]]);
   });
 
   it.each([
@@ -439,51 +443,51 @@ describe('injecting and healing faults', () => {
   });
 
   it('rejects invalid nodes, links and durations with a hint', async () => {
-    const node = await corral('fault', 'kill', 'node2');
-    const near = await corral('fault', 'kill', 'n02');
-    const link = await corral('fault', 'slow', 'n1:', '--delay', '10ms');
-    const time = await corral('fault', 'pause', 'n1', '--for', 'long');
-    const never = await corral('fault', 'pause', 'n1', '--for', '0s');
-    const groups = await corral('fault', 'partition', '/', 'n1');
-    const what = await corral('fault', 'heal');
-    const slash = await corral('fault', 'partition', 'n1', 'n2');
-    const both = await corral('fault', 'partition', 'n1,n2', '/', 'n2');
+    const unknownNode = await corral('fault', 'kill', 'node2');
+    const similar = await corral('fault', 'kill', 'n02');
+    const badLink = await corral('fault', 'slow', 'n1:', '--delay', '10ms');
+    const badDuration = await corral('fault', 'pause', 'n1', '--for', 'long');
+    const zeroDuration = await corral('fault', 'pause', 'n1', '--for', '0s');
+    const emptyGroup = await corral('fault', 'partition', '/', 'n1');
+    const noTarget = await corral('fault', 'heal');
+    const noSlash = await corral('fault', 'partition', 'n1', 'n2');
+    const overlapping = await corral('fault', 'partition', 'n1,n2', '/', 'n2');
 
-    expect(node.code).toBe(3);
-    expect(node.stderr).toMatch(
+    expect(unknownNode.code).toBe(3);
+    expect(unknownNode.stderr).toMatch(
       /E_UNKNOWN_NODE \(3\) {2}No node "node2" in "default"\. Did you mean n2\? Nodes: n1 n2 n3 w1/,
     );
-    expect(near.stderr).toContain('Did you mean n2?');
-    expect([link.code, time.code, groups.code, what.code]).toEqual([2, 2, 2, 2]);
-    expect(link.stderr).toContain('n1: is not a link: expected FROM:TO, such as n1:n3');
-    expect(never.code).toBe(2);
-    expect(both.stderr).toContain('n2 cannot be on both sides of a partition');
-    expect(never.stderr).toContain('--for 0s: the duration must be greater than zero');
-    expect(time.stderr).toContain('--for long: expected a duration such as 250ms, 5s or 2m');
-    expect(groups.stderr).toContain('corral fault partition n1 / n2,n3');
-    expect([slash.code, slash.stderr]).toEqual([
+    expect(similar.stderr).toContain('Did you mean n2?');
+    expect([badLink.code, badDuration.code, emptyGroup.code, noTarget.code]).toEqual([2, 2, 2, 2]);
+    expect(badLink.stderr).toContain('n1: is not a link: expected FROM:TO, such as n1:n3');
+    expect(zeroDuration.code).toBe(2);
+    expect(overlapping.stderr).toContain('n2 cannot be on both sides of a partition');
+    expect(zeroDuration.stderr).toContain('--for 0s: the duration must be greater than zero');
+    expect(badDuration.stderr).toContain('--for long: expected a duration such as 250ms, 5s or 2m');
+    expect(emptyGroup.stderr).toContain('corral fault partition n1 / n2,n3');
+    expect([noSlash.code, noSlash.stderr]).toEqual([
       2,
       expect.stringContaining('expected two groups separated by one slash'),
     ]);
-    expect(what.stderr).toContain('specify what to heal: a node, a fault ID, or --all');
-    const loop = await corral('fault', 'refuse', 'n1:n1');
-    const nothing = await corral('fault', 'slow', 'n1:n2');
-    const tempo = await corral('fault', 'slow', 'n1:n2', '--rate', 'fast');
-    const number = await corral('fault', 'heal', '99');
-    expect([loop.code, nothing.code, tempo.code, number.code]).toEqual([2, 2, 2, 2]);
-    expect(loop.stderr).toContain('n1:n1: the two ends of a link must be different');
-    expect(nothing.stderr).toContain('slow needs at least one of --delay, --jitter and --rate');
-    expect(tempo.stderr).toContain('--rate fast: expected a rate such as 64kbit or 1mbit');
-    expect(number.stderr).toContain(
+    expect(noTarget.stderr).toContain('specify what to heal: a node, a fault ID, or --all');
+    const selfLink = await corral('fault', 'refuse', 'n1:n1');
+    const noAmount = await corral('fault', 'slow', 'n1:n2');
+    const badRate = await corral('fault', 'slow', 'n1:n2', '--rate', 'fast');
+    const unknownId = await corral('fault', 'heal', '99');
+    expect([selfLink.code, noAmount.code, badRate.code, unknownId.code]).toEqual([2, 2, 2, 2]);
+    expect(selfLink.stderr).toContain('n1:n1: the two ends of a link must be different');
+    expect(noAmount.stderr).toContain('slow needs at least one of --delay, --jitter and --rate');
+    expect(badRate.stderr).toContain('--rate fast: expected a rate such as 64kbit or 1mbit');
+    expect(unknownId.stderr).toContain(
       'no active fault has the ID 99; to list the faults: corral fault ls',
     );
-    expect((await json('status')).state).toBe('healthy');
+    expect((await corralJson('status')).state).toBe('healthy');
   });
 
   it('adds and removes a worker', async () => {
-    const added = await json('node', 'add');
+    const added = await corralJson('node', 'add');
     expect(added.nodes.map((node) => node.name)).toContain('w2');
-    const removed = await json('node', 'rm', 'w2');
+    const removed = await corralJson('node', 'rm', 'w2');
     expect(removed.nodes.map((node) => node.name)).not.toContain('w2');
     expect((await corral('node', 'add', '--role', 'king')).stderr).toContain(
       '--role king: expected worker or central',
@@ -517,9 +521,9 @@ coreos:
     listen-peer-urls: http://$private_ipv4:2380
 `,
     );
-    const words = ['--central', '1', '--workers', '0', '--cloud-config', `central=${file}`];
+    const args = ['--central', '1', '--workers', '0', '--cloud-config', `central=${file}`];
 
-    const { code, stderr } = await corral('up', 'broken', ...words);
+    const { code, stderr } = await corral('up', 'broken', ...args);
 
     expect(code).toBe(1);
     expect(stderr).toMatch(/E_FAILED \(1\) {2}etcd2 on n1 failed to start/);

@@ -14,9 +14,9 @@ vi.setConfig({ testTimeout: 300_000, hookTimeout: 120_000 });
 const repository = join(import.meta.dirname, '..', '..', '..');
 const home = newHome(afterAll);
 const tree = join(newHome(afterAll), 'tree');
-const corral = (...words: readonly string[]): Promise<Ran> => inProcess(words, { home });
+const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home });
 /** The client URL of each node, by name. */
-const urls = new Map<string, string>();
+const urlsByNode = new Map<string, string>();
 
 function copyTree(): void {
   for (const name of packageNames(repository)) {
@@ -38,13 +38,16 @@ const versionFiles = {
 };
 
 /** The version in each of those files, which a new cluster reports to clients. */
-const claimed = { 'kv-raft': '3.6.14', etcdctl: '2.3.8' };
+const originalVersions = { 'kv-raft': '3.6.14', etcdctl: '2.3.8' };
 
 /** Changes a program's version in the copied tree, and appends `extraCode` to the file. */
-function setVersion(program: keyof typeof versionFiles, version: string, more = ''): void {
+function setVersion(program: keyof typeof versionFiles, version: string, extraCode = ''): void {
   const file = versionFiles[program];
   const original = readFileSync(join(repository, file), 'utf8');
-  writeFileSync(join(tree, file), `${original.replace(claimed[program], version)}${more}`);
+  writeFileSync(
+    join(tree, file),
+    `${original.replace(originalVersions[program], version)}${extraCode}`,
+  );
 }
 
 type Report = {
@@ -54,20 +57,20 @@ type Report = {
   readonly timings: Readonly<Record<string, number>>;
 };
 
-async function versionOf(node: string): Promise<string> {
-  const answer = await fetch(`${urls.get(node)}/version`);
-  return (await answer.text()).replace(/.*"etcdserver":"([^"]*)".*/s, '$1');
+async function fetchVersion(node: string): Promise<string> {
+  const response = await fetch(`${urlsByNode.get(node)}/version`);
+  return (await response.text()).replace(/.*"etcdserver":"([^"]*)".*/s, '$1');
 }
 
 beforeAll(async () => {
   copyTree();
-  const words = ['up', 'hack', '--central', '1', '--workers', '1', '-o', 'json'];
-  const { code, stdout, stderr } = await corral(...words);
+  const args = ['up', 'hack', '--central', '1', '--workers', '1', '-o', 'json'];
+  const { code, stdout, stderr } = await corral(...args);
   expect(code, stderr).toBe(0);
   const { nodes } = JSON.parse(stdout) as {
     readonly nodes: readonly { readonly name: string; readonly clientUrls: readonly string[] }[];
   };
-  for (const { name, clientUrls } of nodes) urls.set(name, clientUrls[0] ?? '');
+  for (const { name, clientUrls } of nodes) urlsByNode.set(name, clientUrls[0] ?? '');
 });
 
 afterAll(async () => {
@@ -79,7 +82,7 @@ describe('corral dev', () => {
     setVersion('kv-raft', '3.5.50');
 
     const { code, stdout, stderr } = await corral('dev', 'kv-raft', '--from', tree);
-    const again = await corral('dev', 'etcd2', 'n1', '--from', tree);
+    const repeated = await corral('dev', 'etcd2', 'n1', '--from', tree);
 
     expect(code, stderr).toBe(0);
     expect(stdout).toMatch(/^kv-raft [0-9a-f]{12} is live on w1 n1 · [\d.]+ s, build [\d.]+ s\n$/);
@@ -88,8 +91,8 @@ describe('corral dev', () => {
     expect(stderr).toMatch(/ ok n1 +installed code → [0-9a-f]{12} · leader, term \d+, applied \d+/);
     expect(stderr).toContain('only 1 central node: writes block while it restarts');
     expect(stderr, 'no type check was requested').not.toContain('types');
-    expect(await versionOf('n1')).toBe('3.5.50');
-    expect(again.stdout).toMatch(/^no change: kv-raft [0-9a-f]{12} is already on n1\n$/);
+    expect(await fetchVersion('n1')).toBe('3.5.50');
+    expect(repeated.stdout).toMatch(/^no change: kv-raft [0-9a-f]{12} is already on n1\n$/);
   });
 
   it('prints the code hash, nodes and timings with -o json', async () => {
@@ -166,9 +169,9 @@ describe('corral dev', () => {
   });
 
   it('reports a build error with its location and changes no node', async () => {
-    const codes = async (): Promise<unknown> =>
+    const readDevHashes = async (): Promise<unknown> =>
       (await corral('status', '-o', 'json')).stdout.match(/"dev":\{.*?\}/g);
-    const before = await codes();
+    const before = await readDevHashes();
     setVersion('etcdctl', '2.3.55', 'const = 1;\n');
 
     const { code, stdout, stderr } = await corral('dev', 'etcdctl', '--from', tree);
@@ -180,11 +183,11 @@ describe('corral dev', () => {
     );
     expect(stderr).toContain('corral help E_DEV_BUILD');
     expect(before).toHaveLength(2);
-    expect(await codes()).toEqual(before);
+    expect(await readDevHashes()).toEqual(before);
   });
 
   it('rolls back code that exits immediately, and reports the exit status', async () => {
-    const before = await versionOf('n1');
+    const before = await fetchVersion('n1');
     setVersion('kv-raft', '3.5.56', `process.exit(7);\n`);
 
     const { code, stderr } = await corral('dev', 'kv-raft', 'n1', '--from', tree);
@@ -194,14 +197,14 @@ describe('corral dev', () => {
       /E_DEV_WORSE \(1\) {2}kv-raft [0-9a-f]{12} failed the health check on n1: etcd2\.service/,
     );
     expect(stderr).toMatch(/exited with 7.*n1 was rolled back to [0-9a-f]{12}/);
-    expect(await versionOf('n1')).toBe(before);
+    expect(await fetchVersion('n1')).toBe(before);
   });
 
   it('stops the rollout after the current node when --timeout expires', async () => {
-    const before = await versionOf('n1');
+    const before = await fetchVersion('n1');
     // Delays the start without using the CPU.
-    const slow = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2500);\n';
-    setVersion('kv-raft', '3.5.57', slow);
+    const slowStartup = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2500);\n';
+    setVersion('kv-raft', '3.5.57', slowStartup);
 
     const { code, stdout, stderr } = await corral(
       'dev',
@@ -216,41 +219,41 @@ describe('corral dev', () => {
     expect(stderr).toMatch(/E_TIMEOUT \(6\) {2}corral dev timed out after 1500ms; /);
     expect(stderr).toMatch(/The node in progress was either updated or rolled back; the remaining/);
     // Poll, because a proxy that has just started does not know any members yet.
-    await expect.poll(() => versionOf('w1'), { timeout: 20_000 }).toMatch(/^3\.5\./);
-    expect(await versionOf('n1')).toBe(before);
+    await expect.poll(() => fetchVersion('w1'), { timeout: 20_000 }).toMatch(/^3\.5\./);
+    expect(await fetchVersion('n1')).toBe(before);
   });
 
   it('resets one node or all nodes, restarting each store only once', async () => {
     setVersion('kv-raft', '3.5.50');
     await corral('dev', 'kv-raft', '--from', tree);
-    const put = await corral('dev', 'cloudinit', 'n1', '--from', tree);
+    const deployed = await corral('dev', 'cloudinit', 'n1', '--from', tree);
     await corral('dev', '--reset', 'etcdctl');
-    const both = await corral('status', '-o', 'wide');
-    const starts = async (): Promise<number> => {
+    const statusBefore = await corral('status', '-o', 'wide');
+    const countStarts = async (): Promise<number> => {
       const { stdout } = await corral('logs', 'n1');
       return stdout.match(/ETCD_DATA_DIR=/g)?.length ?? 0;
     };
-    const before = await starts();
+    const before = await countStarts();
 
-    const one = await corral('dev', '--reset', 'w1', '-o', 'json');
-    const mixed = await corral('status', '-o', 'wide');
-    const rest = await corral('dev', '--reset');
-    const nothing = await corral('dev', '--reset');
+    const resetWorker = await corral('dev', '--reset', 'w1', '-o', 'json');
+    const statusBetween = await corral('status', '-o', 'wide');
+    const resetRest = await corral('dev', '--reset');
+    const resetAgain = await corral('dev', '--reset');
 
-    expect(put.code, put.stderr).toBe(0);
-    expect(both.stdout.match(/ etcd2 [0-9a-f]{12} /g)).toHaveLength(2);
-    expect(JSON.parse(one.stdout)).toMatchObject({
+    expect(deployed.code, deployed.stderr).toBe(0);
+    expect(statusBefore.stdout.match(/ etcd2 [0-9a-f]{12} /g)).toHaveLength(2);
+    expect(JSON.parse(resetWorker.stdout)).toMatchObject({
       cluster: 'hack',
       reset: [{ component: 'kv-raft', nodes: [{ node: 'w1', now: null }] }],
     });
-    expect(mixed.stdout).toMatch(/^n1 .* etcd2 [0-9a-f]{12}\b/m);
-    expect(mixed.stdout).toMatch(/^w1 .* - +-$/m);
-    expect(rest.stdout).toMatch(
+    expect(statusBetween.stdout).toMatch(/^n1 .* etcd2 [0-9a-f]{12}\b/m);
+    expect(statusBetween.stdout).toMatch(/^w1 .* - +-$/m);
+    expect(resetRest.stdout).toMatch(
       /^restored the installed kv-raft on n1 · [\d.]+ s\nrestored the installed cloudinit on n1 · [\d.]+ s\n$/,
     );
-    expect((await starts()) - before).toBe(1);
-    expect(nothing.stdout).toBe('nothing to reset: all nodes run the installed code\n');
-    expect(await versionOf('n1')).toBe('3.6.14');
+    expect((await countStarts()) - before).toBe(1);
+    expect(resetAgain.stdout).toBe('nothing to reset: all nodes run the installed code\n');
+    expect(await fetchVersion('n1')).toBe('3.6.14');
   });
 
   it('installs etcdctl for exec without restarting anything', async () => {
@@ -259,16 +262,16 @@ describe('corral dev', () => {
     setVersion('etcdctl', '2.3.58');
 
     const { stdout } = await corral('dev', 'etcdctl', '--from', tree);
-    const found = await which();
+    const devPath = await which();
     await corral('dev', '--reset', 'etcdctl');
-    const after = await which();
+    const installedPath = await which();
 
-    const pids = (text: string): unknown => text.match(/"pid":\d+/g);
-    expect(found.stdout).toContain('/n1/dev/bin/etcdctl');
-    expect(after.code, after.stderr).toBe(0);
-    expect(after.stdout).not.toContain('/n1/dev/');
+    const extractPids = (text: string): unknown => text.match(/"pid":\d+/g);
+    expect(devPath.stdout).toContain('/n1/dev/bin/etcdctl');
+    expect(installedPath.code, installedPath.stderr).toBe(0);
+    expect(installedPath.stdout).not.toContain('/n1/dev/');
     expect(stdout).toMatch(/^etcd-client [0-9a-f]{12} is installed on w1 n1 · /);
-    expect(pids((await corral('status', '-o', 'json')).stdout)).toEqual(pids(before));
+    expect(extractPids((await corral('status', '-o', 'json')).stdout)).toEqual(extractPids(before));
   });
 
   it.each([
@@ -294,8 +297,8 @@ describe('corral dev', () => {
       /discovery-service does not run on a node; omit the node names/,
     ],
     [['dev', '--reset', '--watch'], 2, /--reset and --watch cannot be used together/],
-  ] as const)('rejects %j', async (words, exitCode, message) => {
-    const { code, stdout, stderr } = await corral(...words);
+  ] as const)('rejects %j', async (args, exitCode, message) => {
+    const { code, stdout, stderr } = await corral(...args);
 
     expect([code, stdout]).toEqual([exitCode, '']);
     expect(stderr).toMatch(message);
@@ -306,29 +309,29 @@ describe('corral dev --watch', () => {
   it('redeploys on each change, survives a build error and exits on Ctrl-C', async () => {
     // A type check takes longer than this whole test, so a change must not wait for the previous
     // one's check.
-    const words = ['dev', 'etcdctl', 'n1', '--watch', '--from', tree];
-    const failed: string[] = [];
-    let live = 0;
+    const args = ['dev', 'etcdctl', 'n1', '--watch', '--from', tree];
+    const buildErrors: string[] = [];
+    let deployCount = 0;
     setVersion('etcdctl', '2.3.60');
 
-    const { code, stdout, stderr } = await asProcess([...words, '-n', 'hack'], {
+    const { code, stdout, stderr } = await asProcess([...args, '-n', 'hack'], {
       home,
       onOutput: (text, kill) => {
-        const isLive = /is installed on n1/.test(text);
-        if (isLive) live += 1;
-        if (isLive && live === 1) setVersion('etcdctl', '2.3.61', 'const = 1;\n');
+        const isDeployed = /is installed on n1/.test(text);
+        if (isDeployed) deployCount += 1;
+        if (isDeployed && deployCount === 1) setVersion('etcdctl', '2.3.61', 'const = 1;\n');
         if (/E_DEV_BUILD \(1\)/.test(text)) {
-          failed.push(text);
+          buildErrors.push(text);
           setVersion('etcdctl', '2.3.62');
         }
-        if (isLive && live === 2) kill('SIGINT');
+        if (isDeployed && deployCount === 2) kill('SIGINT');
       },
     });
 
     expect(code, stderr).toBe(130);
     expect(stderr).toContain(`watching ${tree}/packages/*/src; press Ctrl-C to stop`);
     expect(stdout.match(/is installed on n1/g)).toHaveLength(2);
-    expect(failed).toHaveLength(1);
+    expect(buildErrors).toHaveLength(1);
     const { stdout: version } = await corral('exec', 'n1', '--', 'etcdctl', '--version');
     expect(version).toBe('etcdctl version 2.3.62\n');
   });
@@ -337,13 +340,13 @@ describe('corral dev --watch', () => {
 describe('corral upgrade', () => {
   it('shows the plan, upgrades all nodes from a tree, and restores the installed programs', async () => {
     setVersion('kv-raft', '3.5.61');
-    const words = ['upgrade', '--from', tree, '-o', 'json'];
+    const args = ['upgrade', '--from', tree, '-o', 'json'];
 
-    const planned = await corral(...words, '--plan');
-    const before = await versionOf('n1');
-    const { code, stdout, stderr } = await corral(...words);
-    const upgraded = await versionOf('n1');
-    const back = await corral('upgrade');
+    const planned = await corral(...args, '--plan');
+    const before = await fetchVersion('n1');
+    const { code, stdout, stderr } = await corral(...args);
+    const upgraded = await fetchVersion('n1');
+    const restored = await corral('upgrade');
 
     expect(code, stderr).toBe(0);
     const plan = JSON.parse(planned.stdout) as Record<string, unknown>;
@@ -366,8 +369,8 @@ describe('corral upgrade', () => {
         { node: 'n1', now: version },
       ],
     });
-    expect([before, upgraded, await versionOf('n1')]).toEqual(['3.6.14', '3.5.61', '3.6.14']);
-    expect(back.stdout).toMatch(/^the installed system runs on w1 n1 · [\d.]+ s\n$/);
+    expect([before, upgraded, await fetchVersion('n1')]).toEqual(['3.6.14', '3.5.61', '3.6.14']);
+    expect(restored.stdout).toMatch(/^the installed system runs on w1 n1 · [\d.]+ s\n$/);
   });
 
   it('rejects an image for process nodes', async () => {

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { inProcess, newHome } from './run.js';
 
-const run = (...words: readonly string[]): ReturnType<typeof inProcess> =>
-  inProcess(words, { home: newHome(onTestFinished) });
+const run = (...args: readonly string[]): ReturnType<typeof inProcess> =>
+  inProcess(args, { home: newHome(onTestFinished) });
 
 describe('an invalid command line', () => {
   it.each([
@@ -28,8 +28,8 @@ describe('an invalid command line', () => {
       /--cloud-config x.yaml: expected central=FILE or worker=FILE/,
     ],
     [['ls', '-o', 'xml'], /-o xml: expected one of: table, wide, name, json, yaml\n/],
-  ])('rejects %j with exit code 2', async (words, message) => {
-    const { code, stderr, stdout } = await run(...words);
+  ])('rejects %j with exit code 2', async (args, message) => {
+    const { code, stderr, stdout } = await run(...args);
 
     expect(stderr).toMatch(message);
     expect(code).toBe(2);
@@ -53,10 +53,10 @@ describe('an invalid command line', () => {
     ['exec -it n1 sh', 'corral exec n1 -- sh'],
     ['exec -i -t n1 docker run -t a', 'corral exec n1 -- docker run -t a'],
     ['up -d', 'corral up'],
-  ])('translates "%s" from another tool to "%s"', async (line, here) => {
+  ])('translates "%s" from another tool to "%s"', async (line, equivalent) => {
     const { code, stderr } = await run(...line.split(' '));
 
-    expect(stderr).toContain(`. Did you mean: ${here}\n`);
+    expect(stderr).toContain(`. Did you mean: ${equivalent}\n`);
     expect(code).toBe(2);
   });
 
@@ -69,8 +69,8 @@ describe('an invalid command line', () => {
     ['dashboard', 'open'],
     ['up --nodes 3', '--central or --workers'],
     ['up --nodes=3', '--central or --workers'],
-  ])('responds to "%s" by suggesting "%s"', async (line, here) => {
-    expect((await run(...line.split(' '))).stderr).toContain(`. Did you mean ${here}?\n`);
+  ])('responds to "%s" by suggesting "%s"', async (line, equivalent) => {
+    expect((await run(...line.split(' '))).stderr).toContain(`. Did you mean ${equivalent}?\n`);
   });
 
   it('gets a suggestion even if the clusters cannot be listed', async () => {
@@ -108,18 +108,18 @@ describe('a missing resource', () => {
   it('makes a shell that evaluates corral env fail too', () => {
     const script = 'set -e; eval "$("$0" "$1" env -n nowhere)"; echo went on';
     const corral = join(import.meta.dirname, '../bin/corral.js');
-    const words = ['-c', script, process.execPath, corral];
+    const args = ['-c', script, process.execPath, corral];
     const env = { ...process.env, CORRAL_HOME: newHome(onTestFinished) };
-    const ran = spawnSync('sh', words, { env, encoding: 'utf8' });
+    const result = spawnSync('sh', args, { env, encoding: 'utf8' });
 
-    expect(ran).toMatchObject({ status: 1, stdout: '' });
-    expect(ran.stderr).toContain('E_UNKNOWN_CLUSTER (3)');
+    expect(result).toMatchObject({ status: 1, stdout: '' });
+    expect(result.stderr).toContain('E_UNKNOWN_CLUSTER (3)');
   });
 
   it('reports an unreachable Docker daemon', async () => {
     const environment = { DOCKER_HOST: 'unix:///nowhere/docker.sock' };
-    const words = ['up', '--runtime', 'docker'];
-    const { code, stderr } = await inProcess(words, { home: newHome(onTestFinished), environment });
+    const args = ['up', '--runtime', 'docker'];
+    const { code, stderr } = await inProcess(args, { home: newHome(onTestFinished), environment });
 
     expect(code).toBe(5);
     expect(stderr).toMatch(/E_NO_DOCKER \(5\) {2}cannot connect to a Docker daemon/);
@@ -133,14 +133,14 @@ describe('a missing resource', () => {
     const home = join(file, 'home');
     const environment = { CORRAL_RUNTIME: 'process' };
 
-    for (const words of [
+    for (const args of [
       ['up', '--runtime', 'process'],
       ['up', '--dry-run'],
       ['run', 'true'],
     ]) {
-      const { code, stderr } = await inProcess(words, { home, folder: '/', environment });
+      const { code, stderr } = await inProcess(args, { home, folder: '/', environment });
 
-      expect(code, words.join(' ')).toBe(5);
+      expect(code, args.join(' ')).toBe(5);
       expect(stderr).toContain(
         `E_FOLDER_UNFIT (5)  cannot use ${home} (the directory for clusters): ENOTDIR`,
       );
@@ -159,18 +159,18 @@ describe('a missing resource', () => {
 describe('a cluster with a corrupt plan', () => {
   it('is reported by ls and can be removed by down', async () => {
     const home = newHome(onTestFinished);
-    const folder = join(home, 'clusters', 'torn');
-    mkdirSync(folder, { recursive: true });
-    writeFileSync(join(folder, 'plan.json'), '');
+    const clusterDir = join(home, 'clusters', 'torn');
+    mkdirSync(clusterDir, { recursive: true });
+    writeFileSync(join(clusterDir, 'plan.json'), '');
 
-    const listed = await inProcess(['ls'], { home });
+    const list = await inProcess(['ls'], { home });
     const status = await inProcess(['status'], { home });
     const down = await inProcess(['down'], { home });
 
-    expect([listed.code, status.code, down.code]).toEqual([0, 8, 0]);
-    expect(listed.stderr).toContain('torn: the plan of cluster "torn" cannot be read');
+    expect([list.code, status.code, down.code]).toEqual([0, 8, 0]);
+    expect(list.stderr).toContain('torn: the plan of cluster "torn" cannot be read');
     expect(status.stderr).toContain('corral down torn  # removes the cluster, with its data');
-    expect(existsSync(folder)).toBe(false);
+    expect(existsSync(clusterDir)).toBe(false);
   });
 
   it('must be named in down if there are several clusters', async () => {
@@ -191,12 +191,12 @@ describe('a cluster with a corrupt plan', () => {
 describe('up with invalid input', () => {
   it('rejects an invalid name or node count, and creates nothing', async () => {
     const home = newHome(onTestFinished);
-    const named = await inProcess(['up', 'My Cluster'], { home });
-    const counted = await inProcess(['up', '--central', '0'], { home });
+    const badName = await inProcess(['up', 'My Cluster'], { home });
+    const badCount = await inProcess(['up', '--central', '0'], { home });
 
-    expect([named.code, counted.code]).toEqual([8, 8]);
-    expect(named.stderr).toContain('"My Cluster" is not a valid cluster name');
-    expect(counted.stderr).toContain('--central 0: must be between 1 and 99');
+    expect([badName.code, badCount.code]).toEqual([8, 8]);
+    expect(badName.stderr).toContain('"My Cluster" is not a valid cluster name');
+    expect(badCount.stderr).toContain('--central 0: must be between 1 and 99');
     expect(existsSync(join(home, 'clusters'))).toBe(false);
   });
 
@@ -248,9 +248,9 @@ describe('up with invalid input', () => {
     const home = newHome(onTestFinished);
     const file = join(home, 'central.yaml');
     writeFileSync(file, '#cloud-config\nhostname: alone\n');
-    const words = ['up', '--central', '1', '--cloud-config', `central=${file}`];
+    const args = ['up', '--central', '1', '--cloud-config', `central=${file}`];
 
-    const { code, stderr } = await inProcess(words, { home });
+    const { code, stderr } = await inProcess(args, { home });
 
     expect(code).toBe(8);
     expect(stderr).toContain(
@@ -300,8 +300,8 @@ describe('up with invalid input', () => {
       `#cloud-config\ncoreos:\n  etcd2:\n    listen-client-urls: http://$private_ipv4:${port}\n`,
     );
 
-    const words = ['up', '--cloud-config', `central=${file}`, '--central', '1', '--workers', '0'];
-    const { code, stderr } = await inProcess(words, { home });
+    const args = ['up', '--cloud-config', `central=${file}`, '--central', '1', '--workers', '0'];
+    const { code, stderr } = await inProcess(args, { home });
 
     expect(code).toBe(5);
     expect(stderr).toMatch(

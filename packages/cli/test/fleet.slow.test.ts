@@ -14,10 +14,10 @@ const environment = {
   FLEETCTL_TUNNEL: '127.0.0.1',
   FLEETCTL_DRIVER: 'API',
 };
-const corral = (...words: readonly string[]): Promise<Ran> =>
-  inProcess(words, { home, environment, stdin: Buffer.alloc(0) });
+const corral = (...args: readonly string[]): Promise<Ran> =>
+  inProcess(args, { home, environment, stdin: Buffer.alloc(0) });
 const fleetctl = (line: string): Promise<Ran> =>
-  corral('fleetctl', ...line.split(' ').map((word) => word.replace(/^\.\//, `${home}/`)));
+  corral('fleetctl', ...line.split(' ').map((arg) => arg.replace(/^\.\//, `${home}/`)));
 
 const config = `#cloud-config
 coreos:
@@ -44,8 +44,8 @@ beforeAll(async () => {
   const file = join(home, 'fleet.yaml');
   writeFileSync(file, config);
   writeFileSync(join(home, 'web@.service'), unit);
-  const nodes = ['--central', '1', '--workers', '0', '--cloud-config', `central=${file}`];
-  const { code, stderr } = await corral('up', ...nodes);
+  const nodeArgs = ['--central', '1', '--workers', '0', '--cloud-config', `central=${file}`];
+  const { code, stderr } = await corral('up', ...nodeArgs);
   expect(code, stderr).toBe(0);
 });
 
@@ -103,35 +103,35 @@ describe('fleet units', () => {
   it('can be waited for, and a timeout explains why one is unscheduled', async () => {
     await fleetctl('start --no-block ./web@2');
 
-    const there = await corral('wait', '--for', 'unit/web@1=running');
-    const nowhere = await corral('wait', '--for', 'unit/web@2=running', '--timeout', '1s');
+    const running = await corral('wait', '--for', 'unit/web@1=running');
+    const unscheduled = await corral('wait', '--for', 'unit/web@2=running', '--timeout', '1s');
     const typo = await corral('wait', '--for', 'unit/web@2=up');
 
-    expect(there).toMatchObject({ code: 0, stdout: 'unit/web@1=running\n' });
-    expect(nowhere.code).toBe(6);
-    expect(nowhere.stderr).toContain(
+    expect(running).toMatchObject({ code: 0, stdout: 'unit/web@1=running\n' });
+    expect(unscheduled.code).toBe(6);
+    expect(unscheduled.stderr).toContain(
       'web@2.service is not on any node: no machine can run it. n1: it conflicts with web@1.service',
     );
     expect(typo.code).toBe(2);
   });
 
   it('keep running while fleetd is redeployed and reset', async () => {
-    const starts = async (): Promise<number> => {
-      const seen = await corral('wait', '--for', 'unit/web@1=running');
-      expect(seen.code, seen.stderr).toBe(0);
+    const countStarts = async (): Promise<number> => {
+      const waited = await corral('wait', '--for', 'unit/web@1=running');
+      expect(waited.code, waited.stderr).toBe(0);
       const { stdout } = await corral('logs', 'n1', '--unit', 'web@1');
       return stdout.match(/this is 1/g)?.length ?? 0;
     };
 
-    const put = await corral('dev', 'fleetd');
-    const during = [await starts(), (await corral('status', '-o', 'wide')).stdout];
+    const deployed = await corral('dev', 'fleetd');
+    const during = [await countStarts(), (await corral('status', '-o', 'wide')).stdout];
     const reset = await corral('dev', '--reset', 'fleetd');
 
-    expect(put.stdout, put.stderr).toMatch(/^fleetd [0-9a-f]{12} is live on n1 · /);
-    expect(put.stderr).not.toContain('writes block');
+    expect(deployed.stdout, deployed.stderr).toMatch(/^fleetd [0-9a-f]{12} is live on n1 · /);
+    expect(deployed.stderr).not.toContain('writes block');
     expect(during).toEqual([1, expect.stringMatching(/ fleetd [0-9a-f]{12} /)]);
     expect(reset.stdout).toMatch(/^restored the installed fleetd on n1 · /);
-    expect(await starts()).toBe(1);
+    expect(await countStarts()).toBe(1);
   });
 
   it('have logs that can be read without naming a node', async () => {

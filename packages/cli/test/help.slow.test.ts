@@ -6,8 +6,8 @@ import { explanations } from '../src/commands/help/explanations.js';
 import { near } from '../src/words/near.js';
 import { inProcess, newHome } from './run.js';
 
-const run = (...words: readonly string[]): ReturnType<typeof inProcess> =>
-  inProcess(words, { home: newHome(onTestFinished) });
+const run = (...args: readonly string[]): ReturnType<typeof inProcess> =>
+  inProcess(args, { home: newHome(onTestFinished) });
 
 describe('corral help', () => {
   it.each([...Object.entries(exitCodes), ['E_BUG', 10] as const])(
@@ -40,10 +40,10 @@ describe('corral help', () => {
   });
 
   it('accepts lowercase error IDs and lists all of them', async () => {
-    const small = await run('help', 'e_port_taken');
+    const lowercase = await run('help', 'e_port_taken');
     const all = await run('help', 'errors');
 
-    expect(small.stdout).toMatch(/^E_PORT_TAKEN/);
+    expect(lowercase.stdout).toMatch(/^E_PORT_TAKEN/);
     expect(all.stdout).toMatch(/^ID +EXIT +DESCRIPTION\n/);
     expect(all.stdout.trimEnd().split('\n').length).toBe(Object.keys(explanations).length + 1);
   });
@@ -54,8 +54,8 @@ describe('corral help', () => {
     [['help', 'E_ZZZZZZZZ'], 'To list all error IDs: corral help errors'],
     [['help', 'stat'], "unknown help topic 'stat'. Did you mean status?"],
     [['help', 'qqqqqq'], 'To list all commands: corral help'],
-  ])('prints a hint for the unknown topic in %j', async (words, message) => {
-    const { code, stderr } = await run(...words);
+  ])('prints a hint for the unknown topic in %j', async (args, message) => {
+    const { code, stderr } = await run(...args);
 
     expect(code).toBe(2);
     expect(stderr).toContain(message);
@@ -85,8 +85,8 @@ describe('corral help', () => {
     expect((await run('check', 'run', '--sed')).stderr).toContain(
       'more    corral help check run\n',
     );
-    for (const words of [['chec'], ['help', 'chec']]) {
-      expect((await run(...words)).stderr).toContain('more    corral help E_USAGE\n');
+    for (const args of [['chec'], ['help', 'chec']]) {
+      expect((await run(...args)).stderr).toContain('more    corral help E_USAGE\n');
     }
     expect(JSON.parse(json.stdout)).toMatchObject({ id: 'E_USAGE', exitCode: 2 });
     expect(json.stderr).toBe('');
@@ -114,11 +114,11 @@ describe('help of etcdctl and fleetctl', () => {
     ['etcdctl version', /^etcdctl version: 3/],
     ['fleetctl --help', /^NAME:\n\s+fleetctl/],
     ['fleetctl --version', /^fleetctl version/],
-  ])('runs %s without a cluster', async (line, answer) => {
+  ])('runs %s without a cluster', async (line, pattern) => {
     const { code, stdout, stderr } = await run(...line.split(' '));
 
     expect(stderr).toBe('');
-    expect(stdout).toMatch(answer);
+    expect(stdout).toMatch(pattern);
     expect(code).toBe(0);
   });
 
@@ -141,8 +141,8 @@ it.each([
   ['port', []],
   ['xy', []],
   ['wholly-other', []],
-])('matches %s to %j by prefix or by edit distance', (word, found) => {
-  expect(near(word, commands)).toEqual(found);
+])('matches %s to %j by prefix or by edit distance', (input, expected) => {
+  expect(near(input, commands)).toEqual(expected);
 });
 
 it('returns at most three suggestions and ignores leading dashes', () => {

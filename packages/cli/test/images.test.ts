@@ -9,35 +9,35 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { inProcess, newHome } from './run.js';
 import type { Ran } from './run.js';
 
-const nowhere = { DOCKER_HOST: 'unix:///nowhere/docker.sock' };
+const noDockerEnvironment = { DOCKER_HOST: 'unix:///nowhere/docker.sock' };
 
 const run = (
-  words: readonly string[],
-  environment: Record<string, string> = nowhere,
-): Promise<Ran> => inProcess(words, { home: newHome(onTestFinished), environment });
+  args: readonly string[],
+  environment: Record<string, string> = noDockerEnvironment,
+): Promise<Ran> => inProcess(args, { home: newHome(onTestFinished), environment });
 
 /**
  * Starts a fake Docker daemon that serves `responses` by path. Returns its `DOCKER_HOST` and the
  * requests that it receives.
  */
-async function engineWith(answers: Readonly<Record<string, unknown>>): Promise<{
+async function startFakeDocker(responses: Readonly<Record<string, unknown>>): Promise<{
   readonly environment: Record<string, string>;
   readonly asked: readonly string[];
 }> {
-  const asked: string[] = [];
-  const known: Readonly<Record<string, unknown>> = {
+  const requests: string[] = [];
+  const routes: Readonly<Record<string, unknown>> = {
     '/version': { Version: '20.10.24', ApiVersion: '1.41' },
     '/info': { CgroupVersion: '1' },
-    ...answers,
+    ...responses,
   };
   const server = createServer((request, response) => {
     const { pathname } = new URL(request.url ?? '', 'http://x');
     const path = decodeURIComponent(pathname.replace(/^\/v1\.41\//, '/'));
-    asked.push(`${request.method ?? ''} ${path}`);
+    requests.push(`${request.method ?? ''} ${path}`);
     request.resume();
-    const answer = known[path];
-    response.writeHead(answer === undefined ? 404 : 200, { 'content-type': 'application/json' });
-    response.end(JSON.stringify(answer ?? { message: 'not here' }));
+    const body = routes[path];
+    response.writeHead(body === undefined ? 404 : 200, { 'content-type': 'application/json' });
+    response.end(JSON.stringify(body ?? { message: 'not here' }));
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -47,7 +47,7 @@ async function engineWith(answers: Readonly<Record<string, unknown>>): Promise<{
   });
   const address = server.address();
   const port = typeof address === 'object' ? address?.port : undefined;
-  return { environment: { DOCKER_HOST: `tcp://127.0.0.1:${String(port)}` }, asked };
+  return { environment: { DOCKER_HOST: `tcp://127.0.0.1:${String(port)}` }, asked: requests };
 }
 
 const images = [
@@ -62,9 +62,9 @@ const images = [
 
 it('lists all targets in image build --help', async () => {
   const { stdout } = await run(['image', 'build', '--help']);
-  const [, listed = ''] = /^ +targets +([^;]+);/m.exec(stdout) ?? [];
+  const [, targets = ''] = /^ +targets +([^;]+);/m.exec(stdout) ?? [];
 
-  expect(listed.split(/,\s+/)).toEqual(imageTargets);
+  expect(targets.split(/,\s+/)).toEqual(imageTargets);
 });
 
 describe('image command errors', () => {
@@ -77,8 +77,8 @@ describe('image command errors', () => {
     [['image', 'rm'], /specify either image names \(see corral image ls\) or --all/],
     [['image', 'rm', 'node', '--all'], /specify either image names/],
     [['image', 'bild'], /unknown command 'bild'[^]*Did you mean build\?/],
-  ])('rejects %j', async (words, message) => {
-    const { code, stderr, stdout } = await run(words);
+  ])('rejects %j', async (args, message) => {
+    const { code, stderr, stdout } = await run(args);
 
     expect(stderr).toMatch(message);
     expect(code).toBe(2);
@@ -104,8 +104,8 @@ describe('image command errors', () => {
 
   it.each([['build'], ['ls'], ['rm', '--all']])(
     'fails image %s without a Docker daemon',
-    async (...words) => {
-      const { code, stderr } = await run(['image', ...words]);
+    async (...args) => {
+      const { code, stderr } = await run(['image', ...args]);
 
       expect(code).toBe(5);
       expect(stderr).toMatch(/E_NO_DOCKER \(5\) {2}cannot connect to a Docker daemon/);
@@ -113,18 +113,18 @@ describe('image command errors', () => {
   );
 
   it('reports a missing base image without pulling it', async () => {
-    const { environment, asked } = await engineWith({});
+    const { environment, asked: requests } = await startFakeDocker({});
 
     const { code, stderr } = await run(['image', 'build', '--base', 'mine:1'], environment);
 
     expect(code).toBe(5);
     expect(stderr).toMatch(/E_IMAGE_MISSING \(5\) {2}the base image mine:1 is not on this machine/);
     expect(stderr).toMatch(/fix +corral image build --base mine:1 --pull/);
-    expect(asked.filter((one) => one.startsWith('POST'))).toEqual([]);
+    expect(requests.filter((request) => request.startsWith('POST'))).toEqual([]);
   });
 
   it('rejects a Docker daemon that is too old', async () => {
-    const { environment } = await engineWith({
+    const { environment } = await startFakeDocker({
       '/version': { Version: '19.03.1', ApiVersion: '1.40' },
     });
 
@@ -136,46 +136,46 @@ describe('image command errors', () => {
 });
 
 it('checks the cloud-configs and the disk space before up builds the node image', async () => {
-  const { environment, asked } = await engineWith({
+  const { environment, asked: requests } = await startFakeDocker({
     '/info': { CgroupVersion: '1', DockerRootDir: '/proc' },
     '/networks': [],
     '/containers/json': [],
     '/volumes': { Volumes: [] },
   });
 
-  const folder = newHome(onTestFinished);
-  const file = join(folder, 'central.yaml');
+  const dir = newHome(onTestFinished);
+  const file = join(dir, 'central.yaml');
   writeFileSync(file, '#cloud-config\nhostnam: a\n');
   // A fake mmdebstrap, so that the test does not depend on the host's tools. It is never run.
-  writeFileSync(join(folder, 'mmdebstrap'), '', { mode: 0o755 });
-  environment['PATH'] = `${folder}:${process.env['PATH'] ?? ''}`;
-  const words = ['up', '--runtime', 'docker'];
+  writeFileSync(join(dir, 'mmdebstrap'), '', { mode: 0o755 });
+  environment['PATH'] = `${dir}:${process.env['PATH'] ?? ''}`;
+  const args = ['up', '--runtime', 'docker'];
 
-  const mistaken = await run([...words, '--cloud-config', `central=${file}`], environment);
-  const { code, stderr } = await run(words, environment);
+  const badConfig = await run([...args, '--cloud-config', `central=${file}`], environment);
+  const { code, stderr } = await run(args, environment);
 
-  expect(mistaken.stderr).toContain(`E_CLOUD_CONFIG (8)  ${file}:2:1`);
+  expect(badConfig.stderr).toContain(`E_CLOUD_CONFIG (8)  ${file}:2:1`);
   expect(code).toBe(5);
   expect(stderr).toMatch(
     /E_DISK_LOW \(5\) {2}only 0 MiB free in the directory where images are built \(\/proc\)/,
   );
-  expect(asked.filter((one) => one.startsWith('POST'))).toEqual([]);
+  expect(requests.filter((request) => request.startsWith('POST'))).toEqual([]);
 });
 
 describe('image ls', () => {
   it('prints a table, which includes the ID with -o wide', async () => {
-    const { environment } = await engineWith({ '/images/json': images });
+    const { environment } = await startFakeDocker({ '/images/json': images });
 
-    const plain = await run(['image', 'ls'], environment);
+    const table = await run(['image', 'ls'], environment);
     const wide = await run(['image', 'ls', '-o', 'wide'], environment);
 
-    expect(plain.code).toBe(0);
-    expect(plain.stdout).toMatch(/^IMAGE +TAGS +SIZE +AGE\netcd2 +aaa latest +100 MiB +\d+ d\n$/);
+    expect(table.code).toBe(0);
+    expect(table.stdout).toMatch(/^IMAGE +TAGS +SIZE +AGE\netcd2 +aaa latest +100 MiB +\d+ d\n$/);
     expect(wide.stdout).toContain('0123456789ab');
   });
 
   it('prints all fields with -o json and the reference with -o name', async () => {
-    const { environment } = await engineWith({ '/images/json': images });
+    const { environment } = await startFakeDocker({ '/images/json': images });
 
     const json = await run(['image', 'ls', '-o', 'json'], environment);
     const name = await run(['image', 'ls', '-o', 'name'], environment);
@@ -195,7 +195,7 @@ describe('image ls', () => {
   });
 
   it('suggests image build if there are no images', async () => {
-    const { environment } = await engineWith({ '/images/json': [] });
+    const { environment } = await startFakeDocker({ '/images/json': [] });
 
     const { code, stderr } = await run(['image', 'ls'], environment);
 
@@ -206,7 +206,7 @@ describe('image ls', () => {
 
 describe('image rm and image load', () => {
   it('prints the removed references', async () => {
-    const { environment, asked } = await engineWith({
+    const { environment, asked: requests } = await startFakeDocker({
       '/images/json': images,
       '/images/corral/etcd2:aaa': [],
       '/images/corral/etcd2:latest': [],
@@ -216,11 +216,11 @@ describe('image rm and image load', () => {
 
     expect(code).toBe(0);
     expect(stdout).toBe('removed corral/etcd2:aaa corral/etcd2:latest\n');
-    expect(asked).toContain('DELETE /images/corral/etcd2:latest');
+    expect(requests).toContain('DELETE /images/corral/etcd2:latest');
   });
 
   it('warns if the loaded image belongs to another version of Corral', async () => {
-    const { environment } = await engineWith({
+    const { environment } = await startFakeDocker({
       '/images/load': { stream: 'Loaded image: corral/node:old\n' },
     });
     const file = join(newHome(onTestFinished), 'node.tar');

@@ -13,28 +13,29 @@ import type { Ran } from './run.js';
 // Most tests boot and remove a cluster of several processes, possibly on a loaded machine.
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
-const small = ['--central', '1', '--workers', '1'];
+const smallCluster = ['--central', '1', '--workers', '1'];
 /** Commands that the test does not kill run in this process, which is faster. */
-const corralIn =
+const createCorral =
   (home: string) =>
-  (...words: readonly string[]): Promise<Ran> =>
-    inProcess(words, { home });
+  (...args: readonly string[]): Promise<Ran> =>
+    inProcess(args, { home });
 
 /**
  * Returns the PIDs of all processes of the clusters in `home`. Nodes are identified by
  * `CORRAL_NODE`, and daemons by their command line.
  */
-function processesOf(home: string): number[] {
+function findClusterPids(home: string): number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
     .filter((pid) => {
       try {
-        const words = readFileSync(`/proc/${pid}/cmdline`, 'latin1');
+        const cmdline = readFileSync(`/proc/${pid}/cmdline`, 'latin1');
         const environment = readFileSync(`/proc/${pid}/environ`, 'latin1');
         const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
         const isZombie = stat.slice(stat.lastIndexOf(')') + 2).startsWith('Z');
-        const mine = words.includes(`${home}/`) || environment.includes(`CORRAL_NODE=${home}/`);
-        return mine && !isZombie;
+        const belongsToHome =
+          cmdline.includes(`${home}/`) || environment.includes(`CORRAL_NODE=${home}/`);
+        return belongsToHome && !isZombie;
       } catch {
         return false;
       }
@@ -42,15 +43,15 @@ function processesOf(home: string): number[] {
     .map(Number);
 }
 
-const nothingRuns = (home: string): Promise<true> =>
-  poll(() => Promise.resolve(processesOf(home).length === 0 ? true : undefined), {
+const waitForAllExited = (home: string): Promise<true> =>
+  poll(() => Promise.resolve(findClusterPids(home).length === 0 ? true : undefined), {
     clock: systemClock,
     what: `the processes of ${home} to exit`,
     timeoutMs: 10_000,
   });
 
-function keeperPid(home: string): number {
-  for (const pid of processesOf(home)) {
+function findDaemonPid(home: string): number {
+  for (const pid of findClusterPids(home)) {
     if (readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes('keeper-main')) return pid;
   }
   throw new Error('no daemon is running');
@@ -79,22 +80,22 @@ coreos:
 function countSleepers(): number {
   return readdirSync('/proc').filter((pid) => {
     try {
-      const words = readFileSync(`/proc/${pid}/cmdline`, 'latin1').split('\0');
-      return words[0] === 'sleep' && words[1]?.endsWith(`.${process.pid}`) === true;
+      const args = readFileSync(`/proc/${pid}/cmdline`, 'latin1').split('\0');
+      return args[0] === 'sleep' && args[1]?.endsWith(`.${process.pid}`) === true;
     } catch {
       return false;
     }
   }).length;
 }
 
-const sleepersAre = (count: number): Promise<true> =>
+const waitForSleepers = (count: number): Promise<true> =>
   poll(() => (countSleepers() === count ? true : undefined), {
     clock: systemClock,
     what: `${count} unit processes`,
     timeoutMs: 20_000,
   });
 
-function refuses(url: string): Promise<boolean> {
+function isRefused(url: string): Promise<boolean> {
   const { hostname, port } = new URL(url);
   return new Promise((resolve) => {
     const socket = connect({ host: hostname, port: Number(port) });
@@ -106,16 +107,16 @@ function refuses(url: string): Promise<boolean> {
   });
 }
 
-async function urlsOf(home: string): Promise<string[]> {
-  const { stdout } = await corralIn(home)('status', '-o', 'json');
+async function fetchClientUrls(home: string): Promise<string[]> {
+  const { stdout } = await createCorral(home)('status', '-o', 'json');
   const { nodes } = JSON.parse(stdout) as { readonly nodes: readonly { clientUrls: string[] }[] };
   return nodes.flatMap((node) => node.clientUrls);
 }
 
-function homeWithEnd(): string {
+function createHomeWithCleanup(): string {
   const home = newHome(onTestFinished);
   onTestFinished(async () => {
-    await corralIn(home)('down', '--all');
+    await createCorral(home)('down', '--all');
   });
   return home;
 }
@@ -124,9 +125,9 @@ describe('killing up midway', () => {
   it.each(['preflight', 'discovery', 'central nodes'])(
     'leaves no partial cluster after SIGKILL following the step "%s"',
     async (step) => {
-      const home = homeWithEnd();
+      const home = createHomeWithCleanup();
       let killed = false;
-      await asProcess(['up', ...small], {
+      await asProcess(['up', ...smallCluster], {
         home,
         onOutput: (text, kill) => {
           if (killed || !text.includes(`ok ${step}`)) return;
@@ -136,38 +137,38 @@ describe('killing up midway', () => {
       });
 
       expect(killed).toBe(true);
-      const folder = join(home, 'clusters', 'default');
-      const end = await poll(
+      const clusterDir = join(home, 'clusters', 'default');
+      const outcome = await poll(
         () => {
-          if (existsSync(join(folder, 'proven'))) return Promise.resolve('booted');
-          return Promise.resolve(processesOf(home).length === 0 ? 'nothing' : undefined);
+          if (existsSync(join(clusterDir, 'proven'))) return Promise.resolve('booted');
+          return Promise.resolve(findClusterPids(home).length === 0 ? 'nothing' : undefined);
         },
         { clock: systemClock, what: 'the boot to finish or be undone', timeoutMs: 20_000 },
       );
-      if (end === 'booted') {
+      if (outcome === 'booted') {
         // The signal arrived after the daemon had verified the cluster, so the cluster stays up.
-        const { code } = await corralIn(home)('wait', 'ready');
+        const { code } = await createCorral(home)('wait', 'ready');
         expect(code).toBe(0);
         return;
       }
-      await corralIn(home)('gc');
+      await createCorral(home)('gc');
       expect(existsSync(join(home, 'clusters', 'default'))).toBe(false);
     },
   );
 
   it('undoes the boot on SIGTERM and reports that', async () => {
-    const home = homeWithEnd();
-    let asked = false;
-    const { code, stderr } = await asProcess(['up', ...small], {
+    const home = createHomeWithCleanup();
+    let isSignaled = false;
+    const { code, stderr } = await asProcess(['up', ...smallCluster], {
       home,
       onOutput: (text, kill) => {
-        if (asked || !text.includes('ok discovery')) return;
-        asked = true;
+        if (isSignaled || !text.includes('ok discovery')) return;
+        isSignaled = true;
         kill('SIGTERM');
       },
     });
 
-    await nothingRuns(home);
+    await waitForAllExited(home);
     expect(code, 'the process is terminated by the signal').toBe(null);
     expect(stderr).toContain('interrupted. "default" is removed, with its ');
     expect(existsSync(join(home, 'clusters', 'default'))).toBe(false);
@@ -175,14 +176,14 @@ describe('killing up midway', () => {
 });
 
 describe('a running cluster', () => {
-  const undo: (() => void)[] = [];
-  const home = newHome((one) => undo.push(one));
-  const corral = corralIn(home);
+  const cleanups: (() => void)[] = [];
+  const home = newHome((cleanup) => cleanups.push(cleanup));
+  const corral = createCorral(home);
   const file = join(home, 'units.yaml');
-  const up = ['up', ...small, '--cloud-config', `central=${file}`];
+  const upArgs = ['up', ...smallCluster, '--cloud-config', `central=${file}`];
   /** Boots or starts the cluster if necessary, depending on what the previous test left. */
-  const isUp = async (): Promise<void> => {
-    const { code, stderr } = await corral(...up);
+  const ensureUp = async (): Promise<void> => {
+    const { code, stderr } = await corral(...upArgs);
     expect(code, stderr).toBe(0);
   };
 
@@ -190,11 +191,11 @@ describe('a running cluster', () => {
 
   afterAll(async () => {
     await corral('down', '--all');
-    for (const one of undo) one();
+    for (const cleanup of cleanups) cleanup();
   });
 
   it('is created by two concurrent up commands, which both succeed', async () => {
-    const ups = await Promise.all([asProcess(up, { home }), asProcess(up, { home })]);
+    const ups = await Promise.all([asProcess(upArgs, { home }), asProcess(upArgs, { home })]);
 
     for (const { code, stderr } of ups) expect(code, stderr).toBe(0);
     expect((await corral('status')).stdout).toMatch(/^HEALTHY/);
@@ -204,8 +205,8 @@ describe('a running cluster', () => {
     ['SIGINT', 130],
     ['SIGTERM', null],
     ['SIGHUP', null],
-  ] as const)('can be watched with status -w until %s', async (signal, ended) => {
-    await isUp();
+  ] as const)('can be watched with status -w until %s', async (signal, exitCode) => {
+    await ensureUp();
 
     const { code } = await asProcess(['status', '-w'], {
       home,
@@ -214,18 +215,18 @@ describe('a running cluster', () => {
       },
     });
 
-    expect(code).toBe(ended);
+    expect(code).toBe(exitCode);
   });
 
   it.each([
     ['if the parent shell ignores it', ['sh', '-c', 'trap "" HUP; exec "$0" "$@"', launcher], {}],
     ['under nohup, even if npx reset the signal', [launcher], { _: '/usr/bin/nohup' }],
-  ])('keeps status -w running on SIGHUP %s', async (_how, by, environment) => {
-    await isUp();
+  ])('keeps status -w running on SIGHUP %s', async (_label, command, environment) => {
+    await ensureUp();
 
     const { code, stderr } = await asProcess(['status', '-w'], {
       home,
-      by,
+      by: command,
       environment,
       onOutput: (text, kill) => {
         if (!text.includes('HEALTHY')) return;
@@ -241,68 +242,70 @@ describe('a running cluster', () => {
   });
 
   it('survives gc, which kills only the processes of a deleted cluster', async () => {
-    await isUp();
+    await ensureUp();
     const orphan = spawn('/bin/sh', ['-c', 'exec sleep 600'], {
       env: { CORRAL_NODE: `${home}/clusters/vanished#n1` },
       stdio: 'ignore',
     });
     onTestFinished(() => void orphan.kill('SIGKILL'));
-    const ended = new Promise((resolve) => orphan.once('exit', (_code, signal) => resolve(signal)));
+    const exitSignal = new Promise((resolve) =>
+      orphan.once('exit', (_code, signal) => resolve(signal)),
+    );
 
-    const told = await corral('gc', '--dry-run');
-    const done = await corral('gc');
+    const dryRun = await corral('gc', '--dry-run');
+    const collected = await corral('gc');
 
-    expect(told.stdout).toBe('would kill 1 process; no partly created clusters\n');
-    expect(done.stdout).toBe('killed 1 process; no partly created clusters\n');
-    expect(await ended).toBe('SIGKILL');
+    expect(dryRun.stdout).toBe('would kill 1 process; no partly created clusters\n');
+    expect(collected.stdout).toBe('killed 1 process; no partly created clusters\n');
+    expect(await exitSignal).toBe('SIGKILL');
     expect((await corral('status')).stdout).toMatch(/^HEALTHY/);
   });
 
   it('stops all its processes when the daemon is killed, and restarts with its data', async () => {
-    await isUp();
+    await ensureUp();
     await corral('etcdctl', 'set', '/kept', 'yes');
-    await sleepersAre(2);
+    await waitForSleepers(2);
 
-    process.kill(keeperPid(home), 'SIGKILL');
-    await sleepersAre(0);
-    await nothingRuns(home);
+    process.kill(findDaemonPid(home), 'SIGKILL');
+    await waitForSleepers(0);
+    await waitForAllExited(home);
     const status = await corral('status');
     const starts = await Promise.all([corral('start'), corral('start')]);
-    const kept = await corral('etcdctl', 'get', '/kept');
+    const readResult = await corral('etcdctl', 'get', '/kept');
 
     expect(status.stdout).toMatch(/^STOPPED/);
     for (const { code, stderr } of starts) expect(code, stderr).toBe(0);
-    expect(kept.stdout).toBe('yes\n');
+    expect(readResult.stdout).toBe('yes\n');
   });
 
   it('shuts down when its directory is removed, which frees its name', async () => {
-    await isUp();
+    await ensureUp();
 
     // Use an atomic rename, because running processes could create new files during a recursive delete.
     renameSync(join(home, 'clusters'), join(home, 'removed'));
-    await nothingRuns(home);
-    const again = await corral(...up);
+    await waitForAllExited(home);
+    const recreated = await corral(...upArgs);
 
-    expect(again.code, again.stderr).toBe(0);
-    expect(again.stdout).toMatch(/^Ready/);
+    expect(recreated.code, recreated.stderr).toBe(0);
+    expect(recreated.stdout).toMatch(/^Ready/);
   });
 
   it('leaves no process, port or directory after a killed daemon and down', async () => {
-    await isUp();
-    const urls = await urlsOf(home);
+    await ensureUp();
+    const urls = await fetchClientUrls(home);
 
-    process.kill(keeperPid(home), 'SIGKILL');
+    process.kill(findDaemonPid(home), 'SIGKILL');
     const down = await corral('down');
 
     expect(down.code, down.stderr).toBe(0);
-    await nothingRuns(home);
-    expect(await Promise.all(urls.map(refuses))).toEqual(urls.map(() => true));
+    await waitForAllExited(home);
+    expect(await Promise.all(urls.map(isRefused))).toEqual(urls.map(() => true));
     expect(readdirSync(join(home, 'clusters'))).toEqual([]);
   });
 });
 
 it('lists the clusters that gc skips because they are already shutting down', () => {
-  const found = {
+  const garbage = {
     processes: 0,
     onEngine: 2,
     clusters: [],
@@ -310,7 +313,7 @@ it('lists the clusters that gc skips because they are already shutting down', ()
     folders: [],
   };
 
-  expect(garbageText(found, false)).toBe(
+  expect(garbageText(garbage, false)).toBe(
     'killed 0 processes; removed 2 Docker resources; no partly created clusters\n' +
       'skipped, because their cluster daemons are already shutting them down: dying other\n',
   );

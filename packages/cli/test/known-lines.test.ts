@@ -10,13 +10,15 @@ it.each([
   [4, '6789', true],
   [9, '123456789', false],
   [Infinity, '123456789', false],
-])('prints the last %d lines in log order', async (tail, expected, isCut) => {
-  const pieces = [[1, 2], [3, 4, 5, 6], [7], [8]].map((times) => times.map(line));
-  const logs = { next: () => Promise.resolve(pieces.shift() ?? []), remainder: () => [line(9)] };
-  const shown: string[] = [];
+])('prints the last %d lines in log order', async (tail, expected, isTruncated) => {
+  const chunks = [[1, 2], [3, 4, 5, 6], [7], [8]].map((times) => times.map(line));
+  const logs = { next: () => Promise.resolve(chunks.shift() ?? []), remainder: () => [line(9)] };
+  const printed: string[] = [];
 
-  const known = { logs, fits: () => true, events: [], tail, isFollowed: false };
-  const told = await showKnown(known, (one) => shown.push('text' in one ? one.text : ''));
+  const options = { logs, fits: () => true, events: [], tail, isFollowed: false };
+  const result = await showKnown(options, (entry) =>
+    printed.push('text' in entry ? entry.text : ''),
+  );
 
-  expect([shown.join(''), told]).toEqual([expected, { isNothing: false, isCut }]);
+  expect([printed.join(''), result]).toEqual([expected, { isNothing: false, isCut: isTruncated }]);
 });

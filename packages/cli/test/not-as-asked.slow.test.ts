@@ -29,11 +29,11 @@ it('counts failed cloud-config parts in the headline, and fails with --strict', 
   const file = join(home, 'central.yaml');
   writeFileSync(file, config);
   const environment = { CORRAL_RUNTIME: 'process' };
-  const corral = (...words: readonly string[]) => inProcess(words, { home, environment });
+  const corral = (...args: readonly string[]) => inProcess(args, { home, environment });
 
-  const size = ['--central', '1', '--workers', '0', '--cloud-config', `central=${file}`];
-  const up = await corral('up', 'part', ...size);
-  const strict = await corral('up', 'part', ...size, '--strict');
+  const clusterArgs = ['--central', '1', '--workers', '0', '--cloud-config', `central=${file}`];
+  const up = await corral('up', 'part', ...clusterArgs);
+  const strict = await corral('up', 'part', ...clusterArgs, '--strict');
   const down = await corral('down', 'part');
 
   expect(up.stdout).toMatch(/^Ready in .*, but 2 parts of its cloud-configs failed\.\n/);

@@ -19,13 +19,13 @@ import type { Ran } from './run.js';
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 const home = newHome(afterAll);
-const corral = (...words: readonly string[]): Promise<Ran> => inProcess(words, { home });
-const small = ['--central', '1', '--workers', '1'];
+const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home });
+const smallCluster = ['--central', '1', '--workers', '1'];
 const planFile = join(home, 'clusters', 'ops', 'plan.json');
 const logFile = join(home, 'clusters', 'ops', 'nodes', 'n1', 'log', 'etcd2.service.log');
 
 beforeAll(async () => {
-  const { code, stderr } = await corral('up', 'ops', ...small);
+  const { code, stderr } = await corral('up', 'ops', ...smallCluster);
   expect(code, stderr).toBe(0);
 });
 
@@ -75,38 +75,38 @@ describe('output formats', () => {
 });
 
 it('leaves no data behind after a rejected export', async () => {
-  const [data, out] = [join(home, 'data'), join(home, 'out')];
-  mkdirSync(out);
-  writeFileSync(join(out, 'compose.yaml'), 'mine');
+  const [dataDir, outDir] = [join(home, 'data'), join(home, 'out')];
+  mkdirSync(outDir);
+  writeFileSync(join(outDir, 'compose.yaml'), 'mine');
 
-  const several = await corral('export', 'cloud-config', '--data', data);
-  const taken = await corral('export', 'compose', '--data', data, '--out', out);
+  const multiFile = await corral('export', 'cloud-config', '--data', dataDir);
+  const conflicting = await corral('export', 'compose', '--data', dataDir, '--out', outDir);
 
-  expect(several.stderr).toContain('cloud-config export consists of 2 files: use --out DIR');
-  expect(taken.stderr).toContain('compose.yaml already exists');
-  expect(existsSync(data)).toBe(false);
+  expect(multiFile.stderr).toContain('cloud-config export consists of 2 files: use --out DIR');
+  expect(conflicting.stderr).toContain('compose.yaml already exists');
+  expect(existsSync(dataDir)).toBe(false);
 });
 
 it('exports an absolute data path on stdout, and a relative one with --out', async () => {
-  const [data, out] = [join(home, 'my data'), join(home, 'machines')];
-  const onStdout = await corral('export', 'compose', 'ops', '--data', data);
-  rmSync(data, { recursive: true });
-  await corral('export', 'compose', 'ops', '--data', data, '--out', out);
+  const [dataDir, outDir] = [join(home, 'my data'), join(home, 'machines')];
+  const onStdout = await corral('export', 'compose', 'ops', '--data', dataDir);
+  rmSync(dataDir, { recursive: true });
+  await corral('export', 'compose', 'ops', '--data', dataDir, '--out', outDir);
 
-  expect(onStdout.stdout).toContain(`source: ${JSON.stringify(data)}, `);
-  expect(readFileSync(join(out, 'compose.yaml'), 'utf8')).toContain('source: "../my data", ');
+  expect(onStdout.stdout).toContain(`source: ${JSON.stringify(dataDir)}, `);
+  expect(readFileSync(join(outDir, 'compose.yaml'), 'utf8')).toContain('source: "../my data", ');
 });
 
 it('keeps volume names stable across exports, unless they include data', async () => {
-  const volumesOf = async (...words: readonly string[]): Promise<string> => {
-    const { stdout } = await corral('export', 'compose', 'ops', ...words);
+  const exportVolumes = async (...args: readonly string[]): Promise<string> => {
+    const { stdout } = await corral('export', 'compose', 'ops', ...args);
     return stdout.slice(stdout.indexOf('\nvolumes:\n'));
   };
-  const kept = await volumesOf();
+  const volumes = await exportVolumes();
 
-  expect(kept).toMatch(/name: ops-\w+-n1\n/);
-  expect(await volumesOf('--store', 'etcd')).toBe(kept);
-  expect(await volumesOf('--data', join(home, 'newer'))).not.toBe(kept);
+  expect(volumes).toMatch(/name: ops-\w+-n1\n/);
+  expect(await exportVolumes('--store', 'etcd')).toBe(volumes);
+  expect(await exportVolumes('--data', join(home, 'newer'))).not.toBe(volumes);
 });
 
 it("prints the command that builds an export's image", async () => {
@@ -121,33 +121,33 @@ it("prints the command that builds an export's image", async () => {
 it.each(['corral', 'etcd'])(
   'exports only the data for a %s store, and boots a cluster from it',
   async (store) => {
-    const data = join(home, `alone-${store}`);
+    const dataDir = join(home, `alone-${store}`);
     await corral('etcdctl', '-n', 'ops', 'put', 'kept', 'here');
 
-    const written = await corral('export', '-n', 'ops', '--store', store, '--data', data);
-    const twice = await corral('export', '-n', 'ops', '--store', store, '--data', data);
+    const written = await corral('export', '-n', 'ops', '--store', store, '--data', dataDir);
+    const twice = await corral('export', '-n', 'ops', '--store', store, '--data', dataDir);
     const up = ['up', 'again', '--central', '1', '--workers', '0'];
-    const begun = await corral(...up, '--from', data);
-    const other = await corral(...up, '--from', home);
-    const kept = await corral('etcdctl', '-n', 'again', 'get', 'kept');
+    const imported = await corral(...up, '--from', dataDir);
+    const otherData = await corral(...up, '--from', home);
+    const readResult = await corral('etcdctl', '-n', 'again', 'get', 'kept');
     await corral('down', 'again');
-    const none = await corral(...up, '--from', join(home, 'none'));
+    const missingData = await corral(...up, '--from', join(home, 'none'));
 
-    expect(written.stdout).toBe(`${data}\n`);
+    expect(written.stdout).toBe(`${dataDir}\n`);
     const start = store === 'etcd' ? 'etcd --data-dir' : 'corral up NAME --from';
-    expect(written.stderr).toContain(`to start from this data: ${start} ${data}\n`);
-    expect(twice.stderr).toContain(`${data} already exists, and export does not overwrite it`);
-    expect(begun.stdout).toMatch(/^ {2}data {3}\d+ keys? at revision \d+, /m);
-    expect(other.stderr).toContain(`your options differ from it: data: ${data} -> ${home}`);
-    expect(kept.stdout).toBe('kept\nhere\n');
-    expect([none.code, existsSync(join(home, 'clusters', 'again'))]).toEqual([8, false]);
-    expect(none.stderr).toContain(`--from: ${join(home, 'none')} does not exist`);
+    expect(written.stderr).toContain(`to start from this data: ${start} ${dataDir}\n`);
+    expect(twice.stderr).toContain(`${dataDir} already exists, and export does not overwrite it`);
+    expect(imported.stdout).toMatch(/^ {2}data {3}\d+ keys? at revision \d+, /m);
+    expect(otherData.stderr).toContain(`your options differ from it: data: ${dataDir} -> ${home}`);
+    expect(readResult.stdout).toBe('kept\nhere\n');
+    expect([missingData.code, existsSync(join(home, 'clusters', 'again'))]).toEqual([8, false]);
+    expect(missingData.stderr).toContain(`--from: ${join(home, 'none')} does not exist`);
   },
 );
 
 it('leaves no data behind when an export is interrupted', async () => {
-  const words = ['export', 'compose', 'ops', '--data', join(home, 'cut')];
-  const { code, stdout } = await inProcess(words, { home, signal: AbortSignal.abort() });
+  const args = ['export', 'compose', 'ops', '--data', join(home, 'cut')];
+  const { code, stdout } = await inProcess(args, { home, signal: AbortSignal.abort() });
 
   expect([code, stdout]).toEqual([130, '']);
   expect(readdirSync(home).filter((name) => name.startsWith('cut'))).toEqual([]);
@@ -155,38 +155,38 @@ it('leaves no data behind when an export is interrupted', async () => {
 
 describe('cluster selection', () => {
   it('announces an implicitly selected cluster and the reason on stderr', async () => {
-    const alone = await corral('status');
-    const named = await corral('status', '-n', 'ops');
+    const implicit = await corral('status');
+    const explicit = await corral('status', '-n', 'ops');
     const quiet = await corral('status', '-q');
     const environment = { CORRAL_NAME: 'ops' };
     const fromEnvironment = await inProcess(['status'], { home, environment });
 
-    expect(alone.stderr).toBe('cluster "ops" (the only one)\n');
+    expect(implicit.stderr).toBe('cluster "ops" (the only one)\n');
     expect(fromEnvironment.stderr).toBe('cluster "ops" (CORRAL_NAME)\n');
-    expect([named.stderr, quiet.stderr]).toEqual(['', '']);
+    expect([explicit.stderr, quiet.stderr]).toEqual(['', '']);
   });
 
   it('selects the only running cluster among several', async () => {
-    const other = join(home, 'clusters', 'default');
+    const otherDir = join(home, 'clusters', 'default');
     const plan = readFileSync(planFile, 'utf8').replaceAll('"ops"', '"default"');
-    mkdirSync(other);
-    writeFileSync(join(other, 'plan.json'), plan);
+    mkdirSync(otherDir);
+    writeFileSync(join(otherDir, 'plan.json'), plan);
 
     const { stderr } = await corral('status');
-    rmSync(other, { recursive: true });
+    rmSync(otherDir, { recursive: true });
 
     expect(stderr).toBe('cluster "ops" (the only one running)\n');
   });
 
   it('rejects two different cluster names', async () => {
     const { code, stderr } = await corral('status', 'ops', '-n', 'other');
-    const all = await corral('down', 'ops', '--all');
+    const withAll = await corral('down', 'ops', '--all');
 
     expect(code).toBe(2);
     expect(stderr).toContain(
       'two clusters were named: "ops" as an argument and "other" with --name. Specify only one',
     );
-    expect(all.stderr).toContain('specify either a cluster name ("ops") or --all, not both');
+    expect(withAll.stderr).toContain('specify either a cluster name ("ops") or --all, not both');
   });
 });
 
@@ -195,7 +195,7 @@ describe('destructive commands', () => {
     const down = await corral('down', 'ops', '--dry-run');
     const rm = await corral('node', 'rm', 'w1', '--dry-run', '-n', 'ops');
     const recreate = await corral('up', 'ops', '--recreate', '--dry-run');
-    const plain = await corral('up', 'ops', '--dry-run');
+    const unchanged = await corral('up', 'ops', '--dry-run');
     const fresh = await corral('up', 'new', '--dry-run');
 
     expect(down.stdout).toMatch(/^would remove 2 nodes of ops \(n1 w1\), [\d.]+ MiB in \//);
@@ -203,36 +203,43 @@ describe('destructive commands', () => {
     expect(recreate.stdout).toMatch(
       /^would remove "ops": 2 nodes with [\d.]+ MiB of data\nwould boot "ops" with 3 central nodes/,
     );
-    expect(plain.stdout).toBe('would leave "ops" with its 2 nodes\n');
+    expect(unchanged.stdout).toBe('would leave "ops" with its 2 nodes\n');
     expect(fresh.stdout).toBe('would boot "new" with 3 central nodes and 2 workers\n');
     expect((await corral('status', '-o', 'json')).stdout).toContain('"state":"healthy"');
   });
 
   it('validate up --dry-run like a real up, and support -o json', async () => {
-    const name = await corral('up', 'BAD NAME', '--dry-run');
-    const many = await corral('up', 'new', '--central', '500', '--dry-run');
-    const other = await corral('up', 'ops', '--central', '3', '--dry-run');
-    const same = await corral('up', 'ops', '--dry-run', '-o', 'json');
+    const badName = await corral('up', 'BAD NAME', '--dry-run');
+    const tooMany = await corral('up', 'new', '--central', '500', '--dry-run');
+    const conflicting = await corral('up', 'ops', '--central', '3', '--dry-run');
+    const unchanged = await corral('up', 'ops', '--dry-run', '-o', 'json');
     const fresh = await corral('up', 'new', '--dry-run', '-o', 'json');
     const file = join(home, 'worker.yaml');
     writeFileSync(file, '#cloud-config\nusers: [{name: a, ssh_authorized_keys: [b]}]\n');
     const warned = await corral('up', 'new', '--dry-run', '--cloud-config', `worker=${file}`);
 
     expect(warned.stderr).toMatch(/^ {2}warning {2}\S+worker\.yaml:2:\d+ .*key/m);
-    expect([name.code, many.code, other.code]).toEqual([8, 8, 4]);
-    expect(other.stderr).toContain('central: 1 -> 3');
-    expect(JSON.parse(same.stdout)).toMatchObject({ name: 'ops', would: 'leave', removes: false });
+    expect([badName.code, tooMany.code, conflicting.code]).toEqual([8, 8, 4]);
+    expect(conflicting.stderr).toContain('central: 1 -> 3');
+    expect(JSON.parse(unchanged.stdout)).toMatchObject({
+      name: 'ops',
+      would: 'leave',
+      removes: false,
+    });
     expect(JSON.parse(fresh.stdout)).toMatchObject({ name: 'new', would: 'boot', central: 3 });
   });
 
   it('prompt before up --recreate, and keep the cluster on an empty reply', async () => {
     const questions: string[] = [];
-    const ask = (question: string): Promise<string> => {
+    const prompt = (question: string): Promise<string> => {
       questions.push(question);
       return Promise.resolve('');
     };
 
-    const { code, stderr } = await inProcess(['up', 'ops', '--recreate', ...small], { home, ask });
+    const { code, stderr } = await inProcess(['up', 'ops', '--recreate', ...smallCluster], {
+      home,
+      ask: prompt,
+    });
 
     expect(code).toBe(1);
     expect(questions[0]).toMatch(
@@ -246,8 +253,8 @@ describe('destructive commands', () => {
     const file = join(home, 'bad.yaml');
     writeFileSync(file, '#cloud-config\ncoreos:\n  etcd2: [1, 2\n');
 
-    const words = ['up', 'ops', '--recreate', '--yes', '--cloud-config', `central=${file}`];
-    const { code } = await corral(...words);
+    const args = ['up', 'ops', '--recreate', '--yes', '--cloud-config', `central=${file}`];
+    const { code } = await corral(...args);
 
     expect(code).toBe(8);
     expect((await corral('status', '-o', 'json')).stdout).toContain('"state":"healthy"');
@@ -265,7 +272,7 @@ describe('timeouts and long-running commands', () => {
   });
 
   it('removes the cluster before a timed-out up exits', async () => {
-    const { code, stderr } = await corral('up', 'late', ...small, '--timeout', '150ms');
+    const { code, stderr } = await corral('up', 'late', ...smallCluster, '--timeout', '150ms');
 
     expect(code).toBe(6);
     expect(stderr).toMatch(/corral up timed out after 150ms.*"late" is removed, with its/);
@@ -274,15 +281,15 @@ describe('timeouts and long-running commands', () => {
   });
 
   it('exits status -w and logs -f with 130 on Ctrl-C', async () => {
-    const untilItSays = (words: readonly string[], what: string): Promise<Ran> => {
+    const runUntilOutput = (args: readonly string[], expected: string): Promise<Ran> => {
       const interrupt = new AbortController();
       const onStdout = (text: string): void => {
-        if (text.includes(what)) interrupt.abort();
+        if (text.includes(expected)) interrupt.abort();
       };
-      return inProcess([...words, '-n', 'ops'], { home, signal: interrupt.signal, onStdout });
+      return inProcess([...args, '-n', 'ops'], { home, signal: interrupt.signal, onStdout });
     };
-    const watched = await untilItSays(['status', '-w'], 'HEALTHY');
-    const followed = await untilItSays(['logs', '-f'], '{"time"');
+    const watched = await runUntilOutput(['status', '-w'], 'HEALTHY');
+    const followed = await runUntilOutput(['logs', '-f'], '{"time"');
 
     expect([watched.code, followed.code]).toEqual([130, 130]);
     expect(watched.stdout.match(/HEALTHY/g)?.length).toBe(1);
@@ -290,31 +297,35 @@ describe('timeouts and long-running commands', () => {
   });
 
   it('follows the log of a unit that does not exist yet', async () => {
-    const late = join(dirname(logFile), 'late.service.log');
-    let shown = '';
-    const ran = await asProcess(['logs', '-f', 'n1', '--unit', 'late', '-n', 'ops'], {
+    const lateLog = join(dirname(logFile), 'late.service.log');
+    let output = '';
+    const result = await asProcess(['logs', '-f', 'n1', '--unit', 'late', '-n', 'ops'], {
       home,
       onOutput: (text, kill) => {
-        shown += text;
-        if (text.includes('waiting for it')) appendFileSync(late, 'it came\n');
-        if (shown.includes('it came\n')) kill('SIGINT');
+        output += text;
+        if (text.includes('waiting for it')) appendFileSync(lateLog, 'it came\n');
+        if (output.includes('it came\n')) kill('SIGINT');
       },
     });
 
-    expect(ran.stderr).toBe('no log of late on n1 yet; waiting for it\n');
-    expect(ran.stdout).toBe('it came\n');
-    expect(ran.code).toBe(130);
+    expect(result.stderr).toBe('no log of late on n1 yet; waiting for it\n');
+    expect(result.stdout).toBe('it came\n');
+    expect(result.code).toBe(130);
   });
 
   it('shows events in logs -f on a terminal or with --events', async () => {
-    const ends = new AbortController();
-    const shown = { screen: '', pipe: '', asked: '' };
-    const follow = (where: keyof typeof shown, screen: boolean, ...more: string[]): Promise<Ran> =>
-      inProcess(['logs', '-f', '-n', 'ops', ...more], {
+    const interrupt = new AbortController();
+    const output = { screen: '', pipe: '', asked: '' };
+    const follow = (
+      target: keyof typeof output,
+      screen: boolean,
+      ...extraArgs: string[]
+    ): Promise<Ran> =>
+      inProcess(['logs', '-f', '-n', 'ops', ...extraArgs], {
         home,
-        signal: ends.signal,
+        signal: interrupt.signal,
         terminal: { screen },
-        onStdout: (text) => (shown[where] += text),
+        onStdout: (text) => (output[target] += text),
       });
     const following = [
       follow('screen', true),
@@ -323,66 +334,66 @@ describe('timeouts and long-running commands', () => {
     ];
     // Wait until the commands have started following.
     await vi.waitFor(() => {
-      expect(shown.screen).toMatch(/^-- .*n1 became leader/m);
-      expect(shown.asked).toContain('n1 became leader');
+      expect(output.screen).toMatch(/^-- .*n1 became leader/m);
+      expect(output.asked).toContain('n1 became leader');
     }, 30_000);
 
     await corral('fault', 'kill', 'w1', '-n', 'ops');
     await corral('stop', 'ops');
     await corral('start', 'ops');
     await vi.waitFor(() => {
-      expect(shown.screen).toMatch(/w1 was killed[^]+\n-- \S+ {2}n1 became leader, term \d+ --\n/);
-      expect(shown.asked).toMatch(/"msg":"n1 became leader[^]+"msg":"n1 became leader/);
+      expect(output.screen).toMatch(/w1 was killed[^]+\n-- \S+ {2}n1 became leader, term \d+ --\n/);
+      expect(output.asked).toMatch(/"msg":"n1 became leader[^]+"msg":"n1 became leader/);
     }, 30_000);
-    ends.abort();
+    interrupt.abort();
     await Promise.all(following);
 
-    expect(shown.screen).toMatch(/^-- [\d:.]+ {2}fault #1: w1 was killed --$/m);
-    const events = shown.asked
+    expect(output.screen).toMatch(/^-- [\d:.]+ {2}fault #1: w1 was killed --$/m);
+    const events = output.asked
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line.replace(/^-- {2}/, '')) as { readonly msg: string });
     // Ignore "is running again", which is reported later for nodes that were still starting when
     // they were first polled.
-    const told = events.map(({ msg }) => msg.replace(/\d+$/, 'N'));
-    expect(told.filter((msg) => !msg.endsWith(' is running again'))).toEqual([
+    const messages = events.map(({ msg }) => msg.replace(/\d+$/, 'N'));
+    expect(messages.filter((msg) => !msg.endsWith(' is running again'))).toEqual([
       'n1 became leader, term N',
       'fault #1: w1 was killed',
       'n1 became leader, term N',
     ]);
-    expect(shown.pipe).toContain('leader elected');
-    expect(shown.pipe).not.toMatch(/^--/m);
+    expect(output.pipe).toContain('leader elected');
+    expect(output.pipe).not.toMatch(/^--/m);
   });
 
   it('passes the browser a private file instead of a URL with the token', async () => {
-    const [browser, words] = [join(home, 'browser'), join(home, 'words')];
-    writeFileSync(browser, `#!/bin/sh\necho "$@" >'${words}'\n`, { mode: 0o700 });
+    const [browser, argsFile] = [join(home, 'browser'), join(home, 'words')];
+    writeFileSync(browser, `#!/bin/sh\necho "$@" >'${argsFile}'\n`, { mode: 0o700 });
     const environment = { BROWSER: browser };
     const terminal = { screen: true };
     const { stdout } = await inProcess(['open', 'ops'], { home, environment, terminal });
-    const without = await inProcess(['open', 'ops'], { home, terminal });
+    const noBrowser = await inProcess(['open', 'ops'], { home, terminal });
     const file = await vi.waitFor(() => {
-      const said = readFileSync(words, 'utf8');
-      expect(said).toMatch(/\n$/);
-      return said.trimEnd();
+      const content = readFileSync(argsFile, 'utf8');
+      expect(content).toMatch(/\n$/);
+      return content.trimEnd();
     }, 30_000);
 
-    const byHand = 'no browser was opened; open this URL manually\n';
-    expect(without).toEqual({ code: 0, stdout, stderr: byHand });
+    const manualHint = 'no browser was opened; open this URL manually\n';
+    expect(noBrowser).toEqual({ code: 0, stdout, stderr: manualHint });
     expect(file).toBe(join(home, 'clusters', 'ops', 'page.html'));
     expect(statSync(file).mode & 0o777).toBe(0o600);
-    const leadsTo = [...readFileSync(file, 'utf8').matchAll(/(?:url=|href=")([^"]+)"/g)];
-    expect(leadsTo.map(([, url]) => `${url}\n`)).toEqual([stdout, stdout]);
+    const links = [...readFileSync(file, 'utf8').matchAll(/(?:url=|href=")([^"]+)"/g)];
+    expect(links.map(([, url]) => `${url}\n`)).toEqual([stdout, stdout]);
   });
 
   it('treats etcd, etcd2 and etcd2.service as the same unit in logs', async () => {
-    const forms = ['etcd', 'etcd2', 'etcd2.service'].map((unit) =>
+    const results = ['etcd', 'etcd2', 'etcd2.service'].map((unit) =>
       corral('logs', 'n1', '-n', 'ops', '--unit', unit, '--grep', 'starting member'),
     );
-    const [one, two, three] = (await Promise.all(forms)).map(({ stdout }) => stdout);
+    const [byAlias, byName, byFullName] = (await Promise.all(results)).map(({ stdout }) => stdout);
 
-    expect(one).toMatch(/starting member/);
-    expect([two, three]).toEqual([one, one]);
+    expect(byAlias).toMatch(/starting member/);
+    expect([byName, byFullName]).toEqual([byAlias, byAlias]);
   });
 });
 
@@ -397,21 +408,21 @@ it('keeps the data and member IDs across stop and start', async () => {
   await corral('etcdctl', '-n', 'ops', 'set', '/hello', 'world');
 
   const stopped = await corral('stop', 'ops');
-  const asked = await corral('etcdctl', '-n', 'ops', 'ls');
-  const meanwhile = await corral('status', 'ops');
+  const etcdctlResult = await corral('etcdctl', '-n', 'ops', 'ls');
+  const stoppedStatus = await corral('status', 'ops');
   const started = await corral('start', 'ops');
-  const kept = await corral('etcdctl', '-n', 'ops', 'get', '/hello');
+  const readResult = await corral('etcdctl', '-n', 'ops', 'get', '/hello');
 
   expect(stopped.stdout).toBe('stopped ops; to restart it: corral start ops\n');
-  expect(asked.code).toBe(1);
-  expect(asked.stderr).toMatch(
+  expect(etcdctlResult.code).toBe(1);
+  expect(etcdctlResult.stderr).toMatch(
     /"ops" is stopped, so no member is reachable\n +fix +corral start ops/,
   );
-  expect(meanwhile.stdout).toMatch(/^STOPPED[^]*next: corral start ops/);
+  expect(stoppedStatus.stdout).toMatch(/^STOPPED[^]*next: corral start ops/);
   expect(started.code, started.stderr).toBe(0);
   expect(await members()).toEqual([expect.any(String), null]);
   expect(await members()).toEqual(before);
-  expect(kept.stdout).toBe('world\n');
+  expect(readResult.stdout).toBe('world\n');
 });
 
 it('starts nodes that were shut down with poweroff', async () => {

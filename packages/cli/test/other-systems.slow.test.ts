@@ -6,25 +6,26 @@ import { expect, it, onTestFinished } from 'vitest';
 import { asProcess, launcher, newHome } from './run.js';
 import type { Ran } from './run.js';
 
-const { runtime, why } = await chooseRuntime(process.env);
-const reason = runtime === 'docker' ? (process.getuid?.() === 0 ? '' : 'this needs root') : why;
-if (reason !== '') reportNotTested(`cannot simulate a host without /proc: ${reason}`);
+const { runtime, why: runtimeReason } = await chooseRuntime(process.env);
+const skipReason =
+  runtime === 'docker' ? (process.getuid?.() === 0 ? '' : 'this needs root') : runtimeReason;
+if (skipReason !== '') reportNotTested(`cannot simulate a host without /proc: ${skipReason}`);
 
 /** Hides /proc and ldd in a private mount namespace, which all child processes inherit, including the daemon. */
-const bare = [
+const hideLinuxScript = [
   'mount -t tmpfs none /proc',
   'for tool in /usr/bin/ldd /bin/ldd; do mount --bind /dev/null "$tool"; done',
   'exec "$@"',
 ].join(' && ');
 
-it.runIf(reason === '')(
+it.runIf(skipReason === '')(
   'boots, breaks, heals and removes a container cluster without /proc',
   async () => {
     const home = newHome(onTestFinished);
     const name = `bare-${process.pid}`;
-    const by = ['unshare', '-m', 'sh', '-c', bare, 'sh', launcher];
-    const corral = (...words: readonly string[]): Promise<Ran> =>
-      asProcess([...words, '-n', name], { home, by });
+    const command = ['unshare', '-m', 'sh', '-c', hideLinuxScript, 'sh', launcher];
+    const corral = (...args: readonly string[]): Promise<Ran> =>
+      asProcess([...args, '-n', name], { home, by: command });
 
     const up = await corral('up', '--runtime', 'docker', '--central', '1', '--workers', '0');
     const set = await corral('exec', 'n1', '--', 'etcdctl', 'set', '/a', 'b');
@@ -33,7 +34,8 @@ it.runIf(reason === '')(
     const ready = await corral('wait', '--for', 'ready');
     const down = await corral('down');
 
-    for (const ran of [up, set, killed, healed, ready, down]) expect(ran.code, ran.stderr).toBe(0);
+    for (const result of [up, set, killed, healed, ready, down])
+      expect(result.code, result.stderr).toBe(0);
     expect(set.stdout).toBe('b\n');
     expect(down.stdout).toContain('nothing left behind');
   },

@@ -11,7 +11,7 @@ export const hasTerminals = String(spawnSync('script', ['--version']).stdout).in
   'util-linux',
 );
 
-export type InTerminal = {
+export type PtySession = {
   /** Waits until the output matches `pattern`, and returns all of it. */
   readonly shows: (pattern: RegExp) => Promise<string>;
   readonly close: () => void;
@@ -21,29 +21,35 @@ export type InTerminal = {
 
 /** The wrapping shell outlives the terminal and sends no SIGHUP, so the CLI sees only failing writes. */
 export function inTerminal(
-  words: readonly string[],
-  options: { readonly home: string; readonly onEnd: (undo: () => void) => void },
-): InTerminal {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-pty-'));
-  const code = join(folder, 'code');
-  const line = `trap : HUP; '${launcher}' ${words.join(' ')}; echo $? >'${code}.new'; mv '${code}.new' '${code}'`;
+  args: readonly string[],
+  options: { readonly home: string; readonly onEnd: (cleanup: () => void) => void },
+): PtySession {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-pty-'));
+  const exitCodeFile = join(dir, 'code');
+  const script = `trap : HUP; '${launcher}' ${args.join(' ')}; echo $? >'${exitCodeFile}.new'; mv '${exitCodeFile}.new' '${exitCodeFile}'`;
   const env = { ...environmentOf(options.home), CI: '', TERM: 'xterm', SHELL: '/bin/sh' };
-  const child = spawn('script', ['-qfc', line, '/dev/null'], { env, stdio: 'pipe' });
+  const child = spawn('script', ['-qfc', script, '/dev/null'], { env, stdio: 'pipe' });
   options.onEnd(() => {
     child.kill('SIGKILL');
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   });
-  let shown = '';
-  child.stdout.on('data', (data: Buffer) => (shown += data.toString()));
-  const until = <T>(what: string, look: () => T | undefined): Promise<T> =>
-    poll(() => Promise.resolve(look()), { clock: systemClock, what, timeoutMs: 30_000 });
+  let output = '';
+  child.stdout.on('data', (data: Buffer) => (output += data.toString()));
+  const waitFor = <T>(description: string, check: () => T | undefined): Promise<T> =>
+    poll(() => Promise.resolve(check()), {
+      clock: systemClock,
+      what: description,
+      timeoutMs: 30_000,
+    });
   return {
     shows: (pattern) =>
-      until(`${String(pattern)} on the terminal`, () => (pattern.test(shown) ? shown : undefined)),
+      waitFor(`${String(pattern)} on the terminal`, () =>
+        pattern.test(output) ? output : undefined,
+      ),
     close: () => void child.kill('SIGKILL'),
     ended: () =>
-      until('the program to exit', () =>
-        existsSync(code) ? Number(readFileSync(code, 'utf8')) : undefined,
+      waitFor('the program to exit', () =>
+        existsSync(exitCodeFile) ? Number(readFileSync(exitCodeFile, 'utf8')) : undefined,
       ),
   };
 }

@@ -27,20 +27,20 @@ export const plainTerminal: Terminal = {
 
 /** Reports whether container nodes are available. If not, records that they were not tested. */
 export async function hasEngine(): Promise<boolean> {
-  const { runtime, why } = await chooseRuntime(process.env);
-  if (runtime !== 'docker') reportNotTested(`containers are not tested here: ${why}`);
+  const { runtime, why: reason } = await chooseRuntime(process.env);
+  if (runtime !== 'docker') reportNotTested(`containers are not tested here: ${reason}`);
   return runtime === 'docker';
 }
 
 /** Creates a temporary `CORRAL_HOME`. Pass `onTestFinished` or `afterAll` to choose when it is removed. */
-export function newHome(onEnd: (undo: () => void) => void): string {
+export function newHome(onCleanup: (cleanup: () => void) => void): string {
   const home = mkdtempSync(join(tmpdir(), 'corral-cli-'));
-  onEnd(() => rmSync(home, { recursive: true, force: true }));
+  onCleanup(() => rmSync(home, { recursive: true, force: true }));
   return home;
 }
 
 export async function inProcess(
-  words: readonly string[],
+  args: readonly string[],
   options: {
     readonly home: string;
     /** The working directory. Defaults to `home`. */
@@ -50,7 +50,7 @@ export async function inProcess(
     readonly ask?: (question: string) => Promise<string>;
     readonly signal?: AbortSignal;
     readonly stdin?: Buffer;
-    readonly onLeave?: (leave: Leave | undefined) => void;
+    readonly onLeave?: (notice: Leave | undefined) => void;
     /** Called with each chunk that Corral prints to stdout. */
     readonly onStdout?: (text: string) => void;
     /** Called with each chunk that Corral prints to stderr. */
@@ -59,14 +59,14 @@ export async function inProcess(
 ): Promise<Ran> {
   let stdout = '';
   let stderr = '';
-  const collect = (add: (text: string) => void): Writable =>
+  const collect = (append: (text: string) => void): Writable =>
     new Writable({
       write: (data: Buffer, _encoding, done) => {
-        add(data.toString());
+        append(data.toString());
         done();
       },
     });
-  const code = await runCommand(words, {
+  const code = await runCommand(args, {
     ends: {
       stdin: options.stdin === undefined ? undefined : Readable.from([options.stdin]),
       stdout: collect((text) => (stdout += text)),
@@ -106,8 +106,8 @@ export const launcher = join(import.meta.dirname, '../bin/corral');
  * for their own clusters.
  */
 export function environmentOf(home: string): NodeJS.ProcessEnv {
-  const foreign = /^(npm_|CORRAL_|GITHUB_ACTIONS$|FORCE_COLOR$)/;
-  const inherited = Object.entries(process.env).filter(([name]) => !foreign.test(name));
+  const excludedPattern = /^(npm_|CORRAL_|GITHUB_ACTIONS$|FORCE_COLOR$)/;
+  const inherited = Object.entries(process.env).filter(([name]) => !excludedPattern.test(name));
   return {
     ...Object.fromEntries(inherited),
     CORRAL_HOME: home,
@@ -122,7 +122,7 @@ export function environmentOf(home: string): NodeJS.ProcessEnv {
  * stdout and stderr as they arrive, and can signal the process.
  */
 export function asProcess(
-  words: readonly string[],
+  args: readonly string[],
   options: {
     readonly home: string;
     /** The working directory. Defaults to `home`. */
@@ -133,21 +133,21 @@ export function asProcess(
   },
 ): Promise<Ran> {
   const env = { ...environmentOf(options.home), ...options.environment };
-  const [file = '', ...first] = options.by ?? [process.execPath, bin];
-  const child = spawn(file, [...first, ...words], {
+  const [file = '', ...leadingArgs] = options.by ?? [process.execPath, bin];
+  const child = spawn(file, [...leadingArgs, ...args], {
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let stdout = '';
   let stderr = '';
-  const look = (text: string): void => options.onOutput?.(text, (signal) => child.kill(signal));
+  const notify = (text: string): void => options.onOutput?.(text, (signal) => child.kill(signal));
   child.stdout.on('data', (data: Buffer) => {
     stdout += data.toString();
-    look(data.toString());
+    notify(data.toString());
   });
   child.stderr.on('data', (data: Buffer) => {
     stderr += data.toString();
-    look(data.toString());
+    notify(data.toString());
   });
   return new Promise((resolve) => child.on('close', (code) => resolve({ code, stdout, stderr })));
 }

@@ -6,41 +6,41 @@ import { inProcess, newHome } from './run.js';
 
 const home = newHome(afterAll);
 
-function writeStopped(home: string, name: string): string {
-  const folder = join(home, 'clusters', name);
+function writeStoppedCluster(home: string, name: string): string {
+  const clusterDir = join(home, 'clusters', name);
   const cloudConfig = { file: 'own.yaml', text: '#cloud-config\n' };
   const node = { name: 'n1', role: 'central', number: 1, address: '127.7.0.1', cloudConfig };
   const nodes = [{ ...node, environment: {}, store: {} }];
-  mkdirSync(join(folder, 'nodes/n1/log'), { recursive: true });
+  mkdirSync(join(clusterDir, 'nodes/n1/log'), { recursive: true });
   const plan = { schema: 1, name, number: 7, size: 1, nodes };
-  writeFileSync(join(folder, 'plan.json'), JSON.stringify(plan));
-  return folder;
+  writeFileSync(join(clusterDir, 'plan.json'), JSON.stringify(plan));
+  return clusterDir;
 }
 
 beforeAll(() => {
-  const folder = writeStopped(home, 'idle');
+  const clusterDir = writeStoppedCluster(home, 'idle');
   const lines = Array.from({ length: 30 }, (_, i) => `line ${i + 1}\n`);
-  writeFileSync(join(folder, 'nodes/n1/log/etcd2.service.log'), lines.join(''));
+  writeFileSync(join(clusterDir, 'nodes/n1/log/etcd2.service.log'), lines.join(''));
 });
 
 /** Runs `corral logs` with `args`, and interrupts it as soon as it starts waiting for more lines. */
-async function logs(words: string, screen = false) {
-  const end = new AbortController();
+async function logs(args: string, screen = false) {
+  const interrupt = new AbortController();
   const { code, stdout, stderr } = await inProcess(
-    ['logs', 'n1', '-n', 'idle', ...words.split(' ')],
+    ['logs', 'n1', '-n', 'idle', ...args.split(' ')],
     {
       home,
       terminal: { screen },
-      signal: end.signal,
+      signal: interrupt.signal,
       onStderr: (text) => {
-        if (text.includes('waiting')) end.abort();
+        if (text.includes('waiting')) interrupt.abort();
       },
     },
   );
   return { code, stderr, shown: stdout.match(/\d+/g)?.map(Number) ?? [] };
 }
 
-const waits = '"idle" is stopped; waiting for it to start\n';
+const waitingMessage = '"idle" is stopped; waiting for it to start\n';
 
 it.each([
   ['--tail 2', false, 2, ''],
@@ -48,19 +48,22 @@ it.each([
   ['--tail 2 --grep 1', false, 2, ''],
   ['--tail all', true, 30, ''],
   ['--since 9999999999h', false, 30, ''],
-  ['-f', false, 30, waits],
-  ['-f --tail 3', false, 3, waits],
-  ['-f', true, 20, `earlier lines omitted; use --tail all to show them\n${waits}`],
-  ['-f --tail all', true, 30, waits],
-  ['-f --since 5m', true, 30, waits],
-])('logs %s (terminal: %s) shows the last %i lines', async (words, screen, count, said) => {
-  const { code, shown, stderr } = await logs(words, screen);
+  ['-f', false, 30, waitingMessage],
+  ['-f --tail 3', false, 3, waitingMessage],
+  ['-f', true, 20, `earlier lines omitted; use --tail all to show them\n${waitingMessage}`],
+  ['-f --tail all', true, 30, waitingMessage],
+  ['-f --since 5m', true, 30, waitingMessage],
+])(
+  'logs %s (terminal: %s) shows the last %i lines',
+  async (args, screen, count, expectedStderr) => {
+    const { code, shown: lineNumbers, stderr } = await logs(args, screen);
 
-  expect(stderr).toBe(said);
-  expect(shown).toHaveLength(count);
-  if (count > 0 && !words.includes('grep')) expect(shown.at(-1)).toBe(30);
-  expect(code).toBe(words.includes('-f') ? 130 : 0);
-});
+    expect(stderr).toBe(expectedStderr);
+    expect(lineNumbers).toHaveLength(count);
+    if (count > 0 && !args.includes('grep')) expect(lineNumbers.at(-1)).toBe(30);
+    expect(code).toBe(args.includes('-f') ? 130 : 0);
+  },
+);
 
 it('rejects a non-numeric --tail', async () => {
   const { code, stderr } = await logs('--tail few');
@@ -74,12 +77,12 @@ it.each([
   ['fault kill leader', 'corral fault kill -n one leader'],
   ['etcdctl ls /', 'corral etcdctl -n one ls /'],
   ['down', undefined],
-])('with several clusters and no name, "%s" suggests %s', async (words, remedy) => {
-  const several = newHome(onTestFinished);
-  for (const name of ['one', 'two']) writeStopped(several, name);
+])('with several clusters and no name, "%s" suggests %s', async (args, remedy) => {
+  const multiClusterHome = newHome(onTestFinished);
+  for (const name of ['one', 'two']) writeStoppedCluster(multiClusterHome, name);
 
-  const { stderr } = await inProcess(words.split(' '), { home: several });
+  const { stderr } = await inProcess(args.split(' '), { home: multiClusterHome });
 
-  const [, first] = /^.*fix +(corral .* -n .*)$/m.exec(stderr) ?? [];
-  expect(first).toBe(remedy);
+  const [, firstRemedy] = /^.*fix +(corral .* -n .*)$/m.exec(stderr) ?? [];
+  expect(firstRemedy).toBe(remedy);
 });

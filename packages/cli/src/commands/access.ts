@@ -9,12 +9,12 @@ import { findNode, openCluster } from '../options/options.js';
 /** Runs a command on a node and returns its exit code. */
 export async function runExec(
   target: string,
-  words: readonly string[],
+  args: readonly string[],
   flags: CommonOptions,
   context: Context,
 ): Promise<number> {
   const { access } = await openNode(target, flags, context);
-  return access.run(words, context.ends);
+  return access.run(args, context.ends);
 }
 
 export async function runShell(
@@ -35,14 +35,14 @@ export type SshFlags = CommonOptions & { readonly sshOption?: readonly string[] 
  */
 export async function runSsh(
   target: string,
-  words: readonly string[],
+  args: readonly string[],
   flags: SshFlags,
   context: Context,
 ): Promise<number> {
   const { cluster, access } = await openNode(target, flags, context);
   const { host, port, user, identityFile, knownHostsFile, alias } = await access.ssh();
   const settings = [
-    `UserKnownHostsFile=${quoted(knownHostsFile)}`,
+    `UserKnownHostsFile=${quoteSshPath(knownHostsFile)}`,
     'StrictHostKeyChecking=accept-new',
     `HostKeyAlias=${alias}`,
     // The host names are not secret, and a user may want to look one up.
@@ -51,13 +51,13 @@ export async function runSsh(
     'LogLevel=ERROR',
   ];
   const identity = identityFile === undefined ? [] : ['-i', identityFile];
-  const options = [...identity, ...settings.flatMap((one) => ['-o', one])];
-  const place = ['-p', String(port), '-l', user, host];
-  const command = words.length === 0 ? [] : ['--', ...words];
+  const options = [...identity, ...settings.flatMap((setting) => ['-o', setting])];
+  const destinationArgs = ['-p', String(port), '-l', user, host];
+  const command = args.length === 0 ? [] : ['--', ...args];
   context.signal.throwIfAborted();
   // ssh uses the first value of a repeated option, so the user's options come first.
-  const line = ['ssh', ...(flags.sshOption ?? []), ...options, ...place, ...command];
-  return cluster.runHere(line, context.ends, context.environment);
+  const argv = ['ssh', ...(flags.sshOption ?? []), ...options, ...destinationArgs, ...command];
+  return cluster.runHere(argv, context.ends, context.environment);
 }
 
 async function openNode(
@@ -74,6 +74,6 @@ async function openNode(
 }
 
 /** Quotes a path for an ssh option, where a space would separate two paths. */
-function quoted(path: string): string {
+function quoteSshPath(path: string): string {
   return `"${path.replaceAll('%', '%%').replaceAll('"', '\\"')}"`;
 }

@@ -10,8 +10,8 @@ import { UsageError } from '../render/error.js';
 import type { CommonOptions } from '../options/forms.js';
 import { findNode, openCluster } from '../options/options.js';
 
-type Named = { readonly node: string | undefined; readonly path: string };
-type Place = Parameters<typeof copyFiles>[0];
+type CopyOperand = { readonly node: string | undefined; readonly path: string };
+type CopyLocation = Parameters<typeof copyFiles>[0];
 
 export async function runCopy(
   source: string,
@@ -26,20 +26,21 @@ export async function runCopy(
     );
   }
   const cluster = await openCluster(undefined, flags, context);
-  const placeOf = (named: Named): Promise<Place> => findPlace(named, cluster, context);
+  const locate = (operand: CopyOperand): Promise<CopyLocation> =>
+    resolveLocation(operand, cluster, context);
   if (target === '-') {
-    const archive = await packFiles(await placeOf(from));
+    const archive = await packFiles(await locate(from));
     // Leave stdout open: it belongs to the process, and its reader may already have closed it.
     await pipeline(archive, context.ends.stdout, { end: false });
     return;
   }
-  const place = await placeOf(to);
+  const destination = await locate(to);
   if (source === '-') {
     const { stdin } = context.ends;
     if (stdin === undefined)
       throw new UsageError('cp -: stdin is not available; pipe a tar archive into the command');
-    await unpackFiles(stdin, place);
-  } else await copyFiles(await placeOf(from), place);
+    await unpackFiles(stdin, destination);
+  } else await copyFiles(await locate(from), destination);
   if (flags.quiet !== true) tell(context, `copied ${source} to ${target}\n`);
 }
 
@@ -47,7 +48,7 @@ export async function runCopy(
  * Parses `NODE:PATH`. Text that starts with a slash or a dot, or has a slash before the colon, is a
  * path on the host.
  */
-export function readPlace(text: string): Named {
+export function readPlace(text: string): CopyOperand {
   const match = /^([^/.:][^/:]*):(.*)$/s.exec(text);
   if (match === null) return { node: undefined, path: text };
   const [, node = '', path = ''] = match;
@@ -55,14 +56,18 @@ export function readPlace(text: string): Named {
   return { node, path };
 }
 
-async function findPlace(named: Named, cluster: Cluster, context: Context): Promise<Place> {
-  if (named.node === undefined) {
+async function resolveLocation(
+  operand: CopyOperand,
+  cluster: Cluster,
+  context: Context,
+): Promise<CopyLocation> {
+  if (operand.node === undefined) {
     // `resolve` drops a trailing `/` or `/.`, which affects how a directory is copied.
-    const end = /\/\.?$/.exec(named.path)?.[0] ?? '';
-    const path = resolve(context.folder, named.path);
-    return { side: filesBelow('/', ''), path: `${path === '/' ? '' : path}${end}` };
+    const suffix = /\/\.?$/.exec(operand.path)?.[0] ?? '';
+    const path = resolve(context.folder, operand.path);
+    return { side: filesBelow('/', ''), path: `${path === '/' ? '' : path}${suffix}` };
   }
-  const node = await findNode(cluster, named.node);
+  const node = await findNode(cluster, operand.node);
   const { files } = cluster.access(node, context.environment);
-  return { side: files, path: named.path.startsWith('/') ? named.path : `/${named.path}` };
+  return { side: files, path: operand.path.startsWith('/') ? operand.path : `/${operand.path}` };
 }

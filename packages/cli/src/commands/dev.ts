@@ -34,33 +34,42 @@ export type DevFlags = CommonOptions & {
 };
 
 /** Changes are debounced, because editors write a file in several steps. */
-const quietMs = 20;
-const problemsShown = 10;
+const debounceMs = 20;
+const shownProblemsMax = 10;
 
 export async function runDev(
-  word: string | undefined,
+  componentName: string | undefined,
   targets: readonly string[],
   flags: DevFlags,
   context: Context,
   exit: (code: number) => void,
 ): Promise<void> {
-  const form = outputForm(flags);
+  const format = outputForm(flags);
   if (flags.reset === true) {
-    await reset(word, targets, flags, form, context);
+    await reset(componentName, targets, flags, format, context);
     return;
   }
-  if (word === undefined) {
+  if (componentName === undefined) {
     throw new UsageError(`specify a component: ${components.map(({ name }) => name).join(', ')}`);
   }
-  const component = findComponent(word);
+  const component = findComponent(componentName);
   const tree = findTree(flags.from ?? import.meta.dirname);
   const cluster = await openCluster(undefined, flags, context);
-  const nodes = await namesOf(cluster, component, targets);
-  const looksAtTypes = flags.check ?? flags.watch === true;
-  const checker = looksAtTypes
+  const nodes = await resolveNodeNames(cluster, component, targets);
+  const shouldCheckTypes = flags.check ?? flags.watch === true;
+  const checker = shouldCheckTypes
     ? new TypeChecker(component, tree, { isAwaited: flags.watch !== true })
     : undefined;
-  const session = new Session({ cluster, component, tree, nodes, checker, flags, form, context });
+  const session = new DevSession({
+    cluster,
+    component,
+    tree,
+    nodes,
+    checker,
+    flags,
+    form: format,
+    context,
+  });
   try {
     if (flags.watch === true) {
       await watchUntilInterrupted(session, tree, flags, context);
@@ -75,7 +84,7 @@ export async function runDev(
 }
 
 /** Resolves the targets to node names up front, because the leader changes with every rollout. */
-async function namesOf(
+async function resolveNodeNames(
   cluster: Cluster,
   component: Component | undefined,
   targets: readonly string[],
@@ -90,7 +99,7 @@ async function namesOf(
 }
 
 async function watchUntilInterrupted(
-  session: Session,
+  session: DevSession,
   tree: string,
   flags: DevFlags,
   context: Context,
@@ -103,8 +112,8 @@ async function watchUntilInterrupted(
       await reportError(error, context, { form: flags.output, verbose: flags.verbose === true });
     }
   };
-  const coalescer = new Coalescer({ clock: systemClock, quietMs, run });
-  const watching = watchSources(sourceFolders(tree), () => coalescer.poke());
+  const coalescer = new Coalescer({ clock: systemClock, quietMs: debounceMs, run });
+  const watcher = watchSources(sourceFolders(tree), () => coalescer.poke());
   if (flags.quiet !== true)
     tell(context, `watching ${tree}/packages/*/src; press Ctrl-C to stop\n`);
   coalescer.poke();
@@ -112,11 +121,11 @@ async function watchUntilInterrupted(
     if (context.signal.aborted) resolve();
     context.signal.addEventListener('abort', () => resolve(), { once: true });
   });
-  watching.close();
+  watcher.close();
   await coalescer.close();
 }
 
-type SessionOptions = {
+type DevSessionOptions = {
   readonly cluster: Cluster;
   readonly component: Component;
   readonly tree: string;
@@ -127,28 +136,43 @@ type SessionOptions = {
   readonly context: Context;
 };
 
-class Session {
-  readonly #options: SessionOptions;
+class DevSession {
+  readonly #options: DevSessionOptions;
 
-  constructor(options: SessionOptions) {
+  constructor(options: DevSessionOptions) {
     this.#options = options;
   }
 
   /** Builds the component and rolls it out. If a type check runs concurrently, its result is reported last. */
   once(): Promise<void> {
-    return withinTime(this.#options, (signal) => this.#once(signal));
+    return withRolloutTimeout(this.#options, (signal) => this.#deploy(signal));
   }
 
-  async #once(signal: AbortSignal): Promise<void> {
-    const { cluster, component, tree, nodes, checker, flags, form, context } = this.#options;
-    const begun = performance.now();
+  async #deploy(signal: AbortSignal): Promise<void> {
+    const {
+      cluster,
+      component,
+      tree,
+      nodes,
+      checker,
+      flags,
+      form: format,
+      context,
+    } = this.#options;
+    const startedAt = performance.now();
     const progress = progressOf(flags, context, `corral dev ${component.name}`);
     try {
       checker?.cancel();
       progress.on({ kind: 'step', name: 'build', state: 'started' });
       const built = await buildComponent(component, tree);
-      progress.on({ kind: 'step', name: 'build', state: 'done', ms: built.ms, text: told(built) });
-      const types = checker?.check();
+      progress.on({
+        kind: 'step',
+        name: 'build',
+        state: 'done',
+        ms: built.ms,
+        text: describeBuild(built),
+      });
+      const typeCheck = checker?.check();
       const report = await cluster.dev({
         component: component.name,
         text: built.text,
@@ -156,30 +180,31 @@ class Session {
         onProgress: progress.on,
         signal,
       });
-      const total = Math.round(performance.now() - begun);
-      if (form === 'table') show(context, summary(report, total, built));
+      const totalMs = Math.round(performance.now() - startedAt);
+      if (format === 'table') show(context, formatSummary(report, totalMs, built));
       // In watch mode, the next change does not wait for this type check.
-      const telling = types === undefined ? undefined : tellTypes(types, flags, context, signal);
-      const typed = flags.watch === true ? undefined : await telling;
-      await this.#print({ ...report, built, total, typed });
+      const reportingTypes =
+        typeCheck === undefined ? undefined : reportTypeCheck(typeCheck, flags, context, signal);
+      const typeReport = flags.watch === true ? undefined : await reportingTypes;
+      await this.#print({ ...report, built, total: totalMs, typed: typeReport });
     } finally {
       progress.close();
     }
   }
 
   async #print(
-    done: RollReport & {
+    result: RollReport & {
       readonly built: BuiltCode;
       readonly total: number;
       readonly typed: TypeReport | undefined;
     },
   ): Promise<void> {
-    const { form, context, cluster } = this.#options;
-    if (form !== 'json' && form !== 'yaml') return;
-    const { built, total, typed, ms, ...report } = done;
-    const timings = { build: built.ms, roll: ms, total };
-    const types = typed ?? null;
-    await printObject(context, form, {
+    const { form: format, context, cluster } = this.#options;
+    if (format !== 'json' && format !== 'yaml') return;
+    const { built, total: totalMs, typed: typeReport, ms, ...report } = result;
+    const timings = { build: built.ms, roll: ms, total: totalMs };
+    const types = typeReport ?? null;
+    await printObject(context, format, {
       schema: 1,
       cluster: cluster.name,
       ...report,
@@ -193,8 +218,8 @@ class Session {
  * Applies `--timeout` to one rollout. With `--watch`, it applies to each rollout separately. Throws
  * ClusterError E_TIMEOUT.
  */
-function withinTime(
-  options: Pick<SessionOptions, 'cluster' | 'flags' | 'context'>,
+function withRolloutTimeout(
+  options: Pick<DevSessionOptions, 'cluster' | 'flags' | 'context'>,
   work: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
   const { cluster, flags, context } = options;
@@ -211,7 +236,7 @@ function withinTime(
   );
 }
 
-function told({ hash, text, modules }: BuiltCode): string {
+function describeBuild({ hash, text, modules }: BuiltCode): string {
   return `${hash} · ${modules} modules, ${Math.round(text.length / 1024)} KiB`;
 }
 
@@ -219,118 +244,142 @@ function told({ hash, text, modules }: BuiltCode): string {
  * Waits for the type check, which may outlast the rollout, and prints its result. Prints nothing if
  * a later check canceled this one.
  */
-async function tellTypes(
+async function reportTypeCheck(
   check: Promise<TypeReport>,
   flags: DevFlags,
   context: Context,
   signal: AbortSignal,
 ): Promise<TypeReport> {
   const progress = progressOf(flags, context, 'types');
-  const begun = performance.now();
+  const startedAt = performance.now();
   // In watch mode, leave the progress line to the current build or rollout.
   if (flags.watch !== true) progress.on({ kind: 'step', name: 'types', state: 'started' });
-  const typed = await Promise.race([check, interrupted(signal)]);
-  if (typed.state !== 'canceled') {
-    const ms = Math.round(performance.now() - begun);
-    progress.on({ kind: 'step', name: 'types', state: 'done', ms, text: describeTypes(typed) });
+  const typeReport = await Promise.race([check, canceledOnAbort(signal)]);
+  if (typeReport.state !== 'canceled') {
+    const ms = Math.round(performance.now() - startedAt);
+    progress.on({
+      kind: 'step',
+      name: 'types',
+      state: 'done',
+      ms,
+      text: describeTypes(typeReport),
+    });
   }
-  const problems = typed.state === 'checked' ? typed.problems.slice(0, problemsShown) : [];
+  const problems =
+    typeReport.state === 'checked' ? typeReport.problems.slice(0, shownProblemsMax) : [];
   for (const problem of problems) progress.on({ kind: 'warning', text: showProblem(problem) });
   progress.close();
-  return typed;
+  return typeReport;
 }
 
-function describeTypes(typed: TypeReport): string {
-  switch (typed.state) {
+function describeTypes(typeReport: TypeReport): string {
+  switch (typeReport.state) {
     case 'canceled':
       return 'check canceled';
     case 'failed':
-      return `not checked: ${typed.why}`;
+      return `not checked: ${typeReport.why}`;
     case 'checked': {
-      const count = typed.problems.length;
+      const count = typeReport.problems.length;
       if (count === 0) return 'no errors';
       return `${count} ${count === 1 ? 'error' : 'errors'}; the code was deployed anyway`;
     }
     default:
-      return typed satisfies never;
+      return typeReport satisfies never;
   }
 }
 
-function interrupted(signal: AbortSignal): Promise<TypeReport> {
+function canceledOnAbort(signal: AbortSignal): Promise<TypeReport> {
   return new Promise((resolve) => {
-    const end = (): void => resolve({ state: 'canceled' });
-    if (signal.aborted) end();
-    signal.addEventListener('abort', end, { once: true });
+    const cancel = (): void => resolve({ state: 'canceled' });
+    if (signal.aborted) cancel();
+    signal.addEventListener('abort', cancel, { once: true });
   });
 }
 
-function summary(report: RollReport, totalMs: number, built: BuiltCode): string {
+function formatSummary(report: RollReport, totalMs: number, built: BuiltCode): string {
   const { component, nodes } = report;
   const changed = nodes.filter((node) => node.was !== node.now);
   const code = `${component} ${built.hash}`;
   if (nodes.length === 0) return `no node runs ${component}\n`;
-  if (changed.length === 0) return `no change: ${code} is already on ${listed(nodes)}\n`;
+  if (changed.length === 0) return `no change: ${code} is already on ${joinNodeNames(nodes)}\n`;
   const isClient = findComponent(component).renewal.by === 'nothing';
-  const how = isClient ? 'is installed on' : 'is live on';
-  return `${code} ${how} ${listed(changed)} · ${seconds(totalMs)}, build ${seconds(built.ms)}\n`;
+  const verb = isClient ? 'is installed on' : 'is live on';
+  return `${code} ${verb} ${joinNodeNames(changed)} · ${formatSeconds(totalMs)}, build ${formatSeconds(built.ms)}\n`;
 }
 
 async function reset(
-  word: string | undefined,
+  componentName: string | undefined,
   targets: readonly string[],
   flags: DevFlags,
-  form: ResultForm,
+  format: ResultForm,
   context: Context,
 ): Promise<void> {
   if (flags.watch === true) throw new UsageError('--reset and --watch cannot be used together');
-  const named = word === undefined ? undefined : componentOf(word);
-  const rest = word === undefined || named !== undefined ? targets : [word, ...targets];
+  const namedComponent = componentName === undefined ? undefined : componentOf(componentName);
+  const nodeTargets =
+    componentName === undefined || namedComponent !== undefined
+      ? targets
+      : [componentName, ...targets];
   const cluster = await openCluster(undefined, flags, context);
   const progress = progressOf(flags, context, 'corral dev --reset');
   const reports: RollReport[] = [];
-  await withinTime({ cluster, flags, context }, async (signal) => {
-    const chosen = named === undefined ? components.filter(isOnNodes(rest)) : [named];
-    const nodes = await namesOf(cluster, named, rest);
-    for (const [i, component] of chosen.entries()) {
-      const later = chosen.slice(i + 1).filter(({ renewal }) => renewal.by === 'boot');
+  await withRolloutTimeout({ cluster, flags, context }, async (signal) => {
+    const selected =
+      namedComponent === undefined
+        ? components.filter(matchesTargets(nodeTargets))
+        : [namedComponent];
+    const nodes = await resolveNodeNames(cluster, namedComponent, nodeTargets);
+    for (const [i, component] of selected.entries()) {
+      const laterBootComponents = selected
+        .slice(i + 1)
+        .filter(({ renewal }) => renewal.by === 'boot');
       const report = await cluster.dev({
         component: component.name,
         text: undefined,
         nodes,
-        bootLater: await nodesWith(cluster, later),
+        bootLater: await findNodesWithDevCode(cluster, laterBootComponents),
         onProgress: progress.on,
         signal,
       });
       reports.push({ ...report, nodes: report.nodes.filter((node) => node.was !== null) });
     }
   }).finally(() => progress.close());
-  const done = reports.filter((report) => report.nodes.length > 0);
-  if (form !== 'table') {
-    return printObject(context, form, { schema: 1, cluster: cluster.name, reset: done });
+  const resetReports = reports.filter((report) => report.nodes.length > 0);
+  if (format !== 'table') {
+    return printObject(context, format, { schema: 1, cluster: cluster.name, reset: resetReports });
   }
-  for (const { component, nodes, ms } of done) {
-    show(context, `restored the installed ${component} on ${listed(nodes)} · ${seconds(ms)}\n`);
+  for (const { component, nodes, ms } of resetReports) {
+    show(
+      context,
+      `restored the installed ${component} on ${joinNodeNames(nodes)} · ${formatSeconds(ms)}\n`,
+    );
   }
-  if (done.length === 0) show(context, 'nothing to reset: all nodes run the installed code\n');
+  if (resetReports.length === 0)
+    show(context, 'nothing to reset: all nodes run the installed code\n');
 }
 
 /** Returns a filter that excludes the components that do not run on a node, if any nodes are named. */
-function isOnNodes(targets: readonly string[]): (component: Component) => boolean {
+function matchesTargets(targets: readonly string[]): (component: Component) => boolean {
   return ({ renewal }) => renewal.by !== 'cluster' || targets.length === 0;
 }
 
 /** Returns the running nodes that have development code for any of `candidates`. */
-async function nodesWith(cluster: Cluster, some: readonly Component[]): Promise<readonly string[]> {
+async function findNodesWithDevCode(
+  cluster: Cluster,
+  candidates: readonly Component[],
+): Promise<readonly string[]> {
   const { nodes } = await cluster.status({ units: false });
-  const has = ({ dev }: { readonly dev: Readonly<Record<string, unknown>> }): boolean =>
-    some.some(({ program }) => program in dev);
-  return nodes.filter((node) => node.state === 'running' && has(node)).map(({ name }) => name);
+  const hasDevCode = ({ dev }: { readonly dev: Readonly<Record<string, unknown>> }): boolean =>
+    candidates.some(({ program }) => program in dev);
+  return nodes
+    .filter((node) => node.state === 'running' && hasDevCode(node))
+    .map(({ name }) => name);
 }
 
-function listed(nodes: RollReport['nodes']): string {
+function joinNodeNames(nodes: RollReport['nodes']): string {
   return nodes.map(({ node }) => node).join(' ');
 }
 
-function seconds(ms: number): string {
+function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(ms < 1000 ? 2 : 1)} s`;
 }

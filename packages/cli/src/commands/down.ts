@@ -19,7 +19,7 @@ export type DownFlags = CommonOptions & {
   readonly ifExists?: boolean;
 };
 
-type Removed = {
+type RemovalResult = {
   readonly name: string;
   readonly removed: boolean;
   readonly nodes: number;
@@ -32,43 +32,43 @@ export async function runDown(
   flags: DownFlags,
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags);
-  const all = flags.all === true;
-  if (all && name !== undefined) {
+  const format = outputForm(flags);
+  const isAll = flags.all === true;
+  if (isAll && name !== undefined) {
     throw new UsageError(`specify either a cluster name ("${name}") or --all, not both`);
   }
-  if (all) await recoverClusters(context.home, context.environment);
-  const named = name ?? flags.name ?? context.environment['CORRAL_NAME'] ?? '';
+  if (isAll) await recoverClusters(context.home, context.environment);
+  const requestedName = name ?? flags.name ?? context.environment['CORRAL_NAME'] ?? '';
   const names = Cluster.list(context.home);
-  if (!all && named === '' && names.length > 1) {
+  if (!isAll && requestedName === '' && names.length > 1) {
     throw new UsageError(
       `there are several clusters (${names.join(', ')}): specify one, or use --all`,
     );
   }
-  const clusters = all
-    ? Cluster.list(context.home).map((one) => Cluster.attach(context.home, one))
-    : await openIfThere(name, flags, context);
-  const removed: Removed[] = [];
-  for (const cluster of clusters) removed.push(await downOne(cluster, flags, context));
-  if (form === 'table') {
-    if (removed.length === 0) show(context, all ? 'no clusters\n' : 'nothing to remove\n');
+  const clusters = isAll
+    ? Cluster.list(context.home).map((existingName) => Cluster.attach(context.home, existingName))
+    : await openIfExists(name, flags, context);
+  const results: RemovalResult[] = [];
+  for (const cluster of clusters) results.push(await removeCluster(cluster, flags, context));
+  if (format === 'table') {
+    if (results.length === 0) show(context, isAll ? 'no clusters\n' : 'nothing to remove\n');
     return;
   }
-  const nothing: Removed = {
+  const emptyResult: RemovalResult = {
     name: clusterName(name, flags, context),
     removed: false,
     nodes: 0,
     bytes: 0,
   };
-  const result = all ? removed : (removed[0] ?? nothing);
-  await printObject(context, form, result);
+  const result = isAll ? results : (results[0] ?? emptyResult);
+  await printObject(context, format, result);
 }
 
 /**
  * Opens the cluster. If it does not exist, returns an empty list with `--if-exists`, and throws
  * ClusterError E_UNKNOWN_CLUSTER otherwise.
  */
-async function openIfThere(
+async function openIfExists(
   name: string | undefined,
   flags: DownFlags,
   context: Context,
@@ -78,7 +78,7 @@ async function openIfThere(
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== 'E_UNKNOWN_CLUSTER') throw error;
     if (flags.ifExists === true) return [];
-    const remedies = error.remedies.filter((one) => !one.startsWith('corral up'));
+    const remedies = error.remedies.filter((remedy) => !remedy.startsWith('corral up'));
     throw new ClusterError(error.code, `nothing to remove: ${error.message}`, {
       details: error.details,
       remedies: [
@@ -89,31 +89,35 @@ async function openIfThere(
   }
 }
 
-async function downOne(cluster: Cluster, flags: DownFlags, context: Context): Promise<Removed> {
-  const nodes = nodesOf(cluster);
+async function removeCluster(
+  cluster: Cluster,
+  flags: DownFlags,
+  context: Context,
+): Promise<RemovalResult> {
+  const nodes = plannedNodes(cluster);
   const bytes = await folderBytes(cluster.folder);
   const dryRun = flags.dryRun === true;
-  const begun = performance.now();
+  const startedAt = performance.now();
   if (!dryRun) {
     const progress = progressOf(flags, context, `corral down ${cluster.name}`);
     await progress.during('removing', cluster.down());
   }
-  const seconds = ((performance.now() - begun) / 1000).toFixed(1);
-  const which = flags.all === true ? ` of ${cluster.name}` : '';
+  const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
+  const clusterSuffix = flags.all === true ? ` of ${cluster.name}` : '';
   if (outputForm(flags) === 'table') {
     show(
       context,
       dryRun
         ? `would remove ${pluralize(nodes.length, 'node')} of ${cluster.name} ` +
             `(${nodes.map((node) => node.name).join(' ')}), ${size(bytes)} in ${cluster.folder}\n`
-        : `removed ${pluralize(nodes.length, 'node')}${which}, ${size(bytes)} in ${seconds} s; nothing left behind\n`,
+        : `removed ${pluralize(nodes.length, 'node')}${clusterSuffix}, ${size(bytes)} in ${seconds} s; nothing left behind\n`,
     );
   }
   return { name: cluster.name, removed: !dryRun, nodes: nodes.length, bytes };
 }
 
 /** Returns no nodes if the plan is corrupt, so that such a cluster can still be removed. */
-function nodesOf(cluster: Cluster): ClusterPlan['nodes'] {
+function plannedNodes(cluster: Cluster): ClusterPlan['nodes'] {
   try {
     return cluster.plan.nodes;
   } catch (error) {
@@ -127,46 +131,48 @@ export async function runStop(
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags);
+  const format = outputForm(flags);
   const cluster = await openCluster(name, flags, context);
   const progress = progressOf(flags, context, `corral stop ${cluster.name}`);
   await progress.during('stopping', cluster.stop(progress.on));
-  if (form === 'table') {
+  if (format === 'table') {
     const hint: Hint = `to restart it: corral start ${cluster.name}`;
     show(context, `stopped ${cluster.name}; ${hint}\n`);
     return;
   }
-  await printObject(context, form, await cluster.status());
+  await printObject(context, format, await cluster.status());
 }
 
 export async function runGc(
   flags: CommonOptions & { readonly dryRun?: boolean },
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags);
+  const format = outputForm(flags);
   const dryRun = flags.dryRun === true;
   const { environment } = context;
-  const found = await collectGarbage(context.home, { dryRun, environment });
-  if (form !== 'table') return printObject(context, form, { ...found, dryRun });
-  show(context, garbageText(found, dryRun));
+  const garbage = await collectGarbage(context.home, { dryRun, environment });
+  if (format !== 'table') return printObject(context, format, { ...garbage, dryRun });
+  show(context, garbageText(garbage, dryRun));
 }
 
 /** Summarizes the garbage that was found, and names the clusters that are already shutting down by themselves. */
-export function garbageText(found: Garbage, dryRun: boolean): string {
-  const would = dryRun ? 'would kill' : 'killed';
-  const folders =
-    found.clusters.length === 0
+export function garbageText(garbage: Garbage, dryRun: boolean): string {
+  const killVerb = dryRun ? 'would kill' : 'killed';
+  const partialClusters =
+    garbage.clusters.length === 0
       ? 'no partly created clusters'
-      : `partly created clusters: ${found.clusters.join(' ')}`;
-  const removed = dryRun ? 'would remove' : 'removed';
-  const onEngine =
-    found.onEngine === 0 ? '' : `; ${removed} ${pluralize(found.onEngine, 'Docker resource')}`;
-  const ofTests =
-    found.folders.length === 0
+      : `partly created clusters: ${garbage.clusters.join(' ')}`;
+  const removeVerb = dryRun ? 'would remove' : 'removed';
+  const dockerSummary =
+    garbage.onEngine === 0
       ? ''
-      : `; ${removed} ${pluralize(found.folders.length, 'directory', 'directories')} left by killed commands and tests`;
-  const text = `${would} ${pluralize(found.processes, 'process', 'processes')}${onEngine}${ofTests}; ${folders}\n`;
-  if (found.undoing.length === 0) return text;
-  const names = found.undoing.join(' ');
+      : `; ${removeVerb} ${pluralize(garbage.onEngine, 'Docker resource')}`;
+  const dirSummary =
+    garbage.folders.length === 0
+      ? ''
+      : `; ${removeVerb} ${pluralize(garbage.folders.length, 'directory', 'directories')} left by killed commands and tests`;
+  const text = `${killVerb} ${pluralize(garbage.processes, 'process', 'processes')}${dockerSummary}${dirSummary}; ${partialClusters}\n`;
+  if (garbage.undoing.length === 0) return text;
+  const names = garbage.undoing.join(' ');
   return `${text}skipped, because their cluster daemons are already shutting them down: ${names}\n`;
 }

@@ -28,8 +28,8 @@ export async function runExport(
   flags: ExportFlags,
   context: Context,
 ): Promise<void> {
-  if (target === undefined) return exportDataAlone(flags, context);
-  const form = outputForm(flags);
+  if (target === undefined) return exportDataOnly(flags, context);
+  const format = outputForm(flags);
   const write = Object.hasOwn(writers, target) ? writers[target] : undefined;
   if (write === undefined) {
     throw new UsageError(
@@ -39,27 +39,27 @@ export async function runExport(
   const store = storeOf(flags.store);
   const cluster = await openCluster(name, flags, context);
   const exported = await cluster.exported({ store });
-  const folder = flags.out === undefined ? undefined : resolve(context.folder, flags.out);
+  const dir = flags.out === undefined ? undefined : resolve(context.folder, flags.out);
   // Generate the files before writing any data, so that a rejected export leaves nothing behind.
-  const plain = write(exported);
-  if (folder === undefined && form === 'table' && plain.files.length > 1) {
+  const withoutData = write(exported);
+  if (dir === undefined && format === 'table' && withoutData.files.length > 1) {
     throw new UsageError(
-      `the ${target} export consists of ${plain.files.length} files: use --out DIR to choose a directory for them`,
+      `the ${target} export consists of ${withoutData.files.length} files: use --out DIR to choose a directory for them`,
     );
   }
-  if (folder !== undefined) refuseWritten(folder, plain.files);
+  if (dir !== undefined) requireFilesAbsent(dir, withoutData.files);
   const { files, omissions } =
     flags.data === undefined
-      ? plain
+      ? withoutData
       : write(
-          await withData(cluster, exported, resolve(context.folder, flags.data), {
-            beside: folder,
+          await exportWithData(cluster, exported, resolve(context.folder, flags.data), {
+            beside: dir,
             context,
           }),
         );
-  if (folder !== undefined) writeFiles(folder, files);
-  if (form === 'json' || form === 'yaml') {
-    await printObject(context, form, {
+  if (dir !== undefined) writeFiles(dir, files);
+  if (format === 'json' || format === 'yaml') {
+    await printObject(context, format, {
       schema: 1,
       cluster: cluster.name,
       target,
@@ -68,13 +68,13 @@ export async function runExport(
     });
     return;
   }
-  if (folder === undefined) context.streams.stdout(files[0].text);
-  else for (const file of files) show(context, `${join(folder, file.name)}\n`);
-  if (flags.quiet !== true) tellOmissions(omissions, context);
+  if (dir === undefined) context.streams.stdout(files[0].text);
+  else for (const file of files) show(context, `${join(dir, file.name)}\n`);
+  if (flags.quiet !== true) printOmissions(omissions, context);
 }
 
 /** Exports only the data, and prints the command that starts a store from it. */
-async function exportDataAlone(flags: ExportFlags, context: Context): Promise<void> {
+async function exportDataOnly(flags: ExportFlags, context: Context): Promise<void> {
   const { data, out } = flags;
   if (data === undefined || out !== undefined) {
     const targets = Object.keys(writers).join(', ');
@@ -82,75 +82,81 @@ async function exportDataAlone(flags: ExportFlags, context: Context): Promise<vo
       `specify a target (${targets}), or use --data DIR without --out to export only the data`,
     );
   }
-  const form = outputForm(flags);
+  const format = outputForm(flags);
   const cluster = await openCluster(undefined, flags, context);
   const store = storeOf(flags.store) ?? (cluster.plan.etcd === undefined ? 'corral' : 'etcd');
-  const folder = resolve(context.folder, data);
+  const dir = resolve(context.folder, data);
   const { environment, signal } = context;
-  const options = { folder, store, isAlone: true, signal };
+  const options = { folder: dir, store, isAlone: true, signal };
   const { omissions } = await cluster.exportData(options, environment);
-  if (form === 'json' || form === 'yaml') {
-    await printObject(context, form, { schema: 1, cluster: cluster.name, folder, omissions });
+  if (format === 'json' || format === 'yaml') {
+    await printObject(context, format, {
+      schema: 1,
+      cluster: cluster.name,
+      folder: dir,
+      omissions,
+    });
     return;
   }
-  show(context, `${folder}\n`);
+  show(context, `${dir}\n`);
   if (flags.quiet === true) return;
-  const place = shellQuote(data);
-  const start = store === 'etcd' ? `etcd --data-dir ${place}` : `corral up NAME --from ${place}`;
-  tell(context, `to start from this data: ${start}\n`);
-  tellOmissions(omissions, context);
+  const quotedDir = shellQuote(data);
+  const startCommand =
+    store === 'etcd' ? `etcd --data-dir ${quotedDir}` : `corral up NAME --from ${quotedDir}`;
+  tell(context, `to start from this data: ${startCommand}\n`);
+  printOmissions(omissions, context);
 }
 
 /**
  * Writes the data to `dir` and returns the export with a reference to it. The reference is relative
  * to `outDir`. Without `outDir` it is absolute, because the shell may redirect stdout anywhere.
  */
-async function withData(
+async function exportWithData(
   cluster: Cluster,
   exported: ExportedCluster,
-  folder: string,
-  { beside, context }: { readonly beside: string | undefined; readonly context: Context },
+  dir: string,
+  { beside: outDir, context }: { readonly beside: string | undefined; readonly context: Context },
 ): Promise<ExportedCluster> {
   const store = exported.store.kind;
   const { environment, signal } = context;
-  const written = await cluster.exportData({ folder, store, signal }, environment);
+  const written = await cluster.exportData({ folder: dir, store, signal }, environment);
   return {
     ...exported,
     token: written.token,
-    data: { ...written.data, folder: beside === undefined ? folder : wayFrom(beside, folder) },
+    data: { ...written.data, folder: outDir === undefined ? dir : toRelativePath(outDir, dir) },
     omissions: [...exported.omissions, ...written.omissions],
   };
 }
 
-function wayFrom(beside: string, folder: string): string {
-  const way = relative(beside, folder);
-  return way.startsWith('..') ? way : `./${way}`;
+function toRelativePath(outDir: string, dir: string): string {
+  const path = relative(outDir, dir);
+  return path.startsWith('..') ? path : `./${path}`;
 }
 
 /** Refuses to overwrite a file, because the user may have edited it. */
-function refuseWritten(folder: string, files: readonly ExportedFile[]): void {
-  const there = files.map(({ name }) => join(folder, name)).find((path) => existsSync(path));
-  if (there !== undefined) throw cannotWrite(folder, `${there} already exists`);
+function requireFilesAbsent(dir: string, files: readonly ExportedFile[]): void {
+  const existingPath = files.map(({ name }) => join(dir, name)).find((path) => existsSync(path));
+  if (existingPath !== undefined) throw cannotWriteError(dir, `${existingPath} already exists`);
 }
 
-function writeFiles(folder: string, files: readonly ExportedFile[]): void {
+function writeFiles(dir: string, files: readonly ExportedFile[]): void {
   try {
-    mkdirSync(folder, { recursive: true });
-    for (const { name, text } of files) writeFileSync(join(folder, name), text, { flag: 'wx' });
+    mkdirSync(dir, { recursive: true });
+    for (const { name, text } of files) writeFileSync(join(dir, name), text, { flag: 'wx' });
   } catch (error) {
-    throw cannotWrite(folder, errorMessage(error), error);
+    throw cannotWriteError(dir, errorMessage(error), error);
   }
 }
 
-function cannotWrite(folder: string, why: string, cause?: unknown): ClusterError {
-  return new ClusterError('E_FAILED', `cannot write to ${folder}: ${why}`, {
+function cannotWriteError(dir: string, reason: string, cause?: unknown): ClusterError {
+  return new ClusterError('E_FAILED', `cannot write to ${dir}: ${reason}`, {
     cause,
     remedies: ['choose another directory with --out DIR'],
   });
 }
 
-function tellOmissions(omissions: readonly Omission[], context: Context): void {
+function printOmissions(omissions: readonly Omission[], context: Context): void {
   if (omissions.length === 0) return;
-  const lines = omissions.map((one) => `  ${describeOmission(one)}\n`);
+  const lines = omissions.map((omission) => `  ${describeOmission(omission)}\n`);
   tell(context, `not carried over:\n${lines.join('')}`);
 }

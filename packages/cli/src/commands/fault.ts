@@ -47,16 +47,16 @@ export async function breakNode(
 ): Promise<void> {
   const cluster = await openCluster(undefined, flags, context);
   if (kind !== 'pause' && target === 'discovery') {
-    if (isCheck(flags)) return;
-    await cluster.inject({ kind: 'discovery' }, { forMs: healAfter(flags.for) });
+    if (isValidateOnly(flags)) return;
+    await cluster.inject({ kind: 'discovery' }, { forMs: readHealAfterMs(flags.for) });
     await report(cluster, await cluster.status(), 'the discovery service is down', flags, context);
     return;
   }
   const node = await findNode(cluster, target);
-  const was = node.raft === null ? node.role : `${node.raft.role}, term ${node.raft.term}`;
-  await strike(cluster, flags, context, {
+  const previousRole = node.raft === null ? node.role : `${node.raft.role}, term ${node.raft.term}`;
+  await injectAndReport(cluster, flags, context, {
     inject: (options) => cluster.inject({ kind, node: node.name }, options),
-    what: `${nodeFaults[kind].past} ${node.name} (${was})`,
+    what: `${nodeFaults[kind].past} ${node.name} (${previousRole})`,
     lost: node.name,
     losesLeader: node.raft?.role === 'leader',
   });
@@ -66,13 +66,13 @@ export async function breakNode(
  * Reports whether `--check` was given. First validates `--for`, the only option not parsed by now,
  * and throws UsageError if it is invalid.
  */
-function isCheck(flags: FaultFlags): boolean {
-  healAfter(flags.for);
+function isValidateOnly(flags: FaultFlags): boolean {
+  readHealAfterMs(flags.for);
   return flags.check === true;
 }
 
 /** Parses `--for`. Returns 0, which means never, if the option is absent. An explicit zero is a usage error. */
-function healAfter(text: string | undefined): number {
+function readHealAfterMs(text: string | undefined): number {
   const forMs = duration('--for', text);
   if (text === undefined || forMs > 0) return forMs;
   throw new UsageError(
@@ -86,50 +86,56 @@ function healAfter(text: string | undefined): number {
  */
 export async function breakMachine(
   kind: 'clock' | 'disk',
-  on: string,
+  target: string,
   flags: FaultFlags,
   context: Context,
 ): Promise<void> {
   const cluster = await openCluster(undefined, flags, context);
-  await cluster.inject({ kind, on });
+  await cluster.inject({ kind, on: target });
 }
 
 export async function partition(
-  words: readonly string[],
+  args: readonly string[],
   flags: FaultFlags,
   context: Context,
 ): Promise<void> {
-  const [first = ''] = words;
+  const [first = ''] = args;
   // Also accept a single `FROM:TO` link, like the other link faults.
-  if (words.length === 1 && first.includes(':')) return breakLink('cut', first, flags, context);
+  if (args.length === 1 && first.includes(':')) return breakLink('cut', first, flags, context);
   const cluster = await openCluster(undefined, flags, context);
-  const [a, b] = await readGroups(cluster, words);
+  const [a, b] = await readGroups(cluster, args);
   const oneWay = flags.oneWay === true;
   const { leader } = await cluster.status();
   const links = linksBetween(a, b, { oneWay });
-  const central = cluster.plan.nodes.filter((one) => one.role === 'central');
+  const central = cluster.plan.nodes.filter((node) => node.role === 'central');
   // A leader that is cut off from the majority steps down after it has gone without a quorum for a
   // while.
-  const beyond = [a, b].find((group) => leader !== null && !group.includes(leader)) ?? [];
-  const cutOff = leader !== null && [...a, ...b].includes(leader) ? beyond : [];
-  const reached = central.filter((one) => !cutOff.includes(one.name)).length;
-  const loses = reached <= central.length / 2;
-  await strike(cluster, flags, context, {
+  const groupWithoutLeader =
+    [a, b].find((group) => leader !== null && !group.includes(leader)) ?? [];
+  const cutOffFromLeader =
+    leader !== null && [...a, ...b].includes(leader) ? groupWithoutLeader : [];
+  const reachableCount = central.filter((node) => !cutOffFromLeader.includes(node.name)).length;
+  const losesQuorum = reachableCount <= central.length / 2;
+  await injectAndReport(cluster, flags, context, {
     inject: (options) => cluster.inject({ kind: 'cut', links }, options),
     what: `${a.join(',')} ${oneWay ? '-x>' : '-x-'} ${b.join(',')}`,
-    lost: loses && leader !== null ? leader : undefined,
-    losesLeader: loses,
+    lost: losesQuorum && leader !== null ? leader : undefined,
+    losesLeader: losesQuorum,
   });
-  tellBypass(cluster, links, context);
+  warnOfUnaffectedAddresses(cluster, links, context);
 }
 
 /**
  * Warns that a client link fault misses the addresses that container nodes advertise. Process nodes
  * need no warning, because they advertise their client proxy's addresses (plan/doors.ts).
  */
-function tellBypass(cluster: Cluster, links: readonly LinkName[], context: Context): void {
-  const isOfClients = links.some(({ from, to }) => from === client || to === client);
-  if (!isOfClients || cluster.plan.runtime !== 'docker') return;
+function warnOfUnaffectedAddresses(
+  cluster: Cluster,
+  links: readonly LinkName[],
+  context: Context,
+): void {
+  const involvesClient = links.some(({ from, to }) => from === client || to === client);
+  if (!involvesClient || cluster.plan.runtime !== 'docker') return;
   const example = cluster.plan.nodes[0]?.address ?? '';
   tell(
     context,
@@ -141,7 +147,7 @@ export async function isolate(target: string, flags: FaultFlags, context: Contex
   if (target === client) return partition([client], flags, context);
   const cluster = await openCluster(undefined, flags, context);
   const node = await findNode(cluster, target);
-  await strike(cluster, flags, context, {
+  await injectAndReport(cluster, flags, context, {
     inject: (options) => cluster.isolate(node.name, options),
     what: `isolated ${node.name}`,
     lost: node.name,
@@ -152,13 +158,13 @@ export async function isolate(target: string, flags: FaultFlags, context: Contex
 export async function loseLeader(flags: FaultFlags, context: Context): Promise<void> {
   const cluster = await openCluster(undefined, flags, context);
   linksOfMembers(cluster.plan);
-  if (isCheck(flags)) return;
+  if (isValidateOnly(flags)) return;
   const inject = (options: FaultOptions) => cluster.loseLeader(options);
-  const { status, ended } = await injected(cluster, flags, context, { inject });
+  const { status, ended: healedNote } = await injectAndSettle(cluster, flags, context, { inject });
   const { leader } = status;
-  const now = leader === null ? ' · no leader' : ` · ${leader} has not stepped down yet`;
-  const what = `cut all links between central nodes${ended === '' ? now : ended}`;
-  await report(cluster, status, what, flags, context);
+  const leaderNote = leader === null ? ' · no leader' : ` · ${leader} has not stepped down yet`;
+  const message = `cut all links between central nodes${healedNote === '' ? leaderNote : healedNote}`;
+  await report(cluster, status, message, flags, context);
 }
 
 /** Injects a fault into the traffic from one node to another. */
@@ -172,31 +178,31 @@ export async function breakLink(
     (name) => [name, readMeasure(name, flags)] as const,
   );
   const { delay, jitter, loss } = flags;
-  const given = [delay, jitter === undefined ? undefined : `0..${jitter}`, flags.rate, loss]
-    .filter((one) => one !== undefined)
+  const amountText = [delay, jitter === undefined ? undefined : `0..${jitter}`, flags.rate, loss]
+    .filter((value) => value !== undefined)
     .join(', ');
-  if (kind === 'slow' && given === '') {
+  if (kind === 'slow' && amountText === '') {
     throw new UsageError('slow needs at least one of --delay, --jitter and --rate');
   }
   const cluster = await openCluster(undefined, flags, context);
   const links = await readLinks(cluster, text);
   const spec = readFault({ kind, links, ...Object.fromEntries(amounts) });
-  const where = `${links[0]?.from ?? ''} -> ${links.map(({ to }) => to).join(',')}`;
+  const linkText = `${links[0]?.from ?? ''} -> ${links.map(({ to }) => to).join(',')}`;
   if (amounts.length === 0) {
-    await strike(cluster, flags, context, {
+    await injectAndReport(cluster, flags, context, {
       inject: (options) => cluster.inject(spec, options),
-      what: `${where} ${linkFaults[kind].past}`,
+      what: `${linkText} ${linkFaults[kind].past}`,
     });
-    tellBypass(cluster, links, context);
+    warnOfUnaffectedAddresses(cluster, links, context);
     return;
   }
   // A fault that the runtime does not support falls through to `inject`, which rejects it and
   // explains why.
-  if (isCheck(flags) && whyNot(spec, cluster.plan.runtime) === undefined) return;
-  await cluster.inject(spec, { forMs: healAfter(flags.for) });
-  const what = kind === 'drop' ? `drops ${given} of its packets` : `slowed: ${given}`;
-  await report(cluster, await cluster.status(), `${where} ${what}`, flags, context);
-  tellBypass(cluster, links, context);
+  if (isValidateOnly(flags) && whyNot(spec, cluster.plan.runtime) === undefined) return;
+  await cluster.inject(spec, { forMs: readHealAfterMs(flags.for) });
+  const effect = kind === 'drop' ? `drops ${amountText} of its packets` : `slowed: ${amountText}`;
+  await report(cluster, await cluster.status(), `${linkText} ${effect}`, flags, context);
+  warnOfUnaffectedAddresses(cluster, links, context);
 }
 
 /** Parses the option for a fault parameter, such as `--delay` or `--loss`. Throws UsageError. */
@@ -223,85 +229,88 @@ export async function heal(
   const cluster = await openCluster(undefined, flags, context);
   // With `--check`, accept any fault ID, because that fault may not have been injected yet.
   if (flags.check === true && /^#?\d+$/.test(target ?? '')) return;
-  const what = await healTarget(cluster, target);
+  const healTarget = await resolveHealTarget(cluster, target);
   if (flags.check === true) return;
-  const isBroken = (await cluster.faults()).length > 0;
-  const status = await settled(flags, context, async () => {
-    await cluster.heal(what);
+  const hasFaults = (await cluster.faults()).length > 0;
+  const status = await withSettlingProgress(flags, context, async () => {
+    await cluster.heal(healTarget);
     return cluster.settle({ withinMs: settleMs });
   });
-  const done = isBroken ? `healed ${target ?? 'everything'}` : 'no active faults to heal';
-  await report(cluster, status, done, flags, context);
+  const message = hasFaults ? `healed ${target ?? 'everything'}` : 'no active faults to heal';
+  await report(cluster, status, message, flags, context);
 }
 
 /**
  * Resolves a node or a fault ID. Undefined stands for all faults. Throws UsageError if no active
  * fault has the ID.
  */
-async function healTarget(
+async function resolveHealTarget(
   cluster: Cluster,
   target: string | undefined,
 ): Promise<Parameters<Cluster['heal']>[0]> {
   if (target === undefined) return undefined;
   const id = /^#?(\d+)$/.exec(target)?.[1];
   if (id === undefined) return { node: await cluster.linkEnd(target) };
-  const known = (await cluster.faults()).some((one) => one.id === Number(id));
+  const isActive = (await cluster.faults()).some((fault) => fault.id === Number(id));
   const hint: Hint = `no active fault has the ID ${id}; to list the faults: corral fault ls${nameFlag(cluster.name)}`;
-  if (!known) throw new UsageError(hint);
+  if (!isActive) throw new UsageError(hint);
   return { id: Number(id) };
 }
 
-type Strike = {
+type Injection = {
   readonly inject: (options: FaultOptions) => Promise<FaultRecord | undefined>;
   /** A node that should no longer be the leader once the cluster has settled. */
   readonly lost?: string | undefined;
 };
 
 /** Injects a fault and prints the resulting cluster status. */
-async function strike(
+async function injectAndReport(
   cluster: Cluster,
   flags: FaultFlags,
   context: Context,
-  fault: Strike & { readonly what: string; readonly losesLeader?: boolean },
+  fault: Injection & { readonly what: string; readonly losesLeader?: boolean },
 ): Promise<void> {
-  if (isCheck(flags)) return;
-  const begun = performance.now();
-  const { status, ended } = await injected(cluster, flags, context, fault);
-  const next =
-    fault.losesLeader === true && flags.wait !== false ? succession(status, begun, fault.lost) : '';
-  await report(cluster, status, `${fault.what}${next}${ended}`, flags, context);
+  if (isValidateOnly(flags)) return;
+  const startedAt = performance.now();
+  const { status, ended: healedNote } = await injectAndSettle(cluster, flags, context, fault);
+  const leaderNote =
+    fault.losesLeader === true && flags.wait !== false
+      ? succession(status, startedAt, fault.lost)
+      : '';
+  await report(cluster, status, `${fault.what}${leaderNote}${healedNote}`, flags, context);
 }
 
 /**
  * Injects a fault and returns the cluster's status while the fault is active. `healedNote` is
  * non-empty if the fault expired before the status was read.
  */
-async function injected(
+async function injectAndSettle(
   cluster: Cluster,
   flags: FaultFlags,
   context: Context,
-  { inject, lost }: Strike,
+  { inject, lost: lostNode }: Injection,
 ): Promise<{ readonly status: ClusterStatus; readonly ended: string }> {
-  const forMs = healAfter(flags.for);
-  let ended = '';
-  const status = await settled(flags, context, async () => {
+  const forMs = readHealAfterMs(flags.for);
+  let healedNote = '';
+  const status = await withSettlingProgress(flags, context, async () => {
     const record = await inject({ forMs });
     if (flags.wait === false) return cluster.status();
     const until = record?.until ?? null;
-    const leftMs = until === null ? settleMs : Date.parse(until) - systemClock.wallTime();
-    const seen = await cluster.settle({
-      withinMs: Math.max(0, Math.min(settleMs, leftMs)),
-      ...(lost === undefined ? {} : { lost }),
+    const remainingMs = until === null ? settleMs : Date.parse(until) - systemClock.wallTime();
+    const settledStatus = await cluster.settle({
+      withinMs: Math.max(0, Math.min(settleMs, remainingMs)),
+      ...(lostNode === undefined ? {} : { lost: lostNode }),
     });
-    const isOver = until !== null && !(await cluster.faults()).some(({ id }) => id === record?.id);
-    if (isOver) ended = ` · already healed automatically (--for ${flags.for ?? ''})`;
-    return seen;
+    const isHealed =
+      until !== null && !(await cluster.faults()).some(({ id }) => id === record?.id);
+    if (isHealed) healedNote = ` · already healed automatically (--for ${flags.for ?? ''})`;
+    return settledStatus;
   });
-  return { status, ended };
+  return { status, ended: healedNote };
 }
 
 /** Shows a spinner during `work`, because verifying a fault and waiting for an election take seconds. */
-function settled(
+function withSettlingProgress(
   flags: FaultFlags,
   context: Context,
   work: () => Promise<ClusterStatus>,
@@ -314,13 +323,13 @@ export async function runFaultList(
   flags: FaultFlags,
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags, listForms);
+  const format = outputForm(flags, listForms);
   const faults = await (await openCluster(name, flags, context)).faults();
-  if (form === 'json' || form === 'yaml') {
-    await printObject(context, form, faults);
+  if (format === 'json' || format === 'yaml') {
+    await printObject(context, format, faults);
     return;
   }
-  if (form === 'name') {
+  if (format === 'name') {
     for (const { id } of faults) context.streams.stdout(`${id}\n`);
     return;
   }
@@ -329,17 +338,17 @@ export async function runFaultList(
     return;
   }
   const wallTime = systemClock.wallTime();
-  const wide = form === 'wide';
-  const rows = faults.map((one) => [
-    String(one.id),
-    one.spec.kind,
-    whereOf(one),
-    age(one.since, wallTime),
-    endOf(one, wallTime),
-    ...(wide ? [one.since, one.until ?? '-'] : []),
+  const wide = format === 'wide';
+  const rows = faults.map((fault) => [
+    String(fault.id),
+    fault.spec.kind,
+    whereOf(fault),
+    age(fault.since, wallTime),
+    endOf(fault, wallTime),
+    ...(wide ? [fault.since, fault.until ?? '-'] : []),
   ]);
-  const head = ['ID', 'FAULT', 'WHERE', 'AGE', 'ENDS', ...(wide ? ['SINCE', 'UNTIL'] : [])];
-  show(context, `${table([head, ...rows])}\n`);
+  const header = ['ID', 'FAULT', 'WHERE', 'AGE', 'ENDS', ...(wide ? ['SINCE', 'UNTIL'] : [])];
+  show(context, `${table([header, ...rows])}\n`);
 }
 
 /**
@@ -352,11 +361,11 @@ async function readLinks(cluster: Cluster, text: string): Promise<readonly LinkN
     throw new UsageError(`${text} is not a link: expected FROM:TO, such as n1:n3`);
   }
   const from = await cluster.linkEnd(first);
-  const ends =
+  const destinations =
     second === undefined
       ? cluster.plan.nodes.map(({ name }) => name)
       : [await cluster.linkEnd(second)];
-  const links = ends.filter((to) => to !== from).map((to) => ({ from, to }));
+  const links = destinations.filter((to) => to !== from).map((to) => ({ from, to }));
   if (links.length > 0) return links;
   throw new UsageError(`${text}: the two ends of a link must be different`);
 }
@@ -364,29 +373,30 @@ async function readLinks(cluster: Cluster, text: string): Promise<readonly LinkN
 /** Parses two groups, such as `n1,n2 / n3`. If only one group is given, the second consists of all other nodes. */
 async function readGroups(
   cluster: Cluster,
-  words: readonly string[],
+  args: readonly string[],
 ): Promise<[string[], string[]]> {
-  const [left = '', right = '', extra] = words.join(' ').split('/');
-  const separated = words.some((word) => word.includes('/'));
-  const all = cluster.plan.nodes.map((node) => node.name);
-  const [one = 'n1', ...others] = all;
-  const example: Remedy = `corral fault partition ${one} / ${others.join(',')}${nameFlag(cluster.name)}`;
-  if (extra !== undefined || (!separated && words.length > 1)) {
+  const [leftText = '', rightText = '', extra] = args.join(' ').split('/');
+  const hasSlash = args.some((arg) => arg.includes('/'));
+  const allNodes = cluster.plan.nodes.map((node) => node.name);
+  const [firstNode = 'n1', ...otherNodes] = allNodes;
+  const example: Remedy = `corral fault partition ${firstNode} / ${otherNodes.join(',')}${nameFlag(cluster.name)}`;
+  if (extra !== undefined || (!hasSlash && args.length > 1)) {
     throw new UsageError(`expected two groups separated by one slash, for example: ${example}`);
   }
-  const read = async (text: string): Promise<string[]> => {
+  const readGroup = async (text: string): Promise<string[]> => {
     const names = text.split(/[\s,]+/).filter((name) => name !== '');
     return Promise.all(names.map((name) => cluster.linkEnd(name)));
   };
-  const a = await read(left);
-  const given = await read(right);
-  const b = given.length > 0 ? given : all.filter((name) => !a.includes(name));
+  const a = await readGroup(leftText);
+  const rightGroup = await readGroup(rightText);
+  const b = rightGroup.length > 0 ? rightGroup : allNodes.filter((name) => !a.includes(name));
   if (a.length === 0 || b.length === 0) {
     throw new UsageError(
       `each side of a partition needs at least one node, for example: ${example}`,
     );
   }
-  const both = a.find((name) => b.includes(name));
-  if (both !== undefined) throw new UsageError(`${both} cannot be on both sides of a partition`);
+  const overlap = a.find((name) => b.includes(name));
+  if (overlap !== undefined)
+    throw new UsageError(`${overlap} cannot be on both sides of a partition`);
   return [a, b];
 }

@@ -18,23 +18,23 @@ import { centralUrls, explainFailure, requireRunning } from './etcdctl/etcdctl.j
 import { viewOf } from '../view/report.js';
 
 /** fleetctl flags that would select a different fleet. */
-const elsewhere = ['endpoint', 'driver', 'tunnel', 'etcd-key-prefix', 'experimental-api'];
+const connectionFlags = ['endpoint', 'driver', 'tunnel', 'etcd-key-prefix', 'experimental-api'];
 
 /** Runs fleetctl against the cluster, and passes its output and exit code through. */
 export async function runFleetctl(
-  words: readonly string[],
+  args: readonly string[],
   flags: CommonOptions,
   context: Context,
 ): Promise<number> {
-  const foreign = foreignFlag(words);
-  if (foreign !== undefined) {
+  const forbiddenFlag = findConnectionFlag(args);
+  if (forbiddenFlag !== undefined) {
     throw new UsageError(
-      `--${foreign} is not allowed: corral fleetctl always connects to the cluster's own fleet`,
+      `--${forbiddenFlag} is not allowed: corral fleetctl always connects to the cluster's own fleet`,
     );
   }
-  const told = await helpOf(words);
-  if (told !== undefined) {
-    context.ends.stdout.write(told);
+  const helpText = await findHelpText(args);
+  if (helpText !== undefined) {
+    context.ends.stdout.write(helpText);
     return 0;
   }
   const cluster = await openCluster(undefined, flags, context, 'ambiguous');
@@ -42,7 +42,7 @@ export async function runFleetctl(
   requireRunning(view.status);
   await requireFleet(cluster, view.status);
   const { stdout, stderr, stdin } = context.ends;
-  const code = await runProgram(words, {
+  const code = await runProgram(args, {
     stdout: (text) => void stdout.write(text),
     stderr: (text) => void stderr.write(text),
     input: stdin ?? process.stdin,
@@ -55,17 +55,17 @@ export async function runFleetctl(
     },
     clock: systemClock,
     signal: context.signal,
-    reach: reachOf(cluster, context),
+    reach: createMachineRunner(cluster, context),
     machineId: () => undefined,
-    runProgram: refuse,
-    startProgram: refuse,
+    runProgram: rejectHostProgram,
+    startProgram: rejectHostProgram,
   });
   if (code !== 0) await explainFailure(cluster, context);
   return code;
 }
 
 /** Stops fleetctl from running programs on the host, where they cannot reach the cluster. */
-function refuse([name = '']: readonly string[]): never {
+function rejectHostProgram([name = '']: readonly string[]): never {
   throw new Error(`corral fleetctl does not run ${name} on this machine`);
 }
 
@@ -73,19 +73,19 @@ function refuse([name = '']: readonly string[]): never {
  * Returns the first of `connectionFlags` that is set. Uses fleetctl's parser, because arguments
  * after `ssh NODE` belong to another program.
  */
-function foreignFlag(words: readonly string[]): string | undefined {
+function findConnectionFlag(args: readonly string[]): string | undefined {
   try {
-    const { flags } = readCommandLine(words, {});
-    return elsewhere.find((name) => flags.given(name) !== undefined);
+    const { flags } = readCommandLine(args, {});
+    return connectionFlags.find((name) => flags.given(name) !== undefined);
   } catch {
     // fleetctl reports the parse error itself.
     return undefined;
   }
 }
 
-async function helpOf(words: readonly string[]): Promise<string | undefined> {
+async function findHelpText(args: readonly string[]): Promise<string | undefined> {
   try {
-    return await helpOrVersionText(readCommandLine(words, {}));
+    return await helpOrVersionText(readCommandLine(args, {}));
   } catch {
     // fleetctl reports the parse error itself.
     return undefined;
@@ -98,37 +98,40 @@ async function helpOf(words: readonly string[]): Promise<string | undefined> {
  */
 async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<void> {
   // If the store does not respond, let fleetctl report that.
-  const found = await cluster
+  const fleetStatus = await cluster
     .fleet()
     .status()
     .catch(() => undefined);
-  if (found === undefined || found.nodes.length > 0) return;
+  if (fleetStatus === undefined || fleetStatus.nodes.length > 0) return;
   const { nodes } = await cluster.status({ fresh: true });
-  const starts = ({ units }: (typeof nodes)[number]): boolean =>
+  const runsFleet = ({ units }: (typeof nodes)[number]): boolean =>
     units.some((unit) => unit.name === 'fleet.service' && unit.state === 'active');
-  if (nodes.some(starts)) return;
-  const all = nodes.flatMap((node) => (node.state === 'running' ? [node.name] : [])).join(' ');
-  const start = `corral exec $node${nameFlag(name)} -- systemctl start fleet.service` as const;
+  if (nodes.some(runsFleet)) return;
+  const runningNodes = nodes
+    .flatMap((node) => (node.state === 'running' ? [node.name] : []))
+    .join(' ');
+  const startCommand =
+    `corral exec $node${nameFlag(name)} -- systemctl start fleet.service` as const;
   throw new ClusterError('E_NODE_LACKS', `no node of "${name}" runs fleet`, {
     remedies: [
-      `for node in ${all}; do ${start}; done  # lasts until the nodes restart`,
+      `for node in ${runningNodes}; do ${startCommand}; done  # lasts until the nodes restart`,
       'start fleet.service in the cloud-configs',
     ],
   });
 }
 
 /** Returns a runner that executes commands for a fleet machine on its node, with either runtime. */
-function reachOf(cluster: Cluster, context: Context): MachineRunner {
-  const access = async (machineId: string): Promise<NodeAccess> => {
-    const node = cluster.plan.nodes.find((one) => one.machineId === machineId);
+function createMachineRunner(cluster: Cluster, context: Context): MachineRunner {
+  const accessMachine = async (machineId: string): Promise<NodeAccess> => {
+    const node = cluster.plan.nodes.find((candidate) => candidate.machineId === machineId);
     if (node === undefined) throw new Error(`machine ${machineId} is not a node of this cluster`);
     return cluster.access(await findNode(cluster, node.name), context.environment);
   };
   return {
-    run: async (machineId, words) =>
-      (await access(machineId)).run(words, { ...context.ends, stdin: undefined }),
+    run: async (machineId, args) =>
+      (await accessMachine(machineId)).run(args, { ...context.ends, stdin: undefined }),
     shell: async (machineId, line) => {
-      const node = await access(machineId);
+      const node = await accessMachine(machineId);
       return line === '' ? node.shell(context.ends) : node.run(['sh', '-c', line], context.ends);
     },
   };

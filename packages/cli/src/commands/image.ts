@@ -33,12 +33,12 @@ export type RemoveFlags = CommonOptions & { readonly all?: boolean };
 
 /** Builds images. With `-v`, the output of the build tools goes to stderr. */
 export async function runImageBuild(
-  words: readonly string[],
+  args: readonly string[],
   flags: BuildFlags,
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags);
-  const targets = words.map(targetOf);
+  const format = outputForm(flags);
+  const targets = args.map(parseImageTarget);
   const engine = await connectEngine(context.environment);
   const progress = progressOf(flags, context, 'corral image build');
   let built: readonly BuiltImage[];
@@ -56,7 +56,7 @@ export async function runImageBuild(
   } finally {
     progress.close();
   }
-  if (form !== 'table') return printObject(context, form, built);
+  if (format !== 'table') return printObject(context, format, built);
   const rows = built.map(({ reference, bytes, cached }) => [
     reference,
     size(bytes),
@@ -70,12 +70,12 @@ export async function runImageLoad(
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags);
+  const format = outputForm(flags);
   const archive = await openArchive(file);
   const engine = await connectEngine(context.environment);
   const progress = progressOf(flags, context, 'corral image load');
   const loaded = await progress.during('loading', loadImage(engine, archive));
-  if (form !== 'table') return printObject(context, form, loaded);
+  if (format !== 'table') return printObject(context, format, loaded);
   for (const { reference, current } of loaded) {
     show(context, `loaded ${reference}${current ? ' (matches this version of Corral)' : ''}\n`);
   }
@@ -87,17 +87,17 @@ export async function runImageLoad(
 }
 
 export async function runImageList(flags: CommonOptions, context: Context): Promise<void> {
-  const form = outputForm(flags, listForms);
+  const format = outputForm(flags, listForms);
   const images = await listImages(await connectEngine(context.environment));
-  if (form === 'json' || form === 'yaml') return printObject(context, form, images);
-  if (form === 'name') {
+  if (format === 'json' || format === 'yaml') return printObject(context, format, images);
+  if (format === 'name') {
     for (const image of images) context.streams.stdout(`${image.references[0] ?? ''}\n`);
     return;
   }
-  const wide = form === 'wide';
-  const head = ['IMAGE', 'TAGS', 'SIZE', 'AGE', ...(wide ? ['ID'] : []), ''];
-  const rows = images.map((image) => rowOf(image, wide));
-  show(context, `${table([head, ...rows])}\n`);
+  const wide = format === 'wide';
+  const header = ['IMAGE', 'TAGS', 'SIZE', 'AGE', ...(wide ? ['ID'] : []), ''];
+  const rows = images.map((image) => toImageRow(image, wide));
+  show(context, `${table([header, ...rows])}\n`);
   if (images.length === 0 && flags.quiet !== true) {
     tell(context, 'no images yet; to build them: corral image build\n' satisfies Hint);
   }
@@ -108,22 +108,22 @@ export async function runImageRemove(
   flags: RemoveFlags,
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags);
-  const all = flags.all === true;
-  if (all === names.length > 0) {
+  const format = outputForm(flags);
+  const isAll = flags.all === true;
+  if (isAll === names.length > 0) {
     throw new UsageError('specify either image names (see corral image ls) or --all');
   }
   const engine = await connectEngine(context.environment);
   const progress = progressOf(flags, context, 'corral image rm');
-  const work = removeImages(engine, all ? { all } : { names });
-  const removed = await progress.during('removing', work);
-  if (form !== 'table') return printObject(context, form, removed);
+  const removal = removeImages(engine, isAll ? { all: isAll } : { names });
+  const removed = await progress.during('removing', removal);
+  if (format !== 'table') return printObject(context, format, removed);
   for (const { references } of removed) show(context, `removed ${references.join(' ')}\n`);
   if (removed.length === 0) show(context, 'no images\n');
 }
 
-function rowOf(image: StoredImage, wide: boolean): readonly string[] {
-  const tags = image.references.map((one) => one.slice(one.lastIndexOf(':') + 1));
+function toImageRow(image: StoredImage, wide: boolean): readonly string[] {
+  const tags = image.references.map((reference) => reference.slice(reference.lastIndexOf(':') + 1));
   return [
     image.name,
     tags.join(' '),
@@ -134,11 +134,11 @@ function rowOf(image: StoredImage, wide: boolean): readonly string[] {
   ];
 }
 
-function targetOf(word: string): ImageTarget {
-  const target = imageTargets.find((one) => one === word);
+function parseImageTarget(arg: string): ImageTarget {
+  const target = imageTargets.find((candidate) => candidate === arg);
   if (target !== undefined) return target;
   throw new UsageError(
-    `unknown image target "${word}"; expected one of: ${imageTargets.join(', ')}`,
+    `unknown image target "${arg}"; expected one of: ${imageTargets.join(', ')}`,
   );
 }
 

@@ -25,12 +25,12 @@ export async function runNodeList(
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags, listForms);
+  const format = outputForm(flags, listForms);
   const status = await (await openCluster(name, flags, context)).status();
-  if (form === 'json' || form === 'yaml') await printObject(context, form, status.nodes);
-  else if (form === 'name') {
+  if (format === 'json' || format === 'yaml') await printObject(context, format, status.nodes);
+  else if (format === 'name') {
     for (const node of status.nodes) context.streams.stdout(`${node.name}\n`);
-  } else show(context, renderNodes(status, context, form === 'wide'));
+  } else show(context, renderNodes(status, context, format === 'wide'));
 }
 
 /** Prints a node's status, together with details from the plan and its disk usage. */
@@ -39,25 +39,25 @@ export async function runInspect(
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags);
+  const format = outputForm(flags);
   const cluster = await openCluster(undefined, flags, context);
   const node = await cluster.resolve(target);
-  const plan = cluster.plan.nodes.find((one) => one.name === node.name);
-  const more = {
+  const plan = cluster.plan.nodes.find((candidate) => candidate.name === node.name);
+  const details = {
     cluster: cluster.name,
     machineId: plan?.machineId ?? null,
     cloudConfig: plan?.cloudConfig.file ?? null,
     log: cluster.access(node, context.environment).logPlace,
     diskBytes: node.root === null ? null : await folderBytes(node.root),
   };
-  if (form === 'table') await showNode(cluster, node, more, context);
-  else await printObject(context, form, { ...node, ...more });
+  if (format === 'table') await printNode(cluster, node, details, context);
+  else await printObject(context, format, { ...node, ...details });
 }
 
-async function showNode(
+async function printNode(
   cluster: Cluster,
   node: NodeStatus,
-  more: {
+  details: {
     readonly machineId: NodePlan['machineId'] | null;
     readonly cloudConfig: string | null;
     readonly log: string;
@@ -67,7 +67,7 @@ async function showNode(
 ): Promise<void> {
   const { raft } = node;
   const missing = explainMissing(await viewOf(cluster)).missing.find(
-    (one) => one.node === node.name,
+    (entry) => entry.node === node.name,
   );
   const rows: readonly (readonly [string, string | number | null])[] = [
     ['name', node.name],
@@ -79,7 +79,7 @@ async function showNode(
     ['commit', raft === null ? null : `${raft.commit}, applied ${raft.applied}`],
     ['member', node.memberId],
     ['hostname', node.hostname],
-    ['machine id', more.machineId],
+    ['machine id', details.machineId],
     ['address', node.address],
     ['client', urlsForClients(node).join(' ') || null],
     ['direct', node.doorUrls === undefined ? null : node.clientUrls.join(' ')],
@@ -87,10 +87,10 @@ async function showNode(
     ['pid', node.pid],
     ['container', node.container],
     ['faults', node.faults.join(' ') || null],
-    ['cloud-config', more.cloudConfig],
+    ['cloud-config', details.cloudConfig],
     ['root', node.root],
-    ['disk', more.diskBytes === null ? null : size(more.diskBytes)],
-    ['log', more.log],
+    ['disk', details.diskBytes === null ? null : size(details.diskBytes)],
+    ['log', details.log],
     ...node.units.flatMap(({ name, state, reason, warnings = [] }) => [
       ['unit', `${name} ${state}${reason === undefined ? '' : `: ${reason}`}`] as const,
       ...warnings.map((warning) => ['', warning] as const),
@@ -108,9 +108,9 @@ export async function runAdd(flags: AddFlags, context: Context): Promise<void> {
   const user = userOf(flags, context);
   const cluster = await openCluster(undefined, flags, context);
   const progress = progressOf(flags, context, 'corral node add');
-  const undoing = 'The new node is removed';
+  const cleanupMessage = 'The new node is removed';
   const hint: Hint = `cleanup continues in the background; to check on it: corral node ls${nameFlag(cluster.name)}`;
-  context.onLeave({ undoing, hint });
+  context.onLeave({ undoing: cleanupMessage, hint });
   const name = await progress.during(
     `adding a ${role === 'worker' ? 'worker' : 'central node'}`,
     bounded(
@@ -118,7 +118,7 @@ export async function runAdd(flags: AddFlags, context: Context): Promise<void> {
         context,
         timeout: flags.timeout,
         what: 'corral node add',
-        undoing,
+        undoing: cleanupMessage,
         cluster: () => cluster,
       },
       (signal) => cluster.addNode(role, { signal, user }),
@@ -133,15 +133,15 @@ export async function runRemove(
   flags: RemoveFlags,
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags);
+  const format = outputForm(flags);
   const cluster = await openCluster(undefined, flags, context);
   const { name, role, root } = await cluster.resolve(target);
   if (flags.dryRun === true) {
     const bytes = root === null ? 0 : await folderBytes(root);
-    const what = { cluster: cluster.name, node: name, role, removed: false, bytes };
-    const leaves = role === 'central' ? '; it would also be removed from the member list' : '';
-    if (form !== 'table') await printObject(context, form, what);
-    else show(context, `would remove ${name} (${role}) with ${size(bytes)} of data${leaves}\n`);
+    const result = { cluster: cluster.name, node: name, role, removed: false, bytes };
+    const memberNote = role === 'central' ? '; it would also be removed from the member list' : '';
+    if (format !== 'table') await printObject(context, format, result);
+    else show(context, `would remove ${name} (${role}) with ${size(bytes)} of data${memberNote}\n`);
     return;
   }
   const progress = progressOf(flags, context, 'corral node rm');
@@ -163,12 +163,12 @@ export async function runAct(
   const cluster = await openCluster(undefined, flags, context);
   const { name } = await cluster.resolve(target);
   const progress = progressOf(flags, context, `corral node ${action}`);
-  const act = async () => {
+  const perform = async () => {
     if (action === 'kill') await cluster.kill(name);
     else await cluster.act(name, action, progress.on);
-    const lost = action === 'stop' || action === 'kill' ? { lost: name } : {};
-    return cluster.settle({ withinMs: settleMs, ...lost });
+    const settleOptions = action === 'stop' || action === 'kill' ? { lost: name } : {};
+    return cluster.settle({ withinMs: settleMs, ...settleOptions });
   };
-  const status = await progress.during(`${action} ${name}`, act());
+  const status = await progress.during(`${action} ${name}`, perform());
   await report(cluster, status, `${action}: ${name}`, flags, context);
 }

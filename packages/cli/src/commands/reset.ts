@@ -17,14 +17,14 @@ export async function runReset(
   flags: UserFlags,
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags);
+  const format = outputForm(flags);
   const user = userOf(flags, context);
   const cluster = await openCluster(name, flags, context);
-  const begun = performance.now();
+  const startedAt = performance.now();
   const progress = progressOf(flags, context, `corral reset ${cluster.name}`);
   const status = await progress.during('resetting', cluster.reset({ user }));
-  if (form !== 'table') return printObject(context, form, status);
-  const seconds = ((performance.now() - begun) / 1000).toFixed(1);
+  if (format !== 'table') return printObject(context, format, status);
+  const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   const nodes = pluralize(status.nodes.length, 'node');
   const keys = status.data === undefined ? 'no keys' : describeData(status.data);
   show(context, `reset ${cluster.name} in ${seconds} s: ${nodes} up, no faults, ${keys}\n`);
@@ -32,17 +32,19 @@ export async function runReset(
 
 /** Returns a note that lists stopped nodes, faults and keys, or an empty string if the cluster is clean. */
 export async function leftInside(cluster: Cluster, { nodes }: ClusterStatus): Promise<string> {
-  const { v2Keys, v3Keys, refusal } = await cluster.contents();
-  const broken = nodes.filter(({ state, faults }) => state !== 'running' || faults.length > 0);
-  const found = [
-    ...broken.map(({ name, state, faults }) => `${name} ${faults.join(' ') || state}`),
-    ...(refusal === undefined ? [] : ['keys that could not be listed']),
+  const { v2Keys, v3Keys, refusal: listError } = await cluster.contents();
+  const unhealthyNodes = nodes.filter(
+    ({ state, faults }) => state !== 'running' || faults.length > 0,
+  );
+  const leftovers = [
+    ...unhealthyNodes.map(({ name, state, faults }) => `${name} ${faults.join(' ') || state}`),
+    ...(listError === undefined ? [] : ['keys that could not be listed']),
     ...(v3Keys === 0 ? [] : [pluralize(v3Keys, 'v3 key')]),
     ...(v2Keys.length === 0
       ? []
       : [`${v2Keys.slice(0, 3).join(' ')}${v2Keys.length > 3 ? ' ...' : ''} in the v2 API`]),
   ];
-  if (found.length === 0) return '';
+  if (leftovers.length === 0) return '';
   const hint: Hint = `to reset it: corral reset${nameFlag(cluster.name)}`;
-  return `  note   existing state: ${found.join(', ')}; ${hint}\n`;
+  return `  note   existing state: ${leftovers.join(', ')}; ${hint}\n`;
 }

@@ -18,10 +18,10 @@ import type { StatusView } from '../render/status.js';
 
 export type StatusFlags = CommonOptions & { readonly watch?: boolean };
 
-const watchPauseMs = 500;
+const watchIntervalMs = 500;
 /** The columns to drop on a narrow terminal, in the order in which they are dropped. */
-const spareColumns = ['AGE', 'RUNTIME', 'DISK', 'LEADER'];
-const home = '\u001b[H\u001b[2J';
+const optionalColumns = ['AGE', 'RUNTIME', 'DISK', 'LEADER'];
+const clearScreen = '\u001b[H\u001b[2J';
 
 /** Prints the status. With `--watch`, repeats until Ctrl-C (exit code 130) or until the cluster is removed. */
 export async function runStatus(
@@ -30,38 +30,38 @@ export async function runStatus(
   context: Context,
   exit: (code: number) => void,
 ): Promise<void> {
-  const form = outputForm(flags, listForms);
+  const format = outputForm(flags, listForms);
   const cluster = await openCluster(name, flags, context);
   if (flags.watch !== true) {
-    await print(await withFleet(cluster, await viewOf(cluster)), form, flags, context);
+    await printStatus(await withFleet(cluster, await viewOf(cluster)), format, flags, context);
     return;
   }
-  const standing = new Standing(context.signal);
-  let before = '';
+  const watcher = new Standing(context.signal);
+  let previousSnapshot = '';
   while (!context.signal.aborted) {
-    const now = Cluster.attach(context.home, cluster.name);
-    const view = await withFleet(now, await standing.look(now));
+    const current = Cluster.attach(context.home, cluster.name);
+    const view = await withFleet(current, await watcher.look(current));
     // Ages change constantly, so they do not count as a change. Only a terminal is redrawn to
     // update them.
-    const shown = JSON.stringify([view.status, view.faults, view.fleet]);
-    if (context.terminal.screen && (form === 'table' || form === 'wide')) {
-      context.streams.stdout(home);
-      await print(view, form, flags, context);
-    } else if (shown !== before) {
-      await print(view, form, flags, context);
+    const snapshot = JSON.stringify([view.status, view.faults, view.fleet]);
+    if (context.terminal.screen && (format === 'table' || format === 'wide')) {
+      context.streams.stdout(clearScreen);
+      await printStatus(view, format, flags, context);
+    } else if (snapshot !== previousSnapshot) {
+      await printStatus(view, format, flags, context);
     }
-    before = shown;
-    await systemClock.sleep(watchPauseMs, { signal: context.signal }).catch(() => undefined);
+    previousSnapshot = snapshot;
+    await systemClock.sleep(watchIntervalMs, { signal: context.signal }).catch(() => undefined);
   }
   exit(130);
 }
 
 /** Adds fleet's units to the view if any node runs fleet. */
 async function withFleet(cluster: Cluster, view: StatusView): Promise<StatusView> {
-  const isThere = view.status.nodes.some(({ units }) =>
+  const runsFleet = view.status.nodes.some(({ units }) =>
     units.some(({ name, state }) => name === 'fleet.service' && state === 'active'),
   );
-  if (!isThere) return view;
+  if (!runsFleet) return view;
   // Without a quorum, a query of fleet's registry would only time out.
   if (view.status.state === 'no-quorum') return { ...view, fleet: null };
   const fleet = await cluster
@@ -71,46 +71,46 @@ async function withFleet(cluster: Cluster, view: StatusView): Promise<StatusView
   return { ...view, fleet };
 }
 
-async function print(
+async function printStatus(
   view: StatusView,
-  form: ListForm,
+  format: ListForm,
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
-  if (form === 'json' || form === 'yaml') {
+  if (format === 'json' || format === 'yaml') {
     const { status, fleet } = view;
-    await printObject(context, form, fleet === undefined ? status : { ...status, fleet });
-  } else if (form === 'name') {
+    await printObject(context, format, fleet === undefined ? status : { ...status, fleet });
+  } else if (format === 'name') {
     for (const node of view.status.nodes) context.streams.stdout(`${node.name}\n`);
-  } else show(context, renderStatus(view, context, form === 'wide' || flags.verbose === true));
+  } else show(context, renderStatus(view, context, format === 'wide' || flags.verbose === true));
 }
 
 export async function runList(flags: CommonOptions, context: Context): Promise<void> {
-  const form = outputForm(flags, listForms);
+  const format = outputForm(flags, listForms);
   await recoverClusters(context.home, context.environment);
   const names = Cluster.list(context.home);
-  if (form === 'name') {
+  if (format === 'name') {
     for (const name of names) context.streams.stdout(`${name}\n`);
     return;
   }
-  const listed = await Promise.all(
+  const summaries = await Promise.all(
     names.map((name) =>
-      listOne(Cluster.attach(context.home, name)).catch((error: unknown) => {
+      summarizeCluster(Cluster.attach(context.home, name)).catch((error: unknown) => {
         // A corrupt cluster must not prevent the others from being listed.
         tell(context, `${name}: ${errorMessage(error)}\n`);
         return undefined;
       }),
     ),
   );
-  const clusters = listed.filter((one) => one !== undefined);
-  if (form === 'json' || form === 'yaml') {
-    const objects = clusters.map(({ status, ...more }) => ({ ...status, ...more }));
-    await printObject(context, form, objects);
+  const clusters = summaries.filter((summary) => summary !== undefined);
+  if (format === 'json' || format === 'yaml') {
+    const objects = clusters.map(({ status, ...details }) => ({ ...status, ...details }));
+    await printObject(context, format, objects);
     return;
   }
-  const wide = form === 'wide';
+  const wide = format === 'wide';
   const now = systemClock.wallTime();
-  const rows = clusters.map(({ status, createdAt, diskBytes, folder }) => [
+  const rows = clusters.map(({ status, createdAt, diskBytes, folder: dir }) => [
     status.name,
     status.runtime,
     status.state,
@@ -118,18 +118,19 @@ export async function runList(flags: CommonOptions, context: Context): Promise<v
     status.leader ?? '-',
     age(createdAt, now),
     size(diskBytes),
-    ...(wide ? [folder] : []),
+    ...(wide ? [dir] : []),
   ]);
-  const head = ['NAME', 'RUNTIME', 'STATE', 'NODES', 'LEADER', 'AGE', 'DISK'];
-  const all = [[...head, ...(wide ? ['DIRECTORY'] : [])], ...rows];
+  const header = ['NAME', 'RUNTIME', 'STATE', 'NODES', 'LEADER', 'AGE', 'DISK'];
+  const allRows = [[...header, ...(wide ? ['DIRECTORY'] : [])], ...rows];
   const { screen, width } = context.terminal;
-  const fitting = screen && !wide ? spared(all, width, { spare: spareColumns, lastMin: 6 }) : all;
-  show(context, `${table(fitting)}\n`);
+  const visibleRows =
+    screen && !wide ? spared(allRows, width, { spare: optionalColumns, lastMin: 6 }) : allRows;
+  show(context, `${table(visibleRows)}\n`);
   if (rows.length === 0 && flags.quiet !== true)
     tell(context, 'no clusters yet; to boot one: corral up\n' satisfies Hint);
 }
 
-async function listOne(cluster: Cluster): Promise<{
+async function summarizeCluster(cluster: Cluster): Promise<{
   readonly status: ClusterStatus;
   readonly createdAt: string;
   readonly diskBytes: number;

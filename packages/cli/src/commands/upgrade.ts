@@ -22,28 +22,30 @@ export type UpgradeFlags = CommonOptions & {
 };
 
 export async function runUpgrade(flags: UpgradeFlags, context: Context): Promise<void> {
-  const form = outputForm(flags);
+  const format = outputForm(flags);
   const cluster = await openCluster(undefined, flags, context);
-  const isTable = form !== 'json' && form !== 'yaml';
+  const isTable = format !== 'json' && format !== 'yaml';
   if (flags.plan === true) {
-    const plan = await during(cluster, flags, context, (options) => cluster.upgradePlan(options));
+    const plan = await withUpgradeOptions(cluster, flags, context, (options) =>
+      cluster.upgradePlan(options),
+    );
     if (isTable) show(context, describePlan(plan));
-    else await printObject(context, form, { schema: 1, cluster: cluster.name, ...plan });
+    else await printObject(context, format, { schema: 1, cluster: cluster.name, ...plan });
     return;
   }
-  const goOn: Hint = `to resume: corral upgrade${repeated(flags)}${nameFlag(cluster.name)}`;
-  context.onLeave({ undoing: 'The upgrade stops after the node in progress', hint: goOn });
-  const report = await during(cluster, flags, context, (options) =>
+  const resumeHint: Hint = `to resume: corral upgrade${formatSourceOption(flags)}${nameFlag(cluster.name)}`;
+  context.onLeave({ undoing: 'The upgrade stops after the node in progress', hint: resumeHint });
+  const report = await withUpgradeOptions(cluster, flags, context, (options) =>
     cluster.upgrade(options),
   ).finally(() => {
-    if (context.signal.aborted) tell(context, `${goOn}\n`);
+    if (context.signal.aborted) tell(context, `${resumeHint}\n`);
   });
-  if (isTable) show(context, summary(report));
-  else await printObject(context, form, { schema: 1, cluster: cluster.name, ...report });
+  if (isTable) show(context, formatSummary(report));
+  else await printObject(context, format, { schema: 1, cluster: cluster.name, ...report });
   context.signal.throwIfAborted();
 }
 
-function during<T>(
+function withUpgradeOptions<T>(
   cluster: Cluster,
   flags: UpgradeFlags,
   context: Context,
@@ -51,48 +53,67 @@ function during<T>(
 ): Promise<T> {
   const { to, from, pull, timeout } = flags;
   const progress = progressOf(flags, context, 'corral upgrade', 'finishing');
-  const undoing =
+  const cleanupMessage =
     'The node in progress was either upgraded or rolled back; the remaining nodes are unchanged';
-  const bounds = { context, timeout, what: 'corral upgrade', undoing, cluster: () => cluster };
-  return bounded(bounds, (signal) =>
+  const timeoutOptions = {
+    context,
+    timeout,
+    what: 'corral upgrade',
+    undoing: cleanupMessage,
+    cluster: () => cluster,
+  };
+  return bounded(timeoutOptions, (signal) =>
     work({ to, from, pull, signal, onProgress: progress.on }),
   ).finally(() => progress.close());
 }
 
-function repeated({ to, from }: UpgradeFlags): string {
+function formatSourceOption({ to, from }: UpgradeFlags): string {
   if (to !== undefined) return ` --to ${shellQuote(to)}`;
   return from === undefined ? '' : ` --from ${shellQuote(from)}`;
 }
 
-function describePlan({ nodes, version, underWay, writes, lock }: UpgradePlan): string {
-  const rows = nodes.map((node) => [node.node, node.role, systemOf(node), stateOf(node, underWay)]);
+function describePlan({
+  nodes,
+  version,
+  underWay: isInProgress,
+  writes,
+  lock,
+}: UpgradePlan): string {
+  const rows = nodes.map((node) => [
+    node.node,
+    node.role,
+    describeSystem(node),
+    describeNodeState(node, isInProgress),
+  ]);
   const notes = [
     ...(writes === null ? [] : [writes]),
     ...(lock === null ? [] : [`reboot lock: ${lock}`]),
   ];
-  const head = underWay ? `upgrade to ${version ?? 'the installed programs'} in progress\n` : '';
-  return `${head}${table([['NODE', 'ROLE', 'SYSTEM', underWay ? 'STATE' : 'PLAN'], ...rows])}\n${notes.map((note) => `${note}\n`).join('')}`;
+  const header = isInProgress
+    ? `upgrade to ${version ?? 'the installed programs'} in progress\n`
+    : '';
+  return `${header}${table([['NODE', 'ROLE', 'SYSTEM', isInProgress ? 'STATE' : 'PLAN'], ...rows])}\n${notes.map((note) => `${note}\n`).join('')}`;
 }
 
-function systemOf({ was, now }: PlannedNode): string {
+function describeSystem({ was, now }: PlannedNode): string {
   const [before, after] = [was ?? 'installed', now ?? 'installed'];
   return before === after ? before : `${before} → ${after}`;
 }
 
-function stateOf({ state, why }: PlannedNode, underWay: boolean): string {
-  const words = (underWay ? running : planned)[state];
-  return why === undefined ? words : `${words}: ${why}`;
+function describeNodeState({ state, why: reason }: PlannedNode, isInProgress: boolean): string {
+  const label = (isInProgress ? progressLabels : planLabels)[state];
+  return reason === undefined ? label : `${label}: ${reason}`;
 }
 
-const running = {
+const progressLabels = {
   waiting: 'waiting',
   'under way': 'in progress',
   done: 'done',
   'left out': 'skipped',
 };
-const planned = { ...running, waiting: 'will reboot', done: 'up to date' };
+const planLabels = { ...progressLabels, waiting: 'will reboot', done: 'up to date' };
 
-function summary({ nodes, version, ms }: UpgradeReport): string {
+function formatSummary({ nodes, version, ms }: UpgradeReport): string {
   const changed = nodes.filter((node) => node.ms > 0);
   const system = version ?? 'the installed system';
   if (nodes.length === 0) return 'no node was changed\n';

@@ -28,27 +28,27 @@ type Condition = (status: ClusterStatus) => boolean | Promise<boolean>;
 const conditions: Readonly<Record<string, Condition>> = {
   ready: (status) => status.state === 'healthy',
   leader: (status) => status.leader !== null,
-  converged: (status) => slowOf(status).length === 0 && new Set(appliedOf(status)).size === 1,
+  converged: (status) => slowOf(status).length === 0 && new Set(appliedIndexes(status)).size === 1,
 };
 
 /** Throws ClusterError E_TIMEOUT, with the cluster's current state, if the condition is not met in time. */
 export async function runWait(
-  word: string | undefined,
-  given: WaitFlags,
+  arg: string | undefined,
+  rawFlags: WaitFlags,
   context: Context,
 ): Promise<void> {
-  const isCondition = word === undefined || Object.hasOwn(conditions, word);
-  const { rest, options } = clusterAmong(isCondition ? [] : [word], given, context);
-  const flags = { ...options, for: (isCondition ? word : rest[0]) ?? given.for };
-  const form = outputForm(flags);
+  const isCondition = arg === undefined || Object.hasOwn(conditions, arg);
+  const { rest, options } = clusterAmong(isCondition ? [] : [arg], rawFlags, context);
+  const flags = { ...options, for: (isCondition ? arg : rest[0]) ?? rawFlags.for };
+  const format = outputForm(flags);
   const timeoutMs = duration('--timeout', flags.timeout);
   const cluster = await openCluster(undefined, flags, context);
-  const holds = conditionOf(flags.for, cluster);
+  const isMet = parseCondition(flags.for, cluster);
   const progress = progressOf(flags, context, `corral wait ${flags.for}`);
   const waiting = poll(
     async () => {
-      const now = await cluster.status({ units: false });
-      return (await holds(now)) ? now : undefined;
+      const current = await cluster.status({ units: false });
+      return (await isMet(current)) ? current : undefined;
     },
     { clock: systemClock, what: flags.for, timeoutMs, signal: context.signal },
   );
@@ -57,40 +57,41 @@ export async function runWait(
     .catch(async (error: unknown) => {
       context.signal.throwIfAborted();
       if (!(error instanceof Error) || error.name === 'AbortError') throw error;
-      const unit = unitIn(flags.for);
-      const place = unit === undefined ? [] : [await placeOf(cluster, unit.name)];
+      const unit = parseUnitCondition(flags.for);
+      const unitPlacement =
+        unit === undefined ? [] : [await describeUnitPlacement(cluster, unit.name)];
       const advice = quickerWay(timeoutMs, couldBeQuicker(cluster.plan));
-      const stands = [...place, await describeState(cluster)].join('; ');
+      const currentState = [...unitPlacement, await describeState(cluster)].join('; ');
       throw new ClusterError(
         'E_TIMEOUT',
-        `timed out after ${flags.timeout} waiting for "${flags.for}"; current state: ${stands}${advice}`,
+        `timed out after ${flags.timeout} waiting for "${flags.for}"; current state: ${currentState}${advice}`,
         { cause: error, remedies: [`corral status${nameFlag(cluster.name)}`] },
       );
     });
-  if (form === 'table') show(context, `${flags.for}\n`);
-  else await printObject(context, form, status);
+  if (format === 'table') show(context, `${flags.for}\n`);
+  else await printObject(context, format, status);
 }
 
-function conditionOf(condition: string, cluster: Cluster): Condition {
+function parseCondition(condition: string, cluster: Cluster): Condition {
   if (/^key\/./.test(condition)) {
     return (status) => hasKey(cluster.plan, status, condition.slice('key'.length));
   }
-  const unit = unitIn(condition);
-  if (unit !== undefined) return () => isUnitIn(cluster, unit);
-  const known = Object.hasOwn(conditions, condition) ? conditions[condition] : undefined;
-  if (known !== undefined) return known;
+  const unit = parseUnitCondition(condition);
+  if (unit !== undefined) return () => isUnitInState(cluster, unit);
+  const builtin = Object.hasOwn(conditions, condition) ? conditions[condition] : undefined;
+  if (builtin !== undefined) return builtin;
   throw new UsageError(
     `--for ${condition}: expected ready, leader, converged, key/PATH or unit/UNIT=STATE`,
   );
 }
 
-type WantedUnit = { readonly name: string; readonly state: string };
+type UnitCondition = { readonly name: string; readonly state: string };
 
 /**
  * Parses a condition on a fleet unit, such as `unit/web@1=running`. Throws UsageError for an
  * unknown unit state.
  */
-function unitIn(condition: string): WantedUnit | undefined {
+function parseUnitCondition(condition: string): UnitCondition | undefined {
   const [, name, state = ''] = /^unit\/([^=]+)=(.*)$/.exec(condition) ?? [];
   if (name === undefined) return undefined;
   if (unitStates.includes(state)) return { name: withUnitType(name), state };
@@ -99,7 +100,7 @@ function unitIn(condition: string): WantedUnit | undefined {
   );
 }
 
-async function isUnitIn(cluster: Cluster, { name, state }: WantedUnit): Promise<boolean> {
+async function isUnitInState(cluster: Cluster, { name, state }: UnitCondition): Promise<boolean> {
   const unit = await cluster
     .fleet()
     .unit(name)
@@ -108,7 +109,7 @@ async function isUnitIn(cluster: Cluster, { name, state }: WantedUnit): Promise<
 }
 
 /** Describes where a unit runs, or why it is not scheduled. */
-async function placeOf(cluster: Cluster, name: string): Promise<string> {
+async function describeUnitPlacement(cluster: Cluster, name: string): Promise<string> {
   try {
     return whereIs(await cluster.fleet().status(), name);
   } catch (error) {
@@ -131,11 +132,11 @@ async function describeState(cluster: Cluster): Promise<string> {
     ...describeAlarms(status),
     status.leader === null ? 'no leader' : `leader ${status.leader}`,
     ...(applied.length === 0 ? [] : [`applied ${applied.join(' ')}`]),
-    ...explainMissing(view).missing.map(({ node, why }) => `${node} ${why}`),
+    ...explainMissing(view).missing.map(({ node, why: reason }) => `${node} ${reason}`),
     ...workers.map(({ name, state }) => `${name} ${state}`),
   ].join(', ');
 }
 
-function appliedOf({ nodes }: ClusterStatus): readonly number[] {
+function appliedIndexes({ nodes }: ClusterStatus): readonly number[] {
   return nodes.flatMap((node) => (node.raft === null ? [] : [node.raft.applied]));
 }

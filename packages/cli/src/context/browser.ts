@@ -29,5 +29,5 @@ function findOpener(environment: Environment): string | undefined {
   return names
     .filter((name) => name !== '')
     .map((name) => (isAbsolute(name) ? name : findTool(name, environment, [])))
-    .find((place) => place !== undefined);
+    .find((path) => path !== undefined);
 }

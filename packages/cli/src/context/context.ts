@@ -34,7 +34,7 @@ export type Context = {
   readonly signal: AbortSignal;
   /** Prompts the user. Undefined if the session is not interactive. */
   readonly ask?:
-    | ((question: string, how?: { readonly isSecret?: boolean }) => Promise<string>)
+    | ((question: string, options?: { readonly isSecret?: boolean }) => Promise<string>)
     | undefined;
   /** Removes the command's arguments from the process list, where other users can read them. */
   readonly hideWords?: (() => void) | undefined;
@@ -42,27 +42,29 @@ export type Context = {
    * Sets the messages for Ctrl-C. The first Ctrl-C prints `undoing`, and a second one prints `hint`
    * and exits immediately. Pass undefined when nothing is left to undo.
    */
-  readonly onLeave: (leave: Leave | undefined) => void;
+  readonly onLeave: (notice: Leave | undefined) => void;
 };
 
 /** Returns Corral's state directory: `$CORRAL_HOME`, or else `corral` in the XDG state directory. */
 export function stateHome(environment: Readonly<Record<string, string | undefined>>): string {
-  const own = environment['CORRAL_HOME'];
-  if (own !== undefined && own !== '') return own;
-  const state = environment['XDG_STATE_HOME'];
+  const corralHome = environment['CORRAL_HOME'];
+  if (corralHome !== undefined && corralHome !== '') return corralHome;
+  const xdgStateHome = environment['XDG_STATE_HOME'];
   const base =
-    state === undefined || state === '' ? join(homeDirectory(), '.local', 'state') : state;
+    xdgStateHome === undefined || xdgStateHome === ''
+      ? join(homeDirectory(), '.local', 'state')
+      : xdgStateHome;
   return join(base, 'corral');
 }
 
 /** Prints a human-readable result to stdout. Machine-readable data goes directly to `streams.stdout` instead. */
 export function show(context: Context, text: string): void {
-  context.streams.stdout(readable(context, text));
+  context.streams.stdout(formatForTerminal(context, text));
 }
 
 /** Prints human-readable progress, hints, warnings and errors to stderr. */
 export function tell(context: Context, text: string): void {
-  context.streams.stderr(readable(context, text));
+  context.streams.stderr(formatForTerminal(context, text));
 }
 
 /**
@@ -72,7 +74,7 @@ export function tell(context: Context, text: string): void {
 export function pasteable({ environment }: Context, text: string): string {
   const script = environment['npm_lifecycle_script'] ?? '';
   if (!/(^|[\s'"])corral($|[\s'"])/.test(script)) return text;
-  const npx = npxBefore(environment);
+  const npx = findNpxPrefix(environment);
   // Skip commands that already have the prefix, because a text may pass through here twice.
   return text
     .split(`${npx}corral`)
@@ -84,29 +86,30 @@ export function pasteable({ environment }: Context, text: string): string {
  * Returns an npx prefix that is safe to suggest. If npx finds no local `corral`, it downloads an
  * unrelated package of that name.
  */
-function npxBefore(environment: Context['environment']): string {
-  const { npm_config_local_prefix: project, npm_config_package: named } = environment;
+function findNpxPrefix(environment: Context['environment']): string {
+  const { npm_config_local_prefix: project, npm_config_package: packages } = environment;
   // npm separates the values of a list with an empty line.
-  if (named) return `npx -p ${named.split('\n\n').map(shellQuote).join(' -p ')} `;
-  const has = (path: string): boolean => project !== undefined && existsSync(join(project, path));
-  if (!has('node_modules/.bin/corral')) return '';
-  return has('packages/cli/bin/corral') ? 'npx ' : 'npx --no-install ';
+  if (packages) return `npx -p ${packages.split('\n\n').map(shellQuote).join(' -p ')} `;
+  const existsInProject = (path: string): boolean =>
+    project !== undefined && existsSync(join(project, path));
+  if (!existsInProject('node_modules/.bin/corral')) return '';
+  return existsInProject('packages/cli/bin/corral') ? 'npx ' : 'npx --no-install ';
 }
 
-function readable(context: Context, text: string): string {
-  const said = pasteable(context, printable(text));
-  return context.terminal.unicode ? said : toAscii(said);
+function formatForTerminal(context: Context, text: string): string {
+  const escaped = pasteable(context, printable(text));
+  return context.terminal.unicode ? escaped : toAscii(escaped);
 }
 
 /**
  * Delimits Corral's own control codes. It is random, so that it cannot be forged in the name of a
  * unit or a file.
  */
-const mark = randomUUID();
+const controlCodeDelimiter = randomUUID();
 
 /** Marks a control code as trusted, so that `printOut` and `printErr` do not escape it. */
 export function controlCode(code: string): string {
-  return `${mark}${code}${mark}`;
+  return `${controlCodeDelimiter}${code}${controlCodeDelimiter}`;
 }
 
 /**
@@ -114,23 +117,23 @@ export function controlCode(code: string): string {
  * may come from untrusted files.
  */
 export function printable(text: string): string {
-  const parts = text.split(mark);
+  const parts = text.split(controlCodeDelimiter);
   return parts
     .map((part, i) => (i % 2 === 1 ? part : part.split('\n').map(escapeControls).join('\n')))
     .join('');
 }
 
-type Paint = (text: string) => string;
-type Colours = Pick<ReturnType<typeof pc.createColors>, ColourName>;
-type ColourName = (typeof colourNames)[number];
-const colourNames = ['bold', 'dim', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan'] as const;
+type Colorize = (text: string) => string;
+type Colors = Pick<ReturnType<typeof pc.createColors>, ColorName>;
+type ColorName = (typeof colorNames)[number];
+const colorNames = ['bold', 'dim', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan'] as const;
 
 /** Returns color functions for text that is passed to `printOut` or `printErr`. */
-export function colours({ terminal }: Context, stream: 'stdout' | 'stderr'): Colours {
-  const painter = pc.createColors(terminal.colour[stream]);
-  const paint = (name: ColourName): Paint => {
-    const [begin = '', end = ''] = painter[name](' ').split(' ').map(controlCode);
-    return (text) => (terminal.colour[stream] ? `${begin}${text}${end}` : text);
+export function colours({ terminal }: Context, stream: 'stdout' | 'stderr'): Colors {
+  const palette = pc.createColors(terminal.colour[stream]);
+  const createColorizer = (name: ColorName): Colorize => {
+    const [openCode = '', closeCode = ''] = palette[name](' ').split(' ').map(controlCode);
+    return (text) => (terminal.colour[stream] ? `${openCode}${text}${closeCode}` : text);
   };
-  return Object.fromEntries(colourNames.map((name) => [name, paint(name)])) as Colours;
+  return Object.fromEntries(colorNames.map((name) => [name, createColorizer(name)])) as Colors;
 }

@@ -7,22 +7,22 @@ import { mountPoints } from '@corral/cluster';
  * Returns the disk usage in bytes, counted like `du`. Skips mount points, which on a node expose
  * the whole host. Files that vanish during the scan count as zero.
  */
-export async function folderBytes(folder: string, mounted = mountPoints()): Promise<number> {
-  return bytesBelow(await realpath(folder).catch(() => folder), mounted);
+export async function folderBytes(dir: string, mounts = mountPoints()): Promise<number> {
+  return sumDiskUsage(await realpath(dir).catch(() => dir), mounts);
 }
 
-async function bytesBelow(folder: string, mounted: ReadonlySet<string>): Promise<number> {
-  const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
+async function sumDiskUsage(dir: string, mounts: ReadonlySet<string>): Promise<number> {
+  const entries = await readdir(dir, { withFileTypes: true }).catch(() => []);
   const sizes = await Promise.all(
     entries.map(async (entry) => {
-      const path = join(folder, entry.name);
-      if (mounted.has(path)) return 0;
-      if (entry.isDirectory()) return bytesBelow(path, mounted);
+      const path = join(dir, entry.name);
+      if (mounts.has(path)) return 0;
+      if (entry.isDirectory()) return sumDiskUsage(path, mounts);
       return lstat(path).then(
         ({ blocks }) => blocks * 512,
         () => 0,
       );
     }),
   );
-  return sizes.reduce((sum, one) => sum + one, 0);
+  return sizes.reduce((sum, size) => sum + size, 0);
 }

@@ -8,15 +8,15 @@ import { systemErrorCode } from '@corral/kit/errors';
 import type { Leave } from './context.js';
 
 type SignalListener = (signal: NodeJS.Signals) => void;
-type Terminal = { readonly isTTY?: boolean };
+type MaybeTerminal = { readonly isTTY?: boolean };
 
 /**
  * `no reader` means that the stdout pipe was closed, and `no listener` that another pipe, normally
  * stderr, was closed.
  */
-type Cause = 'SIGTERM' | 'SIGHUP' | 'no reader' | 'no listener';
+type InterruptCause = 'SIGTERM' | 'SIGHUP' | 'no reader' | 'no listener';
 
-export type EndingsOptions = {
+export type InterruptHandlerOptions = {
   readonly process: NodeJS.Process;
   /** True if the process was started to outlive its terminal, as with nohup. */
   readonly ignoresHangUp: boolean;
@@ -25,47 +25,47 @@ export type EndingsOptions = {
 export class Endings {
   readonly #process: NodeJS.Process;
   readonly #ignoresHangUp: boolean;
-  readonly #interrupted = new AbortController();
+  readonly #abortController = new AbortController();
   /** One listener for each child process that currently owns the terminal. Signals are forwarded to them. */
-  readonly #foreign = new Set<SignalListener>();
+  readonly #childListeners = new Set<SignalListener>();
   /** The cause of the interruption. Undefined for Ctrl-C. */
-  #cause: Cause | undefined;
-  #toLeave: Leave | undefined;
-  #repeatsOfNpm: number;
+  #cause: InterruptCause | undefined;
+  #notice: Leave | undefined;
+  #expectedNpmSignals: number;
 
-  constructor({ process, ignoresHangUp }: EndingsOptions) {
+  constructor({ process, ignoresHangUp }: InterruptHandlerOptions) {
     this.#process = process;
     this.#ignoresHangUp = ignoresHangUp;
-    this.#repeatsOfNpm = isChildOfNpm(process.ppid) ? 1 : 0;
+    this.#expectedNpmSignals = isChildOfNpm(process.ppid) ? 1 : 0;
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
       process.on(signal, () => this.#onSignal(signal));
     }
     const { stdin, stdout, stderr } = process;
     for (const stream of [stdin, stdout, stderr]) {
-      stream.on('error', (error: Error) => this.#onLost(stream, error));
+      stream.on('error', (error: Error) => this.#onStreamError(stream, error));
     }
     releaseDeadTerminals(process);
   }
 
   get signal(): AbortSignal {
-    return this.#interrupted.signal;
+    return this.#abortController.signal;
   }
 
   /**
    * Sets the messages for the first Ctrl-C, which starts the cleanup, and for the second, which
    * exits immediately.
    */
-  readonly onLeave = (leave: Leave | undefined): void => {
-    this.#toLeave = leave;
+  readonly onLeave = (notice: Leave | undefined): void => {
+    this.#notice = notice;
   };
 
   /** Forwards signals to a child process that owns the terminal, until the returned function is called. */
   readonly onForeign = (listener: SignalListener): (() => void) => {
-    if (this.#foreign.size === 0) this.#process.on('SIGQUIT', this.#handOn);
-    this.#foreign.add(listener);
+    if (this.#childListeners.size === 0) this.#process.on('SIGQUIT', this.#forwardSignal);
+    this.#childListeners.add(listener);
     return () => {
-      this.#foreign.delete(listener);
-      if (this.#foreign.size === 0) this.#process.off('SIGQUIT', this.#handOn);
+      this.#childListeners.delete(listener);
+      if (this.#childListeners.size === 0) this.#process.off('SIGQUIT', this.#forwardSignal);
     };
   };
 
@@ -84,44 +84,44 @@ export class Endings {
     else if (exitCode === 130 && cause === 'no listener') this.#process.exitCode = 141;
   }
 
-  readonly #handOn: SignalListener = (signal) => {
-    for (const listener of this.#foreign) listener(signal);
+  readonly #forwardSignal: SignalListener = (signal) => {
+    for (const listener of this.#childListeners) listener(signal);
   };
 
   #onSignal(signal: 'SIGINT' | 'SIGTERM' | 'SIGHUP'): void {
     if (signal === 'SIGHUP' && this.#ignoresHangUp) return;
-    if (this.#foreign.size > 0) this.#handOn(signal);
-    else if (!this.signal.aborted) this.#callOff(signal === 'SIGINT' ? undefined : signal);
+    if (this.#childListeners.size > 0) this.#forwardSignal(signal);
+    else if (!this.signal.aborted) this.#abort(signal === 'SIGINT' ? undefined : signal);
     // Both the shell and the kernel send SIGHUP for a closed terminal, so a second one is not a
     // request to exit immediately.
     else if (signal === 'SIGHUP') return;
-    else if (this.#repeatsOfNpm > 0) this.#repeatsOfNpm -= 1;
-    else this.#leave();
+    else if (this.#expectedNpmSignals > 0) this.#expectedNpmSignals -= 1;
+    else this.#exitImmediately();
   }
 
   /** Treats a lost terminal as SIGHUP, because the real signal goes to the shell and may never arrive here. */
-  #onLost(stream: Terminal, error: Error): void {
+  #onStreamError(stream: MaybeTerminal, error: Error): void {
     if (!['EIO', 'EPIPE'].includes(systemErrorCode(error) ?? '')) throw error;
     if (stream.isTTY === true) this.#onSignal('SIGHUP');
-    else if (this.#foreign.size > 0) this.#handOn('SIGPIPE');
+    else if (this.#childListeners.size > 0) this.#forwardSignal('SIGPIPE');
     // As in `corral logs | head`, a reader that closes stdout has all the output it wanted.
-    else this.#callOff(stream === this.#process.stdout ? 'no reader' : 'no listener');
+    else this.#abort(stream === this.#process.stdout ? 'no reader' : 'no listener');
   }
 
-  #callOff(cause: Cause | undefined): void {
+  #abort(cause: InterruptCause | undefined): void {
     if (this.signal.aborted) return;
     this.#cause = cause;
-    if (this.#toLeave !== undefined) {
-      const { undoing } = this.#toLeave;
+    if (this.#notice !== undefined) {
+      const { undoing: cleanupMessage } = this.#notice;
       this.#process.stderr.write(
-        `\ninterrupted. ${undoing} (press Ctrl-C again to exit immediately)\n`,
+        `\ninterrupted. ${cleanupMessage} (press Ctrl-C again to exit immediately)\n`,
       );
     }
-    this.#interrupted.abort(new Error('interrupted'));
+    this.#abortController.abort(new Error('interrupted'));
   }
 
-  #leave(): void {
-    const hint = this.#toLeave === undefined ? '' : `; ${this.#toLeave.hint}`;
+  #exitImmediately(): void {
+    const hint = this.#notice === undefined ? '' : `; ${this.#notice.hint}`;
     this.#process.stderr.write(`exited without waiting${hint}\n`);
     this.#process.exit(130);
   }
@@ -143,6 +143,6 @@ function isChildOfNpm(ppid: number): boolean {
 function releaseDeadTerminals(process: NodeJS.Process): void {
   const terminals = [0, 1, 2].filter((fd) => isatty(fd));
   process.on('exit', () => {
-    for (const fd of terminals.filter((one) => !isatty(one))) closeSync(fd);
+    for (const fd of terminals.filter((descriptor) => !isatty(descriptor))) closeSync(fd);
   });
 }

@@ -22,12 +22,16 @@ export function describeTerminal(
     readonly columns: number | undefined;
   },
 ): Terminal {
-  const smart = environment['TERM'] !== 'dumb' && !isCi(environment);
-  const colour = (isTty: boolean): boolean => wantsColour(environment) ?? (isTty && smart);
+  const isInteractive = environment['TERM'] !== 'dumb' && !isCi(environment);
+  const supportsColor = (isTty: boolean): boolean =>
+    readColorPreference(environment) ?? (isTty && isInteractive);
   return {
-    live: streams.stderrIsTty && smart,
-    screen: streams.stdoutIsTty && smart,
-    colour: { stdout: colour(streams.stdoutIsTty), stderr: colour(streams.stderrIsTty) },
+    live: streams.stderrIsTty && isInteractive,
+    screen: streams.stdoutIsTty && isInteractive,
+    colour: {
+      stdout: supportsColor(streams.stdoutIsTty),
+      stderr: supportsColor(streams.stderrIsTty),
+    },
     unicode: isUtf8(environment),
     width: streams.columns === undefined || streams.columns < 20 ? 80 : streams.columns,
   };
@@ -40,10 +44,10 @@ export function isCi(environment: Environment): boolean {
 
 /** Replaces Corral's Unicode symbols with ASCII, for terminals without UTF-8. */
 export function toAscii(text: string): string {
-  return text.replace(/[✓✗…·→⠋⠙⠸⠴⠦⠇]/g, (symbol) => ascii[symbol] ?? '.');
+  return text.replace(/[✓✗…·→⠋⠙⠸⠴⠦⠇]/g, (symbol) => asciiFallbacks[symbol] ?? '.');
 }
 
-const ascii: Readonly<Record<string, string>> = {
+const asciiFallbacks: Readonly<Record<string, string>> = {
   '✓': 'ok',
   '✗': 'x',
   '…': '...',
@@ -52,7 +56,7 @@ const ascii: Readonly<Record<string, string>> = {
 };
 
 /** As in Node, `FORCE_COLOR` overrides `NO_COLOR`. Returns undefined if neither is set. */
-function wantsColour(environment: Environment): boolean | undefined {
+function readColorPreference(environment: Environment): boolean | undefined {
   const force = environment['FORCE_COLOR'];
   if (force !== undefined) return !['0', 'false'].includes(force);
   return (environment['NO_COLOR'] ?? '') === '' ? undefined : false;
@@ -63,6 +67,6 @@ function wantsColour(environment: Environment): boolean | undefined {
  * set, the locale is C.
  */
 function isUtf8(environment: Environment): boolean {
-  const chosen = ['LC_ALL', 'LC_CTYPE', 'LANG'].map((name) => environment[name] ?? '');
-  return /utf-?8/i.test(chosen.find((value) => value !== '') ?? '');
+  const locales = ['LC_ALL', 'LC_CTYPE', 'LANG'].map((name) => environment[name] ?? '');
+  return /utf-?8/i.test(locales.find((value) => value !== '') ?? '');
 }

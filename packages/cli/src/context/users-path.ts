@@ -8,12 +8,12 @@ type Environment = Readonly<Record<string, string | undefined>>;
  * Matches the directories that npm prepends: `node_modules/.bin` of the project, its ancestors and
  * the npx cache, and npm's `node-gyp-bin`.
  */
-const ofNpm = /(^|[\\/])(node_modules[\\/]\.bin|node-gyp-bin)[\\/]?$/;
+const npmBinPattern = /(^|[\\/])(node_modules[\\/]\.bin|node-gyp-bin)[\\/]?$/;
 
 export function withUsersPath(environment: Environment): Environment {
-  const { PATH, npm_config_user_agent: startedBy } = environment;
+  const { PATH, npm_config_user_agent: npmUserAgent } = environment;
   // If npm did not start Corral, the user added any such directory on purpose.
-  if (PATH === undefined || startedBy === undefined) return environment;
-  const folders = PATH.split(delimiter).filter((folder) => !ofNpm.test(folder));
-  return { ...environment, PATH: folders.join(delimiter) };
+  if (PATH === undefined || npmUserAgent === undefined) return environment;
+  const dirs = PATH.split(delimiter).filter((dir) => !npmBinPattern.test(dir));
+  return { ...environment, PATH: dirs.join(delimiter) };
 }

@@ -3,11 +3,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 /** The root of the installed package. In a clone, this is `packages/cli`. */
-export const packageFolder = folderOfPackage(import.meta.dirname);
+export const packageFolder = findPackageDir(import.meta.dirname);
 
 /** Searches upward, because the bundle is at a different depth than this file. */
-function folderOfPackage(folder: string): string {
-  return existsSync(join(folder, 'package.json')) ? folder : folderOfPackage(dirname(folder));
+function findPackageDir(dir: string): string {
+  return existsSync(join(dir, 'package.json')) ? dir : findPackageDir(dirname(dir));
 }
 
 export function version(): string {

@@ -7,9 +7,9 @@ import type { Context } from '../context/context.js';
 import { duration } from './options.js';
 
 const logLinesMax = 10;
-const lookMs = 2_000;
+const diagnosisTimeoutMs = 2_000;
 
-export type Bounds = {
+export type TimeoutOptions = {
   readonly context: Context;
   /** The value of `--timeout`. Undefined means no limit. */
   readonly timeout: string | undefined;
@@ -26,53 +26,57 @@ export type Bounds = {
  * E_TIMEOUT after `work` has cleaned up.
  */
 export async function bounded<T>(
-  bounds: Bounds,
+  options: TimeoutOptions,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const result = await withinTime(bounds, work);
+  const result = await runWithDeadline(options, work);
   // The work is complete, so a later Ctrl-C has nothing to undo.
-  bounds.context.onLeave(undefined);
+  options.context.onLeave(undefined);
   return result;
 }
 
-async function withinTime<T>(
-  bounds: Bounds,
+async function runWithDeadline<T>(
+  options: TimeoutOptions,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const { context, timeout } = bounds;
+  const { context, timeout } = options;
   if (timeout === undefined) return work(context.signal);
-  const limitMs = duration('--timeout', timeout);
-  const over = new AbortController();
-  let late: ClusterError | undefined;
-  const timer = systemClock.setTimer(limitMs, () => {
-    void describeSlowness(bounds).then((error) => {
-      late = error;
-      over.abort(error);
+  const timeoutMs = duration('--timeout', timeout);
+  const deadline = new AbortController();
+  let timeoutError: ClusterError | undefined;
+  const timer = systemClock.setTimer(timeoutMs, () => {
+    void createTimeoutError(options).then((error) => {
+      timeoutError = error;
+      deadline.abort(error);
     });
   });
   try {
-    return await work(AbortSignal.any([context.signal, over.signal]));
+    return await work(AbortSignal.any([context.signal, deadline.signal]));
   } catch (error) {
-    throw late ?? error;
+    throw timeoutError ?? error;
   } finally {
     timer.cancel();
   }
 }
 
-async function describeSlowness(bounds: Bounds): Promise<ClusterError> {
-  const { what, timeout = '', undoing } = bounds;
-  const seen = await Promise.race([
-    findSlow(bounds.cluster(), bounds.context).catch(() => undefined),
-    systemClock.sleep(lookMs).then(() => undefined),
+async function createTimeoutError(options: TimeoutOptions): Promise<ClusterError> {
+  const { what: commandName, timeout = '', undoing: cleanupMessage } = options;
+  const diagnosis = await Promise.race([
+    findSlowNode(options.cluster(), options.context).catch(() => undefined),
+    systemClock.sleep(diagnosisTimeoutMs).then(() => undefined),
   ]);
-  const why = seen === undefined ? '' : `; ${seen.why}`;
-  return new ClusterError('E_TIMEOUT', `${what} timed out after ${timeout}${why}. ${undoing}`, {
-    details: seen === undefined ? {} : { node: seen.node, log: seen.log },
-    remedies: ['increase the timeout: --timeout 2m'],
-  });
+  const reasonSuffix = diagnosis === undefined ? '' : `; ${diagnosis.why}`;
+  return new ClusterError(
+    'E_TIMEOUT',
+    `${commandName} timed out after ${timeout}${reasonSuffix}. ${cleanupMessage}`,
+    {
+      details: diagnosis === undefined ? {} : { node: diagnosis.node, log: diagnosis.log },
+      remedies: ['increase the timeout: --timeout 2m'],
+    },
+  );
 }
 
-async function findSlow(
+async function findSlowNode(
   cluster: Cluster | undefined,
   context: Context,
 ): Promise<
@@ -80,20 +84,21 @@ async function findSlow(
 > {
   if (cluster === undefined) return undefined;
   const { nodes, leader } = await cluster.status();
-  const late = nodes.filter((node) => !serves(node));
+  const notServing = nodes.filter((node) => !isServing(node));
   // Prefer a node without faults, because the command does not wait for a node that was broken on
   // purpose.
-  const slow = late.find((node) => node.faults.length === 0) ?? late[0] ?? nodes.at(-1);
-  if (slow === undefined) return undefined;
-  const why = whyLate(slow, leader);
-  const log = await cluster.access(slow, context.environment).lastLines(storeUnit, logLinesMax);
-  return { node: slow.name, why, log };
+  const slowNode =
+    notServing.find((node) => node.faults.length === 0) ?? notServing[0] ?? nodes.at(-1);
+  if (slowNode === undefined) return undefined;
+  const reason = describeDelay(slowNode, leader);
+  const log = await cluster.access(slowNode, context.environment).lastLines(storeUnit, logLinesMax);
+  return { node: slowNode.name, why: reason, log };
 }
 
-function whyLate(node: NodeStatus, leader: string | null): string {
+function describeDelay(node: NodeStatus, leader: string | null): string {
   if (node.slowToAnswer === true) return `${node.name} is running, but is slow to respond`;
   if (node.waitsForQuorum === true) return `${node.name} is waiting for a quorum`;
-  if (!serves(node)) return notReady(node);
+  if (!isServing(node)) return notReady(node);
   return leader === null
     ? 'no leader has been elected yet'
     : `${node.name} serves requests, but the test write has not been confirmed yet`;
@@ -106,11 +111,18 @@ export function notReady({
   units,
 }: Pick<NodeStatus, 'name' | 'state' | 'units'>): string {
   const store = units.find((unit) => unit.name === storeUnit);
-  const why = state === 'running' ? store?.reason : undefined;
-  return `the store on ${name} is not ready (${why ?? `the node is ${state}`})`;
+  const reason = state === 'running' ? store?.reason : undefined;
+  return `the store on ${name} is not ready (${reason ?? `the node is ${state}`})`;
 }
 
-function serves({ role, state, raft, slowToAnswer, waitsForQuorum, units }: NodeStatus): boolean {
+function isServing({
+  role,
+  state,
+  raft,
+  slowToAnswer,
+  waitsForQuorum,
+  units,
+}: NodeStatus): boolean {
   if (state !== 'running' || slowToAnswer === true || waitsForQuorum === true) return false;
   const store = units.find((unit) => unit.name === storeUnit);
   return store?.state === 'active' && (role === 'worker' || raft !== null);

@@ -14,26 +14,27 @@ const placeholderPattern = /\{([A-Za-z_][\w-]*)\}/g;
 /** Throws UsageError for an invalid name or an unknown placeholder. */
 export function readEnvTemplates(list: readonly string[] = []): readonly EnvTemplate[] {
   return list.map((text) => {
-    const refusal = (why: string): Error => new UsageError(`--env ${shellQuote(text)}: ${why}`);
+    const usageError = (reason: string): Error =>
+      new UsageError(`--env ${shellQuote(text)}: ${reason}`);
     const [, name, template] = /^([^=]+)=([^]*)$/.exec(text) ?? [];
     if (name === undefined || template === undefined) {
-      throw refusal("expected NAME=TEMPLATE, such as 'ETCD_ADDRESS={host}:{port}'");
+      throw usageError("expected NAME=TEMPLATE, such as 'ETCD_ADDRESS={host}:{port}'");
     }
     if (!/^[A-Za-z_]\w*$/.test(name)) {
-      throw refusal(
+      throw usageError(
         'a variable name may contain only letters, digits and _, and must not start with a digit',
       );
     }
-    const unknown = placeholdersIn(template).find((one) => !isPlaceholder(one));
+    const unknown = findPlaceholders(template).find((placeholder) => !isPlaceholder(placeholder));
     if (unknown !== undefined) {
-      throw refusal(`{${unknown}} is not a placeholder. Use {urls}, {url}, {host} or {port}`);
+      throw usageError(`{${unknown}} is not a placeholder. Use {urls}, {url}, {host} or {port}`);
     }
     return { name, template };
   });
 }
 
 export function hasAddress({ template }: EnvTemplate): boolean {
-  return placeholdersIn(template).length > 0;
+  return findPlaceholders(template).length > 0;
 }
 
 /**
@@ -41,7 +42,9 @@ export function hasAddress({ template }: EnvTemplate): boolean {
  * to a live member.
  */
 export function needSingleAddress(templates: readonly EnvTemplate[]): boolean {
-  return templates.some(({ template }) => placeholdersIn(template).some((one) => one !== 'urls'));
+  return templates.some(({ template }) =>
+    findPlaceholders(template).some((placeholder) => placeholder !== 'urls'),
+  );
 }
 
 /**
@@ -49,7 +52,7 @@ export function needSingleAddress(templates: readonly EnvTemplate[]): boolean {
  * another program may listen.
  */
 export function lacksPort(templates: readonly EnvTemplate[]): boolean {
-  const used = templates.flatMap(({ template }) => placeholdersIn(template));
+  const used = templates.flatMap(({ template }) => findPlaceholders(template));
   return used.includes('host') && !used.includes('port');
 }
 
@@ -68,15 +71,15 @@ export function fillTemplates(
   return Object.fromEntries(
     templates.map(({ name, template }) => [
       name,
-      template.replace(placeholderPattern, (_, one: Placeholder) => values[one]),
+      template.replace(placeholderPattern, (_, placeholder: Placeholder) => values[placeholder]),
     ]),
   );
 }
 
-function placeholdersIn(template: string): readonly string[] {
+function findPlaceholders(template: string): readonly string[] {
   return [...template.matchAll(placeholderPattern)].map(([, name = '']) => name);
 }
 
 function isPlaceholder(name: string): boolean {
-  return placeholders.some((one) => one === name);
+  return placeholders.some((placeholder) => placeholder === name);
 }

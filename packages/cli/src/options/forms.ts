@@ -11,18 +11,21 @@ export type CommonOptions = {
 
 /** The formats of commands that list things. Other commands support only `resultFormats`. */
 export const listForms = ['table', 'wide', 'name', 'json', 'yaml'] as const;
-export const resultForms = ['table', 'json', 'yaml'] as const;
+export const resultFormats = ['table', 'json', 'yaml'] as const;
 export type ListForm = (typeof listForms)[number];
-export type ResultForm = (typeof resultForms)[number];
+export type ResultForm = (typeof resultFormats)[number];
 
 /** Parses `-o`. Throws a UsageError that lists the supported formats. */
 export function outputForm(flags: CommonOptions): ResultForm;
-export function outputForm<Form extends string>(flags: CommonOptions, forms: readonly Form[]): Form;
+export function outputForm<Format extends string>(
+  flags: CommonOptions,
+  formats: readonly Format[],
+): Format;
 export function outputForm(
   { output = 'table' }: CommonOptions,
-  forms: readonly string[] = resultForms,
+  formats: readonly string[] = resultFormats,
 ): string {
-  const known = forms.find((form) => form === output);
-  if (known !== undefined) return known;
-  throw new UsageError(`-o ${output}: expected one of: ${forms.join(', ')}`, { forms });
+  const format = formats.find((candidate) => candidate === output);
+  if (format !== undefined) return format;
+  throw new UsageError(`-o ${output}: expected one of: ${formats.join(', ')}`, { forms: formats });
 }

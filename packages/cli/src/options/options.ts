@@ -10,7 +10,7 @@ import type { ProgressOptions } from '../render/progress.js';
 import { UsageError } from '../render/error.js';
 import type { CommonOptions } from './forms.js';
 
-const fromVariable = 'CORRAL_NAME';
+const nameVariable = 'CORRAL_NAME';
 
 /** Returns the first that is set of the argument, `--name` and `CORRAL_NAME`, or else "default". */
 export function clusterName(
@@ -18,8 +18,8 @@ export function clusterName(
   options: CommonOptions,
   context: Context,
 ): string {
-  const given = explicitName(argument, options) ?? context.environment['CORRAL_NAME'];
-  return given === undefined || given === '' ? 'default' : given;
+  const name = explicitName(argument, options) ?? context.environment['CORRAL_NAME'];
+  return name === undefined || name === '' ? 'default' : name;
 }
 
 /**
@@ -33,22 +33,22 @@ export async function openCluster(
   argument: string | undefined,
   options: CommonOptions,
   context: Context,
-  telling: 'always' | 'ambiguous' = 'always',
+  announce: 'always' | 'ambiguous' = 'always',
 ): Promise<Cluster> {
-  const given = explicitName(argument, options);
-  if (given !== undefined) {
+  const explicit = explicitName(argument, options);
+  if (explicit !== undefined) {
     // A cluster whose state directory was lost may still exist in Docker.
-    if (!Cluster.list(context.home).includes(given)) {
+    if (!Cluster.list(context.home).includes(explicit)) {
       await recoverClusters(context.home, context.environment);
     }
-    return Cluster.attach(context.home, given);
+    return Cluster.attach(context.home, explicit);
   }
   if (Cluster.list(context.home).length === 0) {
     await recoverClusters(context.home, context.environment);
   }
   const names = Cluster.list(context.home);
-  const { name, why } = await chooseName(names, context);
-  if (why === fromVariable && !names.includes(name)) {
+  const { name, why: reason } = await chooseName(names, context);
+  if (reason === nameVariable && !names.includes(name)) {
     throw new ClusterError(
       'E_UNKNOWN_CLUSTER',
       `CORRAL_NAME is set to "${name}", but no such cluster exists`,
@@ -58,8 +58,8 @@ export async function openCluster(
     );
   }
   const cluster = Cluster.attach(context.home, name);
-  const said = options.quiet !== true && (telling === 'always' || names.length > 1);
-  if (said) tell(context, `cluster "${name}" (${why})\n`);
+  const shouldAnnounce = options.quiet !== true && (announce === 'always' || names.length > 1);
+  if (shouldAnnounce) tell(context, `cluster "${name}" (${reason})\n`);
   return cluster;
 }
 
@@ -77,22 +77,25 @@ export function named<T extends CommonOptions>(argument: string | undefined, opt
  * `env second`. Returns the remaining arguments and the updated options.
  */
 export function clusterAmong<T extends CommonOptions>(
-  words: readonly string[],
+  args: readonly string[],
   options: T,
   { home }: Context,
 ): { readonly rest: readonly string[]; readonly options: T } {
   const clusters = options.name === undefined ? Cluster.list(home) : [];
-  const found = words.find(
-    (word) => clusters.includes(word) && !clusters.some((one) => hasNode(home, one, word)),
+  const clusterArg = args.find(
+    (arg) => clusters.includes(arg) && !clusters.some((cluster) => hasNode(home, cluster, arg)),
   );
-  if (found === undefined) return { rest: words, options };
-  return { rest: words.filter((word) => word !== found), options: { ...options, name: found } };
+  if (clusterArg === undefined) return { rest: args, options };
+  return {
+    rest: args.filter((arg) => arg !== clusterArg),
+    options: { ...options, name: clusterArg },
+  };
 }
 
 /** Matches by prefix, because node names may be abbreviated. */
-function hasNode(home: string, cluster: string, word: string): boolean {
+function hasNode(home: string, cluster: string, arg: string): boolean {
   try {
-    return Cluster.attach(home, cluster).plan.nodes.some(({ name }) => name.startsWith(word));
+    return Cluster.attach(home, cluster).plan.nodes.some(({ name }) => name.startsWith(arg));
   } catch {
     // The cluster is corrupt or has just been removed.
     return false;
@@ -100,8 +103,8 @@ function hasNode(home: string, cluster: string, word: string): boolean {
 }
 
 /** Accepts both `n1 n2` and `n1,n2`, the syntax of a partition. */
-export function severalNodes(words: readonly string[]): readonly string[] {
-  return words.flatMap((word) => word.split(',')).filter((word) => word !== '');
+export function severalNodes(args: readonly string[]): readonly string[] {
+  return args.flatMap((arg) => arg.split(',')).filter((arg) => arg !== '');
 }
 
 /** Creates a progress reporter that honors `--quiet`. */
@@ -109,11 +112,11 @@ export function progressOf(
   options: CommonOptions,
   context: Context,
   title: string,
-  calledOff?: ProgressOptions['calledOff'],
+  interruptedLabel?: ProgressOptions['calledOff'],
 ): ProgressReporter {
   return new ProgressReporter({
     context,
-    calledOff,
+    calledOff: interruptedLabel,
     clock: systemClock,
     quiet: options.quiet === true,
     title,
@@ -161,7 +164,7 @@ async function chooseName(
   context: Context,
 ): Promise<{ readonly name: string; readonly why: string }> {
   const fromEnvironment = context.environment['CORRAL_NAME'] ?? '';
-  if (fromEnvironment !== '') return { name: fromEnvironment, why: fromVariable };
+  if (fromEnvironment !== '') return { name: fromEnvironment, why: nameVariable };
   const [only, second] = names;
   if (only !== undefined && second === undefined) return { name: only, why: 'the only one' };
   const running: string[] = [];
@@ -172,9 +175,9 @@ async function chooseName(
       .catch(() => false);
     if (isRunning) running.push(name);
   }
-  const [runs, another] = running;
-  if (runs !== undefined && another === undefined)
-    return { name: runs, why: 'the only one running' };
+  const [firstRunning, secondRunning] = running;
+  if (firstRunning !== undefined && secondRunning === undefined)
+    return { name: firstRunning, why: 'the only one running' };
   return { name: 'default', why: `one of ${names.length}; use -n to select another` };
 }
 
@@ -188,10 +191,10 @@ export function failoverNamed(text: string | undefined): ClusterSpec['failover']
 }
 
 /** Returns `text` if it is one of `choices`, and throws UsageError otherwise. */
-export function oneOf<T extends string>(option: string, text: string, known: readonly T[]): T {
-  const found = known.find((one) => one === text);
-  if (found !== undefined) return found;
-  throw new UsageError(`${option} ${text}: expected one of: ${known.join(', ')}`);
+export function oneOf<T extends string>(option: string, text: string, choices: readonly T[]): T {
+  const choice = choices.find((candidate) => candidate === text);
+  if (choice !== undefined) return choice;
+  throw new UsageError(`${option} ${text}: expected one of: ${choices.join(', ')}`);
 }
 
 /** Parses a non-negative integer. Throws UsageError. */
@@ -203,10 +206,10 @@ export function whole(option: string, text: string): number {
 /** Parses the `--set NAME=VALUE` options. Throws UsageError. */
 export function readSettings(list: readonly string[] = []): ClusterSpec['set'] {
   return Object.fromEntries(
-    list.map((one) => {
-      const [, name, value] = /^([^=]+)=([^]*)$/.exec(one) ?? [];
+    list.map((setting) => {
+      const [, name, value] = /^([^=]+)=([^]*)$/.exec(setting) ?? [];
       if (name === undefined || value === undefined) {
-        throw new UsageError(`--set ${one}: expected NAME=VALUE, such as max-txn-ops=64`);
+        throw new UsageError(`--set ${setting}: expected NAME=VALUE, such as max-txn-ops=64`);
       }
       return [name, value];
     }),

@@ -10,15 +10,17 @@ export async function chosenRuntime(
   option: string | undefined,
   context: Context,
 ): Promise<{ readonly runtime: RuntimeKind; readonly why: string }> {
-  const asked = askedRuntime(option, context);
-  return asked === 'auto' ? chooseRuntime(context.environment) : { runtime: asked, why: '' };
+  const requested = askedRuntime(option, context);
+  return requested === 'auto'
+    ? chooseRuntime(context.environment)
+    : { runtime: requested, why: '' };
 }
 
 /** Reads `--runtime` or `CORRAL_RUNTIME`. Throws UsageError for an unknown runtime. */
 export function askedRuntime(option: string | undefined, context: Context): 'auto' | RuntimeKind {
-  const given = option ?? context.environment['CORRAL_RUNTIME'] ?? '';
-  if (given === '' || given === 'auto') return 'auto';
-  if (given === 'process' || given === 'docker') return given;
-  const where = option === undefined ? 'CORRAL_RUNTIME=' : '--runtime ';
-  throw new UsageError(`${where}${given}: expected auto, process or docker`);
+  const value = option ?? context.environment['CORRAL_RUNTIME'] ?? '';
+  if (value === '' || value === 'auto') return 'auto';
+  if (value === 'process' || value === 'docker') return value;
+  const source = option === undefined ? 'CORRAL_RUNTIME=' : '--runtime ';
+  throw new UsageError(`${source}${value}: expected auto, process or docker`);
 }

@@ -9,18 +9,18 @@ import { packageFolder } from '../context/version.js';
  * If `file` is a shipped example that is missing from `cwd`, throws ClusterError E_CLOUD_CONFIG
  * with the command that copies it.
  */
-export function offerExample(file: string, folder = '.'): void {
-  const isMissing = file.startsWith('examples/') && !existsSync(resolve(folder, file));
+export function offerExample(file: string, cwd = '.'): void {
+  const isMissing = file.startsWith('examples/') && !existsSync(resolve(cwd, file));
   // A shell passes a glob through unchanged if it matches nothing.
-  const shipped = file.includes('*') ? dirname(file) : file;
-  if (!isMissing || !existsSync(join(packageFolder, shipped))) return;
+  const shippedPath = file.includes('*') ? dirname(file) : file;
+  if (!isMissing || !existsSync(join(packageFolder, shippedPath))) return;
   // Do not overwrite examples that the user has already copied and may have edited.
-  const copy = existsSync(resolve(folder, 'examples')) ? 'cp -rn' : 'cp -r';
+  const copyCommand = existsSync(resolve(cwd, 'examples')) ? 'cp -rn' : 'cp -r';
   throw new ClusterError(
     'E_CLOUD_CONFIG',
     `${file} is not in the current directory. It ships with Corral; copy the examples here first`,
     {
-      remedies: [`${copy} ${shellQuote(join(packageFolder, 'examples'))} .`],
+      remedies: [`${copyCommand} ${shellQuote(join(packageFolder, 'examples'))} .`],
     },
   );
 }

@@ -22,8 +22,8 @@ export type ErrorStyle = {
 /** Looks the error up in the shared `exitCodes` table. An error without an ID is a bug, and gives 10. */
 export function exitCodeOf(error: unknown): number {
   if (!(error instanceof CodedError)) return 10;
-  const known: Readonly<Record<string, number>> = exitCodes;
-  return known[String(error.code)] ?? 1;
+  const codes: Readonly<Record<string, number>> = exitCodes;
+  return codes[String(error.code)] ?? 1;
 }
 
 export async function reportError(
@@ -32,8 +32,8 @@ export async function reportError(
   style: ErrorStyle,
 ): Promise<void> {
   const id = error instanceof CodedError ? String(error.code) : 'E_BUG';
-  const given = error instanceof ClusterError ? error.remedies.slice(0, 3) : [];
-  const remedies = given.map((one) => pasteable(context, one));
+  const rawRemedies = error instanceof ClusterError ? error.remedies.slice(0, 3) : [];
+  const remedies = rawRemedies.map((remedy) => pasteable(context, remedy));
   const details: Readonly<Record<string, unknown>> =
     error instanceof CodedError ? (error as CodedError).details : {};
   const exitCode = exitCodeOf(error);
@@ -44,7 +44,7 @@ export async function reportError(
     return printObject(context, style.form, { id, message, cause, remedies, details, exitCode });
   const c = colours(context, 'stderr');
   tell(context, `${c.red(id)} (${exitCode})  ${message}\n`);
-  tellDetails(details, context);
+  printDetails(details, context);
   if (style.verbose === true) {
     if (cause !== null) tell(context, `    cause   ${cause}\n`);
     if (id === 'E_BUG' && error instanceof Error) tell(context, `${error.stack ?? ''}\n`);
@@ -52,8 +52,8 @@ export async function reportError(
   for (const [i, remedy] of remedies.entries()) {
     tell(context, `    ${i === 0 ? 'fix' : 'or '}     ${remedy}\n`);
   }
-  const { help = '' } = style;
-  const topic = id === 'E_USAGE' && help !== '' ? help : id;
+  const { help: helpTopic = '' } = style;
+  const topic = id === 'E_USAGE' && helpTopic !== '' ? helpTopic : id;
   tell(context, c.dim(`    more    corral help ${topic}\n`));
 }
 
@@ -65,12 +65,12 @@ type Finding = {
 };
 
 /** Each finding is shown with its whole line, so a long line with many findings would produce quadratic output. */
-const findingsShown = 20;
+const shownFindingsMax = 20;
 
 /** Matches the color codes that programs write to their logs. */
-const paint = /\u001b\[[\d;]*m/g;
+const colorCodePattern = /\u001b\[[\d;]*m/g;
 
-function tellDetails(details: Readonly<Record<string, unknown>>, context: Context): void {
+function printDetails(details: Readonly<Record<string, unknown>>, context: Context): void {
   const {
     log = [],
     findings = [],
@@ -83,20 +83,20 @@ function tellDetails(details: Readonly<Record<string, unknown>>, context: Contex
     readonly file?: string;
   };
   for (const line of log) {
-    context.streams.stderr(printable(`  | ${line.replace(paint, '')}\n`));
+    context.streams.stderr(printable(`  | ${line.replace(colorCodePattern, '')}\n`));
   }
   const lines = text.split('\n');
-  const first = findings.slice(0, findingsShown);
-  for (const [i, { line, column, message = '', hint }] of first.entries()) {
+  const shownFindings = findings.slice(0, shownFindingsMax);
+  for (const [i, { line, column, message = '', hint }] of shownFindings.entries()) {
     const source = lines[line - 1];
     if (source === undefined || line < 1) continue;
     const margin = ' '.repeat(String(line).length);
     // The error message already contains the first finding's text.
-    const words = i === 0 ? '' : ` ${hint === undefined ? message : `${message}; ${hint}`}`;
-    const shown = `  ${line} | ${source}\n  ${margin} | ${' '.repeat(column - 1)}^${words}\n`;
-    context.streams.stderr(printable(`  ${file}\n${shown}`));
+    const annotation = i === 0 ? '' : ` ${hint === undefined ? message : `${message}; ${hint}`}`;
+    const excerpt = `  ${line} | ${source}\n  ${margin} | ${' '.repeat(column - 1)}^${annotation}\n`;
+    context.streams.stderr(printable(`  ${file}\n${excerpt}`));
   }
-  if (findings.length === first.length) return;
-  const all: Hint = `to list all: corral cloud-config check ${shellQuote(file)}`;
-  tell(context, `  ${findings.length - first.length} more not shown; ${all}\n`);
+  if (findings.length === shownFindings.length) return;
+  const listAllHint: Hint = `to list all: corral cloud-config check ${shellQuote(file)}`;
+  tell(context, `  ${findings.length - shownFindings.length} more not shown; ${listAllHint}\n`);
 }

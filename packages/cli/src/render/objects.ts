@@ -5,10 +5,10 @@ import type { Context } from '../context/context.js';
 /** The YAML library is loaded on demand. */
 export async function printObject(
   { streams }: Pick<Context, 'streams'>,
-  form: 'json' | 'yaml',
+  format: 'json' | 'yaml',
   value: unknown,
 ): Promise<void> {
-  if (form === 'json') {
+  if (format === 'json') {
     // `JSON.stringify` does not escape all the control characters that a terminal acts on.
     streams.stdout(`${escapeControls(JSON.stringify(value))}\n`);
     return;

@@ -10,7 +10,7 @@ import { cut } from './table.js';
 
 const redrawMs = 100;
 const heartbeatMs = 5_000;
-const frames = { unicode: ['⠋', '⠙', '⠸', '⠴', '⠦', '⠇'], ascii: ['|', '/', '-', '\\'] };
+const spinnerFrames = { unicode: ['⠋', '⠙', '⠸', '⠴', '⠦', '⠇'], ascii: ['|', '/', '-', '\\'] };
 const eraseLine = controlCode('\r\u001b[K');
 
 export type ProgressOptions = {
@@ -28,7 +28,7 @@ export class ProgressReporter {
   readonly #options: ProgressOptions;
   #step: { readonly name: string; readonly begun: number; readonly timer: Timer } | undefined;
   #frame = 0;
-  #folded = false;
+  #isGroupOpen = false;
 
   constructor(options: ProgressOptions) {
     this.#options = options;
@@ -37,22 +37,22 @@ export class ProgressReporter {
   /** Pass this as `onProgress` to the cluster library. */
   readonly on = (progress: Progress): void => {
     if (progress.kind === 'warning') {
-      this.#line(`  ${this.#colours.yellow('warning')}  ${progress.text}`);
+      this.#printLine(`  ${this.#colors.yellow('warning')}  ${progress.text}`);
     } else if (progress.state === 'started') {
-      this.#begin(progress.name);
+      this.#startStep(progress.name);
     } else {
-      this.#stop();
-      this.#finished('ok', progress.name, progress.text, progress.ms);
+      this.#clearStep();
+      this.#printOutcome('ok', progress.name, progress.text, progress.ms);
     }
   };
 
   /** Shows a step while `work` is pending, and prints no line when it ends. */
   async during<T>(name: string, work: Promise<T>): Promise<T> {
-    this.#begin(name);
+    this.#startStep(name);
     try {
       return await work;
     } finally {
-      this.#stop();
+      this.#clearStep();
       this.close();
     }
   }
@@ -60,46 +60,46 @@ export class ProgressReporter {
   /** Reports a step that is still running as failed, or as interrupted after Ctrl-C. */
   close(): void {
     const step = this.#step;
-    this.#stop();
+    this.#clearStep();
     if (step !== undefined) {
-      const how = this.#options.context.signal.aborted ? 'interrupted' : 'failed';
-      this.#finished(how, step.name, '', this.#options.clock.now() - step.begun);
+      const outcome = this.#options.context.signal.aborted ? 'interrupted' : 'failed';
+      this.#printOutcome(outcome, step.name, '', this.#options.clock.now() - step.begun);
     }
-    if (this.#folded) tell(this.#options.context, '::endgroup::\n');
-    this.#folded = false;
+    if (this.#isGroupOpen) tell(this.#options.context, '::endgroup::\n');
+    this.#isGroupOpen = false;
   }
 
-  get #colours(): ReturnType<typeof colours> {
+  get #colors(): ReturnType<typeof colours> {
     return colours(this.#options.context, 'stderr');
   }
 
-  get #live(): boolean {
+  get #isLive(): boolean {
     return this.#options.context.terminal.live;
   }
 
-  #begin(name: string): void {
+  #startStep(name: string): void {
     const { clock, quiet } = this.#options;
-    this.#stop();
-    const beat = this.#live ? redrawMs : heartbeatMs;
-    const timer = clock.every(beat, () => this.#beat(), { background: true });
+    this.#clearStep();
+    const intervalMs = this.#isLive ? redrawMs : heartbeatMs;
+    const timer = clock.every(intervalMs, () => this.#tick(), { background: true });
     this.#step = { name, begun: clock.now(), timer };
-    if (this.#live && !quiet) this.#draw();
+    if (this.#isLive && !quiet) this.#draw();
   }
 
-  #beat(): void {
+  #tick(): void {
     const { clock, quiet } = this.#options;
     if (quiet || this.#step === undefined) return;
-    if (this.#live) {
+    if (this.#isLive) {
       this.#draw();
       return;
     }
     const seconds = Math.round((clock.now() - this.#step.begun) / 1000);
-    this.#line(`${this.#time()} .. ${this.#nameOf(this.#step)}  ${seconds} s so far`);
+    this.#printLine(`${this.#timestamp()} .. ${this.#stepLabel(this.#step)}  ${seconds} s so far`);
   }
 
-  #nameOf({ name }: { readonly name: string }): string {
-    const { context, calledOff = 'undoing' } = this.#options;
-    return context.signal.aborted ? `${calledOff} ${name}` : name;
+  #stepLabel({ name }: { readonly name: string }): string {
+    const { context, calledOff: interruptedLabel = 'undoing' } = this.#options;
+    return context.signal.aborted ? `${interruptedLabel} ${name}` : name;
   }
 
   #draw(): void {
@@ -107,57 +107,66 @@ export class ProgressReporter {
     if (step === undefined) return;
     const { context, clock } = this.#options;
     const { unicode, width } = context.terminal;
-    const list = unicode ? frames.unicode : frames.ascii;
-    const mark = list[this.#frame % list.length] ?? '';
+    const frames = unicode ? spinnerFrames.unicode : spinnerFrames.ascii;
+    const spinner = frames[this.#frame % frames.length] ?? '';
     this.#frame += 1;
-    const text = ` ${mark} ${this.#nameOf(step).padEnd(14)} ${seconds(clock.now() - step.begun)}`;
+    const text = ` ${spinner} ${this.#stepLabel(step).padEnd(14)} ${formatSeconds(clock.now() - step.begun)}`;
     tell(context, `${eraseLine}${cut(text, width - 1)}`);
   }
 
-  #stop(): void {
+  #clearStep(): void {
     if (this.#step === undefined) return;
     this.#step.timer.cancel();
     this.#step = undefined;
-    if (this.#live && !this.#options.quiet) tell(this.#options.context, eraseLine);
+    if (this.#isLive && !this.#options.quiet) tell(this.#options.context, eraseLine);
   }
 
-  #finished(how: 'ok' | 'failed' | 'interrupted', name: string, text: string, ms: number): void {
+  #printOutcome(
+    outcome: 'ok' | 'failed' | 'interrupted',
+    name: string,
+    text: string,
+    ms: number,
+  ): void {
     const { context, quiet } = this.#options;
     if (quiet) return;
-    const c = this.#colours;
+    const c = this.#colors;
     const padded = name.padEnd(14);
-    if (!this.#live) {
-      this.#fold();
-      this.#line([this.#time(), how, padded, text, ` ${seconds(ms)}`].join(' '));
+    if (!this.#isLive) {
+      this.#openGroup();
+      this.#printLine(
+        [this.#timestamp(), outcome, padded, text, ` ${formatSeconds(ms)}`].join(' '),
+      );
       return;
     }
-    const mark = { ok: c.green('✓'), failed: c.red('✗'), interrupted: c.yellow('-') }[how];
-    const took = seconds(ms);
-    const room = context.terminal.width - padded.length - took.length - 8;
-    this.#line(` ${mark} ${padded} ${cut(text, Math.max(10, room))}  ${c.dim(took)}`);
+    const symbol = { ok: c.green('✓'), failed: c.red('✗'), interrupted: c.yellow('-') }[outcome];
+    const duration = formatSeconds(ms);
+    const textWidth = context.terminal.width - padded.length - duration.length - 8;
+    this.#printLine(
+      ` ${symbol} ${padded} ${cut(text, Math.max(10, textWidth))}  ${c.dim(duration)}`,
+    );
   }
 
   /** A warning can arrive during a step, so the step's line is redrawn below it. */
-  #line(text: string): void {
+  #printLine(text: string): void {
     const { context, quiet } = this.#options;
-    if (!this.#live) this.#fold();
-    const redraw = this.#live && !quiet && this.#step !== undefined;
-    tell(context, `${redraw ? eraseLine : ''}${text}\n`);
-    if (redraw) this.#draw();
+    if (!this.#isLive) this.#openGroup();
+    const shouldRedraw = this.#isLive && !quiet && this.#step !== undefined;
+    tell(context, `${shouldRedraw ? eraseLine : ''}${text}\n`);
+    if (shouldRedraw) this.#draw();
   }
 
-  #fold(): void {
+  #openGroup(): void {
     const { context, title, quiet } = this.#options;
-    if (quiet || this.#folded || context.environment['GITHUB_ACTIONS'] !== 'true') return;
-    this.#folded = true;
+    if (quiet || this.#isGroupOpen || context.environment['GITHUB_ACTIONS'] !== 'true') return;
+    this.#isGroupOpen = true;
     tell(context, `::group::${title}\n`);
   }
 
-  #time(): string {
+  #timestamp(): string {
     return new Date(this.#options.clock.wallTime()).toISOString();
   }
 }
 
-function seconds(ms: number): string {
+function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }

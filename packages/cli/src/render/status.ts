@@ -27,9 +27,9 @@ import { cut, spared, table, widthOf } from './table.js';
 import { unitProblems } from './unit-problems.js';
 
 /** The columns to drop on a narrow terminal, in the order in which they are dropped. `-o wide` shows all. */
-const spareColumns = ['LAG', 'COMMIT', 'STORE', 'TERM', 'APPLIED'];
+const optionalColumns = ['LAG', 'COMMIT', 'STORE', 'TERM', 'APPLIED'];
 /** The width of "cut:n1>n2 cut:n2>n1". The rest may be truncated, because the fault list below the table has it. */
-const faultsMin = 19;
+const faultsColumnMin = 19;
 
 /** The data for one status screen: the cluster's status, its faults and the current time. */
 export type StatusView = QuorumView & {
@@ -42,9 +42,9 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
   const { status } = view;
   const rows = nodeRows(status, wide);
   const parts = [
-    `${verdictLine(view, context)}${storeOf(status)}`,
+    `${healthLine(view, context)}${storeSuffix(status)}`,
     nodeTable(rows, context, wide),
-    ...otherLines(status),
+    ...otherMemberLines(status),
     ...waitingLines(status),
     ...alarmLines(status),
     ...missingLines(view, context),
@@ -64,7 +64,7 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
 }
 
 /** Names the store only if it is real etcd. */
-function storeOf({ etcd }: ClusterStatus): string {
+function storeSuffix({ etcd }: ClusterStatus): string {
   return etcd === undefined ? '' : ` · etcd ${etcd.version}`;
 }
 
@@ -86,27 +86,27 @@ export function endOf({ until }: FaultRecord, wallTime: number): string {
   return `in ${Math.max(0, Math.ceil((Date.parse(until) - wallTime) / 1000))} s`;
 }
 
-function verdictLine(view: StatusView, context: Context): string {
-  const { title, words } = describeVerdict(view);
+function healthLine(view: StatusView, context: Context): string {
+  const { title, words: summary } = describeVerdict(view);
   const c = colours(context, 'stdout');
-  const colour = { healthy: c.green, degraded: c.yellow, 'no-quorum': c.red, stopped: c.dim };
-  return colour[view.status.state](`${title}  ${words}`);
+  const stateColors = { healthy: c.green, degraded: c.yellow, 'no-quorum': c.red, stopped: c.dim };
+  return stateColors[view.status.state](`${title}  ${summary}`);
 }
 
 /** Lists the members that were added by hand and are not nodes of this cluster. */
-function otherLines({ otherMembers = [] }: ClusterStatus): readonly string[] {
+function otherMemberLines({ otherMembers = [] }: ClusterStatus): readonly string[] {
   const count = otherMembers.length;
   if (count === 0) return [];
   const names = otherMembers.map(({ id, name, peerUrls, learner, raft }) => {
-    const called = name === '' ? (peerUrls[0] ?? id) : name;
-    const facts = [
+    const label = name === '' ? (peerUrls[0] ?? id) : name;
+    const attributes = [
       ...(learner === true ? ['learner'] : []),
       ...(raft === null ? ['no response'] : raft.role === 'leader' ? ['leader'] : []),
     ];
-    return facts.length === 0 ? called : `${called} (${facts.join(', ')})`;
+    return attributes.length === 0 ? label : `${label} (${attributes.join(', ')})`;
   });
-  const what = count === 1 ? 'member that is not a node' : 'members that are not nodes';
-  return [`${count} more ${what} of this cluster: ${names.join(', ')}`];
+  const noun = count === 1 ? 'member that is not a node' : 'members that are not nodes';
+  return [`${count} more ${noun} of this cluster: ${names.join(', ')}`];
 }
 
 function waitingLines({ nodes }: ClusterStatus): readonly string[] {
@@ -135,30 +135,37 @@ function missingLines(view: StatusView, { terminal }: Context): readonly string[
   const { slow } = explainMissing(view);
   const missing = explainAbsent(view).filter(({ node }) => !slow.includes(node));
   if (missing.length === 0) return [];
-  const rows = missing.map(({ node, why, remedy }) => [`  ${node}`, why, `fix: ${remedy}`]);
-  if (!terminal.screen || widthOf(rows) <= terminal.width) return ['missing', ...lines(rows)];
+  const rows = missing.map(({ node, why: reason, remedy }) => [
+    `  ${node}`,
+    reason,
+    `fix: ${remedy}`,
+  ]);
+  if (!terminal.screen || widthOf(rows) <= terminal.width) return ['missing', ...tableLines(rows)];
   // Put each fix on its own line, because a truncated command could not be copied.
-  return ['missing', ...rows.flatMap(([node, why, fix]) => [`${node}  ${why}`, `    ${fix}`])];
+  return [
+    'missing',
+    ...rows.flatMap(([node, reason, fix]) => [`${node}  ${reason}`, `    ${fix}`]),
+  ];
 }
 
 function faultLines({ faults, wallTime }: StatusView, { terminal }: Context): readonly string[] {
   if (faults.length === 0) return [];
-  const rowsWith = (whereMax: number): readonly (readonly string[])[] =>
+  const buildRows = (targetWidthMax: number): readonly (readonly string[])[] =>
     faults.map((fault) => [
       `  #${fault.id}`,
       fault.spec.kind,
-      cut(whereOf(fault), whereMax),
+      cut(whereOf(fault), targetWidthMax),
       `${age(fault.since, wallTime)} ago${fault.until === null ? '' : `, heals ${endOf(fault, wallTime)}`}`,
     ]);
-  const rows = rowsWith(Infinity);
-  const tooMuch = terminal.screen ? Math.max(0, widthOf(rows) - terminal.width) : 0;
-  if (tooMuch === 0) return ['active faults', ...lines(rows)];
+  const rows = buildRows(Infinity);
+  const overflow = terminal.screen ? Math.max(0, widthOf(rows) - terminal.width) : 0;
+  if (overflow === 0) return ['active faults', ...tableLines(rows)];
   // Truncate long link lists. `corral fault ls` shows them in full.
   const longest = Math.max(...faults.map((fault) => whereOf(fault).length));
-  return ['active faults', ...lines(rowsWith(longest - tooMuch))];
+  return ['active faults', ...tableLines(buildRows(longest - overflow))];
 }
 
-function lines(rows: readonly (readonly string[])[]): readonly string[] {
+function tableLines(rows: readonly (readonly string[])[]): readonly string[] {
   return table(rows).split('\n');
 }
 
@@ -169,51 +176,52 @@ function nodeTable(
 ): string {
   if (!terminal.screen || wide) return table(rows);
   const { width } = terminal;
-  return table(spared(rows, width, { spare: spareColumns, lastMin: faultsMin }), width);
+  return table(spared(rows, width, { spare: optionalColumns, lastMin: faultsColumnMin }), width);
 }
 
 function nodeRows(status: ClusterStatus, wide: boolean): readonly (readonly string[])[] {
-  const highest = Math.max(0, ...status.nodes.map((node) => node.raft?.commit ?? 0));
-  const codes = new Set(status.nodes.flatMap(({ code }) => code ?? []));
-  const head = ['NODE', 'ROLE', 'STATE', 'TERM', 'COMMIT', 'APPLIED', 'LAG', 'STORE'];
-  const more = ['HOSTNAME', 'PID', 'MEMBER', 'PEER', 'UNITS', 'DEV'];
+  const highestCommit = Math.max(0, ...status.nodes.map((node) => node.raft?.commit ?? 0));
+  const codeHashes = new Set(status.nodes.flatMap(({ code }) => code ?? []));
+  const header = ['NODE', 'ROLE', 'STATE', 'TERM', 'COMMIT', 'APPLIED', 'LAG', 'STORE'];
+  const wideHeader = ['HOSTNAME', 'PID', 'MEMBER', 'PEER', 'UNITS', 'DEV'];
   return [
-    [...head, ...(wide ? more : []), 'FAULTS'],
+    [...header, ...(wide ? wideHeader : []), 'FAULTS'],
     ...status.nodes.map((node) => [
-      ...cellsOf(node, highest),
-      ...(wide ? wideCellsOf(node, codes.size > 1) : []),
+      ...nodeCells(node, highestCommit),
+      ...(wide ? wideNodeCells(node, codeHashes.size > 1) : []),
       node.faults.join(' ') || '-',
     ]),
   ];
 }
 
-function cellsOf(node: NodeStatus, highest: number): readonly string[] {
+function nodeCells(node: NodeStatus, highestCommit: number): readonly string[] {
   const { raft } = node;
-  const figure = (value: number | undefined): string => (value === undefined ? '-' : String(value));
+  const formatNumber = (value: number | undefined): string =>
+    value === undefined ? '-' : String(value);
   return [
     node.name,
-    roleOf(node),
-    stateOf(node),
-    figure(raft?.term),
-    figure(raft?.commit),
-    figure(raft?.applied),
-    figure(raft === null ? undefined : Math.max(0, highest - raft.applied)),
+    formatRole(node),
+    formatState(node),
+    formatNumber(raft?.term),
+    formatNumber(raft?.commit),
+    formatNumber(raft?.applied),
+    formatNumber(raft === null ? undefined : Math.max(0, highestCommit - raft.applied)),
     urlsForClients(node)[0] ?? '-',
   ];
 }
 
-function stateOf({ state, slowToAnswer, waitsForQuorum }: NodeStatus): string {
+function formatState({ state, slowToAnswer, waitsForQuorum }: NodeStatus): string {
   if (slowToAnswer === true) return 'slow';
   if (waitsForQuorum === true) return 'waiting';
   return state === 'running' ? 'up' : state;
 }
 
-function roleOf({ role, raft }: NodeStatus): string {
+function formatRole({ role, raft }: NodeStatus): string {
   if (raft === null) return role === 'worker' ? 'worker' : '-';
   return raft.learner === true ? 'learner' : raft.role;
 }
 
-function wideCellsOf(node: NodeStatus, isMixed: boolean): readonly string[] {
+function wideNodeCells(node: NodeStatus, hasMixedCode: boolean): readonly string[] {
   const active = node.units.filter((unit) => unit.state === 'active').length;
   return [
     node.hostname,
@@ -221,7 +229,7 @@ function wideCellsOf(node: NodeStatus, isMixed: boolean): readonly string[] {
     node.memberId ?? '-',
     node.peerUrls[0] ?? '-',
     `${active}/${node.units.length}`,
-    devCellOf(node, isMixed),
+    formatDevCell(node, hasMixedCode),
   ];
 }
 
@@ -230,32 +238,39 @@ function wideCellsOf(node: NodeStatus, isMixed: boolean): readonly string[] {
  * "installed 0123456789ab" if the nodes run different code because Corral was rebuilt between their
  * starts.
  */
-function devCellOf({ dev, code }: NodeStatus, isMixed: boolean): string {
-  const words = Object.entries(dev).map(([program, hash]) => `${program} ${hash}`);
-  const installed = isMixed && code !== undefined ? `installed ${code}` : '-';
-  return words.join(', ') || installed;
+function formatDevCell({ dev, code }: NodeStatus, hasMixedCode: boolean): string {
+  const devPrograms = Object.entries(dev).map(([program, hash]) => `${program} ${hash}`);
+  const installed = hasMixedCode && code !== undefined ? `installed ${code}` : '-';
+  return devPrograms.join(', ') || installed;
 }
 
 /** Longer lists need `-o wide`. */
-const shownMax = 20;
+const shownUnitsMax = 20;
 
 /** Lists fleet's units, except the inactive ones. Returns no lines if none remain. */
 function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[] {
   if (fleet === null)
     return ['fleet', '  the store is unavailable, so units cannot be listed or scheduled'];
   const { units } = fleet;
-  const wanted = units.filter((unit) => unit.wanted !== 'inactive');
-  if (wanted.length === 0) return [];
-  const shown = wide ? wanted : wanted.slice(0, shownMax);
-  const left = wanted.length - shown.length;
-  const rows = table(shown.map((unit) => [`  ${unit.name}`, placeOf(unit)])).split('\n');
-  return ['fleet', ...rows, ...(left === 0 ? [] : [`  and ${left} more; use -o wide to show all`])];
+  const activeUnits = units.filter((unit) => unit.wanted !== 'inactive');
+  if (activeUnits.length === 0) return [];
+  const shownUnits = wide ? activeUnits : activeUnits.slice(0, shownUnitsMax);
+  const hiddenCount = activeUnits.length - shownUnits.length;
+  const rows = table(shownUnits.map((unit) => [`  ${unit.name}`, formatPlacement(unit)])).split(
+    '\n',
+  );
+  return [
+    'fleet',
+    ...rows,
+    ...(hiddenCount === 0 ? [] : [`  and ${hiddenCount} more; use -o wide to show all`]),
+  ];
 }
 
 /** Examples: "running on w1", "running on n1 w1, failed on w2", "not scheduled: ...". */
-function placeOf({ places, why }: FleetUnit): string {
-  if (places.length === 0) return `not scheduled: ${why ?? 'it has not been started'}`;
+function formatPlacement({ places: placements, why: reason }: FleetUnit): string {
+  if (placements.length === 0) return `not scheduled: ${reason ?? 'it has not been started'}`;
   const nodes = new Map<string, string[]>();
-  for (const { node, sub } of places) nodes.set(sub, [...(nodes.get(sub) ?? []), node]);
+  for (const { node, sub: subState } of placements)
+    nodes.set(subState, [...(nodes.get(subState) ?? []), node]);
   return [...nodes].map(([state, names]) => `${state} on ${names.join(' ')}`).join(', ');
 }

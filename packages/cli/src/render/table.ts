@@ -25,16 +25,22 @@ export function table(rows: readonly (readonly string[])[], width = Infinity): s
 export function spared(
   rows: readonly (readonly string[])[],
   width: number,
-  { spare, lastMin }: { readonly spare: readonly string[]; readonly lastMin: number },
+  {
+    spare: optional,
+    lastMin: lastColumnMin,
+  }: { readonly spare: readonly string[]; readonly lastMin: number },
 ): readonly (readonly string[])[] {
-  let left = rows;
-  for (const name of spare) {
-    const needed = left.map((row) => [...row.slice(0, -1), (row.at(-1) ?? '').slice(0, lastMin)]);
-    if (widthOf(needed) <= width) break;
-    const place = left[0]?.indexOf(name) ?? -1;
-    if (place !== -1) left = left.map((row) => row.filter((_, i) => i !== place));
+  let remaining = rows;
+  for (const name of optional) {
+    const minimalRows = remaining.map((row) => [
+      ...row.slice(0, -1),
+      (row.at(-1) ?? '').slice(0, lastColumnMin),
+    ]);
+    if (widthOf(minimalRows) <= width) break;
+    const column = remaining[0]?.indexOf(name) ?? -1;
+    if (column !== -1) remaining = remaining.map((row) => row.filter((_, i) => i !== column));
   }
-  return left;
+  return remaining;
 }
 
 export function widthOf(rows: readonly (readonly string[])[]): number {

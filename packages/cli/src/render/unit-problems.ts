@@ -5,36 +5,36 @@ import type { ClusterStatus } from '@corral/cluster';
 type Unit = ClusterStatus['nodes'][number]['units'][number];
 
 /** Reasons that mean the unit is in transition or was stopped on request, so nothing is blocking it. */
-const moves: readonly (string | undefined)[] = ['starting', 'stopping', 'stopped'];
+const transitionReasons: readonly (string | undefined)[] = ['starting', 'stopping', 'stopped'];
 
 /** By default, also lists each unit's warnings, such as settings in its file that are ignored. */
 export function unitProblems(
   { nodes, notes = [] }: Pick<ClusterStatus, 'nodes' | 'notes'>,
-  show = { warnings: true },
+  include = { warnings: true },
 ): readonly string[] {
-  const found = new Map<string, string[]>();
+  const nodesByProblem = new Map<string, string[]>();
   const add = (node: string, text: string): void => {
-    found.set(text, [...(found.get(text) ?? []), node]);
+    nodesByProblem.set(text, [...(nodesByProblem.get(text) ?? []), node]);
   };
   for (const { name, state, units, warnings = [] } of nodes) {
     // No unit runs on a node that is down, and its row in the table already says so.
     if (state !== 'running') continue;
     for (const unit of units) {
-      if (unit.state !== 'active') add(name, `${unit.name}  ${stateText(unit)}`);
-      for (const text of show.warnings ? (unit.warnings ?? []) : []) {
+      if (unit.state !== 'active') add(name, `${unit.name}  ${formatUnitState(unit)}`);
+      for (const text of include.warnings ? (unit.warnings ?? []) : []) {
         add(name, `${unit.name}  warning: ${text}`);
       }
     }
     for (const text of warnings) add(name, `warning: ${text}`);
   }
   return [
-    ...[...found].map(([text, names]) => `  ${names.join(' ')}  ${text}`),
+    ...[...nodesByProblem].map(([text, names]) => `  ${names.join(' ')}  ${text}`),
     ...notes.map((note) => `  note: ${note}`),
   ];
 }
 
-function stateText({ state, reason = '' }: Unit): string {
-  return state === 'skipped' && moves.includes(reason.split(':')[0])
+function formatUnitState({ state, reason = '' }: Unit): string {
+  return state === 'skipped' && transitionReasons.includes(reason.split(':')[0])
     ? reason
     : `${state}: ${reason}`;
 }

@@ -30,26 +30,25 @@ export function exitCodeOf(
   { trouble, troubleId = '' }: CheckFacts,
 ): number {
   if (verdict === 'violation') return exitCodes.E_DIVERGED;
-  const known: Readonly<Record<string, number>> = exitCodes;
-  if (trouble !== undefined) return known[troubleId] ?? undecided;
-  return verdict === 'passed' ? 0 : undecided;
+  const codes: Readonly<Record<string, number>> = exitCodes;
+  if (trouble !== undefined) return codes[troubleId] ?? undecidedExitCode;
+  return verdict === 'passed' ? 0 : undecidedExitCode;
 }
 
 /** The exit code for a check that proved neither success nor failure. */
-const undecided = 1;
+const undecidedExitCode = 1;
 
 /** Returns the object that `-o json` prints. */
 export function verdictObject(
-  judgement: Judgement,
-  facts: CheckFacts,
-  page: string,
+  result: Judgement,
+  metadata: CheckFacts,
+  reportPath: string,
 ): Readonly<Record<string, unknown>> {
-  const { linearizable, watch, locks, lost, acknowledged, unread, unknown, notTaken, gap } =
-    judgement;
+  const { linearizable, watch, locks, lost, acknowledged, unread, unknown, notTaken, gap } = result;
   return {
     schema: 1,
-    verdict: wordOf(judgement, facts).toLowerCase(),
-    reason: whyOf(judgement, facts) ?? null,
+    verdict: verdictLabel(result, metadata).toLowerCase(),
+    reason: verdictReason(result, metadata) ?? null,
     linearizable: linearizable.kind === 'unknown' ? null : linearizable.kind === 'linearizable',
     ...(watch === undefined ? {} : { watch: watch.kind === 'complete' }),
     ...(locks === undefined ? {} : { locks: locks.kind === 'exclusive' }),
@@ -62,46 +61,46 @@ export function verdictObject(
       gap === undefined
         ? null
         : { ms: Math.round(gap.milliseconds), during: gap.fault?.text ?? null },
-    ...facts,
-    page,
+    ...metadata,
+    page: reportPath,
   };
 }
 
 export function renderVerdict(
-  judgement: Judgement,
-  facts: CheckFacts,
-  page: string,
+  result: Judgement,
+  metadata: CheckFacts,
+  reportPath: string,
   context: Context,
 ): string {
-  const { lost, acknowledged, unread, unknown, notTaken, gap } = judgement;
+  const { lost, acknowledged, unread, unknown, notTaken, gap } = result;
   const { green, red } = colours(context, 'stdout');
-  const word = wordOf(judgement, facts);
-  const reason = whyOf(judgement, facts);
-  const isUnread = unread === 0 ? '' : `; ${unread} could not be verified`;
-  const { linearizable, watch, locks } = judgement;
-  const answers = { linearizable: 'yes', violation: 'no', unknown: 'undecided' };
-  const during = gap?.fault === undefined ? '' : `, during ${gap.fault.text}`;
-  const { equalAfterMs, trouble, faults, tookMs, repeat } = facts;
+  const label = verdictLabel(result, metadata);
+  const reason = verdictReason(result, metadata);
+  const unverifiedNote = unread === 0 ? '' : `; ${unread} could not be verified`;
+  const { linearizable, watch, locks } = result;
+  const linearizableLabels = { linearizable: 'yes', violation: 'no', unknown: 'undecided' };
+  const faultNote = gap?.fault === undefined ? '' : `, during ${gap.fault.text}`;
+  const { equalAfterMs, trouble, faults, tookMs, repeat } = metadata;
   // Do not repeat the error if the headline already shows it.
-  const why = trouble === reason ? '' : `: ${trouble ?? ''}`;
-  const unequal = trouble && `${word === 'UNDECIDED' ? 'unknown' : 'no'}${why}`;
-  const equal = equalAfterMs === undefined ? unequal : `after ${equalAfterMs} ms`;
+  const troubleSuffix = trouble === reason ? '' : `: ${trouble ?? ''}`;
+  const notConverged = trouble && `${label === 'UNDECIDED' ? 'unknown' : 'no'}${troubleSuffix}`;
+  const converged = equalAfterMs === undefined ? notConverged : `after ${equalAfterMs} ms`;
   const lines: readonly (readonly [string, string | undefined])[] = [
-    ['acknowledged writes lost', `${lost.length} of ${acknowledged}${isUnread}`],
-    ['linearizable', answers[linearizable.kind]],
+    ['acknowledged writes lost', `${lost.length} of ${acknowledged}${unverifiedNote}`],
+    ['linearizable', linearizableLabels[linearizable.kind]],
     ['watchers saw each event once', watch && describeWatch(watch)],
     ['locks and leases correct', locks && describeLocks(locks)],
-    ['longest time without a write', gap && `${Math.round(gap.milliseconds)} ms${during}`],
+    ['longest time without a write', gap && `${Math.round(gap.milliseconds)} ms${faultNote}`],
     ['indeterminate writes', `${unknown}; requests that failed with no effect: ${notTaken}`],
     ['faults', faults && `${faults}, in ${((tookMs ?? 0) / 1_000).toFixed(1)} s`],
-    ['members converged', equal],
-    ['tested code', facts.code],
-    ['report', page],
+    ['members converged', converged],
+    ['tested code', metadata.code],
+    ['report', reportPath],
     ['reproduce', repeat],
   ];
-  const colour = word === 'PASS' ? green : red;
+  const color = label === 'PASS' ? green : red;
   return [
-    `${colour(word)}  ${reason ?? 'the history is linearizable, and no acknowledged write was lost'}`,
+    `${color(label)}  ${reason ?? 'the history is linearizable, and no acknowledged write was lost'}`,
     ...lines.flatMap(([name, text]) => (text === undefined ? [] : [` ${name.padEnd(30)}${text}`])),
     '',
   ].join('\n');
@@ -121,13 +120,13 @@ function describeLocks(locks: NonNullable<Judgement['locks']>): string {
  * A violation takes precedence. Otherwise a failed recovery does, because it explains why the check
  * was inconclusive.
  */
-function whyOf(judgement: Judgement, { trouble }: CheckFacts): string | undefined {
-  const reason = reasonOf(judgement);
-  return judgement.verdict === 'violation' ? reason : (trouble ?? reason);
+function verdictReason(result: Judgement, { trouble }: CheckFacts): string | undefined {
+  const reason = reasonOf(result);
+  return result.verdict === 'violation' ? reason : (trouble ?? reason);
 }
 
-function wordOf(judgement: Judgement, facts: CheckFacts): 'PASS' | 'FAIL' | 'UNDECIDED' {
-  const exitCode = exitCodeOf(judgement, facts);
+function verdictLabel(result: Judgement, metadata: CheckFacts): 'PASS' | 'FAIL' | 'UNDECIDED' {
+  const exitCode = exitCodeOf(result, metadata);
   if (exitCode === 0) return 'PASS';
-  return exitCode === undecided ? 'UNDECIDED' : 'FAIL';
+  return exitCode === undecidedExitCode ? 'UNDECIDED' : 'FAIL';
 }

@@ -33,13 +33,13 @@ export type BootFlags = CommonOptions & {
 /** Formats the flags that define the cluster, for a reproduce command. */
 export function optionsOf(flags: BootFlags): readonly string[] {
   const names = ['central', 'workers', 'store', 'failover', 'runtime'] as const;
-  const given = names.filter((name) => flags[name] !== undefined);
+  const presentNames = names.filter((name) => flags[name] !== undefined);
   return [
-    ...given.map((name) => `--${name} ${flags[name]}`),
+    ...presentNames.map((name) => `--${name} ${flags[name]}`),
     ...(flags.from === undefined ? [] : [`--from ${shellQuote(flags.from)}`]),
-    ...(flags.set ?? []).map((one) => `--set ${shellQuote(one)}`),
-    ...(flags.port ?? []).map((one) => `--port ${one}`),
-    ...(flags.env ?? []).map((one) => `--env ${shellQuote(one)}`),
+    ...(flags.set ?? []).map((value) => `--set ${shellQuote(value)}`),
+    ...(flags.port ?? []).map((value) => `--port ${value}`),
+    ...(flags.env ?? []).map((value) => `--env ${shellQuote(value)}`),
     ...(['tls', 'kubernetes', 'controllers'] as const).flatMap((name) =>
       flags[name] === true ? `--${name}` : [],
     ),
@@ -83,14 +83,14 @@ export function requireProgram([file = '']: readonly string[], { environment }: 
 
 /** Boots a cluster whose name starts with `commandName`. Its daemon listens on `ports`. */
 export async function bootTemporaryCluster(
-  what: 'run' | 'try',
+  commandName: 'run' | 'try',
   flags: BootFlags,
   context: Context,
   ports?: readonly number[],
 ): Promise<Cluster> {
   const { home, environment, signal } = context;
   const { runtime } = await chosenRuntime(flags.runtime ?? 'process', context);
-  const name = `${what}-${randomBytes(3).toString('hex')}`;
+  const name = `${commandName}-${randomBytes(3).toString('hex')}`;
   const spec = {
     name,
     runtime,
@@ -111,7 +111,7 @@ export async function bootTemporaryCluster(
   const progress = progressOf(
     { ...flags, quiet: flags.verbose !== true },
     context,
-    `corral ${what}`,
+    `corral ${commandName}`,
   );
   const cluster = await Cluster.up({
     home,

@@ -11,12 +11,12 @@ import { RecordedOutput } from './recorded-output.js';
 export type CommandRun = Pick<Attempt, 'from' | 'code' | 'isHung' | 'lengthMs' | 'output'>;
 
 /** The end of the output names the failed tests, but an operator may log many lines after that. */
-const linesMax = 2_000;
+const outputLinesMax = 2_000;
 /** Reported for a command that timed out, but exited with 0 on SIGTERM. */
-const endedByUs = 128 + constants.signals.SIGTERM;
+const terminatedExitCode = 128 + constants.signals.SIGTERM;
 /** The time between SIGTERM and SIGKILL after a timeout or an abort. */
 const graceMs = 2_000;
-const sizeCheckMs = 100;
+const sizeCheckIntervalMs = 100;
 
 /**
  * Kills the command's process group when the command exits. Throws ClusterError E_PROGRAM_MISSING
@@ -34,17 +34,17 @@ export async function runCommandUnderTest(
     readonly signal: AbortSignal;
   },
 ): Promise<CommandRun> {
-  const { cwd, env, stdoutFile, inspector, limitMs, signal } = options;
+  const { cwd, env, stdoutFile, inspector, limitMs: timeoutMs, signal } = options;
   const recorded = new RecordedOutput(
     undefined,
-    linesMax,
+    outputLinesMax,
     (line) => inspector?.keeps(line) ?? true,
   );
-  const from = systemClock.wallTime();
-  const begun = systemClock.now();
-  const [file = '', ...words] = toSpawnableArgs(command);
+  const startWallTime = systemClock.wallTime();
+  const startedAt = systemClock.now();
+  const [file = '', ...args] = toSpawnableArgs(command);
   const stdout = stdoutFile === undefined ? 'pipe' : openSync(stdoutFile, 'w');
-  const child = spawn(file, words, {
+  const child = spawn(file, args, {
     cwd,
     env: { ...env },
     // Start a new process group, so that it can be killed as a whole.
@@ -55,34 +55,34 @@ export async function runCommandUnderTest(
   if (stdout !== 'pipe') closeSync(stdout);
   child.stdout?.pipe(recorded.ends.stdout, { end: false });
   child.stderr?.pipe(recorded.ends.stderr, { end: false });
-  const end = (by: NodeJS.Signals): void => {
+  const killGroup = (killSignal: NodeJS.Signals): void => {
     if (child.pid === undefined) return;
     try {
-      process.kill(-child.pid, by);
+      process.kill(-child.pid, killSignal);
     } catch {
       // The process group has already exited.
     }
   };
   const stop = (): void => {
-    end('SIGTERM');
-    systemClock.setTimer(graceMs, () => end('SIGKILL'), { background: true });
+    killGroup('SIGTERM');
+    systemClock.setTimer(graceMs, () => killGroup('SIGKILL'), { background: true });
   };
-  const late = { isHung: false };
-  const limit = systemClock.setTimer(limitMs, () => {
-    late.isHung = true;
+  const state = { isHung: false };
+  const timer = systemClock.setTimer(timeoutMs, () => {
+    state.isHung = true;
     stop();
   });
   // A command that lists tests endlessly would fill the disk.
   const sizeCheck =
     stdoutFile === undefined
       ? undefined
-      : systemClock.every(sizeCheckMs, () => {
+      : systemClock.every(sizeCheckIntervalMs, () => {
           if ((statSync(stdoutFile, { throwIfNoEntry: false })?.size ?? 0) <= outputBytesMax)
             return;
           sizeCheck?.cancel();
-          const why = new TooLargeError(outputBytesMax).message;
-          recorded.ends.stderr.write(`\ncorral: killed ${file}, because its output is ${why}\n`);
-          end('SIGKILL');
+          const reason = new TooLargeError(outputBytesMax).message;
+          recorded.ends.stderr.write(`\ncorral: killed ${file}, because its output is ${reason}\n`);
+          killGroup('SIGKILL');
         });
   signal.addEventListener('abort', stop, { once: true });
   // The signal may have been aborted while the store was being reset.
@@ -92,20 +92,26 @@ export async function runCommandUnderTest(
     // The command's children may keep its output pipes open, even from another process group.
     child.once('exit', () => {
       inspector?.detach();
-      end('SIGKILL');
+      killGroup('SIGKILL');
       letGo(child);
     });
-    child.once('close', (number, by) => {
-      resolve(by === null ? (number ?? 0) : 128 + constants.signals[by]);
+    child.once('close', (exitCode, killSignal) => {
+      resolve(killSignal === null ? (exitCode ?? 0) : 128 + constants.signals[killSignal]);
     });
   }).finally(() => {
-    limit.cancel();
+    timer.cancel();
     sizeCheck?.cancel();
     signal.removeEventListener('abort', stop);
   });
   recorded.finish();
-  const lengthMs = systemClock.now() - begun;
-  const { isHung } = late;
+  const durationMs = systemClock.now() - startedAt;
+  const { isHung } = state;
   const { lines: output } = recorded;
-  return { from, code: isHung && code === 0 ? endedByUs : code, isHung, lengthMs, output };
+  return {
+    from: startWallTime,
+    code: isHung && code === 0 ? terminatedExitCode : code,
+    isHung,
+    lengthMs: durationMs,
+    output,
+  };
 }

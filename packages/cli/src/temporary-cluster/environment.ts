@@ -20,24 +20,24 @@ export type Additions = {
 
 export async function environmentIn(
   cluster: Cluster,
-  given: Environment,
-  { urls, endpoints, variables, complete = (environment) => environment }: Additions,
+  base: Environment,
+  { urls, endpoints, variables, complete: finalize = (environment) => environment }: Additions,
 ): Promise<Environment> {
   const members = endpoints ?? (await cluster.endpoints());
-  const page = cluster.pageUrl;
-  const asked = urls ?? members;
-  return complete({
-    ...besideProxies(given, cluster.plan, members),
-    ...withEtcdctlInFront(given, join(cluster.folder, 'in-front')),
-    ETCD_ENDPOINTS: asked.join(','),
-    ...withMarkerVariables({ ETCDCTL_ENDPOINTS: asked.join(',') }),
+  const dashboardUrl = cluster.pageUrl;
+  const clientUrls = urls ?? members;
+  return finalize({
+    ...besideProxies(base, cluster.plan, members),
+    ...withEtcdctlInFront(base, join(cluster.folder, 'in-front')),
+    ETCD_ENDPOINTS: clientUrls.join(','),
+    ...withMarkerVariables({ ETCDCTL_ENDPOINTS: clientUrls.join(',') }),
     // Tests that were written for `corral try` read this variable.
-    CORRAL_DIRECT_ENDPOINTS: asked.join(','),
+    CORRAL_DIRECT_ENDPOINTS: clientUrls.join(','),
     ETCDCTL_API: '3',
-    CORRAL_URL: asked[0],
+    CORRAL_URL: clientUrls[0],
     CORRAL_NAME: cluster.name,
-    GOFLAGS: goFlagsIn(given),
-    ...(page === undefined ? {} : { CORRAL_API_URL: `${page}api/v1` }),
+    GOFLAGS: goFlagsIn(base),
+    ...(dashboardUrl === undefined ? {} : { CORRAL_API_URL: `${dashboardUrl}api/v1` }),
     ...variables,
   });
 }

@@ -8,48 +8,52 @@ import { delimiter, join, resolve } from 'node:path';
 import { findTool, shellQuote } from '@corral/kit';
 import type { Environment } from '../context/proxies.js';
 
-const flags = ['endpoints', 'cacert', 'cert', 'key'];
+const conflictingFlags = ['endpoints', 'cacert', 'cert', 'key'];
 
 /**
  * Writes the wrapper to `dir` and returns a PATH that starts with it. Returns no variables if
  * etcdctl is not on PATH.
  */
-export function withEtcdctlInFront(given: Environment, folder: string): { PATH?: string } {
-  const real = findTool('etcdctl', given, []);
-  if (real === undefined) return {};
-  const script = join(folder, 'etcdctl');
+export function withEtcdctlInFront(environment: Environment, dir: string): { PATH?: string } {
+  const realEtcdctl = findTool('etcdctl', environment, []);
+  if (realEtcdctl === undefined) return {};
+  const script = join(dir, 'etcdctl');
   if (!existsSync(script)) {
-    mkdirSync(folder, { recursive: true });
-    writeFileSync(script, scriptFor(resolve(real), warnsOfApi(real, given)), { mode: 0o755 });
+    mkdirSync(dir, { recursive: true });
+    writeFileSync(
+      script,
+      renderWrapper(resolve(realEtcdctl), warnsAboutApiVariable(realEtcdctl, environment)),
+      { mode: 0o755 },
+    );
   }
-  return { PATH: `${folder}${delimiter}${given['PATH'] ?? ''}` };
+  return { PATH: `${dir}${delimiter}${environment['PATH'] ?? ''}` };
 }
 
 /**
  * Detects etcdctl 3.6 or later, which has only one API and warns about `ETCDCTL_API` on every
  * command. Older versions need the variable.
  */
-function warnsOfApi(real: string, { PATH }: Environment): boolean {
+function warnsAboutApiVariable(realEtcdctl: string, { PATH }: Environment): boolean {
   const options = { env: { PATH, ETCDCTL_API: '3' }, encoding: 'utf8', timeout: 5_000 } as const;
-  const { error, stderr } = spawnSync(real, ['version'], options);
+  const { error, stderr } = spawnSync(realEtcdctl, ['version'], options);
   return error === undefined && stderr.includes('unrecognized environment variable');
 }
 
-function scriptFor(real: string, dropsApi: boolean): string {
-  const api = dropsApi ? 'unset ETCDCTL_API\n' : '';
-  const cases = flags.map((flag) => {
+function renderWrapper(realEtcdctl: string, unsetsApi: boolean): string {
+  const unsetApiLine = unsetsApi ? 'unset ETCDCTL_API\n' : '';
+  const cases = conflictingFlags.map((flag) => {
     const name = `ETCDCTL_${flag.toUpperCase()}`;
     return `  --${flag} | --${flag}=*) [ "$${name}" != "$CORRAL_${name}" ] || unset ${name} ;;\n`;
   });
-  const etcdctl = shellQuote(real);
-  return `#!/bin/sh\nfor word; do case $word in\n  --) break ;;\n${cases.join('')}esac; done\n${api}${memberChoice(etcdctl)}exec ${etcdctl} "$@"\n`;
+  const etcdctl = shellQuote(realEtcdctl);
+  return `#!/bin/sh\nfor word; do case $word in\n  --) break ;;\n${cases.join('')}esac; done\n${unsetApiLine}${renderMemberSelection(etcdctl)}exec ${etcdctl} "$@"\n`;
 }
 
 /**
  * Returns shell code that prefers a member with a quorum, and then any member that responds. An
  * authentication error counts as a response.
  */
-function memberChoice(etcdctl: string): string {
+function renderMemberSelection(etcdctl: string): string {
   return `case "$ETCDCTL_ENDPOINTS" in *,*) [ "$ETCDCTL_ENDPOINTS" = "$CORRAL_ETCDCTL_ENDPOINTS" ] &&
   case " $* " in *' snapshot save '*)
     for check in health status; do

@@ -7,23 +7,20 @@ import type { Environment } from '../context/proxies.js';
 const fileBytesMax = 1024 * 1024;
 
 /** Setting GOFLAGS hides the flags stored by `go env -w`, so the result includes them. */
-export function goFlagsIn(given: Environment): string {
-  const flags = given['GOFLAGS'] || storedFlags(given);
+export function goFlagsIn(environment: Environment): string {
+  const flags = environment['GOFLAGS'] || readStoredFlags(environment);
   return /(^|\s)--?(test\.)?count=/.test(flags) ? flags : `${flags} -count=1`.trim();
 }
 
 /** Reads Go's file directly, because `go env` may download a toolchain and `go` may not be on PATH. */
-function storedFlags({ GOENV, HOME = '', XDG_CONFIG_HOME }: Environment): string {
+function readStoredFlags({ GOENV, HOME = '', XDG_CONFIG_HOME }: Environment): string {
   if (GOENV === 'off') return '';
-  const configuration =
+  const configDir =
     process.platform === 'darwin'
       ? join(HOME, 'Library', 'Application Support')
       : XDG_CONFIG_HOME || join(HOME, '.config');
   try {
-    const text = readLimitedSync(
-      GOENV || join(configuration, 'go', 'env'),
-      fileBytesMax,
-    ).toString();
+    const text = readLimitedSync(GOENV || join(configDir, 'go', 'env'), fileBytesMax).toString();
     return [...text.matchAll(/^GOFLAGS=(.*)$/gm)].at(-1)?.[1] ?? '';
   } catch {
     return '';

@@ -19,7 +19,7 @@ export type RunSetting = {
   readonly surround: (cluster: Cluster) => Promise<Surroundings>;
 };
 
-export type SearchSetting = {
+export type SearchSetup = {
   readonly protocol: Protocol;
   /** Each call boots a new cluster. */
   readonly openStage: () => Promise<OpenStage>;
@@ -33,5 +33,5 @@ export interface CommandProtocol {
   forSearch(
     flags: SearchFlags,
     options: Omit<StageOptions, 'boot'> & { readonly only: readonly Failure[] },
-  ): Promise<SearchSetting>;
+  ): Promise<SearchSetup>;
 }

@@ -7,11 +7,11 @@ import { systemClock } from '@corral/kit';
 import type { Said } from '@corral/search';
 
 /** Lines are truncated, so that output without newlines cannot exhaust memory. */
-const lengthMax = 2_000;
+const lineLengthMax = 2_000;
 
-type Filter = (line: string) => boolean;
+type LineFilter = (line: string) => boolean;
 
-const everything: Filter = () => true;
+const keepAll: LineFilter = () => true;
 
 export class RecordedOutput {
   readonly ends: Ends;
@@ -22,13 +22,13 @@ export class RecordedOutput {
    * Without `stdio`, the output is only recorded. `stdoutFilter` is called for each line of stdout
    * as it arrives.
    */
-  constructor(ends?: Ends, linesMax = 40, keepsOfStdout = everything) {
+  constructor(stdio?: Ends, linesMax = 40, stdoutFilter = keepAll) {
     this.#linesMax = linesMax;
     const [stdout, stderr] = [
-      this.#tee(ends?.stdout, keepsOfStdout),
-      this.#tee(ends?.stderr, everything),
+      this.#tee(stdio?.stdout, stdoutFilter),
+      this.#tee(stdio?.stderr, keepAll),
     ];
-    this.ends = { stdin: undefined, ...ends, stdout, stderr };
+    this.ends = { stdin: undefined, ...stdio, stdout, stderr };
   }
 
   /** The last lines, oldest first. */
@@ -42,32 +42,32 @@ export class RecordedOutput {
     this.ends.stderr.end();
   }
 
-  #tee(target: Writable | undefined, keeps: Filter): Writable {
+  #tee(target: Writable | undefined, filter: LineFilter): Writable {
     const decoder = new StringDecoder();
-    let begun: Said = { at: 0, text: '' };
+    let partialLine: Said = { at: 0, text: '' };
     return new Writable({
       write: (chunk: Buffer, _encoding, done) => {
-        const at = systemClock.wallTime();
+        const time = systemClock.wallTime();
         for (const [i, text] of decoder.write(chunk).split('\n').entries()) {
-          if (i > 0) this.#keep(begun, keeps);
-          const before = i === 0 && begun.text !== '' ? begun : { at, text: '' };
-          begun = { at: before.at, text: `${before.text}${text}`.slice(0, lengthMax) };
+          if (i > 0) this.#record(partialLine, filter);
+          const prefix = i === 0 && partialLine.text !== '' ? partialLine : { at: time, text: '' };
+          partialLine = { at: prefix.at, text: `${prefix.text}${text}`.slice(0, lineLengthMax) };
         }
         if (target === undefined || target.write(chunk)) done();
         else target.once('drain', done);
       },
       final: (done) => {
-        this.#keep(begun, keeps);
+        this.#record(partialLine, filter);
         done();
       },
     });
   }
 
-  #keep({ at, text: written }: Said, keeps: Filter): void {
+  #record({ at: time, text: rawText }: Said, filter: LineFilter): void {
     // Keep only what would remain on a screen, because a progress bar rewrites one line many times.
-    const text = stripVTControlCharacters(written).trimEnd().replace(/^.*\r/s, '');
-    if (text === '' || !keeps(text)) return;
-    this.#lines.push({ at, text });
+    const text = stripVTControlCharacters(rawText).trimEnd().replace(/^.*\r/s, '');
+    if (text === '' || !filter(text)) return;
+    this.#lines.push({ at: time, text });
     if (this.#lines.length > this.#linesMax) this.#lines.shift();
   }
 }

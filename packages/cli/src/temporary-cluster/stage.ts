@@ -11,7 +11,7 @@ import type { CommandRun } from './command-run.js';
 import { environmentIn } from './environment.js';
 import type { Additions } from './environment.js';
 
-const firstLimitMs = 600_000;
+const defaultTimeoutMs = 600_000;
 
 export type StageOptions = {
   readonly boot: () => Promise<Cluster>;
@@ -31,37 +31,40 @@ export async function runUnderTest(
   {
     invocation = { words: command },
     inspector,
-    limitMs = firstLimitMs,
+    limitMs: timeoutMs = defaultTimeoutMs,
     signal = context.signal,
   }: RunOptions,
-  around: Additions & {
+  setup: Additions & {
     readonly cluster: Cluster;
     /** Called right before the command starts. The fault proxy measures its times from this call. */
     readonly begin: () => Promise<void> | void;
   },
 ): Promise<CommandRun> {
   // `CORRAL_TRY` tells tests that request a fault that the search chooses the faults instead.
-  const given = { ...withUsersPath(context.environment), PYTHONUNBUFFERED: '1', CORRAL_TRY: '1' };
-  const usual = await environmentIn(around.cluster, given, around);
-  const env = environmentOf(invocation, usual);
-  const { words, cwd = '.', stdoutFile } = invocation;
-  await around.begin();
-  return runCommandUnderTest(words, {
+  const base = { ...withUsersPath(context.environment), PYTHONUNBUFFERED: '1', CORRAL_TRY: '1' };
+  const standardEnv = await environmentIn(setup.cluster, base, setup);
+  const env = applyInvocationEnv(invocation, standardEnv);
+  const { words: argv, cwd = '.', stdoutFile } = invocation;
+  await setup.begin();
+  return runCommandUnderTest(argv, {
     cwd: resolve(context.folder, cwd),
     env,
     stdoutFile,
     inspector,
-    limitMs,
+    limitMs: timeoutMs,
     signal,
   });
 }
 
-function environmentOf({ env, prepend = {} }: Invocation, usual: Environment): Environment {
-  const all = { ...usual, ...env };
-  for (const [name, first] of Object.entries(prepend)) {
-    const rest = all[name] ?? '';
+function applyInvocationEnv(
+  { env, prepend = {} }: Invocation,
+  standardEnv: Environment,
+): Environment {
+  const merged = { ...standardEnv, ...env };
+  for (const [name, entry] of Object.entries(prepend)) {
+    const existing = merged[name] ?? '';
     // An empty entry would mean the current directory.
-    all[name] = rest === '' ? first : `${first}${delimiter}${rest}`;
+    merged[name] = existing === '' ? entry : `${entry}${delimiter}${existing}`;
   }
-  return all;
+  return merged;
 }

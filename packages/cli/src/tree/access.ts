@@ -28,8 +28,8 @@ node's /etc, /var, /tmp and so on instead of this machine's; your home and
 working directories remain visible. A program that exists only on this machine
 sees this machine's files, with the node's environment variables.`,
       ),
-  ).action(async (target: string, words: readonly string[], flags: CommonOptions) =>
-    exit(await (await load()).runExec(target, words, flags, context)),
+  ).action(async (target: string, args: readonly string[], flags: CommonOptions) =>
+    exit(await (await load()).runExec(target, args, flags, context)),
   );
   addName(
     program.command('shell').description('open a shell on a node').argument('<node>', nodeHelp),
@@ -63,8 +63,8 @@ Works with container nodes only, because process nodes have no sshd. The
 cluster's own key is offered in addition to yours. Host keys are stored in the
 cluster's directory, not in ~/.ssh/known_hosts.`,
       ),
-  ).action(async (target: string, words: readonly string[], flags: SshFlags) =>
-    exit(await (await load()).runSsh(target, words, flags, context)),
+  ).action(async (target: string, args: readonly string[], flags: SshFlags) =>
+    exit(await (await load()).runSsh(target, args, flags, context)),
   );
   addName(
     program

@@ -8,7 +8,7 @@ import { addName, addOutput, addTalk } from './options.js';
 
 const load = () => import('../commands/check/run.js');
 
-const aboutRun = `
+const runHelpText = `
 Workloads (several run concurrently, each with its own clients):
   register  All clients read, write, compare-and-swap and delete a few shared keys.
   set       Every write goes to a new key.
@@ -40,15 +40,18 @@ export function addCheck(program: Command, context: Context, exit: (code: number
   const check = program
     .command('check')
     .description('test a cluster for linearizability and lost writes');
-  const run = addWork(
+  const run = addWorkloadOptions(
     check
       .command('run')
       .description('run a workload while injecting faults, then check every response')
       .argument('[name]', 'name of the cluster'),
   );
-  addOutput(addName(addEndpoints(addFresh(run)).addHelpText('after', aboutRun))).action(
-    async (name: string | undefined, flags: CheckFlags) =>
-      (await load()).runCheckRun(name, flags, context, exit),
+  addOutput(
+    addName(
+      addExternalClusterOptions(addFreshClusterOptions(run)).addHelpText('after', runHelpText),
+    ),
+  ).action(async (name: string | undefined, flags: CheckFlags) =>
+    (await load()).runCheckRun(name, flags, context, exit),
   );
   addOutput(
     addTalk(
@@ -57,12 +60,12 @@ export function addCheck(program: Command, context: Context, exit: (code: number
         .description('check a saved history again and regenerate its HTML report')
         .argument('<dir>', 'results directory of "corral check run"'),
     ),
-  ).action(async (folder: string, flags: CommonOptions) =>
-    (await load()).runCheckReport(folder, flags, context, exit),
+  ).action(async (dir: string, flags: CommonOptions) =>
+    (await load()).runCheckReport(dir, flags, context, exit),
   );
 }
 
-function addWork(run: Command): Command {
+function addWorkloadOptions(run: Command): Command {
   return run
     .option(
       '--workload <list>',
@@ -87,7 +90,7 @@ function addWork(run: Command): Command {
     .option('--out <dir>', 'directory for the results (default: ./corral-check-SEED)');
 }
 
-function addFresh(run: Command): Command {
+function addFreshClusterOptions(run: Command): Command {
   return run
     .option('--fresh', 'boot a cluster for this check, and remove it afterwards')
     .option('--central <number>', 'number of central nodes in a fresh cluster (default: 3)')
@@ -96,7 +99,7 @@ function addFresh(run: Command): Command {
     .option('--failover <mode>', 'failover mode of a fresh cluster: etcd or quick');
 }
 
-function addEndpoints(run: Command): Command {
+function addExternalClusterOptions(run: Command): Command {
   return run
     .option(
       '--endpoints <urls>',

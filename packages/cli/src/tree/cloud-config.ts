@@ -16,9 +16,9 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
     .command('cloud-config')
     .helpCommand(false)
     .description('validate, preview and compare cloud-configs without a cluster');
-  const add = (name: string, description: string): Command =>
+  const addSubcommand = (name: string, description: string): Command =>
     addTalk(group.command(name).description(description));
-  add('check', 'validate cloud-configs, and report each problem with its line and column')
+  addSubcommand('check', 'validate cloud-configs, and report each problem with its line and column')
     .alias('validate')
     .argument('<files...>', 'cloud-config files, or "-" for stdin')
     .option('--strict', 'treat warnings as errors')
@@ -34,8 +34,8 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
       ),
     );
   addOutput(
-    addAddress(
-      add('plan', 'list the steps that a node performs for a cloud-config, in order')
+    addAddressOption(
+      addSubcommand('plan', 'list the steps that a node performs for a cloud-config, in order')
         .argument('<file>', 'a cloud-config file, or "-" for stdin')
         .option(
           '--role <role>',
@@ -50,16 +50,19 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
   ).action(async (file: string, flags: PlanFlags) =>
     (await import('../commands/cloud-config/plan.js')).runPlan(file, flags, context),
   );
-  addAddress(
-    add('render', 'print a cloud-config with addresses filled in, or write the files it creates')
+  addAddressOption(
+    addSubcommand(
+      'render',
+      'print a cloud-config with addresses filled in, or write the files it creates',
+    )
       .argument('<file>', 'a cloud-config file, or "-" for stdin')
       .option('--to <dir>', 'write all files under this directory, as coreos-cloudinit -root does'),
   ).action(async (file: string, flags: RenderFlags) =>
     (await import('../commands/cloud-config/render.js')).runRender(file, flags, context),
   );
   addOutput(
-    addAddress(
-      add('diff', 'compare the nodes that two cloud-configs produce')
+    addAddressOption(
+      addSubcommand('diff', 'compare the nodes that two cloud-configs produce')
         .argument('<before>', 'a cloud-config file, or "-" for stdin')
         .argument('<after>', 'the cloud-config file to compare it with')
         .option('--show-content', 'also print secrets in changed files'),
@@ -72,7 +75,7 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
     ),
   );
   addOutput(
-    add('serve', 'serve a web page that validates cloud-configs as you type')
+    addSubcommand('serve', 'serve a web page that validates cloud-configs as you type')
       .option(
         '--port <number>',
         'port to listen on (default: 8088, or a free port if that is in use)',
@@ -92,6 +95,6 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
   );
 }
 
-function addAddress(command: Command): Command {
+function addAddressOption(command: Command): Command {
   return command.option('--address <ip>', 'the value of $private_ipv4 and $public_ipv4');
 }

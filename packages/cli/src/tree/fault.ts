@@ -43,22 +43,23 @@ Container nodes:
   addNodeFaults(fault, context);
   addPartitions(fault, context);
   addLinkFaults(fault, context);
-  addRefused(fault, context);
-  addHealing(fault, context);
+  addUnsupportedFaults(fault, context);
+  addHealAndList(fault, context);
 }
 
 function addNodeFaults(fault: Command, context: Context): void {
   for (const kind of nodeFaultKinds) {
-    timed(fault.command(kind).description(nodeFaults[kind].help).argument('<target>')).action(
-      async (target: string, flags: FaultFlags) =>
-        (await load()).breakNode(kind, target, flags, context),
+    addTimedFaultOptions(
+      fault.command(kind).description(nodeFaults[kind].help).argument('<target>'),
+    ).action(async (target: string, flags: FaultFlags) =>
+      (await load()).breakNode(kind, target, flags, context),
     );
   }
 }
 
 /** Adds the faults that cut many links at once. */
 function addPartitions(fault: Command, context: Context): void {
-  timed(
+  addTimedFaultOptions(
     fault
       .command('partition')
       // `corral status` shows a partition as "cut".
@@ -69,10 +70,10 @@ function addPartitions(fault: Command, context: Context): void {
         'two groups of nodes separated by a slash; a single group is cut off from all other nodes',
       )
       .option('--one-way', 'block only the traffic from the first group to the second'),
-  ).action(async (words: readonly string[], flags: FaultFlags) =>
-    (await load()).partition(words, flags, context),
+  ).action(async (args: readonly string[], flags: FaultFlags) =>
+    (await load()).partition(args, flags, context),
   );
-  timed(
+  addTimedFaultOptions(
     fault
       .command('isolate')
       .description('cut a node off from all other nodes')
@@ -80,20 +81,22 @@ function addPartitions(fault: Command, context: Context): void {
   ).action(async (target: string, flags: FaultFlags) =>
     (await load()).isolate(target, flags, context),
   );
-  timed(fault.command('no-leader').description(wholeFaults['no-leader'].help)).action(
-    async (flags: FaultFlags) => (await load()).loseLeader(flags, context),
-  );
+  addTimedFaultOptions(
+    fault.command('no-leader').description(wholeFaults['no-leader'].help),
+  ).action(async (flags: FaultFlags) => (await load()).loseLeader(flags, context));
 }
 
 function addLinkFaults(fault: Command, context: Context): void {
-  for (const kind of linkFaultKinds.filter((one) => one !== 'cut')) {
-    const { help, measures: names } = linkFaults[kind];
+  for (const kind of linkFaultKinds.filter((candidate) => candidate !== 'cut')) {
+    const { help, measures: parameterNames } = linkFaults[kind];
     const command = fault.command(kind).description(help).argument('<link>');
-    for (const { flag, value, help: text, usual } of names.map((name) => measures[name])) {
-      command.option(`--${flag} <${value}>`, text, usual);
+    for (const { flag, value, help: text, usual: defaultValue } of parameterNames.map(
+      (name) => measures[name],
+    )) {
+      command.option(`--${flag} <${value}>`, text, defaultValue);
     }
     // A reset is instantaneous, so it takes no `--for`.
-    (kind === 'reset' ? checked(command) : timed(command)).action(
+    (kind === 'reset' ? addFaultOptions(command) : addTimedFaultOptions(command)).action(
       async (link: string, flags: FaultFlags) =>
         (await load()).breakLink(kind, link, flags, context),
     );
@@ -104,17 +107,17 @@ function addLinkFaults(fault: Command, context: Context): void {
  * Adds hidden `clock` and `disk` commands. All nodes share the host's clock and disk, so the
  * cluster rejects these faults and explains why.
  */
-function addRefused(fault: Command, context: Context): void {
+function addUnsupportedFaults(fault: Command, context: Context): void {
   for (const kind of ['clock', 'disk'] as const) {
-    timed(fault.command(kind, { hidden: true }).argument('<target>')).action(
-      async (on: string, flags: FaultFlags) =>
-        (await load()).breakMachine(kind, on, flags, context),
+    addTimedFaultOptions(fault.command(kind, { hidden: true }).argument('<target>')).action(
+      async (target: string, flags: FaultFlags) =>
+        (await load()).breakMachine(kind, target, flags, context),
     );
   }
 }
 
-function addHealing(fault: Command, context: Context): void {
-  checked(
+function addHealAndList(fault: Command, context: Context): void {
+  addFaultOptions(
     fault
       .command('heal')
       .description('heal faults; killed nodes restart and paused nodes resume')
@@ -129,12 +132,12 @@ function addHealing(fault: Command, context: Context): void {
   );
 }
 
-function timed(command: Command): Command {
-  return checked(command)
+function addTimedFaultOptions(command: Command): Command {
+  return addFaultOptions(command)
     .option('--for <duration>', 'heal the fault automatically after this duration')
     .option('--no-wait', 'return as soon as the fault is active, without waiting for an election');
 }
 
-function checked(command: Command): Command {
+function addFaultOptions(command: Command): Command {
   return addOutput(addName(command)).addOption(new Option('--check').hideHelp());
 }

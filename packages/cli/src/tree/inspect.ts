@@ -37,7 +37,7 @@ export function addInspect(program: Command, context: Context, exit: Exit): void
   ).action(async (nodes: readonly string[], flags: LogFlags) =>
     (await import('../commands/logs/logs.js')).runLogs(nodes, flags, context, exit),
   );
-  addPrograms(program, context, exit);
+  addClientCommands(program, context, exit);
   addName(
     program
       .command('env')
@@ -90,26 +90,24 @@ export function addInspect(program: Command, context: Context, exit: Exit): void
     );
 }
 
-function addPrograms(program: Command, context: Context, exit: Exit): void {
-  const add = (name: string, what: string): Command =>
+function addClientCommands(program: Command, context: Context, exit: Exit): void {
+  const addPassThrough = (name: string, description: string): Command =>
     program
       .command(name)
-      .description(`${what} (-n NAME must come first)`)
+      .description(`${description} (-n NAME must come first)`)
       .option('-n, --name <name>', 'cluster name')
       .argument('[args...]')
       .allowUnknownOption()
       .passThroughOptions()
       .helpOption(false);
-  add('etcdctl', 'run etcdctl against the cluster, with the v2 or v3 API').action(
-    async (words: readonly string[], flags: CommonOptions) =>
-      exit(
-        await (await import('../commands/etcdctl/etcdctl.js')).runEtcdctl(words, flags, context),
-      ),
+  addPassThrough('etcdctl', 'run etcdctl against the cluster, with the v2 or v3 API').action(
+    async (args: readonly string[], flags: CommonOptions) =>
+      exit(await (await import('../commands/etcdctl/etcdctl.js')).runEtcdctl(args, flags, context)),
   );
-  add(
+  addPassThrough(
     'fleetctl',
     'run fleetctl against the cluster, with unit files from the current directory',
-  ).action(async (words: readonly string[], flags: CommonOptions) =>
-    exit(await (await import('../commands/fleetctl.js')).runFleetctl(words, flags, context)),
+  ).action(async (args: readonly string[], flags: CommonOptions) =>
+    exit(await (await import('../commands/fleetctl.js')).runFleetctl(args, flags, context)),
   );
 }

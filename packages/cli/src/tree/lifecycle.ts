@@ -23,7 +23,7 @@ import {
 type Exit = (code: number) => void;
 
 export function addLifecycle(program: Command, context: Context, exit: Exit): void {
-  addUp(program, context);
+  addUpCommand(program, context);
   const down = program
     .command('down')
     .description('remove a cluster, its data and everything else it created')
@@ -86,7 +86,7 @@ export function addLifecycle(program: Command, context: Context, exit: Exit): vo
   );
 }
 
-function addUp(program: Command, context: Context): void {
+function addUpCommand(program: Command, context: Context): void {
   const up = program
     .command('up')
     .description(

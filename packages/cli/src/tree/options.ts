@@ -39,8 +39,8 @@ export function addConsent(command: Command): Command {
 }
 
 /** Accumulates the values of a repeatable option. */
-export function collect(value: string, before: readonly string[] = []): readonly string[] {
-  return [...before, value];
+export function collect(value: string, previous: readonly string[] = []): readonly string[] {
+  return [...previous, value];
 }
 
 /** Adds the store options of commands that boot a cluster. */

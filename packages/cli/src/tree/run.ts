@@ -16,7 +16,7 @@ export function addRun(
   program: Command,
   context: Context,
   exit: (code: number) => void,
-  corral: Corral,
+  runCli: Corral,
 ): void {
   addTalk(
     addStore(
@@ -74,9 +74,7 @@ Examples:
 Exits with the command's exit code, or with 11 if the command finishes before
 any fault is injected.`,
     )
-    .action(async (words: readonly string[], flags: RunFlags) =>
-      exit(
-        await (await import('../commands/run/run.js')).runCommand(words, flags, context, corral),
-      ),
+    .action(async (args: readonly string[], flags: RunFlags) =>
+      exit(await (await import('../commands/run/run.js')).runCommand(args, flags, context, runCli)),
     );
 }

@@ -13,7 +13,7 @@ import {
   portOption,
 } from './options.js';
 
-const details = `
+const helpText = `
 Corral starts a temporary etcd cluster and runs each test without a fault (the
 baseline run), then once per fault: a lost response, a refused or reordered
 request, an expired lease, a closed watch, a killed leader, an outage of all
@@ -115,8 +115,8 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
       ),
     ),
   )
-    .addHelpText('after', details)
-    .action(async (words: readonly string[], flags: TryFlags) =>
-      exit(await (await import('../commands/try/try.js')).runTry(words, flags, context)),
+    .addHelpText('after', helpText)
+    .action(async (args: readonly string[], flags: TryFlags) =>
+      exit(await (await import('../commands/try/try.js')).runTry(args, flags, context)),
     );
 }

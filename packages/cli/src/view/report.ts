@@ -21,31 +21,35 @@ export const settleMs = 5_000;
  * Names the leader after a fault on `lostNode`, and how long it took to observe. The leader may be
  * `lostNode` again, if it came back.
  */
-export function succession(status: ClusterStatus, begun: number, lost: string | undefined): string {
+export function succession(
+  status: ClusterStatus,
+  startedAt: number,
+  lostNode: string | undefined,
+): string {
   const leader = status.nodes.find((node) => node.name === status.leader);
   if (leader === undefined) return ' · no leader observed';
-  if (leader.name === lost) return ` · ${lost} is the leader`;
-  const ms = Math.round(performance.now() - begun);
+  if (leader.name === lostNode) return ` · ${lostNode} is the leader`;
+  const ms = Math.round(performance.now() - startedAt);
   return ` · ${leader.name} is the leader, term ${leader.raft?.term ?? 0}, observed after ${ms} ms`;
 }
 
 /** Returns the cluster's status together with its active faults and the current time. */
-export async function viewOf(cluster: Cluster, known?: ClusterStatus): Promise<StatusView> {
-  const [status, faults] = await Promise.all([known ?? cluster.status(), cluster.faults()]);
+export async function viewOf(cluster: Cluster, knownStatus?: ClusterStatus): Promise<StatusView> {
+  const [status, faults] = await Promise.all([knownStatus ?? cluster.status(), cluster.faults()]);
   return { status, faults, wallTime: systemClock.wallTime() };
 }
 
 export async function report(
   cluster: Cluster,
   status: ClusterStatus,
-  what: string,
+  description: string,
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags);
-  if (form !== 'table') return printObject(context, form, status);
+  const format = outputForm(flags);
+  if (format !== 'table') return printObject(context, format, status);
   const text = flags.quiet === true ? '' : renderStatus(await viewOf(cluster, status), context);
-  show(context, ` ${what}\n${text}`);
+  show(context, ` ${description}\n${text}`);
   if (flags.quiet !== true && !isSettled(status, undefined)) {
     const command: Remedy = `corral status --watch${nameFlag(cluster.name)}`;
     tell(context, `the cluster has not settled yet; to watch it: ${command}\n`);

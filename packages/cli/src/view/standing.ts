@@ -8,39 +8,39 @@ import { viewOf } from './report.js';
 export class Standing {
   readonly #signal: AbortSignal;
   /** The daemon's last update. Undefined while there is no subscription. */
-  #told: Pick<StatusView, 'status' | 'faults'> | undefined;
-  #isFollowing = false;
+  #latest: Pick<StatusView, 'status' | 'faults'> | undefined;
+  #isSubscribed = false;
 
   constructor(signal: AbortSignal) {
     this.#signal = signal;
   }
 
   async look(cluster: Cluster): Promise<StatusView> {
-    if (!this.#isFollowing) await this.#follow(cluster);
-    if (this.#told === undefined) return viewOf(cluster);
-    return { ...this.#told, wallTime: systemClock.wallTime() };
+    if (!this.#isSubscribed) await this.#subscribe(cluster);
+    if (this.#latest === undefined) return viewOf(cluster);
+    return { ...this.#latest, wallTime: systemClock.wallTime() };
   }
 
   /**
    * Resolves at the first update, or when none will come: a stopped cluster has no daemon, and a
    * daemon of an older version sends no updates.
    */
-  #follow(cluster: Cluster): Promise<void> {
-    this.#isFollowing = true;
+  #subscribe(cluster: Cluster): Promise<void> {
+    this.#isSubscribed = true;
     return new Promise((resolve) => {
       const read = async (): Promise<void> => {
-        for await (const news of cluster.watch({ signal: this.#signal })) {
-          if (news.kind !== 'status') continue;
-          this.#told = news;
+        for await (const update of cluster.watch({ signal: this.#signal })) {
+          if (update.kind !== 'status') continue;
+          this.#latest = update;
           resolve();
         }
       };
-      const over = (): void => {
-        this.#isFollowing = false;
-        this.#told = undefined;
+      const onStreamEnd = (): void => {
+        this.#isSubscribed = false;
+        this.#latest = undefined;
         resolve();
       };
-      read().then(over, over);
+      read().then(onStreamEnd, onStreamEnd);
     });
   }
 }

@@ -9,24 +9,26 @@ import type { Command } from 'commander';
  * An existing `--` is kept. Otherwise the program starts at the first argument that is neither an
  * option nor one of the command's earlier positionals.
  */
-export function delimitForeignWords(program: Command, words: readonly string[]): readonly string[] {
-  const command = program.commands.find((one) => one.name() === words[0]);
-  const last = command?.registeredArguments.at(-1);
-  if (command === undefined || last?.name() !== 'command') return words;
-  let places = command.registeredArguments.length - 1;
-  for (let i = 1; i < words.length; i += 1) {
-    const word = words[i] ?? '';
-    if (word === '--') return words;
-    if (word.startsWith('-') && word !== '-') {
-      if (takesNextWord(command, word)) i += 1;
-    } else if (places > 0) places -= 1;
-    else return [...words.slice(0, i), '--', ...words.slice(i)];
+export function delimitForeignWords(program: Command, args: readonly string[]): readonly string[] {
+  const command = program.commands.find((candidate) => candidate.name() === args[0]);
+  const lastArgument = command?.registeredArguments.at(-1);
+  if (command === undefined || lastArgument?.name() !== 'command') return args;
+  let remainingPositionals = command.registeredArguments.length - 1;
+  for (let i = 1; i < args.length; i += 1) {
+    const arg = args[i] ?? '';
+    if (arg === '--') return args;
+    if (arg.startsWith('-') && arg !== '-') {
+      if (takesNextArg(command, arg)) i += 1;
+    } else if (remainingPositionals > 0) remainingPositionals -= 1;
+    else return [...args.slice(0, i), '--', ...args.slice(i)];
   }
-  return words;
+  return args;
 }
 
 /** True for `-n NAME` and `--name NAME`. False for `-nNAME`, `--name=NAME` and boolean flags. */
-function takesNextWord(command: Command, word: string): boolean {
-  const option = command.options.find((one) => one.short === word || one.long === word);
+function takesNextArg(command: Command, arg: string): boolean {
+  const option = command.options.find(
+    (candidate) => candidate.short === arg || candidate.long === arg,
+  );
   return option?.required === true;
 }

@@ -7,7 +7,7 @@ import type { MeantCluster } from '@corral/cluster';
 import { lineOf } from './other-words.js';
 
 /** Maps each cluster command to the equivalent `corral node` subcommand. */
-const ofNodes: Readonly<Record<string, 'inspect' | 'rm' | 'start' | 'stop'>> = {
+const nodeSubcommands: Readonly<Record<string, 'inspect' | 'rm' | 'start' | 'stop'>> = {
   start: 'start',
   stop: 'stop',
   status: 'inspect',
@@ -18,36 +18,46 @@ const ofNodes: Readonly<Record<string, 'inspect' | 'rm' | 'start' | 'stop'>> = {
 export function withMeantCluster(
   error: ClusterError,
   command: string,
-  given: readonly string[],
+  args: readonly string[],
 ): ClusterError {
-  const { name, known = [], near = [], nodeOf = [] } = error.details as Partial<MeantCluster>;
+  const {
+    name,
+    known: knownClusters = [],
+    near: similarClusters = [],
+    nodeOf: clustersWithNode = [],
+  } = error.details as Partial<MeantCluster>;
   // Prefer the occurrence after `-n`, which is certainly the cluster name, even if other arguments
   // are identical.
-  const named = given.findIndex(
-    (word, i) => word === name && /^(-n|--name)$/.test(given[i - 1] ?? ''),
+  const nameOptionIndex = args.findIndex(
+    (arg, i) => arg === name && /^(-n|--name)$/.test(args[i - 1] ?? ''),
   );
-  const at = named === -1 ? given.findIndex((word) => word === name) : named;
-  const verb = ofNodes[command];
-  const isNode = nodeOf.length > 0 && verb !== undefined;
+  const nameIndex =
+    nameOptionIndex === -1 ? args.findIndex((arg) => arg === name) : nameOptionIndex;
+  const verb = nodeSubcommands[command];
+  const isNode = clustersWithNode.length > 0 && verb !== undefined;
   // Users paste remedies, so never suggest removing a cluster that they did not name.
-  const clusters = command === 'down' ? [] : [...nodeOf, ...near];
-  const meant = isNode
-    ? nodeOf.map((cluster): Remedy => `corral node ${verb} ${name ?? ''}${nameFlag(cluster)}`)
-    : clusters.map((cluster) => uncheckedRemedy(`corral ${lineOf(given.with(at, cluster))}`));
-  const remedies = at === -1 ? withName(command, given, known) : meant;
+  const clusters = command === 'down' ? [] : [...clustersWithNode, ...similarClusters];
+  const suggestions = isNode
+    ? clustersWithNode.map(
+        (cluster): Remedy => `corral node ${verb} ${name ?? ''}${nameFlag(cluster)}`,
+      )
+    : clusters.map((cluster) => uncheckedRemedy(`corral ${lineOf(args.with(nameIndex, cluster))}`));
+  const remedies = nameIndex === -1 ? suggestNameOption(command, args, knownClusters) : suggestions;
   return error.withRemedies([...remedies, ...error.remedies]);
 }
 
 /** Suggests `-n` for a command that names no cluster, when clusters exist but none is the default. */
-function withName(
+function suggestNameOption(
   command: string,
-  given: readonly string[],
-  known: readonly string[],
+  args: readonly string[],
+  knownClusters: readonly string[],
 ): readonly Remedy[] {
-  const words = command.split(' ');
-  if (command === 'down' || words.some((word, i) => word !== given[i])) return [];
-  const rest = given.slice(words.length);
-  return known
+  const commandPath = command.split(' ');
+  if (command === 'down' || commandPath.some((arg, i) => arg !== args[i])) return [];
+  const rest = args.slice(commandPath.length);
+  return knownClusters
     .slice(0, 3)
-    .map((cluster) => uncheckedRemedy(`corral ${lineOf([...words, '-n', cluster, ...rest])}`));
+    .map((cluster) =>
+      uncheckedRemedy(`corral ${lineOf([...commandPath, '-n', cluster, ...rest])}`),
+    );
 }

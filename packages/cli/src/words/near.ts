@@ -5,32 +5,35 @@ import type { Context } from '../context/context.js';
 import { commandHere, lineOf, optionHere } from './other-words.js';
 import { commandNamed } from './typed-words.js';
 
-const foundMax = 3;
+const suggestionsMax = 3;
 
 /**
  * Returns up to three candidates that start with `input`, shortest first. If there are none,
  * returns those within a few typos, closest first. Leading dashes are ignored.
  */
-export function near(word: string, known: readonly string[]): readonly string[] {
-  const wrong = bare(word);
-  const begun = known.filter((one) => wrong !== '' && bare(one).startsWith(wrong));
-  if (begun.length > 0) return begun.sort((a, b) => a.length - b.length).slice(0, foundMax);
+export function near(input: string, candidates: readonly string[]): readonly string[] {
+  const typed = stripDashes(input);
+  const prefixMatches = candidates.filter(
+    (candidate) => typed !== '' && stripDashes(candidate).startsWith(typed),
+  );
+  if (prefixMatches.length > 0)
+    return prefixMatches.sort((a, b) => a.length - b.length).slice(0, suggestionsMax);
   // Allow fewer typos in short words. The filter below also assumes that the first letter is rarely
   // mistyped.
-  const limit = Math.max(1, Math.floor(wrong.length / 3));
-  return known
-    .filter((one) => wrong.slice(0, 2).includes(bare(one).slice(0, 1)))
-    .map((one) => ({ one, far: farness(wrong, bare(one)) }))
-    .filter(({ far }) => far <= limit)
+  const limit = Math.max(1, Math.floor(typed.length / 3));
+  return candidates
+    .filter((candidate) => typed.slice(0, 2).includes(stripDashes(candidate).slice(0, 1)))
+    .map((candidate) => ({ one: candidate, far: typoDistance(typed, stripDashes(candidate)) }))
+    .filter(({ far: distance }) => distance <= limit)
     .sort((a, b) => a.far - b.far)
-    .slice(0, foundMax)
-    .map(({ one }) => one);
+    .slice(0, suggestionsMax)
+    .map(({ one: candidate }) => candidate);
 }
 
 /** Returns a hint such as "Did you mean start or stop?", or undefined if nothing is similar. */
-export function didYouMean(word: string, known: readonly string[]): string | undefined {
-  const found = near(word, known);
-  return found.length === 0 ? undefined : `Did you mean ${found.join(' or ')}?`;
+export function didYouMean(input: string, candidates: readonly string[]): string | undefined {
+  const matches = near(input, candidates);
+  return matches.length === 0 ? undefined : `Did you mean ${matches.join(' or ')}?`;
 }
 
 /**
@@ -39,68 +42,70 @@ export function didYouMean(word: string, known: readonly string[]): string | und
  * arguments, as in `fault kill leader`.
  */
 export async function withSuggestion(
-  complaint: string,
+  message: string,
   command: Command,
-  words: readonly string[],
+  args: readonly string[],
   context: Context,
 ): Promise<string> {
   // `corral ls /key` was probably meant as `etcdctl ls`, which lists keys.
-  if (/^too many arguments for 'ls'/.test(complaint) && command.parent?.parent === null) {
-    const here = await commandHere(words, context);
-    return here === undefined ? complaint : `${complaint} ${here}`;
+  if (/^too many arguments for 'ls'/.test(message) && command.parent?.parent === null) {
+    const equivalent = await commandHere(args, context);
+    return equivalent === undefined ? message : `${message} ${equivalent}`;
   }
-  const [, kind, wrong = ''] = /^unknown (command|option) '([^'=]*)/.exec(complaint) ?? [];
-  if (kind === undefined) return complaint;
+  const [, kind, typed = ''] = /^unknown (command|option) '([^'=]*)/.exec(message) ?? [];
+  if (kind === undefined) return message;
   const hint =
     kind === 'option'
-      ? (optionHere(command.name(), wrong, words) ?? didYouMean(wrong, optionsOf(command)))
-      : await commandMeant(wrong, command, words, context);
-  return hint === undefined ? complaint : `${complaint}. ${hint}`;
+      ? (optionHere(command.name(), typed, args) ?? didYouMean(typed, longOptionNames(command)))
+      : await suggestCommand(typed, command, args, context);
+  return hint === undefined ? message : `${message}. ${hint}`;
 }
 
-async function commandMeant(
-  wrong: string,
+async function suggestCommand(
+  typed: string,
   command: Command,
-  words: readonly string[],
+  args: readonly string[],
   context: Context,
 ): Promise<string | undefined> {
   // `corral check` tests clusters. With a file name, the user probably meant `cloud-config check`.
-  if (command.name() === 'check' && /\.(ya?ml|txt)$/.test(wrong)) {
-    return `Did you mean: corral cloud-config ${lineOf(words)}`;
+  if (command.name() === 'check' && /\.(ya?ml|txt)$/.test(typed)) {
+    return `Did you mean: corral cloud-config ${lineOf(args)}`;
   }
-  const here = command.parent === null ? await commandHere(words, context) : undefined;
-  if (here !== undefined) return here;
-  const rest = words.slice(words.indexOf(wrong) + 1);
-  const whole = command.commands.flatMap((group) => {
-    const found = commandNamed(group, wrong);
-    return found === undefined || !isShown(found, group)
+  const equivalent = command.parent === null ? await commandHere(args, context) : undefined;
+  if (equivalent !== undefined) return equivalent;
+  const rest = args.slice(args.indexOf(typed) + 1);
+  const fullCommands = command.commands.flatMap((group) => {
+    const subcommand = commandNamed(group, typed);
+    return subcommand === undefined || !isVisible(subcommand, group)
       ? []
-      : [`corral ${lineOf([group.name(), found.name(), ...rest])}`];
+      : [`corral ${lineOf([group.name(), subcommand.name(), ...rest])}`];
   });
-  if (whole.length > 0) return `Did you mean: ${whole.join(', or: ')}`;
-  const names = command.commands.filter((one) => isShown(one, command)).map((one) => one.name());
-  return didYouMean(wrong, names);
+  if (fullCommands.length > 0) return `Did you mean: ${fullCommands.join(', or: ')}`;
+  const names = command.commands
+    .filter((subcommand) => isVisible(subcommand, command))
+    .map((subcommand) => subcommand.name());
+  return didYouMean(typed, names);
 }
 
 /** Hidden commands exist only to explain an error, and must not be suggested. */
-function isShown(command: Command, group: Command): boolean {
+function isVisible(command: Command, group: Command): boolean {
   return group.createHelp().visibleCommands(group).includes(command);
 }
 
-function optionsOf(command: Command): readonly string[] {
+function longOptionNames(command: Command): readonly string[] {
   return ['--help', ...command.options.flatMap(({ long }) => long ?? [])];
 }
 
-function bare(word: string): string {
-  return word.replace(/^--?/, '');
+function stripDashes(input: string): string {
+  return input.replace(/^--?/, '');
 }
 
 /**
  * For longer input, also compares with the candidate's prefix, because the input may be both
  * mistyped and abbreviated.
  */
-function farness(wrong: string, right: string): number {
-  const whole = editDistance(wrong, right);
-  if (wrong.length < 4) return whole;
-  return Math.min(whole, editDistance(wrong, right.slice(0, wrong.length)));
+function typoDistance(typed: string, candidate: string): number {
+  const fullDistance = editDistance(typed, candidate);
+  if (typed.length < 4) return fullDistance;
+  return Math.min(fullDistance, editDistance(typed, candidate.slice(0, typed.length)));
 }

@@ -7,7 +7,7 @@ import type { Context } from '../context/context.js';
  * The first matching row wins. A `*` stands for the remaining arguments, the first of which must
  * not be an option. A row without `*` ignores the remaining arguments.
  */
-const commands: readonly (readonly [other: string, here: string])[] = [
+const commandEquivalents: readonly (readonly [other: string, here: string])[] = [
   ['create', 'up'],
   ['boot', 'up'],
   ['launch', 'up'],
@@ -44,7 +44,7 @@ const commands: readonly (readonly [other: string, here: string])[] = [
 ];
 
 /** Equivalents that apply if the next argument is a cluster name. */
-const ofClusters: ReadonlyMap<string, string> = new Map([
+const clusterCommandEquivalents: ReadonlyMap<string, string> = new Map([
   ['delete', 'down *'],
   ['destroy', 'down *'],
   ['remove', 'down *'],
@@ -55,18 +55,18 @@ const ofClusters: ReadonlyMap<string, string> = new Map([
   ['inspect', 'status *'],
 ]);
 
-const ofEtcdctl =
+const etcdctlCommandPattern =
   /^(cluster-health$|(del|endpoint|get|member|mk|mkdir|put|role|set|update|user|watch) |ls \/)/;
 
 /** Keyed by "COMMAND OPTION". */
-const options: Readonly<Record<string, string>> = {
+const optionEquivalents: Readonly<Record<string, string>> = {
   'up --nodes': '--central or --workers',
   'up --servers': '--central',
   'up --agents': '--workers',
 };
 
 /** Options of other tools for behavior that Corral always has. */
-const needless: Readonly<Record<string, readonly string[]>> = {
+const redundantOptions: Readonly<Record<string, readonly string[]>> = {
   exec: ['-i', '-t', '-it', '-ti'],
   shell: ['-i', '-t', '-it', '-ti'],
   up: ['-d', '--detach', '--wait'],
@@ -74,73 +74,75 @@ const needless: Readonly<Record<string, readonly string[]>> = {
 
 /** Returns a hint for an unknown command, either "Did you mean up?" or a full command line. */
 export async function commandHere(
-  given: readonly string[],
+  rawArgs: readonly string[],
   context: Context,
 ): Promise<string | undefined> {
-  const { own, words } = withoutOwn(given);
-  const [verb = '', thing = ''] = words;
-  const done = ofClusters.get(verb);
-  if (done !== undefined && (await clusters(context)).includes(thing)) {
-    return `Did you mean: corral ${done.replaceAll('*', thing)}`;
+  const { own: corralOptions, words: args } = splitCorralOptions(rawArgs);
+  const [verb = '', operand = ''] = args;
+  const clusterCommand = clusterCommandEquivalents.get(verb);
+  if (clusterCommand !== undefined && (await listClusters(context)).includes(operand)) {
+    return `Did you mean: corral ${clusterCommand.replaceAll('*', operand)}`;
   }
-  const found = commands.find(([other]) => fits(other, words));
-  if (found === undefined) {
-    if (!ofEtcdctl.test(words.join(' '))) return undefined;
-    return `Did you mean: corral ${lineOf(['etcdctl', ...own, ...words])}`;
+  const row = commandEquivalents.find(([pattern]) => matchesPattern(pattern, args));
+  if (row === undefined) {
+    if (!etcdctlCommandPattern.test(args.join(' '))) return undefined;
+    return `Did you mean: corral ${lineOf(['etcdctl', ...corralOptions, ...args])}`;
   }
-  const [other, here] = found;
-  if (!other.endsWith(' *')) return `Did you mean ${here}?`;
-  const rest = [...words.slice(other.split(' ').length - 1), ...own];
-  return `Did you mean: corral ${here.replace('*', () => lineOf(rest))}`;
+  const [pattern, equivalent] = row;
+  if (!pattern.endsWith(' *')) return `Did you mean ${equivalent}?`;
+  const rest = [...args.slice(pattern.split(' ').length - 1), ...corralOptions];
+  return `Did you mean: corral ${equivalent.replace('*', () => lineOf(rest))}`;
 }
 
 /** Returns a hint for an option that `command` does not have. */
 export function optionHere(
   command: string,
   option: string,
-  words: readonly string[],
+  args: readonly string[],
 ): string | undefined {
-  const other = options[`${command} ${option}`];
-  if (other !== undefined) return `Did you mean ${other}?`;
-  const unwanted = needless[command] ?? [];
-  if (!unwanted.includes(option)) return undefined;
+  const equivalent = optionEquivalents[`${command} ${option}`];
+  if (equivalent !== undefined) return `Did you mean ${equivalent}?`;
+  const redundant = redundantOptions[command] ?? [];
+  if (!redundant.includes(option)) return undefined;
   // Arguments after `--` belong to another program, and must be kept.
-  const end = words.indexOf('--');
-  const kept = words.filter((word, i) => !unwanted.includes(word) || (end !== -1 && i > end));
-  return `Did you mean: corral ${lineOf(kept)}`;
+  const separatorIndex = args.indexOf('--');
+  const remaining = args.filter(
+    (arg, i) => !redundant.includes(arg) || (separatorIndex !== -1 && i > separatorIndex),
+  );
+  return `Did you mean: corral ${lineOf(remaining)}`;
 }
 
-export function lineOf(words: readonly string[]): string {
-  return words.map(shellQuote).join(' ');
+export function lineOf(args: readonly string[]): string {
+  return args.map(shellQuote).join(' ');
 }
 
 /**
  * Separates Corral's `-n` and `-o` options and their values, which may appear anywhere, from the
  * other arguments.
  */
-function withoutOwn(given: readonly string[]): {
+function splitCorralOptions(rawArgs: readonly string[]): {
   readonly own: readonly string[];
   readonly words: readonly string[];
 } {
-  const own: string[] = [];
-  const words: string[] = [];
+  const corralOptions: string[] = [];
+  const args: string[] = [];
   let isValue = false;
-  for (const word of given) {
-    const isOwn = isValue || /^(-[no]|--(name|output)(=|$))/.test(word);
-    isValue = !isValue && /^(-[no]|--(name|output))$/.test(word);
-    (isOwn ? own : words).push(word);
+  for (const arg of rawArgs) {
+    const isCorralOption = isValue || /^(-[no]|--(name|output)(=|$))/.test(arg);
+    isValue = !isValue && /^(-[no]|--(name|output))$/.test(arg);
+    (isCorralOption ? corralOptions : args).push(arg);
   }
-  return { own, words };
+  return { own: corralOptions, words: args };
 }
 
-function fits(other: string, words: readonly string[]): boolean {
-  const wanted = other.split(' ');
-  return wanted.every((word, i) =>
-    word === '*' ? /^[^-]/.test(words[i] ?? '') : words[i] === word,
+function matchesPattern(pattern: string, args: readonly string[]): boolean {
+  const patternParts = pattern.split(' ');
+  return patternParts.every((part, i) =>
+    part === '*' ? /^[^-]/.test(args[i] ?? '') : args[i] === part,
   );
 }
 
-async function clusters({ home }: Context): Promise<readonly string[]> {
+async function listClusters({ home }: Context): Promise<readonly string[]> {
   const { Cluster } = await import('@corral/cluster');
   try {
     return Cluster.list(home);

@@ -12,9 +12,9 @@ import { occupied, suite } from './support.js';
 import type { Report } from './support.js';
 
 const home = newHome(afterAll);
-const corral = (...words: readonly string[]): Promise<Ran> => asProcess(words, { home });
-const hasIpv6 = Object.values(networkInterfaces()).some((all) =>
-  all?.some(({ address }) => address === '::1'),
+const corral = (...args: readonly string[]): Promise<Ran> => asProcess(args, { home });
+const hasIpv6 = Object.values(networkInterfaces()).some((addresses) =>
+  addresses?.some(({ address }) => address === '::1'),
 );
 if (!hasIpv6) reportNotTested('--port at ::1 is not tested here: the host has no such address');
 const otherHost = hasIpv6 ? '[::1]' : '127.0.0.1';
@@ -28,8 +28,8 @@ describe('before a cluster boots', () => {
     [['run', '--env', 'ETCD'], 'expected NAME=TEMPLATE'],
     [['run', '--env', 'MY-ETCD={url}'], 'only letters, digits and _'],
     [['try', '--env', 'A={hostname}'], '{hostname} is not a placeholder'],
-  ])('rejects %j as a usage error', async (words, text) => {
-    const { code, stderr } = await inProcess([...words, '--', 'true'], { home });
+  ])('rejects %j as a usage error', async (args, text) => {
+    const { code, stderr } = await inProcess([...args, '--', 'true'], { home });
 
     expect([code, stderr]).toEqual([2, expect.stringContaining(text)]);
   });
@@ -38,16 +38,21 @@ describe('before a cluster boots', () => {
     ['run', '127.0.0.1'],
     ['try', hasIpv6 ? '::1' : '127.0.0.1'],
     ['up', '0.0.0.0'],
-  ])('makes %s reject a port in use on %s without connecting to it', async (word, host) => {
-    const held = await occupied(host);
-    const command = word === 'up' ? [] : ['--', 'echo', 'ran'];
-    const { code, stdout, stderr } = await corral(word, '--port', String(held.port), ...command);
+  ])('makes %s reject a port in use on %s without connecting to it', async (subcommand, host) => {
+    const listener = await occupied(host);
+    const command = subcommand === 'up' ? [] : ['--', 'echo', 'ran'];
+    const { code, stdout, stderr } = await corral(
+      subcommand,
+      '--port',
+      String(listener.port),
+      ...command,
+    );
 
     expect(stderr.replace(/\s+/g, ' ')).toMatch(
       /is in use by .* your own etcd, and test suites delete keys/,
     );
     expect(code).not.toBe(0);
-    expect([stdout, held.connections, Cluster.list(home)]).toEqual(['', 0, []]);
+    expect([stdout, listener.connections, Cluster.list(home)]).toEqual(['', 0, []]);
   });
 });
 
@@ -66,13 +71,20 @@ it('disconnects a single-address client when the leader is killed, and lets it r
     await until(() => put('http://${otherHost}:${port}', 'a'));
     process.exit(3);`,
   );
-  const own = [
+  const envArgs = [
     '--env',
     'OWN={"host":"{host}","port":{port},"all":"{urls}"}',
     '--env',
     'OWN_URL={url}',
   ];
-  const { code, stderr } = await corral('run', '--port', String(port), ...own, '--', ...command);
+  const { code, stderr } = await corral(
+    'run',
+    '--port',
+    String(port),
+    ...envArgs,
+    '--',
+    ...command,
+  );
 
   expect([code, stderr]).toEqual([3, expect.stringContaining(`--port ${port} --env 'OWN={"host"`)]);
 });
@@ -126,7 +138,7 @@ it('injects faults into requests to the single address with try', async () => {
 it('routes up --port around a paused member, also after stop and start', async () => {
   const port = await freePort();
   const url = `http://127.0.0.1:${port}`;
-  const name = async (): Promise<string> => {
+  const memberName = async (): Promise<string> => {
     const response = await fetch(`${url}/v2/stats/self`, { headers: { connection: 'close' } });
     return ((await response.json()) as { name: string }).name;
   };
@@ -136,24 +148,24 @@ it('routes up --port around a paused member, also after stop and start', async (
   const up = await corral('up', 'fixed', '--workers', '0', '--port', String(port));
   expect(up.stdout).toContain(`localhost:${port}`);
 
-  const first = await name();
+  const firstMember = await memberName();
   const cluster = Cluster.attach(home, 'fixed');
   await cluster.pause('leader');
-  expect(await name()).not.toBe(first);
+  expect(await memberName()).not.toBe(firstMember);
   await cluster.heal();
 
   await cluster.stop();
-  await expect(name()).rejects.toThrow();
+  await expect(memberName()).rejects.toThrow();
   await cluster.start();
-  expect(await name()).not.toBe('');
+  expect(await memberName()).not.toBe('');
   expect((await cluster.status()).ports).toEqual([port]);
 });
 
 describe('run --fault', () => {
-  const run = ['run', '--central', '1', '--fault', 'slow client:n1 --delay 1ms @0s', '--'];
+  const runArgs = ['run', '--central', '1', '--fault', 'slow client:n1 --delay 1ms @0s', '--'];
 
   it('warns early and again at the end if the tests never connect', async () => {
-    const { stderr } = await asProcess([...run, 'sleep', '600'], {
+    const { stderr } = await asProcess([...runArgs, 'sleep', '600'], {
       home,
       onOutput: (text, kill) => {
         if (text.includes('in the first 5 s')) kill('SIGTERM');
@@ -170,7 +182,7 @@ describe('run --fault', () => {
     ['the cluster URL', 'curl -sf "$CORRAL_URL/version"'],
     ['corral etcdctl', `${join(import.meta.dirname, '../../bin/corral')} etcdctl get a`],
   ])('does not warn when tests use %s', async (_, script) => {
-    const { stderr } = await corral(...run, 'sh', '-c', `${script} && exit 3`);
+    const { stderr } = await corral(...runArgs, 'sh', '-c', `${script} && exit 3`);
 
     expect(stderr).toContain('exited with 3');
     expect(stderr).not.toContain('no request reached');

@@ -10,17 +10,19 @@ it('rebinds a suspended port before the next run, but not when an outage ends', 
   const port = await freePort();
   const ports = await LocalPorts.take([port]);
   onTestFinished(() => ports.close());
-  const served: Listener[] = [];
-  ports.leadTo({ serve: (listener: Listener) => void served.push(listener) } as unknown as Witness);
+  const listeners: Listener[] = [];
+  ports.leadTo({
+    serve: (listener: Listener) => void listeners.push(listener),
+  } as unknown as Witness);
 
   ports.yield(port);
-  await served[0]!.reopen();
-  const suites = await Listener.open(localhostAddresses(port));
+  await listeners[0]!.reopen();
+  const suiteListener = await Listener.open(localhostAddresses(port));
   expect(await ports.isFree(port)).toBe(false);
-  suites.close();
+  suiteListener.close();
   await ports.reopen();
 
-  expect(served).toHaveLength(2);
+  expect(listeners).toHaveLength(2);
   await expect(Listener.open(localhostAddresses(port))).rejects.toThrow('EADDRINUSE');
 });
 
@@ -30,8 +32,8 @@ it('rejects {host} without a port, because the tests might reach another etcd', 
 
 it('does not recommend corral up for a port that is in use', async () => {
   const port = await freePort();
-  const other = await Listener.open(localhostAddresses(port));
-  onTestFinished(() => other.close());
+  const otherListener = await Listener.open(localhostAddresses(port));
+  onTestFinished(() => otherListener.close());
 
   await expect(LocalPorts.take([port])).rejects.toMatchObject({
     code: 'E_PORT_TAKEN',

@@ -8,20 +8,23 @@ import { newHome } from '../run.js';
 
 const home = newHome(afterAll);
 const text = 'name: one\ndata-dir: data\n';
-const both = { name: 'one', 'data-dir': 'data' };
+const bothSettings = { name: 'one', 'data-dir': 'data' };
 
 it.each([
-  ['UTF-16', Buffer.from(`\uFEFF${text}`, 'utf16le'), both],
-  ['CR line endings', text.replaceAll('\n', '\r'), both],
-  ['a second document', `${text}---\nname: two\n`, both],
+  ['UTF-16', Buffer.from(`\uFEFF${text}`, 'utf16le'), bothSettings],
+  ['CR line endings', text.replaceAll('\n', '\r'), bothSettings],
+  ['a second document', `${text}---\nname: two\n`, bothSettings],
   ['no content', '', {}],
   ['only a comment', '# defaults\n', {}],
   ['only a document marker', '---\n', {}],
-])('changes a setting in a file with %s', (_, content, kept) => {
+])('changes a setting in a file with %s', (_, content, expected) => {
   writeFileSync(join(home, 'etcd.yml'), content);
-  const [copy, changes] = [join(home, 'copy.yml'), { 'listen-client-urls': 'http://127.0.0.1:1' }];
+  const [copy, overrides] = [
+    join(home, 'copy.yml'),
+    { 'listen-client-urls': 'http://127.0.0.1:1' },
+  ];
 
-  settingsOf({ words: ['--config-file=etcd.yml'], variables: {}, cwd: home }).with(changes, copy);
+  settingsOf({ words: ['--config-file=etcd.yml'], variables: {}, cwd: home }).with(overrides, copy);
 
-  expect(parse(readFileSync(copy, 'utf8'))).toEqual({ ...kept, ...changes });
+  expect(parse(readFileSync(copy, 'utf8'))).toEqual({ ...expected, ...overrides });
 });

@@ -14,7 +14,7 @@ const hasEtcd = existsSync('/usr/bin/etcd');
 if (!hasEtcd)
   reportNotTested('the shim with --store etcd is not tested here: apt-get install etcd-server');
 
-const starting = `const start = (words, more = {}) => {
+const startHelperSource = `const start = (words, more = {}) => {
   const options = { cwd: mkdtempSync('${home}/server-'), env: { ...env, ...more }, detached: true, stdio: 'ignore' };
   const server = spawn('etcd', words, options);
   appendFileSync('${home}/pids', server.pid + '\\n');
@@ -23,23 +23,23 @@ const starting = `const start = (words, more = {}) => {
 };
 `;
 
-async function urls(count: number): Promise<readonly string[]> {
+async function freeUrls(count: number): Promise<readonly string[]> {
   const ports = await Promise.all(Array.from({ length: count }, freePort));
   return ports.map((port) => `http://127.0.0.1:${port}`);
 }
 
-function leftOver(): readonly number[] {
+function survivingPids(): readonly number[] {
   const pids = readFileSync(join(home, 'pids'), 'utf8').trim().split('\n').map(Number);
   return pids.filter((pid) => isAlive(pid));
 }
 
 it('proxies servers that are configured by flags, variables and a config file', async () => {
-  const all = await urls(6);
+  const allUrls = await freeUrls(6);
   const command = suite(
     home,
     'three',
-    `${starting}
-    const [a, b, c, ...peers] = ${JSON.stringify(all)};
+    `${startHelperSource}
+    const [a, b, c, ...peers] = ${JSON.stringify(allUrls)};
     const members = peers.map((url, i) => 'm' + i + '=' + url).join();
     const settings = (i, url) => Object.entries({
       name: 'm' + i, 'listen-client-urls': url, 'advertise-client-urls': url, 'initial-cluster': members,
@@ -71,17 +71,17 @@ it('proxies servers that are configured by flags, variables and a config file', 
 
   expect(stdout, stderr).not.toBe('');
   expect((JSON.parse(stdout) as Report).survived).toMatchObject(ids.map((id) => ({ id })));
-  expect(leftOver()).toEqual([]);
+  expect(survivingPids()).toEqual([]);
 });
 
 it.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])(
   "expires a lease on the suite's own %s server, but does not kill its leader",
   async (store) => {
-    const [url, peer] = await urls(2);
+    const [url, peer] = await freeUrls(2);
     const command = suite(
       home,
       `lease-${store}`,
-      `${starting}
+      `${startHelperSource}
       const url = '${url}';
       assert.equal(/Go Version: go\\d/.test(execFileSync('etcd', ['--version'], { env: { PATH: env.PATH } })), ${store === 'etcd'});
       start(['--listen-client-urls', url, '--advertise-client-urls', url, '--listen-peer-urls', '${peer}', '--heartbeat-interval=10', '--election-timeout=100']);
@@ -101,11 +101,11 @@ it.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])(
 );
 
 it("warns that run --fault misses the suite's own etcd, and stops that server", async () => {
-  const [url, peer] = await urls(2);
+  const [url, peer] = await freeUrls(2);
   const command = suite(
     home,
     'under-run',
-    `${starting}
+    `${startHelperSource}
     start(['--listen-client-urls=${url}', '--advertise-client-urls=${url}', '--listen-peer-urls=${peer}']);
     await until(() => put('${url}', 'a'));
     process.exit(3);`,
@@ -114,5 +114,5 @@ it("warns that run --fault misses the suite's own etcd, and stops that server", 
   const { code, stderr } = await asProcess(['run', ...options, '--', ...command], { home });
 
   expect([code, stderr]).toEqual([3, expect.stringContaining('started their own etcd')]);
-  expect(leftOver()).toEqual([]);
+  expect(survivingPids()).toEqual([]);
 });

@@ -12,7 +12,7 @@ const home = newHome(afterAll);
 const port = await freePort();
 const put = `curl -sf localhost:${port}/v3/kv/put -d '{"key":"YQ=="}'`;
 const shell = (script: string) => ({ invocation: { words: ['sh', '-c', script] } });
-let stage: OpenStage;
+let testEnvironment: OpenStage;
 
 beforeAll(async () => {
   const context: Context = {
@@ -27,18 +27,18 @@ beforeAll(async () => {
     onLeave: () => undefined,
   };
   const options = { kill: undefined, command: ['false'], context, only: [] };
-  const setting = await etcd.forSearch({ central: '1', port: [String(port)] }, options);
-  stage = await setting.openStage();
-  return () => stage.close();
+  const setup = await etcd.forSearch({ central: '1', port: [String(port)] }, options);
+  testEnvironment = await setup.openStage();
+  return () => testEnvironment.close();
 });
 
 it('runs an invocation instead of the default command', async () => {
   const [cwd, stdoutFile] = [join(home, 'below'), join(home, 'stdout')];
   mkdirSync(cwd);
-  const words = ['sh', '-c', 'echo "${PWD##*/} $A $B ${PATH%%:*}"; echo to stderr >&2'];
+  const argv = ['sh', '-c', 'echo "${PWD##*/} $A $B ${PATH%%:*}"; echo to stderr >&2'];
   const prepend = { B: 'alone', PATH: '/first' };
-  const { output } = await stage.run({
-    invocation: { words, cwd, env: { A: 'a' }, prepend, stdoutFile },
+  const { output } = await testEnvironment.run({
+    invocation: { words: argv, cwd, env: { A: 'a' }, prepend, stdoutFile },
   });
 
   expect(readFileSync(stdoutFile, 'utf8')).toBe('below a alone /first\n');
@@ -46,30 +46,32 @@ it('runs an invocation instead of the default command', async () => {
 });
 
 it('counts requests separately for each run', async () => {
-  const factsOf = async (script: string): Promise<readonly unknown[]> => {
-    const { usesDirect } = await stage.run(shell(script));
-    return [stage.requestsSoFar?.(), usesDirect];
+  const runAndCount = async (script: string): Promise<readonly unknown[]> => {
+    const { usesDirect } = await testEnvironment.run(shell(script));
+    return [testEnvironment.requestsSoFar?.(), usesDirect];
   };
 
-  expect(await factsOf('curl -s "$CORRAL_DIRECT_ENDPOINTS/version"')).toEqual([1, true]);
-  expect(await factsOf(`${put}; ${put}`)).toEqual([2, false]);
-  expect(await factsOf('true')).toEqual([0, false]);
+  expect(await runAndCount('curl -s "$CORRAL_DIRECT_ENDPOINTS/version"')).toEqual([1, true]);
+  expect(await runAndCount(`${put}; ${put}`)).toEqual([2, false]);
+  expect(await runAndCount('true')).toEqual([0, false]);
 });
 
 it('starts an outage only when a client connects, and ends it with the run', async () => {
-  const failure = { name: '', count: 1, kind: 'late-start' } as const;
-  expect(await stage.run({ ...shell('true'), failure })).not.toHaveProperty('outage');
+  const fault = { name: '', count: 1, kind: 'late-start' } as const;
+  expect(await testEnvironment.run({ ...shell('true'), failure: fault })).not.toHaveProperty(
+    'outage',
+  );
 
-  const met = await stage.run({ ...shell(put), failure });
-  expect(met.code).not.toBe(0);
-  expect(met.outage?.from).toBeGreaterThan(0);
-  expect((await stage.run(shell(put))).code).toBe(0);
+  const runWithOutage = await testEnvironment.run({ ...shell(put), failure: fault });
+  expect(runWithOutage.code).not.toBe(0);
+  expect(runWithOutage.outage?.from).toBeGreaterThan(0);
+  expect((await testEnvironment.run(shell(put))).code).toBe(0);
 });
 
 it('keeps its port when it replaces its cluster', async () => {
-  const add = `curl -sf localhost:${port}/v3/cluster/member/add -d '{"peerURLs":["http://127.0.0.1:${await freePort()}"],"isLearner":true}'`;
-  const before = await stage.run(shell(`echo $CORRAL_NAME; ${add}`));
-  const after = await stage.run(shell(`echo $CORRAL_NAME; ${put}`));
+  const addMember = `curl -sf localhost:${port}/v3/cluster/member/add -d '{"peerURLs":["http://127.0.0.1:${await freePort()}"],"isLearner":true}'`;
+  const before = await testEnvironment.run(shell(`echo $CORRAL_NAME; ${addMember}`));
+  const after = await testEnvironment.run(shell(`echo $CORRAL_NAME; ${put}`));
 
   expect([before.code, after.code]).toEqual([0, 0]);
   expect(after.output[0]?.text).not.toBe(before.output[0]?.text);

@@ -11,7 +11,7 @@ export type Report = {
   readonly survived: readonly object[];
 };
 
-const helpers = `import assert from 'node:assert/strict';
+const suitePrelude = `import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, writeFileSync } from 'node:fs';
@@ -36,20 +36,20 @@ const put = (url, key) => post(url, 'kv/put', { key: btoa(key) });
 `;
 
 /** Writes a script that consists of `suitePrelude` and `code`, and returns the command that runs it. */
-export function suite(directory: string, name: string, code: string): readonly string[] {
-  const file = join(directory, `${name}.mjs`);
-  writeFileSync(file, helpers + code);
+export function suite(dir: string, name: string, code: string): readonly string[] {
+  const file = join(dir, `${name}.mjs`);
+  writeFileSync(file, suitePrelude + code);
   return [process.execPath, file];
 }
 
 /** Listens on a free port until the test ends, and counts the connections. */
 export async function occupied(host: string): Promise<{ port: number; connections: number }> {
-  const held = { port: await freePort(), connections: 0 };
+  const listener = { port: await freePort(), connections: 0 };
   const server = createServer((socket) => {
-    held.connections += 1;
+    listener.connections += 1;
     socket.destroy();
   });
-  await once(server.listen({ host, port: held.port }), 'listening');
+  await once(server.listen({ host, port: listener.port }), 'listening');
   onTestFinished(() => void server.close());
-  return held;
+  return listener;
 }

@@ -5,15 +5,15 @@ import { folderBytes } from '../../src/context/disk.js';
 import { newHome } from '../run.js';
 
 it('excludes mount points from the disk usage', async () => {
-  const folder = newHome(onTestFinished);
+  const dir = newHome(onTestFinished);
   for (const name of ['own', 'mounted']) {
-    mkdirSync(join(folder, name));
-    writeFileSync(join(folder, name, 'file'), 'x'.repeat(100_000));
+    mkdirSync(join(dir, name));
+    writeFileSync(join(dir, name, 'file'), 'x'.repeat(100_000));
   }
 
-  const all = await folderBytes(folder);
-  const own = await folderBytes(folder, new Set([join(folder, 'mounted')]));
+  const total = await folderBytes(dir);
+  const withoutMount = await folderBytes(dir, new Set([join(dir, 'mounted')]));
 
-  expect([all, own]).toEqual([2 * own, expect.any(Number)]);
-  expect(own).toBeGreaterThan(0);
+  expect([total, withoutMount]).toEqual([2 * withoutMount, expect.any(Number)]);
+  expect(withoutMount).toBeGreaterThan(0);
 });

@@ -13,18 +13,18 @@ vi.setConfig({ testTimeout: 90_000, hookTimeout: 60_000 });
 
 if (!hasTerminals)
   console.log('skipped: testing closed terminals requires script(1) from util-linux');
-const hungUp = 129;
+const sighupExitCode = 129;
 
-const undo: (() => void)[] = [];
-const home = newHome((one) => undo.push(one));
+const cleanups: (() => void)[] = [];
+const home = newHome((cleanup) => cleanups.push(cleanup));
 /** A low request rate is enough, because these tests are not about the responses. */
-const check = ['check', 'run', '--time', '60s', '--rate', '20', '--faults'];
+const checkArgs = ['check', 'run', '--time', '60s', '--rate', '20', '--faults'];
 /** Commands that the test does not interrupt run in this process, which is faster. */
-const corral = (...words: readonly string[]): Promise<Ran> => inProcess(words, { home });
+const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home });
 
 afterAll(async () => {
   await corral('down', '--all');
-  for (const one of undo) one();
+  for (const cleanup of cleanups) cleanup();
 });
 
 describe('interrupting commands on a running cluster', () => {
@@ -35,13 +35,13 @@ describe('interrupting commands on a running cluster', () => {
 
   describe.skipIf(!hasTerminals)('closing the terminal', () => {
     it('stops check run cleanly and restarts the killed leader', async () => {
-      const words = [...check, 'kill', '--out', join(home, 'closed')];
-      const terminal = inTerminal(words, { home, onEnd: onTestFinished });
+      const args = [...checkArgs, 'kill', '--out', join(home, 'closed')];
+      const terminal = inTerminal(args, { home, onEnd: onTestFinished });
       await terminal.shows(/ kill +[1-9]/);
 
       terminal.close();
 
-      expect(await terminal.ended()).toBe(hungUp);
+      expect(await terminal.ended()).toBe(sighupExitCode);
       expect((await corral('status')).stdout).toMatch(/^HEALTHY/);
       const { stdout } = await corral('check', 'report', 'closed');
       expect(stdout).toMatch(/^PASS .*\n acknowledged writes lost +0 of [1-9]/);
@@ -54,13 +54,13 @@ describe('interrupting commands on a running cluster', () => {
       terminal.close();
       appendFileSync(join(home, 'clusters/default/nodes/n1/log/etcd2.service.log'), 'more\n');
 
-      expect(await terminal.ended()).toBe(hungUp);
+      expect(await terminal.ended()).toBe(sighupExitCode);
     });
   });
 
   it('aborts check run with exit code 141 when its progress pipe is closed', async () => {
-    const words = [...check, 'slow', '--out', join(home, 'unread')];
-    const line = `'${launcher}' ${words.join(' ')} 2>&1 | head -2; echo \${PIPESTATUS[0]}`;
+    const args = [...checkArgs, 'slow', '--out', join(home, 'unread')];
+    const line = `'${launcher}' ${args.join(' ')} 2>&1 | head -2; echo \${PIPESTATUS[0]}`;
 
     const { stdout } = await asProcess(['-c', line], { home, by: ['bash'] });
 
@@ -78,7 +78,7 @@ it.skipIf(!hasTerminals)('undoes up when its terminal is closed', async () => {
 
   terminal.close();
 
-  expect(await terminal.ended()).toBe(hungUp);
+  expect(await terminal.ended()).toBe(sighupExitCode);
   expect(existsSync(join(home, 'clusters', 'half'))).toBe(false);
 });
 
@@ -92,33 +92,33 @@ it('keeps the cluster if nothing reads the result of up', async () => {
 });
 
 describe('a second signal', () => {
-  type Fake = EventEmitter & { readonly exit: (code: number) => void };
+  type FakeProcess = EventEmitter & { readonly exit: (code: number) => void };
 
-  function endingsOf(ppid = 0): {
-    readonly fake: Fake;
+  function createHandler(ppid = 0): {
+    readonly fake: FakeProcess;
     readonly endings: Endings;
     left: () => boolean;
   } {
     const exit = vi.fn();
     const stream = Object.assign(new EventEmitter(), { write: () => true });
     const streams = { stdin: stream, stdout: stream, stderr: stream };
-    const fake = Object.assign(new EventEmitter(), { ppid, exit, ...streams });
-    const endings = new Endings({
-      process: fake as unknown as NodeJS.Process,
+    const fakeProcess = Object.assign(new EventEmitter(), { ppid, exit, ...streams });
+    const handler = new Endings({
+      process: fakeProcess as unknown as NodeJS.Process,
       ignoresHangUp: false,
     });
-    return { fake, endings, left: () => exit.mock.calls.length > 0 };
+    return { fake: fakeProcess, endings: handler, left: () => exit.mock.calls.length > 0 };
   }
 
   it('exits immediately, unless it is a repeated SIGHUP', () => {
-    const { fake, endings, left } = endingsOf();
-    fake.emit('SIGHUP');
-    fake.emit('SIGHUP');
-    expect([endings.signal.aborted, left()]).toEqual([true, false]);
+    const { fake: fakeProcess, endings: handler, left: hasExited } = createHandler();
+    fakeProcess.emit('SIGHUP');
+    fakeProcess.emit('SIGHUP');
+    expect([handler.signal.aborted, hasExited()]).toEqual([true, false]);
 
-    fake.emit('SIGINT');
+    fakeProcess.emit('SIGINT');
 
-    expect(left()).toBe(true);
+    expect(hasExited()).toBe(true);
   });
 
   it('is ignored if it is the Ctrl-C that npm forwards', async () => {
@@ -126,13 +126,13 @@ describe('a second signal', () => {
     onTestFinished(() => void npm.kill('SIGKILL'));
     // /proc shows a process's command line only shortly after the process has started.
     await expect.poll(() => readFileSync(`/proc/${npm.pid}/cmdline`, 'utf8')).toMatch(/^npm /);
-    const { fake, left } = endingsOf(npm.pid);
-    fake.emit('SIGINT');
-    fake.emit('SIGINT');
-    expect(left()).toBe(false);
+    const { fake: fakeProcess, left: hasExited } = createHandler(npm.pid);
+    fakeProcess.emit('SIGINT');
+    fakeProcess.emit('SIGINT');
+    expect(hasExited()).toBe(false);
 
-    fake.emit('SIGINT');
+    fakeProcess.emit('SIGINT');
 
-    expect(left()).toBe(true);
+    expect(hasExited()).toBe(true);
   });
 });

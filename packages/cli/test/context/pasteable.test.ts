@@ -6,25 +6,25 @@ import type { Context } from '../../src/context/context.js';
 import { pasteable } from '../../src/context/context.js';
 import { newHome } from '../run.js';
 
-const linked = 'node_modules/.bin/corral';
+const binLink = 'node_modules/.bin/corral';
 
 it.each([
-  ['a clone', [linked, 'packages/cli/bin/corral'], {}, 'npx corral'],
-  ['a project that has installed it', [linked], {}, 'npx --no-install corral'],
+  ['a clone', [binLink, 'packages/cli/bin/corral'], {}, 'npx corral'],
+  ['a project that has installed it', [binLink], {}, 'npx --no-install corral'],
   ['any directory, from a git URL', [], {}, 'corral'],
   ['any directory, with -p', [], { npm_config_package: 'a b.tgz' }, "npx -p 'a b.tgz' corral"],
-])('suggests a safe command when started by npx in %s', (_, files, more, command) => {
+])('suggests a safe command when started by npx in %s', (_, files, npmVariables, command) => {
   const project = newHome(onTestFinished);
   for (const file of files) {
     mkdirSync(dirname(join(project, file)), { recursive: true });
     writeFileSync(join(project, file), '');
   }
   const environment = { npm_lifecycle_script: "'corral'", npm_config_local_prefix: project };
-  const context = { environment: { ...environment, ...more } } as unknown as Context;
+  const context = { environment: { ...environment, ...npmVariables } } as unknown as Context;
 
-  const said = pasteable(context, 'fix: corral ls');
+  const hint = pasteable(context, 'fix: corral ls');
 
-  expect(said).toBe(`fix: ${command} ls`);
+  expect(hint).toBe(`fix: ${command} ls`);
   // Error messages are rewritten twice, so the function must be idempotent.
-  expect(pasteable(context, said)).toBe(said);
+  expect(pasteable(context, hint)).toBe(hint);
 });

@@ -9,11 +9,11 @@ import { plainTerminal } from '../run.js';
 const name = 'nl\u001b[31m\r\u009b2J\u202e.service';
 const escaped = 'nl\\u001b[31m\\u000d\\u009b2J\\u202e.service';
 
-function screen(): { readonly context: Context; readonly text: () => string } {
+function createColorTerminal(): { readonly context: Context; readonly text: () => string } {
   let text = '';
-  const add = (more: string): void => void (text += more);
+  const append = (chunk: string): void => void (text += chunk);
   const terminal = { ...plainTerminal, colour: { stdout: true, stderr: true } };
-  const streams = { stdout: add, stderr: add };
+  const streams = { stdout: append, stderr: append };
   return {
     context: { streams, terminal, environment: {} } as unknown as Context,
     text: () => text,
@@ -22,18 +22,18 @@ function screen(): { readonly context: Context; readonly text: () => string } {
 
 it.each([show, tell])(
   'escapes control codes in names, but keeps newlines, tabs and colors',
-  (say) => {
-    const { context, text } = screen();
+  (print) => {
+    const { context, text } = createColorTerminal();
     const { red, dim } = colours(context, 'stdout');
 
-    say(context, `n1\t${red(name)}\n${dim(`  ${name}`)}\n`);
+    print(context, `n1\t${red(name)}\n${dim(`  ${name}`)}\n`);
 
     expect(text()).toBe(`n1\t\u001b[31m${escaped}\u001b[39m\n\u001b[2m  ${escaped}\u001b[22m\n`);
   },
 );
 
 it('escapes control codes in errors, and strips colors from log lines', async () => {
-  const { context, text } = screen();
+  const { context, text } = createColorTerminal();
   const details = {
     log: ['\u001b[1;32mready\u001b[0m \u001b]0;title\u0007'],
     findings: [{ line: 1, column: 1 }],

@@ -2,30 +2,30 @@
 import { describe, expect, it } from 'vitest';
 import { describeTerminal, isCi, toAscii } from '../../src/context/terminal.js';
 
-const screen = { stdoutIsTty: true, stderrIsTty: true, columns: 120 };
+const tty = { stdoutIsTty: true, stderrIsTty: true, columns: 120 };
 const pipe = { stdoutIsTty: false, stderrIsTty: false, columns: undefined };
 
 describe('color', () => {
   it.each([
-    [{}, screen, true],
+    [{}, tty, true],
     [{}, pipe, false],
-    [{ NO_COLOR: '1' }, screen, false],
-    [{ NO_COLOR: '' }, screen, true],
-    [{ TERM: 'dumb' }, screen, false],
-    [{ CI: 'true' }, screen, false],
+    [{ NO_COLOR: '1' }, tty, false],
+    [{ NO_COLOR: '' }, tty, true],
+    [{ TERM: 'dumb' }, tty, false],
+    [{ CI: 'true' }, tty, false],
     [{ FORCE_COLOR: '1' }, pipe, true],
     [{ FORCE_COLOR: '1', NO_COLOR: '1', CI: '1' }, pipe, true],
-    [{ FORCE_COLOR: '0' }, screen, false],
-  ])('is detected for the environment %j', (environment, streams, wanted) => {
-    const { colour } = describeTerminal(environment, streams);
+    [{ FORCE_COLOR: '0' }, tty, false],
+  ])('is detected for the environment %j', (environment, streams, expected) => {
+    const { colour: color } = describeTerminal(environment, streams);
 
-    expect(colour).toEqual({ stdout: wanted, stderr: wanted });
+    expect(color).toEqual({ stdout: expected, stderr: expected });
   });
 
   it('is decided per stream, so a piped stdout has none', () => {
-    const { colour, live } = describeTerminal({}, { ...screen, stdoutIsTty: false });
+    const { colour: color, live } = describeTerminal({}, { ...tty, stdoutIsTty: false });
 
-    expect(colour).toEqual({ stdout: false, stderr: true });
+    expect(color).toEqual({ stdout: false, stderr: true });
     expect(live).toBe(true);
   });
 });
@@ -35,14 +35,14 @@ it.each([
   [{ LC_ALL: 'C', LANG: 'en_US.UTF-8' }, false],
   [{ LC_CTYPE: 'C.utf8', LANG: 'C' }, true],
   [{}, false],
-])('detects Unicode support from the locale %j', (environment, wanted) => {
-  expect(describeTerminal(environment, screen).unicode).toBe(wanted);
+])('detects Unicode support from the locale %j', (environment, expected) => {
+  expect(describeTerminal(environment, tty).unicode).toBe(expected);
 });
 
 it('redraws lines only on an interactive terminal outside CI', () => {
-  expect(describeTerminal({}, screen)).toMatchObject({ live: true, screen: true, width: 120 });
-  expect(describeTerminal({ CI: '1' }, screen).live).toBe(false);
-  expect(describeTerminal({ TERM: 'dumb' }, screen).live).toBe(false);
+  expect(describeTerminal({}, tty)).toMatchObject({ live: true, screen: true, width: 120 });
+  expect(describeTerminal({ CI: '1' }, tty).live).toBe(false);
+  expect(describeTerminal({ TERM: 'dumb' }, tty).live).toBe(false);
   expect(describeTerminal({}, pipe)).toMatchObject({ live: false, screen: false, width: 80 });
 });
 

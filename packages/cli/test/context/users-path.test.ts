@@ -2,18 +2,18 @@
 import { expect, it } from 'vitest';
 import { withUsersPath } from '../../src/context/users-path.js';
 
-const own = '/home/me/bin:/usr/bin:/bin';
-const ofNpm = [
+const userPath = '/home/me/bin:/usr/bin:/bin';
+const npmDirs = [
   '/home/me/.npm/_npx/8ee7a2d8ee1ab4ba/node_modules/.bin',
   '/home/me/app/node_modules/.bin',
   '/node_modules/.bin',
   '/usr/lib/node_modules/npm/node_modules/@npmcli/run-script/lib/node-gyp-bin',
 ];
-const PATH = [...ofNpm, own].join(':');
+const PATH = [...npmDirs, userPath].join(':');
 
 it('removes the directories that npm prepends to PATH', () => {
   const environment = { PATH, npm_config_user_agent: 'npm/11.0.0', HOME: '/home/me' };
-  expect(withUsersPath(environment)).toEqual({ ...environment, PATH: own });
+  expect(withUsersPath(environment)).toEqual({ ...environment, PATH: userPath });
 });
 
 it('leaves PATH unchanged outside npm', () => {

@@ -1,7 +1,7 @@
 // Test cases for the remedies that errors and hints suggest for container nodes.
 import { listCases } from './known.js';
 
-const worker = [
+const workerConfig = [
   '#cloud-config',
   'coreos:',
   '  etcd2:',
@@ -9,7 +9,7 @@ const worker = [
   '    listen-client-urls: http://0.0.0.0:2379',
   '',
 ].join('\\n');
-const otherSsh = [
+const movedSshUnit = [
   '  units:',
   '    - name: sshd.socket',
   '      content: |',
@@ -17,26 +17,26 @@ const otherSsh = [
   '        ListenStream=2222',
   '',
 ].join('\\n');
-const write = (text: string): string => `printf '${text}' > $CORRAL_HOME/worker.yaml`;
+const writeWorkerConfig = (text: string): string => `printf '${text}' > $CORRAL_HOME/worker.yaml`;
 
 export const boot =
-  `${write(worker)} && ` +
+  `${writeWorkerConfig(workerConfig)} && ` +
   'corral up box --runtime docker --central 1 --workers 1 --cloud-config worker=$CORRAL_HOME/worker.yaml';
 
 /** The cluster `box` has one central node and one worker. Each case restores that state. */
 export function containerCases() {
-  const ready = 'corral wait --for ready --timeout 30s -n box';
+  const waitReady = 'corral wait --for ready --timeout 30s -n box';
   const slow = 'corral fault slow n1:w1 --delay 5ms -n box';
   const heal = 'corral fault heal --all -n box';
-  const lost = (node: string): string => `docker rm -fv $(${idOf(node)})`;
+  const removeContainer = (node: string): string => `docker rm -fv $(${containerIdCommand(node)})`;
   return listCases([
     { advice: 'corral logs *', raise: 'corral node inspect n1 -n box', shows: /./ },
     { advice: 'corral image ls', raise: 'corral image rm none', shows: /^node /m },
     { advice: 'corral image ls', raise: 'corral upgrade --to none -n box', shows: /^node /m },
     { advice: 'corral image ls', raise: 'corral image rm', shows: /^node /m },
     ...(['unset DOCKER_HOST', 'export DOCKER_HOST=unix:///var/run/docker.sock'] as const).map(
-      (advice) => ({
-        advice,
+      (remedy) => ({
+        advice: remedy,
         shell: 'export DOCKER_HOST=ssh://elsewhere',
         raise: 'corral image ls',
       }),
@@ -61,31 +61,33 @@ export function containerCases() {
       raise: 'corral fault reset n1:w1 -n box',
       unless: 'this kernel can reset connections',
       shows: /n1 -x- w1/,
-      after: [ready],
+      after: [waitReady],
     },
     {
       advice: 'ss -ltn*',
-      state: [`port=$(${urlOf('w1')}); corral node stop w1 -n box; ${hold}`],
+      state: [
+        `port=$(${publishedPortCommand('w1')}); corral node stop w1 -n box; ${holdPortScript}`,
+      ],
       raise: 'corral node start w1 -n box',
       shows: /node/,
       after: ['kill $(cat $CORRAL_HOME/holder)', 'corral node start w1 -n box'],
     },
     {
       advice: 'corral node add*',
-      state: [lost('w1')],
+      state: [removeContainer('w1')],
       raise: 'corral node start w1 -n box',
-      then: ready,
+      then: waitReady,
     },
     {
       advice: 'corral up *',
       line: 'corral up * --recreate',
-      state: [lost('n1')],
+      state: [removeContainer('n1')],
       raise: 'corral node start n1 -n box',
-      then: ready,
+      then: waitReady,
     },
     {
       advice: 'corral down *',
-      state: [broken],
+      state: [createOrphans],
       raise: 'corral status torn',
       then: 'corral down torn --if-exists && test -z "$(docker ps -aq --filter label=io.corral.cluster=torn)"',
     },
@@ -93,15 +95,15 @@ export function containerCases() {
       advice: 'docker logs *',
       state: [
         'corral stop box',
-        `mkdir -p ${discoveryCode} && echo 'throw new Error("broken")' > ${discoveryCode}/discovery-service.mjs`,
+        `mkdir -p ${discoveryDevDir} && echo 'throw new Error("broken")' > ${discoveryDevDir}/discovery-service.mjs`,
       ],
       raise: 'corral start box',
       shows: /broken/,
-      after: [`rm ${discoveryCode}/discovery-service.mjs`, 'corral start box'],
+      after: [`rm ${discoveryDevDir}/discovery-service.mjs`, 'corral start box'],
     },
     {
       advice: 'docker logs *',
-      state: [`printf '${endsAtOnce}' > $CORRAL_HOME/off.yaml`],
+      state: [`printf '${poweroffConfig}' > $CORRAL_HOME/off.yaml`],
       raise:
         'corral up off --runtime docker --central 1 --workers 0 --cloud-config central=$CORRAL_HOME/off.yaml',
       shows: /./,
@@ -110,20 +112,20 @@ export function containerCases() {
     {
       advice: 'corral up *',
       line: 'corral up * --recreate',
-      state: [write(worker.replace('2379', '4001'))],
+      state: [writeWorkerConfig(workerConfig.replace('2379', '4001'))],
       raise: 'corral up box --runtime docker',
       then: 'corral exec w1 -n box -- curl -s localhost:4001/version',
       after: [
-        write(worker),
+        writeWorkerConfig(workerConfig),
         'corral up box --recreate --runtime docker --central 1 --workers 1 --cloud-config worker=$CORRAL_HOME/worker.yaml',
       ],
     },
     {
       advice: 'corral shell *',
-      state: [write(worker + otherSsh), 'corral node restart w1 -n box'],
+      state: [writeWorkerConfig(workerConfig + movedSshUnit), 'corral node restart w1 -n box'],
       raise: 'corral ssh w1 -n box true',
       shows: /^$/,
-      after: [write(worker), 'corral node restart w1 -n box'],
+      after: [writeWorkerConfig(workerConfig), 'corral node restart w1 -n box'],
     },
     {
       advice: 'corral gc',
@@ -137,14 +139,14 @@ export function containerCases() {
   ]);
 }
 
-const hold = [
+const holdPortScript = [
   'node -e \'require("net").createServer().listen(process.argv[1], "127.0.0.1", () => console.log(process.pid))\'',
   '$port > $CORRAL_HOME/holder 2>&1 & until [ -s $CORRAL_HOME/holder ]; do sleep 0.05; done',
 ].join(' ');
 
-const discoveryCode = '$CORRAL_HOME/clusters/box/discovery/dev';
+const discoveryDevDir = '$CORRAL_HOME/clusters/box/discovery/dev';
 
-const endsAtOnce = [
+const poweroffConfig = [
   '#cloud-config',
   'coreos:',
   '  etcd2:',
@@ -160,16 +162,16 @@ const endsAtOnce = [
 ].join('\\n');
 
 /** Creates a network and a container whose labels name a cluster, but contain no plan. */
-const broken = [
+const createOrphans = [
   'labels="--label io.corral.cluster=torn --label io.corral.home=$CORRAL_HOME"',
   'docker network create $labels torn-$$',
   'docker create $labels --label io.corral.node=n1 --network torn-$$ corral/node',
 ].join(' && ');
 
-function idOf(node: string): string {
+function containerIdCommand(node: string): string {
   return `corral node inspect ${node} -n box -o json | grep -o '"container":"[^"]*"' | cut -d'"' -f4`;
 }
 
-function urlOf(node: string): string {
+function publishedPortCommand(node: string): string {
   return `corral node inspect ${node} -n box -o json | grep -o 'http://127.0.0.1:[0-9]*' | cut -d: -f3`;
 }

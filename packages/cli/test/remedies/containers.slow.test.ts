@@ -7,35 +7,35 @@ import { give, tryRemedy } from './try-remedy.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
-const isHere = await hasEngine();
+const hasContainers = await hasEngine();
 
-const scene = { home: newHome(afterAll) };
+const testEnv = { home: newHome(afterAll) };
 
 beforeAll(async () => {
-  if (!isHere) return;
-  const { code, stderr } = await give(boot, scene);
+  if (!hasContainers) return;
+  const { code, stderr } = await give(boot, testEnv);
   expect(code, stderr).toBe(0);
 });
 
 afterAll(async () => {
-  if (isHere) await give('corral down --all', scene);
+  if (hasContainers) await give('corral down --all', testEnv);
 });
 
-describe.runIf(isHere)('remedies for container nodes', () => {
-  it.each(containerCases())('runs "$remedy", as suggested by "$trigger"', (one) =>
-    tryRemedy(one, scene),
+describe.runIf(hasContainers)('remedies for container nodes', () => {
+  it.each(containerCases())('runs "$remedy", as suggested by "$trigger"', (testCase) =>
+    tryRemedy(testCase, testEnv),
   );
 
   it("does not touch an unrelated container that has a node's name", async () => {
-    const names = 'docker ps --format {{.Names}} --filter label=io.corral.home=$CORRAL_HOME';
-    const { stdout } = await give(`${names} | grep -- -w1`, scene);
+    const listNames = 'docker ps --format {{.Names}} --filter label=io.corral.home=$CORRAL_HOME';
+    const { stdout } = await give(`${listNames} | grep -- -w1`, testEnv);
     const name = stdout.trim().replace(/w1$/, 'w2');
-    const made = await give(`docker create --name ${name} corral/node`, scene);
-    const added = await give('corral node add -n box', scene);
-    const nodes = await give('corral node ls -n box -o name', scene);
-    const removed = await give(`docker rm ${name}`, scene);
+    const created = await give(`docker create --name ${name} corral/node`, testEnv);
+    const added = await give('corral node add -n box', testEnv);
+    const nodes = await give('corral node ls -n box -o name', testEnv);
+    const removed = await give(`docker rm ${name}`, testEnv);
 
-    expect([made.code, added.code, removed.code]).toEqual([0, 1, 0]);
+    expect([created.code, added.code, removed.code]).toEqual([0, 1, 0]);
     expect(added.stderr).toContain(name);
     expect(nodes.stdout).toBe('n1\nw1\n');
   });

@@ -6,9 +6,9 @@ import type { CommandTemplate } from '@corral/kit';
  * `Tested` collects the remedies of a list of cases, so that the compiler can compare them with the
  * table of all remedies.
  */
-export type Case<Tried extends CommandTemplate = CommandTemplate> = {
+export type Case<Tested extends CommandTemplate = CommandTemplate> = {
   /** The suggested command as it appears in the table, such as `corral node start *`. */
-  readonly advice: Tried;
+  readonly advice: Tested;
   /** A more specific template for the printed command, if `remedy` also matches another line. */
   readonly line?: string;
   /** Command lines that create the state. */
@@ -41,24 +41,24 @@ export type Case<Tried extends CommandTemplate = CommandTemplate> = {
   /** A command line that must succeed after the remedy. Defaults to `trigger`. */
   readonly then?: string;
   /** Other commands that the same output suggests. They fix nothing, and run first. */
-  readonly beside?: readonly Pick<Case<Tried>, 'advice' | 'shows'>[];
+  readonly beside?: readonly Pick<Case<Tested>, 'advice' | 'shows'>[];
   /** Other cases in the same state that fix nothing. They run first. */
-  readonly before?: readonly Case<Tried>[];
+  readonly before?: readonly Case<Tested>[];
   /** Other commands whose error or hint must suggest the same command line in this state. */
   readonly same?: readonly Pick<Case, 'raise' | 'by'>[];
   readonly after?: readonly string[];
 };
 
 /** Returns `cases` unchanged, but preserves the literal types of their remedies. */
-export function listCases<Tried extends CommandTemplate>(
-  cases: readonly Case<Tried>[],
-): readonly Case<Tried>[] {
+export function listCases<Tested extends CommandTemplate>(
+  cases: readonly Case<Tested>[],
+): readonly Case<Tested>[] {
   return cases;
 }
 
 /** Converts a command template to a regular expression in which `*` and `%` match any text, even an empty one. */
-export function patternOf(advice: string): string {
-  return advice
+export function patternOf(template: string): string {
+  return template
     .split(/[*%]/)
     .map((text) => text.replace(/[.+?^${}()|[\]\\]/g, '\\$&').replace(/^ /, ' ?'))
     .join('[^\\n]*?');

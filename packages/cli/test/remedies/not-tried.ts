@@ -4,53 +4,53 @@ import type { CommandTemplate } from '@corral/kit';
 import type { containerCases } from './container-cases.js';
 import type { processCases } from './process-cases.js';
 
-type Tried = ReturnType<typeof containerCases | typeof processCases>[number]['advice'];
+type Tested = ReturnType<typeof containerCases | typeof processCases>[number]['advice'];
 
-const machine = 'they change the host or the installation under test';
-const images = 'they contact a registry, or rebuild images that other tests use';
-const archive = 'an image archive is as large as an operating system';
-const full = 'the disk, ports or networks of the host would have to be exhausted';
-const between = 'something would have to break between two steps of one command';
-const elsewhere = 'other tests cover them or their parts';
+const changesHost = 'they change the host or the installation under test';
+const rebuildsImages = 'they contact a registry, or rebuild images that other tests use';
+const needsLargeArchive = 'an image archive is as large as an operating system';
+const needsExhaustion = 'the disk, ports or networks of the host would have to be exhausted';
+const needsRace = 'something would have to break between two steps of one command';
+const testedElsewhere = 'other tests cover them or their parts';
 
-export const notTried: Readonly<Record<Exclude<CommandTemplate, Tried>, string>> = {
-  'corral run *': elsewhere,
-  'corral try *': elsewhere,
-  'cd * && npm ci*': machine,
-  'cd * && npm run package': machine,
-  'npm ci*': machine,
-  'npm run build': machine,
-  'npm run package*': machine,
-  'sudo apt-get install *': machine,
-  'sudo corral image build': machine,
-  'sudo modprobe sch_netem': machine,
-  'sudo sysctl -w *=*': machine,
-  'sudo usermod -aG docker *': machine,
-  'PATH=/PATH/TO/ETCD:$PATH corral up*': machine,
-  'corral image build*': images,
-  'docker info': images,
-  'corral image load FILE.tar': archive,
-  'docker save -o FILE.tar corral/node:latest': archive,
-  'CORRAL_HOME=ELSEWHERE corral up*': full,
-  'corral image rm --all': full,
-  'df -h*': full,
-  'docker network ls': full,
-  'docker system df': full,
-  'corral etcdctl% member *': between,
-  'corral node stop *': between,
-  'corral wait --for leader%': between,
-  'docker ps -a --filter label=*=*': between,
-  'ETCDCTL_API=2 corral etcdctl% *': elsewhere,
-  'ETCDCTL_API=2 etcdctl rm --recursive *': elsewhere,
-  'ETCDCTL_API=3 etcdctl del --prefix *': elsewhere,
-  'chmod +x *': elsewhere,
-  'corral check run --endpoints *': elsewhere,
-  'corral down; corral gc': elsewhere,
-  'cp -r* .': elsewhere,
-  'docker version': elsewhere,
-  'eval "$(corral env%)" && docker ps': elsewhere,
-  'eval "$(corral env%)"': elsewhere,
-  "sed -i 's/\\r$//' *": elsewhere,
+export const notTried: Readonly<Record<Exclude<CommandTemplate, Tested>, string>> = {
+  'corral run *': testedElsewhere,
+  'corral try *': testedElsewhere,
+  'cd * && npm ci*': changesHost,
+  'cd * && npm run package': changesHost,
+  'npm ci*': changesHost,
+  'npm run build': changesHost,
+  'npm run package*': changesHost,
+  'sudo apt-get install *': changesHost,
+  'sudo corral image build': changesHost,
+  'sudo modprobe sch_netem': changesHost,
+  'sudo sysctl -w *=*': changesHost,
+  'sudo usermod -aG docker *': changesHost,
+  'PATH=/PATH/TO/ETCD:$PATH corral up*': changesHost,
+  'corral image build*': rebuildsImages,
+  'docker info': rebuildsImages,
+  'corral image load FILE.tar': needsLargeArchive,
+  'docker save -o FILE.tar corral/node:latest': needsLargeArchive,
+  'CORRAL_HOME=ELSEWHERE corral up*': needsExhaustion,
+  'corral image rm --all': needsExhaustion,
+  'df -h*': needsExhaustion,
+  'docker network ls': needsExhaustion,
+  'docker system df': needsExhaustion,
+  'corral etcdctl% member *': needsRace,
+  'corral node stop *': needsRace,
+  'corral wait --for leader%': needsRace,
+  'docker ps -a --filter label=*=*': needsRace,
+  'ETCDCTL_API=2 corral etcdctl% *': testedElsewhere,
+  'ETCDCTL_API=2 etcdctl rm --recursive *': testedElsewhere,
+  'ETCDCTL_API=3 etcdctl del --prefix *': testedElsewhere,
+  'chmod +x *': testedElsewhere,
+  'corral check run --endpoints *': testedElsewhere,
+  'corral down; corral gc': testedElsewhere,
+  'cp -r* .': testedElsewhere,
+  'docker version': testedElsewhere,
+  'eval "$(corral env%)" && docker ps': testedElsewhere,
+  'eval "$(corral env%)"': testedElsewhere,
+  "sed -i 's/\\r$//' *": testedElsewhere,
   'corral upgrade*': 'an upgrade would have to be interrupted, or use an image that does not boot',
   'corral stop* && corral start*': 'another version of Corral would have to start the cluster',
   'corral open': 'the dashboard suggests it in a browser',

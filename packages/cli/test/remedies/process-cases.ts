@@ -1,7 +1,7 @@
 // Test cases for the remedies that errors and hints suggest for process nodes.
 import { listCases } from './known.js';
 
-const store = [
+const storeConfig = [
   '#cloud-config',
   'coreos:',
   '  etcd2:',
@@ -10,7 +10,7 @@ const store = [
   '',
 ].join('\\n');
 /** Settings that prevent the store from starting, because these files do not exist. */
-const refused = '    peer-cert-file: /none\\n    peer-key-file: /none\\n';
+const missingCerts = '    peer-cert-file: /none\\n    peer-key-file: /none\\n';
 /** Simulates a cluster that an older version booted without the v3 API. */
 const withoutV3 = [
   '  units:',
@@ -22,30 +22,31 @@ const withoutV3 = [
 ].join('\\n');
 
 /** Only container nodes run code from this directory. */
-const codeOfNode = '$CORRAL_HOME/clusters/two/nodes/n1/root/usr/lib/corral/dev';
+const nodeDevDir = '$CORRAL_HOME/clusters/two/nodes/n1/root/usr/lib/corral/dev';
 
-const fileOf = (folder: string): string => `${folder}/central.yaml`;
-const write = (path: string, more = ''): string => `printf '${store}${more}' > '${path}'`;
+const configPath = (dir: string): string => `${dir}/central.yaml`;
+const writeConfig = (path: string, extraConfig = ''): string =>
+  `printf '${storeConfig}${extraConfig}' > '${path}'`;
 
 /**
  * Boots two clusters, so that a command without a name selects neither. `one` has three central
  * nodes and a worker, and `two` has one central node with a custom cloud-config. Each case leaves
  * both as it found them.
  */
-export function bootLines(folder: string): readonly string[] {
-  const file = fileOf(folder);
-  const small = 'corral up two --central 1 --workers 0';
-  const boot = `${write(file, withoutV3)} && ${small} --cloud-config central=${file}`;
+export function bootLines(dir: string): readonly string[] {
+  const file = configPath(dir);
+  const upTwo = 'corral up two --central 1 --workers 0';
+  const boot = `${writeConfig(file, withoutV3)} && ${upTwo} --cloud-config central=${file}`;
   return ['corral up one --workers 1', boot];
 }
 
 /** The cases write their files to `dir`. */
-export function processCases(folder: string, repository: string) {
-  const file = fileOf(folder);
-  const given = `--cloud-config central=${file}`;
-  const old = `${folder}/old.yaml`;
+export function processCases(dir: string, repository: string) {
+  const file = configPath(dir);
+  const configFlag = `--cloud-config central=${file}`;
+  const legacyConfig = `${dir}/old.yaml`;
   const heal = 'corral fault heal --all -n one';
-  const killed = ['corral fault kill n1 -n one', 'corral fault kill n2 -n one'];
+  const killTwoMembers = ['corral fault kill n1 -n one', 'corral fault kill n2 -n one'];
   const check = 'corral check run --time 1s --rate 20 --faults none';
   return listCases([
     // Cases on the clusters as they were booted.
@@ -67,7 +68,7 @@ export function processCases(folder: string, repository: string) {
     },
     {
       advice: 'corral cloud-config check *',
-      raise: `corral cloud-config plan ${folder}`,
+      raise: `corral cloud-config plan ${dir}`,
       shows: /is valid/,
     },
     {
@@ -103,7 +104,7 @@ export function processCases(folder: string, repository: string) {
     {
       advice: 'corral up *',
       line: 'corral up',
-      environment: { CORRAL_HOME: `${folder}/none` },
+      environment: { CORRAL_HOME: `${dir}/none` },
       raise: 'corral ls',
       isDry: true,
       shows: /^would boot /m,
@@ -161,16 +162,16 @@ export function processCases(folder: string, repository: string) {
       shows: /^would boot /m,
     },
     // Commands that `corral help` suggests for an error.
-    ...explained(repository),
+    ...helpTextCases(repository),
     // Cases with missing nodes.
     {
       advice: 'corral node start *',
-      state: killed.slice(0, 1),
+      state: killTwoMembers.slice(0, 1),
       raise: 'corral exec n1 -n one -- true',
     },
     {
       advice: 'corral fault heal *',
-      state: killed,
+      state: killTwoMembers,
       raise: 'corral etcdctl -n one set /a b',
       after: [heal],
     },
@@ -182,13 +183,13 @@ export function processCases(folder: string, repository: string) {
     },
     {
       advice: 'corral fault heal *',
-      state: [...killed, 'corral fault kill n3 -n one'],
+      state: [...killTwoMembers, 'corral fault kill n3 -n one'],
       raise: 'corral node add --role central -n one',
       then: 'corral etcdctl -n one set /a b',
     },
     {
       advice: 'corral fault heal --all%',
-      state: killed,
+      state: killTwoMembers,
       before: [
         {
           advice: 'corral status%',
@@ -218,15 +219,15 @@ export function processCases(folder: string, repository: string) {
     // Cases with a frozen store process.
     {
       advice: 'corral wait --for ready%',
-      state: [signal('STOP')],
+      state: [signalStore('STOP')],
       raise: 'corral status one',
-      meanwhile: signal('CONT'),
+      meanwhile: signalStore('CONT'),
     },
     {
       advice: 'corral wait --for ready%',
-      state: ['corral fault kill n2 -n one', 'corral fault kill n3 -n one', signal('STOP')],
+      state: ['corral fault kill n2 -n one', 'corral fault kill n3 -n one', signalStore('STOP')],
       raise: 'corral node add --role central -n one',
-      meanwhile: `${signal('CONT')} && corral fault heal --all -n one`,
+      meanwhile: `${signalStore('CONT')} && corral fault heal --all -n one`,
       then: 'corral etcdctl -n one set /a b',
     },
     // Cases in which `two` is stopped.
@@ -267,21 +268,21 @@ export function processCases(folder: string, repository: string) {
     },
     {
       advice: 'corral node restart *',
-      state: [write(file, '# changed\\n')],
-      raise: `corral up two ${given}`,
+      state: [writeConfig(file, '# changed\\n')],
+      raise: `corral up two ${configFlag}`,
     },
     {
       advice: 'corral logs *',
-      state: [write(file, refused)],
+      state: [writeConfig(file, missingCerts)],
       raise: 'corral node restart n1 -n two',
       same: [{ raise: 'corral status two' }],
       shows: /no such file/,
-      after: [write(file), 'corral node restart n1 -n two'],
+      after: [writeConfig(file), 'corral node restart n1 -n two'],
     },
     {
       advice: 'corral dev *',
       state: [
-        `mkdir -p ${codeOfNode} && : > ${codeOfNode}/etcd2.mjs`,
+        `mkdir -p ${nodeDevDir} && : > ${nodeDevDir}/etcd2.mjs`,
         'corral node restart n1 -n two',
       ],
       raise: 'corral status two -o wide',
@@ -290,20 +291,20 @@ export function processCases(folder: string, repository: string) {
     },
     {
       advice: 'corral stop * && corral up *',
-      state: [write(`${folder}/my central.yaml`, '# another\\n')],
-      raise: `corral up two --cloud-config 'central=${folder}/my central.yaml'`,
+      state: [writeConfig(`${dir}/my central.yaml`, '# another\\n')],
+      raise: `corral up two --cloud-config 'central=${dir}/my central.yaml'`,
     },
     {
       advice: 'corral up *',
       line: 'corral up * --recreate',
-      raise: `corral up two --workers 1 ${given}`,
+      raise: `corral up two --workers 1 ${configFlag}`,
       isDry: true,
       shows: /^would remove "two".*\nwould boot "two"/m,
     },
     {
       advice: 'corral up *',
       line: 'corral up * --recreate --yes',
-      raise: `corral up two --recreate --central 1 --workers 0 ${given}`,
+      raise: `corral up two --recreate --central 1 --workers 0 ${configFlag}`,
       by: 'no',
       then: 'corral exec n1 -n two -- true',
     },
@@ -318,8 +319,8 @@ export function processCases(folder: string, repository: string) {
     {
       advice: 'corral stop * && corral up * --enable-v3',
       state: [
-        write(old, withoutV3),
-        `corral up old --central 1 --workers 0 --cloud-config central=${old}`,
+        writeConfig(legacyConfig, withoutV3),
+        `corral up old --central 1 --workers 0 --cloud-config central=${legacyConfig}`,
       ],
       raise: 'corral env --api v3 -n old',
       environment: { ETCDCTL_API: '3' },
@@ -352,8 +353,8 @@ export function processCases(folder: string, repository: string) {
     {
       advice: 'corral up *',
       line: 'corral up * --keep-on-failure',
-      state: [write(file, refused)],
-      raise: `corral up bad --central 1 --workers 0 ${given}`,
+      state: [writeConfig(file, missingCerts)],
+      raise: `corral up bad --central 1 --workers 0 ${configFlag}`,
       shows: /no such file/,
       after: ['corral down bad'],
     },
@@ -374,8 +375,8 @@ export function processCases(folder: string, repository: string) {
       advice: 'corral stop && corral up --enable-v3',
       state: [
         'corral down three',
-        write(old, withoutV3),
-        `corral up three --central 1 --workers 0 --cloud-config central=${old}`,
+        writeConfig(legacyConfig, withoutV3),
+        `corral up three --central 1 --workers 0 --cloud-config central=${legacyConfig}`,
       ],
       shell: 'eval "$(corral env -n three)"; export ETCDCTL_API=3',
       raise: 'etcdctl get a',
@@ -398,8 +399,8 @@ export function processCases(folder: string, repository: string) {
     // A working tree whose store fails to start.
     {
       advice: 'corral logs *',
-      state: [brokenTree(`${folder}/tree`, repository)],
-      raise: `corral dev kv-raft n1 -n two --from ${folder}/tree`,
+      state: [createBrokenTree(`${dir}/tree`, repository)],
+      raise: `corral dev kv-raft n1 -n two --from ${dir}/tree`,
       beside: [{ advice: 'corral status -o wide%', shows: /./ }],
       shows: /./,
     },
@@ -407,16 +408,16 @@ export function processCases(folder: string, repository: string) {
     {
       advice: 'corral up *',
       beside: [{ advice: 'corral gc', shows: /^killed \d+ process/m }],
-      raise: `unshare -Urm true || exit 0; unshare -Urm sh -c 'mount -t tmpfs -o size=64m none ${folder} && CORRAL_HOME=${folder} corral up small --central 1 --workers 0' && exit 98`,
+      raise: `unshare -Urm true || exit 0; unshare -Urm sh -c 'mount -t tmpfs -o size=64m none ${dir} && CORRAL_HOME=${dir} corral up small --central 1 --workers 0' && exit 98`,
       unless: 'the host does not support user namespaces',
-      fill: { ELSEWHERE: `${folder}/elsewhere` },
+      fill: { ELSEWHERE: `${dir}/elsewhere` },
       shows: /^Ready/m,
-      after: [`CORRAL_HOME=${folder}/elsewhere corral down small --if-exists`],
+      after: [`CORRAL_HOME=${dir}/elsewhere corral down small --if-exists`],
     },
   ]);
 }
 
-function brokenTree(tree: string, repository: string): string {
+function createBrokenTree(tree: string, repository: string): string {
   return [
     `rm -rf ${tree}`,
     `mkdir -p ${tree}/packages`,
@@ -429,15 +430,15 @@ function brokenTree(tree: string, repository: string): string {
 }
 
 /** Signals the store process of n1 directly, so that Corral records no fault. */
-function signal(name: 'STOP' | 'CONT'): string {
+function signalStore(name: 'STOP' | 'CONT'): string {
   const json = 'corral node inspect n1 -n one -o json';
   return `kill -${name} $(${json} | grep -o '"pid":[0-9]*' | cut -d: -f2)`;
 }
 
 /** Cases for commands that only `corral help ID` suggests, not the errors themselves. */
-function explained(repository: string) {
+function helpTextCases(repository: string) {
   const program = '/tmp/program';
-  const fill = { NODE: 'n1', FILE: program, COMPONENT: 'etcdctl', DIR: repository };
+  const placeholders = { NODE: 'n1', FILE: program, COMPONENT: 'etcdctl', DIR: repository };
   const cases = [
     ['E_FAULT_UNAVAILABLE', 'corral fault --help', /partition/],
     ['E_PROGRAM_MISSING', 'corral exec NODE -- env', /^PATH=/m],
@@ -447,12 +448,12 @@ function explained(repository: string) {
     ['E_DEV_WORSE', 'corral dev --reset', /restored the installed etcd-client on/],
     ['E_BUG', 'corral version', /^corral /m],
   ] as const;
-  return cases.map(([id, advice, shows]) => ({
-    advice,
+  return cases.map(([id, remedy, expectedOutput]) => ({
+    advice: remedy,
     state: [`corral exec n1 -n two -- touch ${program}`],
     environment: { CORRAL_NAME: 'two' },
     raise: `corral help ${id}`,
-    fill,
-    shows,
+    fill: placeholders,
+    shows: expectedOutput,
   }));
 }

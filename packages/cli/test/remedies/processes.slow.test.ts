@@ -10,26 +10,26 @@ import { give, tryRemedy } from './try-remedy.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
-const scene = { home: newHome(afterAll) };
-const folder = newHome(afterAll);
+const testEnv = { home: newHome(afterAll) };
+const dir = newHome(afterAll);
 const repository = join(import.meta.dirname, '../../../..');
 
-for (const why of new Set(Object.values(notTried))) {
-  const commands = Object.entries(notTried).flatMap(([one, reason]) =>
-    reason === why ? [one] : [],
+for (const skipReason of new Set(Object.values(notTried))) {
+  const commands = Object.entries(notTried).flatMap(([command, reason]) =>
+    reason === skipReason ? [command] : [],
   );
-  reportNotTested(`remedies that are not run, because ${why}: ${commands.join('; ')}`);
+  reportNotTested(`remedies that are not run, because ${skipReason}: ${commands.join('; ')}`);
 }
 
 beforeAll(async () => {
-  const booted = await Promise.all(bootLines(folder).map((line) => give(line, scene)));
-  for (const { code, stderr } of booted) expect(code, stderr).toBe(0);
+  const results = await Promise.all(bootLines(dir).map((line) => give(line, testEnv)));
+  for (const { code, stderr } of results) expect(code, stderr).toBe(0);
 });
 
 afterAll(async () => {
-  await give('corral down --all', scene);
+  await give('corral down --all', testEnv);
 });
 
-it.each(processCases(folder, repository))('runs "$remedy", as suggested by "$trigger"', (one) =>
-  tryRemedy(one, scene),
+it.each(processCases(dir, repository))('runs "$remedy", as suggested by "$trigger"', (testCase) =>
+  tryRemedy(testCase, testEnv),
 );

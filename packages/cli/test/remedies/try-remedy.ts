@@ -10,7 +10,7 @@ import type { Ran } from '../run.js';
 import { patternOf } from './known.js';
 import type { Case } from './known.js';
 
-type Raised = Omit<Ran, 'code'> & {
+type TriggerResult = Omit<Ran, 'code'> & {
   readonly code?: Ran['code'];
   readonly ended?: Promise<unknown>;
 };
@@ -18,96 +18,122 @@ type Raised = Omit<Ran, 'code'> & {
 const etcdctl = join(import.meta.dirname, '../../../etcd-client/bin/etcdctl.js');
 
 /** The state directory and the extra environment variables for a command line. */
-export type Scene = { readonly home: string; readonly environment?: Record<string, string> };
+export type ShellEnvironment = {
+  readonly home: string;
+  readonly environment?: Record<string, string>;
+};
 
-export async function tryRemedy(one: Case, world: Scene): Promise<void> {
-  const scene = { ...world, environment: one.environment ?? {} };
-  const { state = [], after = [] } = one;
-  const clean = async (): Promise<void> => {
-    for (const line of after) await succeed(line, scene);
+export async function tryRemedy(testCase: Case, baseEnv: ShellEnvironment): Promise<void> {
+  const shellEnv = { ...baseEnv, environment: testCase.environment ?? {} };
+  const { state: setup = [], after: cleanup = [] } = testCase;
+  const runCleanup = async (): Promise<void> => {
+    for (const line of cleanup) await runOk(line, shellEnv);
   };
   try {
-    for (const line of state) await succeed(line, scene);
-    for (const other of one.before ?? []) await tryIn(other, scene);
-    await tryIn(one, scene);
+    for (const line of setup) await runOk(line, shellEnv);
+    for (const other of testCase.before ?? []) await runRemedy(other, shellEnv);
+    await runRemedy(testCase, shellEnv);
   } catch (error) {
     // Report the original error, because the cleanup may fail as a consequence of it.
-    await clean().catch(() => undefined);
+    await runCleanup().catch(() => undefined);
     throw error;
   }
-  await clean();
+  await runCleanup();
 }
 
-async function tryIn(one: Case, scene: Scene): Promise<void> {
-  const { shell, shows, meanwhile } = one;
-  const raised = await raise(one, scene);
-  if (one.unless !== undefined && raised.code === 0) {
-    reportNotTested(`${one.advice}: ${one.unless}`);
+async function runRemedy(testCase: Case, shellEnv: ShellEnvironment): Promise<void> {
+  const { shell: shellSetup, shows: expectedOutput, meanwhile: concurrentCommand } = testCase;
+  const triggered = await runTrigger(testCase, shellEnv);
+  if (testCase.unless !== undefined && triggered.code === 0) {
+    reportNotTested(`${testCase.advice}: ${testCase.unless}`);
     return;
   }
-  const output = `${raised.stdout}${raised.stderr}`;
-  const advice = adviceIn(output, one);
-  const remedy = one.isDry === true ? `${bare(advice)} --dry-run` : advice;
-  for (const other of one.same ?? []) {
-    const { stdout, stderr, ended } = await raise(other, scene);
-    await ended;
-    expect(bare(adviceIn(`${stdout}${stderr}`, { advice: one.advice }))).toBe(bare(remedy));
+  const output = `${triggered.stdout}${triggered.stderr}`;
+  const suggested = extractRemedy(output, testCase);
+  const remedy = testCase.isDry === true ? `${stripComment(suggested)} --dry-run` : suggested;
+  for (const other of testCase.same ?? []) {
+    const { stdout, stderr, ended: finished } = await runTrigger(other, shellEnv);
+    await finished;
+    expect(stripComment(extractRemedy(`${stdout}${stderr}`, { advice: testCase.advice }))).toBe(
+      stripComment(remedy),
+    );
   }
-  for (const other of one.beside ?? []) {
-    const { stdout, stderr } = await succeed(adviceIn(output, { ...one, ...other }), scene);
+  for (const other of testCase.beside ?? []) {
+    const { stdout, stderr } = await runOk(
+      extractRemedy(output, { ...testCase, ...other }),
+      shellEnv,
+    );
     expect(`${stdout}${stderr}`).toMatch(other.shows ?? /^/);
   }
-  const next = shows === undefined ? (one.then ?? one.raise) : ':';
-  const [given] = await Promise.all([
-    succeed(shell === undefined ? remedy : [shell, remedy, next].join('\n'), scene),
-    meanwhile === undefined ? undefined : succeed(meanwhile, scene),
+  const verifyCommand = expectedOutput === undefined ? (testCase.then ?? testCase.raise) : ':';
+  const [result] = await Promise.all([
+    runOk(
+      shellSetup === undefined ? remedy : [shellSetup, remedy, verifyCommand].join('\n'),
+      shellEnv,
+    ),
+    concurrentCommand === undefined ? undefined : runOk(concurrentCommand, shellEnv),
   ]);
-  if (shows !== undefined) expect(`${given.stdout}${given.stderr}`).toMatch(shows);
-  else if (shell === undefined) await succeed(next, scene);
-  await raised.ended;
+  if (expectedOutput !== undefined)
+    expect(`${result.stdout}${result.stderr}`).toMatch(expectedOutput);
+  else if (shellSetup === undefined) await runOk(verifyCommand, shellEnv);
+  await triggered.ended;
 }
 
-function raise(
-  { raise: line, shell, by, isProcess }: Omit<Case, 'advice'>,
-  scene: Scene,
-): Promise<Raised> {
-  if (by instanceof RegExp) return (isProcess ? leaveProcess : leave)(wordsOf(line), by, scene);
-  if (by === 'no') return inProcess(wordsOf(line), { ...scene, ask: () => Promise.resolve('no') });
-  return give(shell === undefined ? line : `${shell}\n${line}`, scene);
+function runTrigger(
+  { raise: line, shell: shellSetup, by: cancelWith, isProcess: isSubprocess }: Omit<Case, 'advice'>,
+  shellEnv: ShellEnvironment,
+): Promise<TriggerResult> {
+  if (cancelWith instanceof RegExp)
+    return (isSubprocess ? interruptSubprocess : interruptInProcess)(
+      toArgs(line),
+      cancelWith,
+      shellEnv,
+    );
+  if (cancelWith === 'no')
+    return inProcess(toArgs(line), { ...shellEnv, ask: () => Promise.resolve('no') });
+  return give(shellSetup === undefined ? line : `${shellSetup}\n${line}`, shellEnv);
 }
 
 /** Interrupts a command once its stderr matches `pattern`, and resolves without waiting for its cleanup. */
-function leave(words: readonly string[], begun: RegExp, scene: Scene): Promise<Raised> {
+function interruptInProcess(
+  args: readonly string[],
+  pattern: RegExp,
+  shellEnv: ShellEnvironment,
+): Promise<TriggerResult> {
   const interrupted = new AbortController();
   return new Promise((resolve) => {
-    let said = '';
+    let output = '';
     let hint = '';
-    const hear = (text: string): void => {
-      said += text;
-      if (hint === '' || !begun.test(said) || interrupted.signal.aborted) return;
+    const onOutput = (text: string): void => {
+      output += text;
+      if (hint === '' || !pattern.test(output) || interrupted.signal.aborted) return;
       interrupted.abort(new Error('interrupted'));
-      resolve({ stdout: `${hint}\n`, stderr: said, ended });
+      resolve({ stdout: `${hint}\n`, stderr: output, ended: finished });
     };
-    const onLeave = (one: { readonly hint: string } | undefined): void => {
-      if (one === undefined) return;
-      hint = one.hint;
+    const onLeave = (notice: { readonly hint: string } | undefined): void => {
+      if (notice === undefined) return;
+      hint = notice.hint;
       // Check again on the next iteration of the event loop, when the command has started its next
       // step.
-      setImmediate(() => hear(''));
+      setImmediate(() => onOutput(''));
     };
     const signal = interrupted.signal;
-    const ended = inProcess(words, { ...scene, signal, onLeave, onStderr: hear });
+    const finished = inProcess(args, { ...shellEnv, signal, onLeave, onStderr: onOutput });
   });
 }
 
 /** Sends SIGINT on every output after `pattern` matches. The second signal makes the command exit immediately. */
-function leaveProcess(words: readonly string[], begun: RegExp, scene: Scene): Promise<Raised> {
-  let said = '';
-  return asProcess(words, {
-    ...scene,
+function interruptSubprocess(
+  args: readonly string[],
+  pattern: RegExp,
+  shellEnv: ShellEnvironment,
+): Promise<TriggerResult> {
+  let output = '';
+  return asProcess(args, {
+    ...shellEnv,
     onOutput: (text, kill) => {
-      said += text;
-      if (begun.test(said)) kill('SIGINT');
+      output += text;
+      if (pattern.test(output)) kill('SIGINT');
     },
   });
 }
@@ -116,44 +142,50 @@ function leaveProcess(words: readonly string[], begun: RegExp, scene: Scene): Pr
  * Finds the suggested command. After `fix` or `or` it is the rest of the line. Elsewhere it ends at
  * two spaces, a semicolon or a closing parenthesis.
  */
-function adviceIn(
+function extractRemedy(
   output: string,
-  { advice: command, line: printed = command, fill = {} }: Omit<Case, 'raise'>,
+  { advice: command, line: printed = command, fill: placeholders = {} }: Omit<Case, 'raise'>,
 ): string {
   const pattern = new RegExp(patternOf(printed));
   const line = output.split('\n').find((text) => pattern.test(text)) ?? '';
   expect(line, `there is no "${printed}" in:\n${output}`).not.toBe('');
-  const whole = /^ +(?:fix|or) +(.*)$/.exec(line)?.[1];
-  const advice = whole ?? line.slice(line.search(pattern)).replace(/( {2}|[;)]).*$/, '');
-  return advice.replace(/\b[A-Z]+(-[A-Z]+)?\b/g, (word) => fill[word] ?? word);
+  const remedyLine = /^ +(?:fix|or) +(.*)$/.exec(line)?.[1];
+  const suggested = remedyLine ?? line.slice(line.search(pattern)).replace(/( {2}|[;)]).*$/, '');
+  return suggested.replace(
+    /\b[A-Z]+(-[A-Z]+)?\b/g,
+    (placeholder) => placeholders[placeholder] ?? placeholder,
+  );
 }
 
-function wordsOf(line: string): readonly string[] {
-  return bare(line).split(' ').slice(1);
+function toArgs(line: string): readonly string[] {
+  return stripComment(line).split(' ').slice(1);
 }
 
-function bare(line: string): string {
+function stripComment(line: string): string {
   return line.replace(/ {2}# .*$/, '');
 }
 
-async function succeed(line: string, scene: Scene): Promise<Ran> {
-  const ran = await give(line, scene);
-  expect(ran.code, `${line}\n${ran.stdout}${ran.stderr}`).toBe(0);
-  return ran;
+async function runOk(line: string, shellEnv: ShellEnvironment): Promise<Ran> {
+  const result = await give(line, shellEnv);
+  expect(result.code, `${line}\n${result.stdout}${result.stderr}`).toBe(0);
+  return result;
 }
 
 /** Runs a line as a shell would. Plain `corral` commands run in this process, which is faster. */
-export async function give(line: string, { home: usual, environment = {} }: Scene): Promise<Ran> {
-  const { CORRAL_HOME: home = usual } = environment;
-  const commands = bare(line).split(' && ');
-  if (commands.every((one) => /^corral( [\w.,:/@%+=-]+)+$/.test(one))) {
-    let all: Ran = { code: 0, stdout: '', stderr: '' };
+export async function give(
+  line: string,
+  { home: defaultHome, environment = {} }: ShellEnvironment,
+): Promise<Ran> {
+  const { CORRAL_HOME: home = defaultHome } = environment;
+  const commands = stripComment(line).split(' && ');
+  if (commands.every((part) => /^corral( [\w.,:/@%+=-]+)+$/.test(part))) {
+    let combined: Ran = { code: 0, stdout: '', stderr: '' };
     for (const command of commands) {
-      const { code, stdout, stderr } = await inProcess(wordsOf(command), { home, environment });
-      all = { code, stdout: all.stdout + stdout, stderr: all.stderr + stderr };
+      const { code, stdout, stderr } = await inProcess(toArgs(command), { home, environment });
+      combined = { code, stdout: combined.stdout + stdout, stderr: combined.stderr + stderr };
       if (code !== 0) break;
     }
-    return all;
+    return combined;
   }
   const bin = join(home, 'bin');
   mkdirSync(bin, { recursive: true });

@@ -6,7 +6,7 @@ import { ProgressReporter } from '../../src/render/progress.js';
 import type { Terminal } from '../../src/context/terminal.js';
 import { plainTerminal } from '../run.js';
 
-function world(
+function createFixture(
   terminal: Partial<Terminal>,
   options: {
     readonly environment?: Record<string, string>;
@@ -21,7 +21,7 @@ function world(
   let text = '';
   const clock = new ManualClock({ wallTime: Date.parse('2026-01-01T00:00:00Z') });
   const context = {
-    streams: { stdout: () => undefined, stderr: (more: string) => void (text += more) },
+    streams: { stdout: () => undefined, stderr: (chunk: string) => void (text += chunk) },
     terminal: { ...plainTerminal, ...terminal },
     ends: { stdin: undefined, stdout: new PassThrough(), stderr: new PassThrough() },
     folder: '/',
@@ -41,7 +41,7 @@ const warning = { kind: 'warning', text: 'taken as "off"' } as const;
 
 describe('without a terminal', () => {
   it('prints a timestamped line per step, and a heartbeat every five seconds', async () => {
-    const { clock, progress, text } = world({});
+    const { clock, progress, text } = createFixture({});
 
     progress.on(started);
     await clock.advance(11_000);
@@ -57,7 +57,10 @@ describe('without a terminal', () => {
   });
 
   it('reports an unfinished step as failed and closes the GitHub log group', async () => {
-    const { clock, progress, text } = world({}, { environment: { GITHUB_ACTIONS: 'true' } });
+    const { clock, progress, text } = createFixture(
+      {},
+      { environment: { GITHUB_ACTIONS: 'true' } },
+    );
 
     progress.on(started);
     progress.on(done);
@@ -75,7 +78,7 @@ describe('without a terminal', () => {
 
   it('reports a step as interrupted, not failed, after Ctrl-C', async () => {
     const interrupt = new AbortController();
-    const { clock, progress, text } = world({}, { signal: interrupt.signal });
+    const { clock, progress, text } = createFixture({}, { signal: interrupt.signal });
 
     progress.on(started);
     interrupt.abort();
@@ -89,7 +92,7 @@ describe('without a terminal', () => {
   });
 
   it('prints only warnings in quiet mode', async () => {
-    const { clock, progress, text } = world({}, { quiet: true });
+    const { clock, progress, text } = createFixture({}, { quiet: true });
 
     progress.on(started);
     await clock.advance(6_000);
@@ -105,7 +108,7 @@ describe('on a terminal', () => {
   const erase = '\r\u001b[K';
 
   it('redraws the current step and replaces it with a check mark', async () => {
-    const { clock, progress, text } = world({ live: true });
+    const { clock, progress, text } = createFixture({ live: true });
 
     progress.on(started);
     await clock.advance(100);
@@ -118,7 +121,7 @@ describe('on a terminal', () => {
   });
 
   it("keeps the step's line intact around a warning, on an ASCII terminal", () => {
-    const { progress, text } = world({ live: true, unicode: false });
+    const { progress, text } = createFixture({ live: true, unicode: false });
 
     progress.on(started);
     progress.on(warning);
@@ -131,7 +134,7 @@ describe('on a terminal', () => {
   });
 
   it('truncates lines to the terminal width', () => {
-    const { progress, text } = world({ live: true, width: 40 });
+    const { progress, text } = createFixture({ live: true, width: 40 });
 
     progress.on({ ...done, text: 'x'.repeat(100) });
 
@@ -140,7 +143,7 @@ describe('on a terminal', () => {
   });
 
   it('shows a spinner during work and erases it afterward', async () => {
-    const { clock, progress, text } = world({ live: true });
+    const { clock, progress, text } = createFixture({ live: true });
 
     const result = await progress.during('adding', Promise.resolve(7));
     await clock.advance(1_000);

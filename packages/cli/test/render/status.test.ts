@@ -46,7 +46,7 @@ const node = (name: string, state: NodeStatus['state']): NodeStatus => ({
   dev: name === 'n1' ? { etcd2: '0123456789ab' } : {},
 });
 
-const leading = { role: 'leader', term: 2, commit: 5, applied: 5 } as const;
+const leaderRaft = { role: 'leader', term: 2, commit: 5, applied: 5 } as const;
 
 const status: ClusterStatus = {
   schema: 1,
@@ -72,7 +72,7 @@ it('lists failed and skipped units with their reasons, only for running nodes', 
 
 it('lists a stopped worker as missing, with the command that starts it', () => {
   const worker = { ...node('w1', 'stopped'), role: 'worker' as const };
-  const running = { ...node('n1', 'running'), raft: leading };
+  const running = { ...node('n1', 'running'), raft: leaderRaft };
   const degraded = {
     ...status,
     state: 'degraded' as const,
@@ -89,10 +89,10 @@ it('lists a stopped worker as missing, with the command that starts it', () => {
 it('labels a learner and does not count it toward fault tolerance', () => {
   const [n1, n2, n3, n4] = ['n1', 'n2', 'n3', 'n4'].map((name) => ({
     ...node(name, 'running'),
-    raft: { ...leading, role: 'follower' as const },
+    raft: { ...leaderRaft, role: 'follower' as const },
   })) as [NodeStatus, NodeStatus, NodeStatus, NodeStatus];
   const learner = { ...n4, raft: { ...n4.raft!, learner: true as const } };
-  const nodes = [{ ...n1, raft: leading }, n2, n3, learner];
+  const nodes = [{ ...n1, raft: leaderRaft }, n2, n3, learner];
   const healthy = { ...status, state: 'healthy', tolerates: 1, leader: 'n1', nodes } as const;
 
   const text = renderStatus({ status: healthy, faults: [], wallTime: 0 }, context);
@@ -102,23 +102,35 @@ it('labels a learner and does not count it toward fault tolerance', () => {
 });
 
 describe('members that are not nodes', () => {
-  const raft = { ...leading, role: 'follower' } as const;
-  const away = { id: 'd4', name: 'n4', peerUrls: ['http://h:1'], clientUrls: [], raft: null };
+  const raft = { ...leaderRaft, role: 'follower' } as const;
+  const unreachableMember = {
+    id: 'd4',
+    name: 'n4',
+    peerUrls: ['http://h:1'],
+    clientUrls: [],
+    raft: null,
+  };
   const nodes = ['n1', 'n2', 'n3'].map((name) => ({ ...node(name, 'running'), units: [], raft }));
-  const render = (more: Partial<ClusterStatus>): string =>
-    renderStatus({ status: { ...status, nodes, ...more }, faults: [], wallTime: 0 }, context);
+  const render = (overrides: Partial<ClusterStatus>): string =>
+    renderStatus({ status: { ...status, nodes, ...overrides }, faults: [], wallTime: 0 }, context);
 
   it('are listed and counted as voting members', () => {
-    const led = {
+    const withLeader = {
       leader: 'n1',
-      nodes: nodes.map((one) => (one.name === 'n1' ? { ...one, raft: leading } : one)),
+      nodes: nodes.map((candidate) =>
+        candidate.name === 'n1' ? { ...candidate, raft: leaderRaft } : candidate,
+      ),
     };
-    const degraded = render({ ...led, state: 'degraded', otherMembers: [away] });
+    const degraded = render({
+      ...withLeader,
+      state: 'degraded',
+      otherMembers: [unreachableMember],
+    });
     const healthy = render({
-      ...led,
+      ...withLeader,
       state: 'healthy',
       tolerates: 1,
-      otherMembers: [{ ...away, raft }],
+      otherMembers: [{ ...unreachableMember, raft }],
     });
 
     expect(degraded).toMatch(
@@ -132,10 +144,10 @@ describe('members that are not nodes', () => {
   });
 
   it('count toward the quorum, unless they are learners', () => {
-    const left = [node('n1', 'killed'), ...nodes.slice(1)];
-    const learner = { ...away, id: 'e5', name: '', learner: true } as const;
+    const remainingNodes = [node('n1', 'killed'), ...nodes.slice(1)];
+    const learner = { ...unreachableMember, id: 'e5', name: '', learner: true } as const;
 
-    const text = render({ nodes: left, otherMembers: [away, learner] });
+    const text = render({ nodes: remainingNodes, otherMembers: [unreachableMember, learner] });
 
     expect(text).toMatch(
       /^NO QUORUM {2}2 of 4 voting members reachable \(n2 n3\) · writes are impossible$/m,
@@ -147,7 +159,7 @@ describe('members that are not nodes', () => {
 });
 
 describe('members that are slow to respond', () => {
-  const slow = (name: string): NodeStatus => ({
+  const slowNode = (name: string): NodeStatus => ({
     ...node(name, 'running'),
     units: [],
     slowToAnswer: true,
@@ -155,7 +167,7 @@ describe('members that are slow to respond', () => {
   const member = (name: string, role: 'leader' | 'follower'): NodeStatus => ({
     ...node(name, 'running'),
     units: [],
-    raft: { ...leading, role },
+    raft: { ...leaderRaft, role },
   });
   const render = (state: ClusterStatus['state'], ...nodes: readonly NodeStatus[]): string => {
     const leader = nodes.find(({ raft }) => raft?.role === 'leader')?.name ?? null;
@@ -167,28 +179,33 @@ describe('members that are slow to respond', () => {
 
   it.each([
     [
-      [member('n1', 'leader'), member('n2', 'follower'), slow('n3')],
+      [member('n1', 'leader'), member('n2', 'follower'), slowNode('n3')],
       'SLOW TO ANSWER  n3 · writes are possible',
     ],
     [
-      [slow('n1'), slow('n2'), slow('n3')],
+      [slowNode('n1'), slowNode('n2'), slowNode('n3')],
       'SLOW TO ANSWER  n1 n2 n3 · unknown whether writes are possible',
     ],
     [
-      [member('n1', 'leader'), node('n2', 'killed'), slow('n3')],
+      [member('n1', 'leader'), node('n2', 'killed'), slowNode('n3')],
       'DEGRADED  1 of 3 central nodes · slow to respond: n3 · unknown whether writes are possible',
     ],
-  ])('are not reported as missing (case %#)', (nodes, verdict) => {
+  ])('are not reported as missing (case %#)', (nodes, headline) => {
     const text = render('degraded', ...nodes);
 
-    expect(text.split('\n')[0]).toBe(verdict);
+    expect(text.split('\n')[0]).toBe(headline);
     expect(text).toMatch(/^n3 +- +slow /m);
     expect(text).toContain('next: corral wait --for ready -n c');
     expect(text).not.toMatch(/^ {2}n3 .*fix:/m);
   });
 
   it('may restore the quorum, so writes are not called impossible', () => {
-    const text = render('no-quorum', member('n1', 'follower'), node('n2', 'killed'), slow('n3'));
+    const text = render(
+      'no-quorum',
+      member('n1', 'follower'),
+      node('n2', 'killed'),
+      slowNode('n3'),
+    );
 
     expect(text).toMatch(
       /^NO QUORUM {2}1 of 3 central nodes reachable \(n1\) · there is currently no leader$/m,
@@ -205,41 +222,41 @@ it('counts completed units as active and shows the hash of development code', ()
 });
 
 it('shows the hash of installed code only if it differs between nodes', () => {
-  const shown = (...codes: readonly string[]): string => {
+  const renderWithCodes = (...codes: readonly string[]): string => {
     const nodes = codes.map((code, i) => ({ ...node(`n${i + 2}`, 'running'), code }));
     return renderStatus({ status: { ...status, nodes }, faults: [], wallTime: 0 }, context, true);
   };
 
-  expect(shown('a1', 'b2')).toMatch(/^n2 .* installed a1 +-\nn3 .* installed b2 +-$/m);
-  expect(shown('a1', 'a1')).not.toContain('installed');
+  expect(renderWithCodes('a1', 'b2')).toMatch(/^n2 .* installed a1 +-\nn3 .* installed b2 +-$/m);
+  expect(renderWithCodes('a1', 'a1')).not.toContain('installed');
 });
 
 describe('on an 80-column terminal', () => {
   const narrow = { ...context, terminal: { ...plainTerminal, screen: true } };
-  const cutOff = ['n2', 'n3', 'w1', 'w2', 'w3'].flatMap((other) => [
+  const cutLinks = ['n2', 'n3', 'w1', 'w2', 'w3'].flatMap((other) => [
     { from: 'n1', to: other },
     { from: other, to: 'n1' },
   ]);
   const faults: readonly FaultRecord[] = [
-    { id: 1, spec: { kind: 'cut', links: cutOff }, since: '1970-01-01T00:00:00Z', until: null },
+    { id: 1, spec: { kind: 'cut', links: cutLinks }, since: '1970-01-01T00:00:00Z', until: null },
     { id: 2, spec: { kind: 'kill', node: 'n2' }, since: '1970-01-01T00:00:00Z', until: null },
   ];
-  const store = { clientUrls: ['http://127.107.123.101:2379'], units: [] };
-  const broken: ClusterStatus = {
+  const storeFields = { clientUrls: ['http://127.107.123.101:2379'], units: [] };
+  const faultyStatus: ClusterStatus = {
     ...status,
     name: 'a-cluster-with-a-long-name-of-39-signs-x',
     nodes: [
       {
         ...node('n1', 'running'),
-        ...store,
-        raft: { ...leading, commit: 1_234_567, applied: 1_234_567 },
-        faults: cutOff.map(({ from, to }) => `cut:${from}>${to}`),
+        ...storeFields,
+        raft: { ...leaderRaft, commit: 1_234_567, applied: 1_234_567 },
+        faults: cutLinks.map(({ from, to }) => `cut:${from}>${to}`),
       },
-      { ...node('n2', 'killed'), ...store, faults: ['kill'] },
-      { ...node('n3', 'running'), ...store, raft: { ...leading, role: 'follower' } },
+      { ...node('n2', 'killed'), ...storeFields, faults: ['kill'] },
+      { ...node('n3', 'running'), ...storeFields, raft: { ...leaderRaft, role: 'follower' } },
     ],
   };
-  const text = renderStatus({ status: broken, faults, wallTime: 12_000 }, narrow);
+  const text = renderStatus({ status: faultyStatus, faults, wallTime: 12_000 }, narrow);
 
   it('fits every table row and keeps the faults column', () => {
     const rows = text.split('\n').filter((line) => !/fix:|next:/.test(line));
@@ -270,27 +287,27 @@ it('shows unit warnings only in wide output', () => {
 });
 
 describe('fleet units', () => {
-  const place = (name: string, sub: string): FleetPlace => ({ node: name, active: sub, sub });
-  const fleetLinesOf = (fleet: StatusView['fleet']): readonly string[] => {
+  const placement = (name: string, sub: string): FleetPlace => ({ node: name, active: sub, sub });
+  const renderFleetLines = (fleet: StatusView['fleet']): readonly string[] => {
     const view = { status, faults: [], wallTime: 0, ...(fleet === undefined ? {} : { fleet }) };
     const lines = renderStatus(view, context).trimEnd().split('\n');
-    const first = lines.indexOf('fleet');
-    return first < 0 ? [] : lines.slice(first + 1);
+    const headerIndex = lines.indexOf('fleet');
+    return headerIndex < 0 ? [] : lines.slice(headerIndex + 1);
   };
 
   it('are listed with their nodes, or with the reason why they are unscheduled', () => {
     const units: FleetStatus['units'] = [
-      { name: 'a.service', wanted: 'launched', places: [place('n1', 'running')] },
+      { name: 'a.service', wanted: 'launched', places: [placement('n1', 'running')] },
       {
         name: 'all.service',
         wanted: 'launched',
-        places: [place('n1', 'running'), place('n2', 'running'), place('w1', 'failed')],
+        places: [placement('n1', 'running'), placement('n2', 'running'), placement('w1', 'failed')],
       },
       { name: 'big.service', wanted: 'launched', places: [], why: 'no machine can take it' },
       { name: 'stored@.service', wanted: 'inactive', places: [] },
     ];
 
-    expect(fleetLinesOf({ nodes: ['n1'], units })).toEqual([
+    expect(renderFleetLines({ nodes: ['n1'], units })).toEqual([
       '  a.service    running on n1',
       '  all.service  running on n1 n2, failed on w1',
       '  big.service  not scheduled: no machine can take it',
@@ -302,12 +319,12 @@ describe('fleet units', () => {
       return { name: `a${i}.service`, wanted: 'launched', places: [] } as const;
     });
 
-    expect(fleetLinesOf({ nodes: ['n1'], units }).slice(20)).toEqual([
+    expect(renderFleetLines({ nodes: ['n1'], units }).slice(20)).toEqual([
       '  and 5 more; use -o wide to show all',
     ]);
-    expect(fleetLinesOf({ nodes: ['n1'], units: [] })).toEqual([]);
-    expect(fleetLinesOf(undefined)).toEqual([]);
-    expect(fleetLinesOf(null)).toEqual([
+    expect(renderFleetLines({ nodes: ['n1'], units: [] })).toEqual([]);
+    expect(renderFleetLines(undefined)).toEqual([]);
+    expect(renderFleetLines(null)).toEqual([
       '  the store is unavailable, so units cannot be listed or scheduled',
     ]);
   });

@@ -5,13 +5,18 @@ import type { ClusterStatus } from '@corral/cluster';
 type Node = ClusterStatus['nodes'][number];
 
 it('lists a shared problem once, and omits active units and stopped nodes', () => {
-  const fleet = { name: 'fleet.service', state: 'skipped', reason: 'not there yet' } as const;
-  const mine = { name: 'mine.service', state: 'failed', reason: 'it exited with 1' } as const;
-  const store = { name: 'etcd2.service', state: 'active' } as const;
+  const skippedUnit = { name: 'fleet.service', state: 'skipped', reason: 'not there yet' } as const;
+  const failedUnit = { name: 'mine.service', state: 'failed', reason: 'it exited with 1' } as const;
+  const activeUnit = { name: 'etcd2.service', state: 'active' } as const;
   const nodes = [
-    { name: 'n1', state: 'running', units: [store, fleet, mine], warnings: ['a.yaml is gone'] },
-    { name: 'n2', state: 'running', units: [store, fleet] },
-    { name: 'n3', state: 'killed', units: [mine] },
+    {
+      name: 'n1',
+      state: 'running',
+      units: [activeUnit, skippedUnit, failedUnit],
+      warnings: ['a.yaml is gone'],
+    },
+    { name: 'n2', state: 'running', units: [activeUnit, skippedUnit] },
+    { name: 'n3', state: 'killed', units: [failedUnit] },
   ] as readonly Partial<Node>[] as readonly Node[];
 
   expect(unitProblems({ nodes, notes: ['name spaces are refused: allow them'] })).toEqual([

@@ -5,7 +5,7 @@ import type { Context } from '../../src/context/context.js';
 import { exitCodeOf, renderVerdict } from '../../src/render/verdict.js';
 import { plainTerminal } from '../run.js';
 
-const proven: Judgement = {
+const passedResult: Judgement = {
   verdict: 'passed',
   linearizable: { kind: 'linearizable', operations: 5, keys: 1, open: 0, steps: 5 },
   lost: [],
@@ -20,11 +20,11 @@ const context = { terminal: plainTerminal } as Context;
 it.each([
   ['E_FAILED', 1, 'UNDECIDED', 'unknown'],
   ['E_TIMEOUT', 6, 'FAIL', 'no'],
-])('maps the recovery error %s to exit code %i and %s', (troubleId, exitCode, word, equal) => {
-  const facts = { trouble: 'b is away', troubleId };
-  const text = renderVerdict(proven, facts, 'page', context);
+])('maps the recovery error %s to exit code %i and %s', (troubleId, exitCode, label, converged) => {
+  const metadata = { trouble: 'b is away', troubleId };
+  const text = renderVerdict(passedResult, metadata, 'page', context);
 
-  expect(exitCodeOf(proven, facts)).toBe(exitCode);
-  expect(text.split('\n')[0]).toBe(`${word}  b is away`);
-  expect(text).toMatch(new RegExp(`\\n members converged +${equal}\\n`));
+  expect(exitCodeOf(passedResult, metadata)).toBe(exitCode);
+  expect(text.split('\n')[0]).toBe(`${label}  b is away`);
+  expect(text).toMatch(new RegExp(`\\n members converged +${converged}\\n`));
 });

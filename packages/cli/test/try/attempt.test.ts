@@ -43,20 +43,20 @@ it('passes the PID to an inspector and lets it filter stdout', async () => {
 it.each([
   ['before it starts', true],
   ['while it runs and ignores SIGTERM', false],
-])('kills a command that is aborted %s', async (_, isEarly) => {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-try-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const off = new AbortController();
-  if (isEarly) off.abort();
-  const watcher = watch(folder, () => off.abort());
+])('kills a command that is aborted %s', async (_, isAbortedFirst) => {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-try-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const controller = new AbortController();
+  if (isAbortedFirst) controller.abort();
+  const watcher = watch(dir, () => controller.abort());
   onTestFinished(() => watcher.close());
 
   const script = "trap '' TERM; touch begun; while :; do sleep 1; done";
   const { code, isHung } = await runCommandUnderTest(['sh', '-c', script], {
-    cwd: folder,
+    cwd: dir,
     env: process.env,
     limitMs: 30_000,
-    signal: off.signal,
+    signal: controller.signal,
   });
 
   expect(code).toBeGreaterThan(128);

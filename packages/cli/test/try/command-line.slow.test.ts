@@ -11,7 +11,7 @@ it.each([
   ['--html', 'folder', 'not a regular file'],
   ['--page', 'folder', 'not a regular file'],
   ['--junit', 'file/junit.xml', 'ENOTDIR|EEXIST'],
-])('rejects %s %s before booting a cluster', async (option, path, why) => {
+])('rejects %s %s before booting a cluster', async (option, path, reason) => {
   mkdirSync(join(home, 'folder'), { recursive: true });
   writeFileSync(join(home, 'file'), '');
   const { code, stderr } = await inProcess(['try', option, path, '--', 'true'], {
@@ -19,7 +19,7 @@ it.each([
     environment,
   });
 
-  expect(stderr).toMatch(new RegExp(`E_USAGE \\(2\\) {2}${option} ${path}: .*(${why})`));
+  expect(stderr).toMatch(new RegExp(`E_USAGE \\(2\\) {2}${option} ${path}: .*(${reason})`));
   expect(code).toBe(2);
 });
 
@@ -51,14 +51,14 @@ it('kills the application at a write, and reports an accepted finding as passing
   const put = (key: string): string => `curl -sf -XPUT "$CORRAL_URL/v2/keys/${key}" -dvalue=1`;
   writeFileSync(join(home, 'worker.sh'), `${put('taken')}; ${put('done')}`);
   const script = 'sh worker.sh; curl -sf "$CORRAL_URL/v2/keys/done"';
-  const failure = 'PUT /v2/keys/done#1=killed-before';
-  const options = ['--central', '1', '--kill', 'worker.sh', '--only', failure, '--accept'];
-  const words = ['try', ...options, '-o', 'json', '--junit', 'a.xml', '--', 'sh', '-c', script];
-  const { code, stdout } = await inProcess(words, { home, environment });
+  const faultId = 'PUT /v2/keys/done#1=killed-before';
+  const options = ['--central', '1', '--kill', 'worker.sh', '--only', faultId, '--accept'];
+  const args = ['try', ...options, '-o', 'json', '--junit', 'a.xml', '--', 'sh', '-c', script];
+  const { code, stdout } = await inProcess(args, { home, environment });
 
   expect(JSON.parse(stdout)).toMatchObject({
     verdict: 'survived',
-    findings: [{ id: failure, isAccepted: true, failed: 3 }],
+    findings: [{ id: faultId, isAccepted: true, failed: 3 }],
   });
   expect(readFileSync(join(home, 'a.xml'), 'utf8')).toContain('failures="0" skipped="1"');
   expect(code).toBe(0);
@@ -68,8 +68,8 @@ it('kills the application at a write, and reports an accepted finding as passing
 it('passes the --set options to the members', async () => {
   const script = `curl -s "$CORRAL_URL/v3/kv/put" -d '{"key":"YQ==","value":"${'A'.repeat(4_000)}"}'`;
   const options = ['--central', '1', '--set', 'max-request-bytes=1000'];
-  const words = ['try', ...options, '--', 'sh', '-c', `${script}; false`];
-  const { stderr } = await inProcess(words, { home, environment });
+  const args = ['try', ...options, '--', 'sh', '-c', `${script}; false`];
+  const { stderr } = await inProcess(args, { home, environment });
 
   expect(stderr).toContain('request is too large');
 });

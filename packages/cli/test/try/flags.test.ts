@@ -11,9 +11,9 @@ it.each([
   { runTimeout: '45s', html: 'a.html' },
   { limit: '45s', page: 'a.html' },
 ])('reads the timeout and the HTML report path from %j', (flags) => {
-  const wishes = wishesOf({ only: [], ...flags }, { folder: home } as Context);
+  const options = wishesOf({ only: [], ...flags }, { folder: home } as Context);
 
-  expect(wishes).toMatchObject({ limitMs: 45_000, pagePath: join(home, 'a.html') });
+  expect(options).toMatchObject({ limitMs: 45_000, pagePath: join(home, 'a.html') });
 });
 
 it.each([

@@ -9,8 +9,8 @@ import { inProcess, newHome } from '../run.js';
 
 const examples = join(import.meta.dirname, '../../../../examples/jobs');
 const home = newHome(afterAll);
-const lost = 'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost';
-const lostMended = 'Txn: if claims/jobs/0 does not exist: put claims/jobs/0#1=answer-lost';
+const buggyFaultId = 'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost';
+const fixedFaultId = 'Txn: if claims/jobs/0 does not exist: put claims/jobs/0#1=answer-lost';
 /** Debian's etcd sources have the client under its old import path. */
 const goSources = '/usr/share/gocode';
 
@@ -18,7 +18,7 @@ type Language = {
   readonly command: readonly string[];
   readonly needs: string;
   readonly isHere: () => boolean;
-  readonly prepare?: (folder: string) => void;
+  readonly prepare?: (dir: string) => void;
   readonly environment?: Record<string, string>;
 };
 
@@ -32,9 +32,9 @@ const languages: Readonly<Record<string, Language>> = {
     command: ['go', 'test', '.'],
     needs: 'apt-get install golang-go golang-etcd-server-dev',
     isHere: () => existsSync(`${goSources}/src/go.etcd.io/etcd/clientv3`),
-    prepare(folder) {
-      for (const name of readdirSync(folder).filter((one) => one.endsWith('.go'))) {
-        const file = join(folder, name);
+    prepare(dir) {
+      for (const name of readdirSync(dir).filter((entry) => entry.endsWith('.go'))) {
+        const file = join(dir, name);
         const text = readFileSync(file, 'utf8').replace('etcd/client/v3', 'etcd/clientv3');
         writeFileSync(file, text);
       }
@@ -53,47 +53,48 @@ type Report = {
   readonly survived: readonly unknown[];
 };
 
-async function tryIn(
+async function runTry(
   language: string,
-  isMended: boolean,
+  isFixed: boolean,
 ): Promise<{ code: number | null; report: Report }> {
   const { command, prepare, environment = {} } = languages[language] as Language;
-  const folder = join(home, `${language}${isMended ? '-fixed' : ''}`);
-  mkdirSync(folder);
-  cpSync(join(examples, language), folder, { recursive: true });
-  if (isMended) execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: folder });
-  prepare?.(folder);
-  const given = { PATH: process.env['PATH'] ?? '', ...environment };
-  const ran = await inProcess(
-    ['try', '-o', 'json', '--only', isMended ? lostMended : lost, '--', ...command],
+  const dir = join(home, `${language}${isFixed ? '-fixed' : ''}`);
+  mkdirSync(dir);
+  cpSync(join(examples, language), dir, { recursive: true });
+  if (isFixed) execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: dir });
+  prepare?.(dir);
+  const env = { PATH: process.env['PATH'] ?? '', ...environment };
+  const result = await inProcess(
+    ['try', '-o', 'json', '--only', isFixed ? fixedFaultId : buggyFaultId, '--', ...command],
     {
       home,
-      folder,
-      environment: given,
+      folder: dir,
+      environment: env,
     },
   );
-  return { code: ran.code, report: JSON.parse(ran.stdout) as Report };
+  return { code: result.code, report: JSON.parse(result.stdout) as Report };
 }
 
 describe.each(Object.keys(languages))('the example service in %s', (language) => {
-  const { isHere, needs } = languages[language] as Language;
-  if (!isHere()) reportNotTested(`corral try with ${language} is not tested here: ${needs}`);
+  const { isHere: isInstalled, needs: installHint } = languages[language] as Language;
+  if (!isInstalled())
+    reportNotTested(`corral try with ${language} is not tested here: ${installHint}`);
 
-  it.runIf(isHere())(
+  it.runIf(isInstalled())(
     'loses a job when a response is lost, which is reported as a finding',
     async () => {
-      const { code, report } = await tryIn(language, false);
+      const { code, report } = await runTry(language, false);
 
-      expect(report.findings.map(({ id }) => id)).toEqual([lost]);
+      expect(report.findings.map(({ id }) => id)).toEqual([buggyFaultId]);
       expect(code).toBe(9);
     },
     240_000,
   );
 
-  it.runIf(isHere())(
+  it.runIf(isInstalled())(
     'survives a lost response once it is fixed',
     async () => {
-      const { code, report } = await tryIn(language, true);
+      const { code, report } = await runTry(language, true);
 
       expect(report.findings).toEqual([]);
       expect(report.survived).toHaveLength(1);

@@ -7,9 +7,9 @@ import { afterAll, expect, it } from 'vitest';
 import { inProcess, newHome } from '../run.js';
 
 const home = newHome(afterAll);
-const program = join(home, 'program.mjs');
+const application = join(home, 'program.mjs');
 writeFileSync(
-  program,
+  application,
   `const urls = process.env.ETCD_ENDPOINTS.split(',').slice(0, Number(process.argv[2]));
   const put = (url) => fetch(url + '/v3/kv/put', { method: 'POST', body: '{"key":"YQ=="}' });
   for (let i = 0; ; i += 1) {
@@ -34,20 +34,20 @@ it.each([
   ...(hasEtcd ? [[1, 'findings', 'etcd'] as const] : []),
 ] as const)(
   'lists an application that knows %i of 3 addresses under %s with the %s store',
-  async (count, part, store) => {
+  async (count, section, store) => {
     const options = ['-o', 'json', '--store', store, '--only', 'Put a#1=leader-killed'];
-    const command = [process.execPath, program, String(count)];
+    const command = [process.execPath, application, String(count)];
     const { stdout } = await inProcess(['try', ...options, '--', ...command], { home });
 
-    const tries = part === 'findings' ? 3 : 1;
+    const tries = section === 'findings' ? 3 : 1;
     const report = JSON.parse(stdout) as Report;
-    expect(report[part]).toMatchObject([{ id: 'Put a#1=leader-killed', tries }]);
+    expect(report[section]).toMatchObject([{ id: 'Put a#1=leader-killed', tries }]);
   },
 );
 
 it('rejects leader-killed for a single-member cluster', async () => {
-  const words = ['try', '--central', '1', '--only', 'Put a#1=leader-killed', '--', 'true'];
-  const { code, stderr } = await inProcess(words, { home });
+  const args = ['try', '--central', '1', '--only', 'Put a#1=leader-killed', '--', 'true'];
+  const { code, stderr } = await inProcess(args, { home });
 
   expect([code, stderr]).toEqual([2, expect.stringContaining('leader-killed needs --central 3')]);
 });

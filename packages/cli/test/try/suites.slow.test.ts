@@ -21,19 +21,19 @@ type Report = {
   readonly coverage: { readonly setAside: readonly { test: string; reason: string }[] };
 };
 
-function shop(): string {
-  const directory = mkdtempSync(join(home, 'shop-'));
-  cpSync(join(import.meta.dirname, 'shop'), directory, { recursive: true });
-  writeFileSync(join(directory, 'package.json'), '{"scripts":{"test":"node --test suite.mjs"}}');
-  return directory;
+function copyShopProject(): string {
+  const dir = mkdtempSync(join(home, 'shop-'));
+  cpSync(join(import.meta.dirname, 'shop'), dir, { recursive: true });
+  writeFileSync(join(dir, 'package.json'), '{"scripts":{"test":"node --test suite.mjs"}}');
+  return dir;
 }
 
 it("finds a library's bug and does not report propagated errors as findings", async () => {
-  const [folder, port] = [shop(), String(await freePort())];
+  const [projectDir, port] = [copyShopProject(), String(await freePort())];
   const environment = { PATH, SHOP_PORT: port };
-  const words = ['try', '--port', port, '-o', 'json', '--', 'npm', 'test'];
+  const args = ['try', '--port', port, '-o', 'json', '--', 'npm', 'test'];
 
-  const { code, stdout, stderr } = await inProcess(words, { home, folder, environment });
+  const { code, stdout, stderr } = await inProcess(args, { home, folder: projectDir, environment });
 
   expect(code, stderr).toBe(9);
   const { findings, toReview, passedUp, survived, coverage } = JSON.parse(stdout) as Report;
@@ -51,43 +51,46 @@ it("finds a library's bug and does not report propagated errors as findings", as
   ]);
   expect(toReview).toEqual([]);
   expect(passedUp).toContainEqual(expect.objectContaining({ id: 'Put tea#1=refused' }));
-  const atCleanUp = [...passedUp, ...survived].filter(
+  const cleanupRuns = [...passedUp, ...survived].filter(
     ({ id }) => id === 'Delete all keys#1=refused',
   );
-  expect(atCleanUp).toHaveLength(1);
+  expect(cleanupRuns).toHaveLength(1);
   expect(coverage.setAside).toMatchObject([
     { test: 'suite.mjs > is red', reason: 'fails-alone' },
     { test: 'suite.mjs > is flaky', reason: 'flaky' },
   ]);
 
   const env = { ...environment, CORRAL_HOME: home };
-  const again = spawnSync('sh', ['-c', findings[0]!.again], { cwd: folder, env, encoding: 'utf8' });
-  expect([again.status, again.stdout]).toEqual([9, expect.stringContaining('at suite.mjs:14')]);
+  const reproduced = spawnSync('sh', ['-c', findings[0]!.again], {
+    cwd: projectDir,
+    env,
+    encoding: 'utf8',
+  });
+  expect([reproduced.status, reproduced.stdout]).toEqual([
+    9,
+    expect.stringContaining('at suite.mjs:14'),
+  ]);
 }, 300_000);
 
-const isolated = 'ip link set lo up && exec "$@"';
-const canIsolate = spawnSync('unshare', ['-n', 'sh', '-c', isolated, '-', 'true']).status === 0;
+const loopbackScript = 'ip link set lo up && exec "$@"';
+const canIsolate =
+  spawnSync('unshare', ['-n', 'sh', '-c', loopbackScript, '-', 'true']).status === 0;
 if (!canIsolate)
   reportNotTested('corral try on port 2379 is not tested here: it needs a network namespace');
 
 it.runIf(canIsolate)(
   'binds port 2379 automatically, and exits with 0 if errors are only propagated',
   () => {
-    const words = [
-      'try',
-      '--central',
-      '1',
-      '--test',
-      'suite.mjs > stores tea',
-      '--',
-      'npm',
-      'test',
-    ];
-    const options = { cwd: shop(), env: { PATH, CORRAL_HOME: home }, encoding: 'utf8' } as const;
+    const args = ['try', '--central', '1', '--test', 'suite.mjs > stores tea', '--', 'npm', 'test'];
+    const options = {
+      cwd: copyShopProject(),
+      env: { PATH, CORRAL_HOME: home },
+      encoding: 'utf8',
+    } as const;
 
     const { status, stdout, stderr } = spawnSync(
       'unshare',
-      ['-n', 'sh', '-c', isolated, '-', corral, ...words],
+      ['-n', 'sh', '-c', loopbackScript, '-', corral, ...args],
       options,
     );
 
@@ -101,9 +104,9 @@ it.runIf(canIsolate)(
 it('runs the tests that --list names, one at a time', async () => {
   const script = 'curl -sSf -XPUT "$CORRAL_URL/v2/keys/"{test} -dvalue=1';
   const options = ['--central', '1', '--list', 'echo a; echo b', '--test', 'b', '-o', 'json'];
-  const words = ['try', ...options, '--only', 'PUT /v2/keys/b#1=refused', '--', 'sh', '-c', script];
+  const args = ['try', ...options, '--only', 'PUT /v2/keys/b#1=refused', '--', 'sh', '-c', script];
 
-  const { code, stdout } = await inProcess(words, { home, environment: { PATH } });
+  const { code, stdout } = await inProcess(args, { home, environment: { PATH } });
 
   expect((JSON.parse(stdout) as Report).findings).toMatchObject([
     { test: 'b', again: expect.stringContaining("--list 'echo a; echo b'") as string },
@@ -123,12 +126,12 @@ if (!hasTooz) {
 it.runIf(hasTooz)(
   "reports no findings for the tests of Debian's tooz, which propagate errors",
   async () => {
-    const address = ['--env', 'TOOZ_TEST_URL=etcd3://{host}:{port}'];
+    const addressArgs = ['--env', 'TOOZ_TEST_URL=etcd3://{host}:{port}'];
     const filters = [
       '*.test_create_group',
       '*.test_get_lock_context_fails',
       '*.test_heartbeat',
-    ].flatMap((one) => ['-k', one]);
+    ].flatMap((pattern) => ['-k', pattern]);
     const command = [
       '/usr/bin/python3',
       '-m',
@@ -136,9 +139,9 @@ it.runIf(hasTooz)(
       ...filters,
       'tooz.tests.test_coordination',
     ];
-    const words = ['try', ...address, '-o', 'json', '--', ...command];
+    const args = ['try', ...addressArgs, '-o', 'json', '--', ...command];
 
-    const { stdout, stderr } = await inProcess(words, { home, environment: { PATH } });
+    const { stdout, stderr } = await inProcess(args, { home, environment: { PATH } });
 
     const report = JSON.parse(stdout) as Report;
     expect(report.coverage, stderr).toMatchObject({ runner: 'unittest', tests: 3, faulted: 2 });

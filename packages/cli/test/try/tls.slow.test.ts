@@ -5,9 +5,9 @@ import { afterAll, expect, it } from 'vitest';
 import { inProcess, newHome } from '../run.js';
 
 const home = newHome(afterAll);
-const program = join(home, 'program.mjs');
+const application = join(home, 'program.mjs');
 writeFileSync(
-  program,
+  application,
   `import { readFileSync } from 'node:fs';
   import { request } from 'node:https';
   const { CORRAL_URL, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY } = process.env;
@@ -18,7 +18,7 @@ writeFileSync(
   });
   asked.end('{"key":"YQ=="}');`,
 );
-const command = ['--', process.execPath, program];
+const command = ['--', process.execPath, application];
 
 it('provides certificates to the command with corral run --tls', async () => {
   const { code, stdout } = await inProcess(['run', '--central', '1', '--tls', ...command], {

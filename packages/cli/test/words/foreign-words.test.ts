@@ -5,16 +5,16 @@ import { delimitForeignWords } from '../../src/words/foreign-words.js';
 import { gatherSshOptions } from '../../src/words/ssh-words.js';
 import { inProcess, newHome } from '../run.js';
 
-function program(): Command {
-  const made = new Command('corral');
-  made
+function createProgram(): Command {
+  const program = new Command('corral');
+  program
     .command('exec')
     .argument('<node>')
     .argument('<command...>')
     .option('-n, --name <name>')
     .option('-q, --quiet');
-  made.command('status').argument('[name]');
-  return made;
+  program.command('status').argument('[name]');
+  return program;
 }
 
 it.each([
@@ -29,8 +29,8 @@ it.each([
   ['exec n1 -n', 'exec n1 -n'],
   ['status a -x', 'status a -x'],
   ['nothing a b', 'nothing a b'],
-])('rewrites "%s" to "%s"', (line, read) => {
-  expect(delimitForeignWords(program(), line.split(' ')).join(' ')).toBe(read);
+])('rewrites "%s" to "%s"', (line, expected) => {
+  expect(delimitForeignWords(createProgram(), line.split(' ')).join(' ')).toBe(expected);
 });
 
 describe('ssh', () => {
@@ -43,43 +43,46 @@ describe('ssh', () => {
     ['ssh -na --name b n1 -R 1:b:2', 'ssh -na --name b n1 +-R +1:b:2'],
     ['ssh --nmae a -z n1', 'ssh --nmae a -z n1'],
     ['exec n1 -L x', 'exec n1 -L x'],
-  ])('rewrites "%s" to "%s"', (line, read) => {
-    const words = gatherSshOptions(line.split(' '));
+  ])('rewrites "%s" to "%s"', (line, expected) => {
+    const args = gatherSshOptions(line.split(' '));
 
-    expect(words.join(' ').replaceAll('--ssh-option=', '+')).toBe(read);
+    expect(args.join(' ').replaceAll('--ssh-option=', '+')).toBe(expected);
   });
 
   it("rejects an unknown option and documents ssh's options in its help", async () => {
     const home = newHome(onTestFinished);
-    const ran = await inProcess(['ssh', '-z', 'n1'], { home });
+    const result = await inProcess(['ssh', '-z', 'n1'], { home });
     const help = await inProcess(['ssh', '--help'], { home });
 
-    expect([ran.code, ran.stderr]).toEqual([2, expect.stringContaining("unknown option '-z'")]);
+    expect([result.code, result.stderr]).toEqual([
+      2,
+      expect.stringContaining("unknown option '-z'"),
+    ]);
     expect(help.stdout).toContain('corral ssh n1 -L 8080:localhost:80');
     expect(help.stdout).not.toContain('--ssh-option');
   });
 });
 
 describe('exec', () => {
-  const run = (...words: readonly string[]): ReturnType<typeof inProcess> =>
-    inProcess(words, { home: newHome(onTestFinished) });
+  const run = (...args: readonly string[]): ReturnType<typeof inProcess> =>
+    inProcess(args, { home: newHome(onTestFinished) });
 
   it("accepts Corral's options between the node and the command", async () => {
-    const ran = await run('exec', 'n1', '-n', 'some', '--', 'ls', '-n', 'other');
+    const result = await run('exec', 'n1', '-n', 'some', '--', 'ls', '-n', 'other');
 
-    expect(ran.stderr).toContain('no cluster "some"');
+    expect(result.stderr).toContain('no cluster "some"');
   });
 
   it('passes everything after -- to the command, even -o json', async () => {
-    const ran = await run('exec', 'n1', '-n', 'some', '--', 'ls', '-o', 'json');
+    const result = await run('exec', 'n1', '-n', 'some', '--', 'ls', '-o', 'json');
 
-    expect(ran.stderr).toContain('E_UNKNOWN_CLUSTER');
-    expect(ran.stdout).toBe('');
+    expect(result.stderr).toContain('E_UNKNOWN_CLUSTER');
+    expect(result.stdout).toBe('');
   });
 
   it('rejects an unknown option before --', async () => {
-    const ran = await run('exec', 'n1', '--nmae', 'some', '--', 'ls');
+    const result = await run('exec', 'n1', '--nmae', 'some', '--', 'ls');
 
-    expect([ran.code, ran.stderr]).toEqual([2, expect.stringContaining("option '--nmae'")]);
+    expect([result.code, result.stderr]).toEqual([2, expect.stringContaining("option '--nmae'")]);
   });
 });

@@ -12,8 +12,8 @@ const run = (line: string, environment = {}): Promise<Ran> =>
   inProcess(line.split(' '), { home, environment });
 
 beforeAll(async () => {
-  for (const nodes of ['first --central 1', 'second --central 4']) {
-    const { code, stderr } = await run(`up ${nodes} --workers 0`);
+  for (const clusterArgs of ['first --central 1', 'second --central 4']) {
+    const { code, stderr } = await run(`up ${clusterArgs} --workers 0`);
     expect(code, stderr).toBe(0);
   }
   expect((await run('etcdctl -n first put first key')).code).toBe(0);
@@ -123,8 +123,8 @@ it.each([
   ['describe second', 'corral status second'],
   ['kill first', 'corral stop first'],
   ['restart first', 'corral stop first && corral start first'],
-])('recognizes the cluster in "%s" and suggests "%s"', async (line, meant) => {
-  expect((await run(line)).stderr).toContain(`Did you mean: ${meant}\n`);
+])('recognizes the cluster in "%s" and suggests "%s"', async (line, suggestion) => {
+  expect((await run(line)).stderr).toContain(`Did you mean: ${suggestion}\n`);
 });
 
 it.each([
@@ -139,13 +139,13 @@ it.each([
   'get nodes -n first',
 ])('suggests a working command for "%s"', async (line) => {
   const { stderr } = await run(line);
-  const meant = /Did you mean(?:: corral)? (.*?)\??\n|that is: corral (.*)\n/.exec(stderr);
-  const command = meant?.[1] ?? meant?.[2] ?? '';
-  const answer = await run(command, { CORRAL_NAME: 'first' });
+  const match = /Did you mean(?:: corral)? (.*?)\??\n|that is: corral (.*)\n/.exec(stderr);
+  const command = match?.[1] ?? match?.[2] ?? '';
+  const result = await run(command, { CORRAL_NAME: 'first' });
 
-  expect(answer.code, command).toBe(0);
+  expect(result.code, command).toBe(0);
   // etcdctl prints endpoint health to stderr.
-  expect(`${answer.stdout}${answer.stderr}`).not.toBe('');
+  expect(`${result.stdout}${result.stderr}`).not.toBe('');
 });
 
 it('accepts comma-separated node names', async () => {
@@ -157,8 +157,8 @@ it('accepts comma-separated node names', async () => {
 });
 
 describe('down without a cluster', () => {
-  const down = (...words: readonly string[]): Promise<Ran> =>
-    inProcess(['down', ...words], { home: newHome(onTestFinished) });
+  const down = (...args: readonly string[]): Promise<Ran> =>
+    inProcess(['down', ...args], { home: newHome(onTestFinished) });
 
   it('fails without suggesting corral up', async () => {
     const { code, stderr } = await down();
@@ -181,16 +181,16 @@ describe('down without a cluster', () => {
 });
 
 describe('commands in hints', () => {
-  const byNpx = {
+  const npxEnvironment = {
     npm_lifecycle_script: "'corral' status",
     npm_config_local_prefix: join(import.meta.dirname, '../../../..'),
   };
 
   it.each([
-    ['by npx', byNpx, 'npx corral ls'],
+    ['by npx', npxEnvironment, 'npx corral ls'],
     ['by npx for another program', { npm_lifecycle_script: 'vitest run' }, 'corral ls'],
     ['directly', {}, 'corral ls'],
-  ])('can be pasted if Corral was started %s', async (_how, environment, command) => {
+  ])('can be pasted if Corral was started %s', async (_label, environment, command) => {
     const { stderr } = await run('status third', environment);
     const json = await run('status third -o json', environment);
 
@@ -199,7 +199,7 @@ describe('commands in hints', () => {
   });
 
   it('are rewritten without affecting cluster names or paths', async () => {
-    const { stdout } = await run('ls -o wide', byNpx);
+    const { stdout } = await run('ls -o wide', npxEnvironment);
 
     expect(stdout).not.toContain('npx');
   });

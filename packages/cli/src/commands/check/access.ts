@@ -15,28 +15,28 @@ export async function readAccess(
   const { environment } = context;
   // Hide the command line, so that the password is only briefly visible in the process list.
   if (flags.password !== undefined || flags.user?.includes(':') === true) context.hideWords?.();
-  const variable = (...names: readonly string[]): string | undefined =>
+  const etcdctlVariable = (...names: readonly string[]): string | undefined =>
     names
       .map((name) => environment[`ETCDCTL_${name}`])
-      .find((one) => one !== undefined && one !== '');
+      .find((value) => value !== undefined && value !== '');
   const files = {
-    caFile: flags.cacert ?? flags.caFile ?? variable('CACERT', 'CA_FILE'),
-    certFile: flags.cert ?? flags.certFile ?? variable('CERT', 'CERT_FILE'),
-    keyFile: flags.key ?? flags.keyFile ?? variable('KEY', 'KEY_FILE'),
+    caFile: flags.cacert ?? flags.caFile ?? etcdctlVariable('CACERT', 'CA_FILE'),
+    certFile: flags.cert ?? flags.certFile ?? etcdctlVariable('CERT', 'CERT_FILE'),
+    keyFile: flags.key ?? flags.keyFile ?? etcdctlVariable('KEY', 'KEY_FILE'),
   };
   const isTls = Object.values(files).some((file) => file !== undefined);
   const endpoints = readEndpoints(flags.endpoints ?? '', isTls);
-  const user = flags.user ?? variable('USER', 'USERNAME');
-  const tls = readFiles(files, environment);
+  const user = flags.user ?? etcdctlVariable('USER', 'USERNAME');
+  const tls = readTlsFiles(files, environment);
   return {
     endpoints,
     prefix: readPrefix(flags.prefix),
     ...tls,
-    ...(await logIn(user, flags.password ?? variable('PASSWORD'), context)),
+    ...(await readCredentials(user, flags.password ?? etcdctlVariable('PASSWORD'), context)),
   };
 }
 
-function readFiles(
+function readTlsFiles(
   files: Parameters<typeof readClientTls>[0],
   environment: Context['environment'],
 ): ReturnType<typeof readClientTls> {
@@ -50,22 +50,22 @@ function readFiles(
   }
 }
 
-async function logIn(
-  given: string | undefined,
+async function readCredentials(
+  user: string | undefined,
   password: string | undefined,
   { ask }: Context,
 ): Promise<Pick<GuestAccess, 'username' | 'password'>> {
-  if (given === undefined) return {};
+  if (user === undefined) return {};
   // As in etcdctl, the whole argument is the user name if the password is given separately.
-  if (password !== undefined) return { username: given, password };
-  const colon = given.indexOf(':');
-  if (colon >= 0) return { username: given.slice(0, colon), password: given.slice(colon + 1) };
+  if (password !== undefined) return { username: user, password };
+  const colon = user.indexOf(':');
+  if (colon >= 0) return { username: user.slice(0, colon), password: user.slice(colon + 1) };
   if (ask === undefined) {
     throw new UsageError(
-      `--user ${given}: cannot prompt for the password without a terminal; set ETCDCTL_PASSWORD`,
+      `--user ${user}: cannot prompt for the password without a terminal; set ETCDCTL_PASSWORD`,
     );
   }
-  return { username: given, password: await ask(`Password for ${given}: `, { isSecret: true }) };
+  return { username: user, password: await ask(`Password for ${user}: `, { isSecret: true }) };
 }
 
 function readPrefix(text: string | undefined): string | undefined {

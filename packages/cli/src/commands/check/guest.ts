@@ -15,7 +15,7 @@ import { listed, repeatWords } from './target.js';
 import type { Asked, CheckFlags, CheckTarget } from './target.js';
 
 /** Options that apply only to Corral's clusters, each with the reason why it conflicts with `--endpoints`. */
-const foreign: readonly (readonly [keyof CheckFlags, string])[] = [
+const conflictingOptions: readonly (readonly [keyof CheckFlags, string])[] = [
   [
     'faults',
     'Corral cannot inject faults into an external cluster; pass your own fault command with --nemesis',
@@ -29,24 +29,24 @@ const foreign: readonly (readonly [keyof CheckFlags, string])[] = [
 ];
 
 export async function guestTarget(
-  asked: Asked,
+  params: Asked,
   flags: CheckFlags,
   context: Context,
-  { progress, folder }: { readonly progress: ProgressReporter; readonly folder: string },
+  { progress, folder: dir }: { readonly progress: ProgressReporter; readonly folder: string },
 ): Promise<CheckTarget> {
-  const wrong = foreign.find(([option]) => flags[option] !== undefined);
-  if (wrong !== undefined)
+  const conflict = conflictingOptions.find(([option]) => flags[option] !== undefined);
+  if (conflict !== undefined)
     throw new UsageError(
-      `--endpoints with --${wrong[0].replace(/[A-Z]/g, (one) => `-${one.toLowerCase()}`)}: ${wrong[1]}`,
+      `--endpoints with --${conflict[0].replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}: ${conflict[1]}`,
     );
-  const access = { ...(await readAccess(flags, context)), api: asked.api };
+  const access = { ...(await readAccess(flags, context)), api: params.api };
   const { signal, environment } = context;
   const nemesis = flags.nemesis;
   return {
     async run() {
-      let facts: GuestFacts | undefined;
+      let clusterInfo: GuestFacts | undefined;
       const options = {
-        ...asked,
+        ...params,
         signal,
         onProgress: progress.on,
         nemesis:
@@ -54,46 +54,47 @@ export async function guestTarget(
             ? undefined
             : {
                 command: nemesis,
-                log: join(folder, 'nemesis.log'),
+                log: join(dir, 'nemesis.log'),
                 folder: context.folder,
                 environment: withUsersPath(environment),
               },
       };
-      const run = await checkEndpoints(access, options, (known) => {
-        facts = known;
-        const heal = nemesis === undefined ? '' : (`${nemesis} stop; ` as const);
+      const run = await checkEndpoints(access, options, (info) => {
+        clusterInfo = info;
+        const healCommand = nemesis === undefined ? '' : (`${nemesis} stop; ` as const);
         context.onLeave({
           undoing: `${nemesis === undefined ? 'Checking' : 'Running the final "stop", checking'} the history and deleting the test keys`,
-          hint: `to clean up manually: ${heal}${removal(known)}`,
+          hint: `to clean up manually: ${healCommand}${cleanupCommand(info)}`,
         });
-        if (flags.quiet !== true) tell(context, foretell(known, asked, nemesis));
+        if (flags.quiet !== true) tell(context, describeCheck(info, params, nemesis));
       });
-      if (run.left !== undefined && facts !== undefined) {
-        tell(context, `${run.left.message}\n    fix     ${removal(facts)}\n`);
+      if (run.left !== undefined && clusterInfo !== undefined) {
+        tell(context, `${run.left.message}\n    fix     ${cleanupCommand(clusterInfo)}\n`);
       }
-      const workload = facts?.workload ?? [];
+      const workload = clusterInfo?.workload ?? [];
       return {
         ...run,
         workload,
         missing: [],
-        repeat: repeatOf(workload, asked, flags, access.username),
+        repeat: formatReproduceCommand(workload, params, flags, access.username),
       };
     },
   };
 }
 
-function foretell(
-  { folder, api, version, members, unasked, rate }: GuestFacts,
-  asked: Asked,
+function describeCheck(
+  { folder: keyPrefix, api, version, members, unasked: unlistedMembers, rate }: GuestFacts,
+  params: Asked,
   nemesis: string | undefined,
 ): string {
-  const time = `${asked.timeMs / 1_000} s`;
+  const time = `${params.timeMs / 1_000} s`;
   const names = members.map(({ name }) => name);
-  const others = unasked.length === 0 ? '' : `; not in --endpoints: ${listed(unasked)}`;
+  const unlistedNote =
+    unlistedMembers.length === 0 ? '' : `; not in --endpoints: ${listed(unlistedMembers)}`;
   return [
-    `writing only under ${folder}; these keys are deleted at the end`,
-    `${pluralize(members.length, 'member')}: ${names.join(' ')}${others} · etcd ${version} · ${api} API`,
-    `seed ${asked.seed}`,
+    `writing only under ${keyPrefix}; these keys are deleted at the end`,
+    `${pluralize(members.length, 'member')}: ${names.join(' ')}${unlistedNote} · etcd ${version} · ${api} API`,
+    `seed ${params.seed}`,
     nemesis === undefined
       ? `running the workload for ${time} at ${rate} requests per second, without faults`
       : `running the workload for ${time} at ${rate} requests per second; "${nemesis} start" injects each fault and "${nemesis} stop" heals it`,
@@ -101,21 +102,22 @@ function foretell(
   ].join('\n');
 }
 
-type Removal = `ETCDCTL_API=${'2 etcdctl rm --recursive' | '3 etcdctl del --prefix'} ${string}`;
+type CleanupCommand =
+  `ETCDCTL_API=${'2 etcdctl rm --recursive' | '3 etcdctl del --prefix'} ${string}`;
 
-function removal({ api, folder }: GuestFacts): Removal {
+function cleanupCommand({ api, folder: keyPrefix }: GuestFacts): CleanupCommand {
   return api === 'v3'
-    ? `ETCDCTL_API=3 etcdctl del --prefix ${folder}/`
-    : `ETCDCTL_API=2 etcdctl rm --recursive ${folder}`;
+    ? `ETCDCTL_API=3 etcdctl del --prefix ${keyPrefix}/`
+    : `ETCDCTL_API=2 etcdctl rm --recursive ${keyPrefix}`;
 }
 
 /**
  * Returns the command that repeats the check. It omits the user and password, which must not appear
  * in a report.
  */
-function repeatOf(
+function formatReproduceCommand(
   workload: GuestFacts['workload'],
-  asked: Asked,
+  params: Asked,
   flags: CheckFlags,
   username: string | undefined,
 ): string {
@@ -123,9 +125,9 @@ function repeatOf(
     value === undefined ? [] : [`--${name} ${shellQuote(value)}`];
   return [
     `corral check run --endpoints ${shellQuote(flags.endpoints ?? '')} --workload ${workload.join(',')}` satisfies Remedy,
-    ...repeatWords(asked, flags.time),
+    ...repeatWords(params, flags.time),
     ...option('nemesis', flags.nemesis),
-    ...option('api', asked.api),
+    ...option('api', params.api),
     ...option('prefix', flags.prefix),
     ...option('cacert', flags.cacert ?? flags.caFile),
     ...option('cert', flags.cert ?? flags.certFile),

@@ -25,30 +25,32 @@ import { chosenRuntime } from '../../options/runtime.js';
 import { listed, repeatWords } from './target.js';
 import type { Asked, CheckFlags, CheckTarget } from './target.js';
 
-type AskedFaults = Asked & {
+type FaultCheckParams = Asked & {
   readonly faults: readonly StrikeKind[];
   readonly loseQuorum: boolean;
 };
 
-const ofOthers = ['nemesis', 'prefix', 'cacert', 'cert', 'key', 'user'] as const;
+const externalOnlyOptions = ['nemesis', 'prefix', 'cacert', 'cert', 'key', 'user'] as const;
 
 /** Returns the check target for a Corral cluster. Boots a cluster if none exists or if `--fresh` is given. */
 export async function ownTarget(
-  common: Asked,
+  commonParams: Asked,
   flags: CheckFlags,
   context: Context,
   progress: ProgressReporter,
 ): Promise<CheckTarget> {
   const { signal, environment } = context;
-  const wrong = ofOthers.find((option) => flags[option] !== undefined);
-  if (wrong !== undefined) {
-    throw new UsageError(`--${wrong} applies only to an external cluster: add --endpoints URL,URL`);
+  const misplacedOption = externalOnlyOptions.find((option) => flags[option] !== undefined);
+  if (misplacedOption !== undefined) {
+    throw new UsageError(
+      `--${misplacedOption} applies only to an external cluster: add --endpoints URL,URL`,
+    );
   }
   const faults = readFaults(flags.faults ?? 'kill,partition,pause');
-  const asked = { ...common, faults, loseQuorum: flags.loseQuorum === true };
-  const { cluster, isFresh } = await clusterFor(asked, flags, context, progress.on);
-  const api = asked.api ?? (cluster.plan.etcd === undefined ? 'v2' : 'v3');
-  const workload = asked.workload ?? defaultWorkloads(api);
+  const params = { ...commonParams, faults, loseQuorum: flags.loseQuorum === true };
+  const { cluster, isFresh } = await openOrBootCluster(params, flags, context, progress.on);
+  const api = params.api ?? (cluster.plan.etcd === undefined ? 'v2' : 'v3');
+  const workload = params.workload ?? defaultWorkloads(api);
   return {
     async run() {
       context.onLeave({
@@ -58,38 +60,38 @@ export async function ownTarget(
           : `the faults heal automatically; to heal them now: corral fault heal --all -n ${cluster.name}`,
       });
       const code = await judgedCode(await cluster.status({ units: false }));
-      const options = { ...asked, workload, onProgress: progress.on, signal };
+      const options = { ...params, workload, onProgress: progress.on, signal };
       const run = await runCheck(cluster, options, () => {
-        if (flags.quiet !== true) tell(context, `seed ${asked.seed}\n${foretell(asked)}\n`);
+        if (flags.quiet !== true) tell(context, `seed ${params.seed}\n${describeCheck(params)}\n`);
       });
-      const repeat = [
+      const reproduceCommand = [
         `corral check run --workload ${workload.join(',')} --faults ${faults.join(',') || 'none'}` satisfies Remedy,
-        ...repeatWords(asked, flags.time),
-        ...(asked.loseQuorum ? ['--lose-quorum'] : []),
-        ...(asked.api === undefined ? [] : [`--api ${asked.api}`]),
+        ...repeatWords(params, flags.time),
+        ...(params.loseQuorum ? ['--lose-quorum'] : []),
+        ...(params.api === undefined ? [] : [`--api ${params.api}`]),
         isFresh
-          ? `--fresh --central ${flags.central ?? '3'} --runtime ${cluster.plan.runtime}${wordsOf(flags, 'store')}${wordsOf(flags, 'failover')}`
+          ? `--fresh --central ${flags.central ?? '3'} --runtime ${cluster.plan.runtime}${formatOption(flags, 'store')}${formatOption(flags, 'failover')}`
           : `-n ${cluster.name}`,
       ].join(' ');
       const missing = faults.filter((kind) => run.faults[kind] === undefined);
-      const judged = [`corral ${version()}`, ...(code === undefined ? [] : [code])].join(', ');
-      return { ...run, workload, repeat, missing, code: judged };
+      const testedCode = [`corral ${version()}`, ...(code === undefined ? [] : [code])].join(', ');
+      return { ...run, workload, repeat: reproduceCommand, missing, code: testedCode };
     },
-    writeLogs: (folder) => writeLogs(folder, cluster, environment),
+    writeLogs: (dir) => writeLogs(dir, cluster, environment),
     async end() {
       if (isFresh) await cluster.down();
     },
   };
 }
 
-function wordsOf(flags: CheckFlags, option: 'store' | 'failover'): string {
+function formatOption(flags: CheckFlags, option: 'store' | 'failover'): string {
   const value = flags[option];
   return value === undefined ? '' : ` --${option} ${value}`;
 }
 
 /** Opens the selected cluster. Boots a new one with `--fresh`, or if no cluster is named and none exists. */
-async function clusterFor(
-  options: AskedFaults,
+async function openOrBootCluster(
+  options: FaultCheckParams,
   flags: CheckFlags,
   context: Context,
   onProgress: ProgressReporter['on'],
@@ -99,12 +101,12 @@ async function clusterFor(
   if (flags.fresh !== true) {
     if (!isNamed && Cluster.list(home).length === 0) await recoverClusters(home, environment);
     if (isNamed || Cluster.list(home).length > 0) {
-      const own = (['central', 'runtime', 'store', 'failover'] as const).find(
-        (one) => flags[one] !== undefined,
+      const bootOption = (['central', 'runtime', 'store', 'failover'] as const).find(
+        (option) => flags[option] !== undefined,
       );
-      if (own !== undefined)
+      if (bootOption !== undefined)
         throw new UsageError(
-          `--${own} applies only to a cluster that the check boots: add --fresh`,
+          `--${bootOption} applies only to a cluster that the check boots: add --fresh`,
         );
       return { cluster: await openCluster(undefined, flags, context), isFresh: false };
     }
@@ -113,13 +115,13 @@ async function clusterFor(
   checkBeforeBoot(options, central);
   const store = storeOf(flags.store);
   if (store !== 'etcd') requireNewBuild();
-  const { runtime, why } = await chosenRuntime(flags.runtime, context);
+  const { runtime, why: reason } = await chosenRuntime(flags.runtime, context);
   const name = flags.name ?? `check-${randomBytes(3).toString('hex')}`;
   if (flags.quiet !== true) {
-    const because = why === '' ? '' : ` (${why})`;
+    const reasonSuffix = reason === '' ? '' : ` (${reason})`;
     tell(
       context,
-      `booting a fresh cluster "${name}" with ${pluralize(central, 'node')} · runtime: ${runtime}${because}\n`,
+      `booting a fresh cluster "${name}" with ${pluralize(central, 'node')} · runtime: ${runtime}${reasonSuffix}\n`,
     );
   }
   const spec = {
@@ -139,23 +141,24 @@ async function clusterFor(
 }
 
 /** Describes the planned workload and faults in one line. */
-function foretell(options: {
+function describeCheck(options: {
   readonly faults: readonly StrikeKind[];
   readonly timeMs: number;
 }): string {
   const { faults, timeMs } = options;
   const time = `${timeMs / 1_000} s`;
   if (faults.length === 0) return `running the workload for ${time}, without faults`;
-  const first = firstStrikes(faults, timeMs).map(({ kind }) => kind);
-  const begin = `faults on the leader: ${listed(first)}`;
-  if (first.length === faults.length) return `${begin}; then random faults, for ${time} in total`;
-  const missing = listed(faults.slice(first.length));
-  return `${begin}; use --time ${timeForAllMs(faults) / 1_000}s to include ${missing}`;
+  const initialFaults = firstStrikes(faults, timeMs).map(({ kind }) => kind);
+  const intro = `faults on the leader: ${listed(initialFaults)}`;
+  if (initialFaults.length === faults.length)
+    return `${intro}; then random faults, for ${time} in total`;
+  const missing = listed(faults.slice(initialFaults.length));
+  return `${intro}; use --time ${timeForAllMs(faults) / 1_000}s to include ${missing}`;
 }
 
 function readFaults(text: string): readonly StrikeKind[] {
   if (text === 'none') return [];
   // Accept "cut", the name that `corral status` uses for a partition.
-  const words = text.split(',').map((word) => (word === 'cut' ? 'partition' : word));
-  return [...new Set(words)].map((word) => oneOf('--faults', word, strikeKinds));
+  const names = text.split(',').map((name) => (name === 'cut' ? 'partition' : name));
+  return [...new Set(names)].map((name) => oneOf('--faults', name, strikeKinds));
 }

@@ -30,39 +30,50 @@ import type { Asked, CheckFlags, Checked } from './target.js';
 
 export async function runCheckRun(
   argument: string | undefined,
-  given: CheckFlags,
+  rawFlags: CheckFlags,
   context: Context,
   exit: (code: number) => void,
 ): Promise<void> {
-  const flags = named(argument, given);
-  const form = outputForm(flags);
+  const flags = named(argument, rawFlags);
+  const format = outputForm(flags);
   const seed = flags.seed === undefined ? randomInt(1_000_000) : whole('--seed', flags.seed);
-  const asked = {
+  const params = {
     ...readWorkloads(flags),
     timeMs: duration('--time', flags.time),
     seed,
     clients: whole('--clients', flags.clients),
     rate: flags.rate === undefined ? undefined : whole('--rate', flags.rate),
   };
-  const folder = resolve(context.folder, flags.out ?? freeName(`corral-check-${seed}`, context));
-  checkEmpty(folder);
+  const dir = resolve(context.folder, flags.out ?? findUnusedName(`corral-check-${seed}`, context));
+  checkEmpty(dir);
   const progress = progressOf(flags, context, 'corral check run');
   const target =
     flags.endpoints === undefined
-      ? await ownTarget(asked, flags, context, progress)
-      : await guestTarget(asked, flags, context, { progress, folder });
+      ? await ownTarget(params, flags, context, progress)
+      : await guestTarget(params, flags, context, { progress, folder: dir });
   try {
-    const checked = await target.run();
+    const outcome = await target.run();
     // Close the progress display first, because it may report a recovery step that never finished.
     progress.close();
-    const { history, repeat } = checked;
-    const judgement = judge(history);
-    const facts = factsOf(checked, seed);
-    const page = writeFolder(folder, { history, judgement, meta: facts, repeat });
-    const exitCode = exitCodeOf(judgement, facts);
-    if (exitCode !== 0) await target.writeLogs?.(folder);
-    const shown = relative(context.folder, page);
-    await print(judgement, facts, shown.startsWith('..') ? page : shown, form, context);
+    const { history, repeat: reproduceCommand } = outcome;
+    const result = judge(history);
+    const metadata = toCheckMetadata(outcome, seed);
+    const reportPath = writeFolder(dir, {
+      history,
+      judgement: result,
+      meta: metadata,
+      repeat: reproduceCommand,
+    });
+    const exitCode = exitCodeOf(result, metadata);
+    if (exitCode !== 0) await target.writeLogs?.(dir);
+    const relativePath = relative(context.folder, reportPath);
+    await printVerdict(
+      result,
+      metadata,
+      relativePath.startsWith('..') ? reportPath : relativePath,
+      format,
+      context,
+    );
     exit(context.signal.aborted && exitCode !== 9 ? 130 : exitCode);
   } finally {
     progress.close();
@@ -71,45 +82,54 @@ export async function runCheckRun(
 }
 
 export async function runCheckReport(
-  given: string,
+  path: string,
   flags: CommonOptions,
   context: Context,
   exit: (code: number) => void,
 ): Promise<void> {
-  const form = outputForm(flags);
+  const format = outputForm(flags);
   // Accept the path of the history file as well as its directory.
-  const named = given.replace(/\/?(history\.ndjson)?$/, '') || '.';
-  const folder = resolve(context.folder, named);
-  const { history, meta } = await readFolder(folder);
-  const judgement = judge(history);
-  writePage(folder, judgement, history);
-  await print(judgement, meta, `${named}/timeline.html`, form, context);
-  exit(exitCodeOf(judgement, meta));
+  const dirArg = path.replace(/\/?(history\.ndjson)?$/, '') || '.';
+  const dir = resolve(context.folder, dirArg);
+  const { history, meta } = await readFolder(dir);
+  const result = judge(history);
+  writePage(dir, result, history);
+  await printVerdict(result, meta, `${dirArg}/timeline.html`, format, context);
+  exit(exitCodeOf(result, meta));
 }
 
-async function print(
-  judgement: Judgement,
-  facts: CheckFacts,
-  page: string,
-  form: ResultForm,
+async function printVerdict(
+  result: Judgement,
+  metadata: CheckFacts,
+  reportPath: string,
+  format: ResultForm,
   context: Context,
 ): Promise<void> {
-  if (form === 'table') show(context, renderVerdict(judgement, facts, page, context));
-  else await printObject(context, form, verdictObject(judgement, facts, page));
+  if (format === 'table') show(context, renderVerdict(result, metadata, reportPath, context));
+  else await printObject(context, format, verdictObject(result, metadata, reportPath));
 }
 
-function factsOf(checked: Checked, seed: number): CheckFacts {
-  const { workload, faults, missing, tookMs, equalAfterMs, trouble, repeat, code } = checked;
-  const played = Object.entries(faults).map(([kind, times]) => `${kind} ${times}`);
-  const late = missing.length === 0 ? '' : ` (no time left for ${listed(missing)})`;
+function toCheckMetadata(outcome: Checked, seed: number): CheckFacts {
+  const {
+    workload,
+    faults,
+    missing,
+    tookMs,
+    equalAfterMs,
+    trouble,
+    repeat: reproduceCommand,
+    code,
+  } = outcome;
+  const faultCounts = Object.entries(faults).map(([kind, count]) => `${kind} ${count}`);
+  const skippedNote = missing.length === 0 ? '' : ` (no time left for ${listed(missing)})`;
   return {
     workload: workload.join(','),
     seed,
-    faults: `${played.join(', ') || 'none'}${late}`,
+    faults: `${faultCounts.join(', ') || 'none'}${skippedNote}`,
     tookMs: Math.round(tookMs),
     ...(equalAfterMs === undefined ? {} : { equalAfterMs }),
     ...(trouble === undefined ? {} : { trouble: trouble.message, troubleId: trouble.code }),
-    repeat,
+    repeat: reproduceCommand,
     ...(code === undefined ? {} : { code }),
   };
 }
@@ -118,18 +138,18 @@ function factsOf(checked: Checked, seed: number): CheckFacts {
 function readWorkloads({ workload: list, api: name }: CheckFlags): Pick<Asked, 'workload' | 'api'> {
   const api = name === undefined ? undefined : oneOf('--api', name, apiNames);
   if (list === undefined) return { workload: undefined, api };
-  const words = [...new Set(list.split(','))];
-  const workload = words.map((word) => oneOf('--workload', word, workloadNames));
-  const needy = workload.find((one) => v3Workloads.includes(one));
-  if (needy !== undefined && api === 'v2') {
-    throw new UsageError(`--workload ${needy} needs the v3 API: remove --api v2`);
+  const workloadArgs = [...new Set(list.split(','))];
+  const workload = workloadArgs.map((arg) => oneOf('--workload', arg, workloadNames));
+  const v3Workload = workload.find((candidate) => v3Workloads.includes(candidate));
+  if (v3Workload !== undefined && api === 'v2') {
+    throw new UsageError(`--workload ${v3Workload} needs the v3 API: remove --api v2`);
   }
-  return { workload, api: needy === undefined ? api : 'v3' };
+  return { workload, api: v3Workload === undefined ? api : 'v3' };
 }
 
 /** Returns the first of `name`, `name-2`, `name-3` and so on that does not exist in the working directory. */
-function freeName(name: string, { folder }: Context): string {
-  let free = name;
-  for (let i = 2; existsSync(resolve(folder, free)); i += 1) free = `${name}-${i}`;
-  return free;
+function findUnusedName(name: string, { folder: dir }: Context): string {
+  let candidate = name;
+  for (let i = 2; existsSync(resolve(dir, candidate)); i += 1) candidate = `${name}-${i}`;
+  return candidate;
 }

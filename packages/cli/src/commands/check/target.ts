@@ -57,7 +57,7 @@ export interface CheckTarget {
   /** Prints the plan and runs the check. */
   run(): Promise<Checked>;
   /** Writes the members' logs from the time of the check to `dir`. */
-  writeLogs?(folder: string): Promise<void>;
+  writeLogs?(dir: string): Promise<void>;
   /** Removes anything that was created for the check. */
   end?(): Promise<void>;
 }
@@ -74,6 +74,6 @@ export function repeatWords(
 }
 
 /** Joins a list as in "kill, partition and pause". */
-export function listed(words: readonly string[]): string {
-  return words.join(', ').replace(/, ([^,]*)$/, ' and $1');
+export function listed(items: readonly string[]): string {
+  return items.join(', ').replace(/, ([^,]*)$/, ' and $1');
 }

@@ -32,7 +32,7 @@ type CheckedUserFile = CheckedFile & UserFile;
 
 export type CheckFlags = CommonOptions & { readonly strict?: boolean; readonly rules?: string };
 
-const forms = ['table', 'json', 'yaml', 'sarif'] as const;
+const formats = ['table', 'json', 'yaml', 'sarif'] as const;
 
 /** Returns exit code 0 if all files are valid, and the code of E_CLOUD_CONFIG otherwise. */
 export async function runCheck(
@@ -41,28 +41,30 @@ export async function runCheck(
   context: Context,
 ): Promise<number> {
   const { output = 'table', strict = false } = flags;
-  const rules = releaseOf(flags.rules);
-  const form = forms.find((one) => one === output);
-  if (form === undefined) throw new UsageError(`-o ${output}: must be one of ${forms.join(', ')}`);
+  const rules = parseRelease(flags.rules);
+  const format = formats.find((candidate) => candidate === output);
+  if (format === undefined)
+    throw new UsageError(`-o ${output}: must be one of ${formats.join(', ')}`);
   if (names.filter((name) => name === '-').length > 1)
     throw new UsageError('stdin ("-") can be given only once');
   const files: CheckedUserFile[] = [];
-  const isOnly = names.length === 1;
-  for (const name of names) files.push(await checkFile(name, { strict, rules, isOnly }, context));
+  const isOnlyFile = names.length === 1;
+  for (const name of names)
+    files.push(await checkFile(name, { strict, rules, isOnly: isOnlyFile }, context));
   const report = buildCheckReport(files);
-  if (form === 'sarif') await printObject(context, 'json', buildSarifReport(files, version()));
-  else if (form !== 'table') await printObject(context, form, report);
+  if (format === 'sarif') await printObject(context, 'json', buildSarifReport(files, version()));
+  else if (format !== 'table') await printObject(context, format, report);
   else show(context, renderCheck(files, context));
   return report.valid ? 0 : exitCodes.E_CLOUD_CONFIG;
 }
 
 /** Parses `--rules`. Throws a UsageError that lists the known coreos-cloudinit releases. */
-function releaseOf(text = '1.9.3'): Release {
+function parseRelease(text = '1.9.3'): Release {
   if (isRelease(text)) return text;
   throw new UsageError(`--rules ${text}: must be ${releases.join(' or ')}`);
 }
 
-type Choice = {
+type FileCheckOptions = {
   readonly strict: boolean;
   readonly rules: Release;
   /** If true, a read error is thrown instead of reported as a finding, because no other files remain to check. */
@@ -71,17 +73,18 @@ type Choice = {
 
 async function checkFile(
   name: string,
-  { strict, rules, isOnly }: Choice,
+  { strict, rules, isOnly: isOnlyFile }: FileCheckOptions,
   context: Context,
 ): Promise<CheckedUserFile> {
   try {
     const { file, text, notes } = await readUserFile(name, context);
     const check = checkUserData(text, { rules, notes });
-    const isSpotless = check.findings.every(({ severity }) => severity === 'info');
-    return { file, text, check: strict ? { ...check, isValid: isSpotless } : check };
+    const hasNoWarnings = check.findings.every(({ severity }) => severity === 'info');
+    return { file, text, check: strict ? { ...check, isValid: hasNoWarnings } : check };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    const check = unreadable(error.cause) ?? (isOnly ? undefined : invalid(error.message));
+    const check =
+      toDecodingResult(error.cause) ?? (isOnlyFile ? undefined : toErrorResult(error.message));
     if (check === undefined) throw error;
     return { file: fileName(name), text: '', check };
   }
@@ -91,27 +94,27 @@ async function checkFile(
  * Turns an error about the file's size or encoding into a finding. Returns undefined for other
  * errors, such as a missing file.
  */
-function unreadable(cause: unknown): CheckResult | undefined {
+function toDecodingResult(cause: unknown): CheckResult | undefined {
   if (cause instanceof TooLargeError)
-    return invalid(cause.message, { line: 1, column: 1 }, 'limit');
+    return toErrorResult(cause.message, { line: 1, column: 1 }, 'limit');
   if (!(cause instanceof TextEncodingError) && !(cause instanceof CloudinitError)) return undefined;
   const { line = 1, column = 1 } = cause.details as {
     readonly line?: number;
     readonly column?: number;
   };
-  return invalid(cause.message.replace(/^line \d+, column \d+: /, ''), { line, column });
+  return toErrorResult(cause.message.replace(/^line \d+, column \d+: /, ''), { line, column });
 }
 
-function invalid(
+function toErrorResult(
   message: string,
   { line, column } = { line: 0, column: 0 },
   rule: 'syntax' | 'limit' = 'syntax',
 ): CheckResult {
-  const place = { line, column, referenceLine: line };
+  const position = { line, column, referenceLine: line };
   const finding = {
     rule,
     severity: 'error',
-    ...place,
+    ...position,
     message,
     hint: undefined,
   } as const;
@@ -121,34 +124,37 @@ function invalid(
 /** Renders each finding with its source line, grouping similar findings, followed by a summary of all files. */
 function renderCheck(files: readonly CheckedUserFile[], context: Context): string {
   const c = colours(context, 'stdout');
-  const paint = { error: c.red, warning: c.yellow, info: c.cyan };
+  const severityColors = { error: c.red, warning: c.yellow, info: c.cyan };
   const findings = files.flatMap(({ file, text, check }) =>
     groupFindings(check.findings).map(({ finding, others }) => {
-      const [head = '', ...lines] = formatFindingWithExcerpt(finding, text, file, others)
+      const [headline = '', ...lines] = formatFindingWithExcerpt(finding, text, file, others)
         .split('\n')
         .map(escapeControls);
       // A file that could not be decoded has no source line to show.
-      return [paint[finding.severity](head), ...(text === '' ? [] : lines), ''].join('\n');
+      return [severityColors[finding.severity](headline), ...(text === '' ? [] : lines), ''].join(
+        '\n',
+      );
     }),
   );
-  return [...findings, verdict(files)].join('\n') + '\n';
+  return [...findings, formatSummary(files)].join('\n') + '\n';
 }
 
-function verdict(files: readonly CheckedUserFile[]): string {
-  const all = files.flatMap(({ check }) => check.findings);
-  const count = (severity: string): number => all.filter((one) => one.severity === severity).length;
+function formatSummary(files: readonly CheckedUserFile[]): string {
+  const findings = files.flatMap(({ check }) => check.findings);
+  const count = (severity: string): number =>
+    findings.filter((finding) => finding.severity === severity).length;
   const [errors, warnings] = [count('error'), count('warning')];
   const counts = [
     ...(errors === 0 ? [] : [pluralize(errors, 'error')]),
     ...(warnings === 0 ? [] : [pluralize(warnings, 'warning')]),
   ].join(', ');
-  const behind = counts === '' ? '' : ` (${counts})`;
-  const bad = files.filter(({ check }) => !check.isValid);
-  const [only, another] = files;
-  if (only !== undefined && another === undefined) {
-    return `${only.file} is ${bad.length === 0 ? '' : 'not '}valid${behind}`;
+  const countSuffix = counts === '' ? '' : ` (${counts})`;
+  const invalidFiles = files.filter(({ check }) => !check.isValid);
+  const [firstFile, secondFile] = files;
+  if (firstFile !== undefined && secondFile === undefined) {
+    return `${firstFile.file} is ${invalidFiles.length === 0 ? '' : 'not '}valid${countSuffix}`;
   }
-  if (bad.length === 0) return `all ${files.length} files are valid${behind}`;
-  const names = bad.map(({ file }) => file).join(', ');
-  return `${bad.length} of ${files.length} files ${bad.length === 1 ? 'is' : 'are'} not valid: ${names}${behind}`;
+  if (invalidFiles.length === 0) return `all ${files.length} files are valid${countSuffix}`;
+  const names = invalidFiles.map(({ file }) => file).join(', ');
+  return `${invalidFiles.length} of ${files.length} files ${invalidFiles.length === 1 ? 'is' : 'are'} not valid: ${names}${countSuffix}`;
 }

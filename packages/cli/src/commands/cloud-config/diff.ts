@@ -11,7 +11,7 @@ import { chosenAddress, configOf, readUserFile } from './user-file.js';
 import type { AddressFlags } from './user-file.js';
 import { escapeControls } from '@corral/kit';
 
-type FileDifference = {
+type DiffResult = {
   readonly schema: 1;
   readonly before: string;
   readonly after: string;
@@ -27,7 +27,7 @@ export async function runDiff(
   flags: DiffFlags,
   context: Context,
 ): Promise<0 | 1> {
-  const form = outputForm(flags);
+  const format = outputForm(flags);
   const { addresses } = chosenAddress(flags);
   if (names.every((name) => name === '-'))
     throw new UsageError('only one of the files can be stdin');
@@ -40,22 +40,22 @@ export async function runDiff(
   }
   const [before, after] = plans as [(typeof plans)[0], (typeof plans)[0]];
   const changes = comparePlans(before.steps, after.steps, { secrets: flags.showContent === true });
-  const result: FileDifference = {
+  const result: DiffResult = {
     schema: 1,
     before: before.file,
     after: after.file,
     same: changes.length === 0,
     changes,
   };
-  if (form !== 'table') await printObject(context, form, result);
+  if (format !== 'table') await printObject(context, format, result);
   else if (!result.same) show(context, renderChanges(result, context));
   return result.same ? 0 : 1;
 }
 
-type Fact = PlanChange['facts'][number];
+type PropertyChange = PlanChange['facts'][number];
 
-const marks = { added: '+', removed: '-', changed: '~' } as const;
-const nouns: Readonly<Record<PlanChange['kind'], string>> = {
+const changeMarkers = { added: '+', removed: '-', changed: '~' } as const;
+const kindLabels: Readonly<Record<PlanChange['kind'], string>> = {
   hostname: 'host name',
   user: 'user',
   'ssh-key': 'SSH key',
@@ -67,35 +67,42 @@ const nouns: Readonly<Record<PlanChange['kind'], string>> = {
 };
 
 /** Renders each change as `+` (added), `-` (removed) or `~` (changed), followed by the changed lines of a file. */
-function renderChanges({ before, after, changes }: FileDifference, context: Context): string {
+function renderChanges({ before, after, changes }: DiffResult, context: Context): string {
   const c = colours(context, 'stdout');
-  const paint = { '+': c.green, '-': c.red, '~': c.yellow, '@': c.cyan, ' ': c.dim };
-  const painted = (line: string): string => {
-    const known = paint[line.charAt(0) as keyof typeof paint] as
+  const markerColors = { '+': c.green, '-': c.red, '~': c.yellow, '@': c.cyan, ' ': c.dim };
+  const colorize = (line: string): string => {
+    const color = markerColors[line.charAt(0) as keyof typeof markerColors] as
       | ((text: string) => string)
       | undefined;
-    return known?.(line) ?? line;
+    return color?.(line) ?? line;
   };
   const lines = changes.flatMap((change) => [
-    painted(escapeControls(titleOf(change))),
-    ...(change.lines ?? []).map((line) => `    ${painted(escapeControls(line))}`),
+    colorize(escapeControls(formatChangeTitle(change))),
+    ...(change.lines ?? []).map((line) => `    ${colorize(escapeControls(line))}`),
   ]);
   return [`--- ${before}`, `+++ ${after}`, ...lines, ''].join('\n');
 }
 
-function titleOf({ kind, subject, change, facts }: PlanChange): string {
-  const name = [nouns[kind], subject].filter((word) => word !== '').join(' ');
-  const news = change === 'changed' ? facts : facts.filter((fact) => !isUsual(fact));
-  const told = kind === 'ssh-key' ? '' : news.map((fact) => factWords(fact, change)).join(', ');
-  return `${marks[change]} ${name}${told === '' ? '' : `: ${told}`}`;
+function formatChangeTitle({ kind, subject, change, facts: properties }: PlanChange): string {
+  const name = [kindLabels[kind], subject].filter((part) => part !== '').join(' ');
+  const shownProperties =
+    change === 'changed' ? properties : properties.filter((property) => !isDefaultValue(property));
+  const details =
+    kind === 'ssh-key'
+      ? ''
+      : shownProperties.map((property) => formatProperty(property, change)).join(', ');
+  return `${changeMarkers[change]} ${name}${details === '' ? '' : `: ${details}`}`;
 }
 
 /** Matches properties that are not worth showing, such as the default mode and owner of a file. */
-function isUsual({ name, before, after }: Fact): boolean {
+function isDefaultValue({ name, before, after }: PropertyChange): boolean {
   return name === 'folder' || ['0644', 'root'].includes(after ?? before ?? '');
 }
 
-function factWords({ name, before, after }: Fact, change: PlanChange['change']): string {
+function formatProperty(
+  { name, before, after }: PropertyChange,
+  change: PlanChange['change'],
+): string {
   const label = ['value', 'name'].includes(name) ? '' : `${name.replace(/folder$/, 'directory')} `;
   if (change !== 'changed') return `${label}${after ?? before ?? ''}`;
   return `${label}${before ?? 'none'} → ${after ?? 'none'}`;

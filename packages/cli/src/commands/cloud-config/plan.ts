@@ -51,54 +51,60 @@ export type PlanFlags = CommonOptions &
   };
 
 export async function runPlan(name: string, flags: PlanFlags, context: Context): Promise<void> {
-  const form = outputForm(flags);
-  const runtime = oneOf('--runtime', flags.runtime ?? usualRuntime(context), ['process', 'docker']);
+  const format = outputForm(flags);
+  const runtime = oneOf('--runtime', flags.runtime ?? defaultRuntime(context), [
+    'process',
+    'docker',
+  ]);
   const role = flags.role && oneOf('--role', flags.role, ['central', 'worker']);
-  const chosen = chosenAddress(flags);
+  const nodeAddress = chosenAddress(flags);
   const file = await readUserFile(name, context);
-  const config = configOf(file, chosen.addresses);
-  if (flags.quiet !== true) tellErrors(file, context);
-  const steps = planCloudConfig(config, chosen.addresses, { onFailure: () => undefined });
-  const written = explainPlanWithContent(config, chosen.addresses);
-  const filled = { file: file.file, text: substituteAddresses(file.text, chosen.addresses) };
-  const inOwnPlaces = placeTranslator(filled, written);
-  const own = (text: string): string => redactSecrets(inOwnPlaces(text));
+  const config = configOf(file, nodeAddress.addresses);
+  if (flags.quiet !== true) printErrors(file, context);
+  const steps = planCloudConfig(config, nodeAddress.addresses, { onFailure: () => undefined });
+  const explainedSteps = explainPlanWithContent(config, nodeAddress.addresses);
+  const substitutedFile = {
+    file: file.file,
+    text: substituteAddresses(file.text, nodeAddress.addresses),
+  };
+  const translateLocations = createLocationTranslator(substitutedFile, explainedSteps);
+  const toUserText = (text: string): string => redactSecrets(translateLocations(text));
   const units = runtime === 'process' ? await forecastUnits(steps, config.hostname) : [];
   const plan: FilePlan = {
     schema: 1,
     file: file.file,
     runtime,
-    address: chosen.address,
-    steps: written.map(({ step, bytes }) => ({
+    address: nodeAddress.address,
+    steps: explainedSteps.map(({ step, bytes }) => ({
       ...step,
-      ...(bytes !== undefined && flags.showContent === true ? contentOf(bytes) : {}),
+      ...(bytes !== undefined && flags.showContent === true ? encodeContent(bytes) : {}),
     })),
     units: units
       .filter(({ state, warnings }) => state !== 'starts' || warnings.length > 0)
       .map(({ reason, warnings, ...unit }) => ({
         ...unit,
-        ...(reason === undefined ? {} : { reason: own(reason) }),
-        warnings: warnings.map(own),
+        ...(reason === undefined ? {} : { reason: toUserText(reason) }),
+        warnings: warnings.map(toUserText),
       })),
-    ...(role ? { cluster: { role, ...clusterPart(forecastRole(file, role, runtime)) } } : {}),
+    ...(role ? { cluster: { role, ...toClusterSection(forecastRole(file, role, runtime)) } } : {}),
   };
-  if (form !== 'table') await printObject(context, form, plan);
-  else show(context, renderPlan(plan, chosen, context));
+  if (format !== 'table') await printObject(context, format, plan);
+  else show(context, renderPlan(plan, nodeAddress, context));
 }
 
-function clusterPart(forecast: RoleForecast): Omit<NonNullable<FilePlan['cluster']>, 'role'> {
-  const { refusal, ...rest } = forecast;
-  if (refusal === undefined) return rest;
-  return { ...rest, refusal: refusal.message, remedies: refusal.remedies };
+function toClusterSection(dryRun: RoleForecast): Omit<NonNullable<FilePlan['cluster']>, 'role'> {
+  const { refusal: rejection, ...rest } = dryRun;
+  if (rejection === undefined) return rest;
+  return { ...rest, refusal: rejection.message, remedies: rejection.remedies };
 }
 
-function contentOf(bytes: Buffer): { readonly content: string } | { readonly base64: string } {
+function encodeContent(bytes: Buffer): { readonly content: string } | { readonly base64: string } {
   const text = bytes.toString();
   return Buffer.from(text).equals(bytes) ? { content: text } : { base64: bytes.toString('base64') };
 }
 
 /** Prints the file's errors, because the plan silently omits invalid settings. */
-function tellErrors({ file, text }: UserFile, context: Context): void {
+function printErrors({ file, text }: UserFile, context: Context): void {
   for (const { severity, line, column, message } of checkUserData(text).findings) {
     if (severity !== 'error') continue;
     tell(context, `${file}:${line}:${column}  error: ${escapeControls(message)}\n`);
@@ -109,15 +115,15 @@ function tellErrors({ file, text }: UserFile, context: Context): void {
  * Returns `CORRAL_RUNTIME`, but treats "auto" as "process", because probing for a Docker daemon is
  * not worth the time here.
  */
-function usualRuntime({ environment }: Context): string {
-  const asked = environment['CORRAL_RUNTIME'] ?? '';
-  return ['', 'auto'].includes(asked) ? 'process' : asked;
+function defaultRuntime({ environment }: Context): string {
+  const configured = environment['CORRAL_RUNTIME'] ?? '';
+  return ['', 'auto'].includes(configured) ? 'process' : configured;
 }
 
-function oneOf<T extends string>(option: string, value: string, known: readonly T[]): T {
-  const found = known.find((one) => one === value);
-  if (found !== undefined) return found;
-  throw new UsageError(`${option} ${value}: must be ${known.join(' or ')}`);
+function oneOf<T extends string>(option: string, value: string, choices: readonly T[]): T {
+  const choice = choices.find((candidate) => candidate === value);
+  if (choice !== undefined) return choice;
+  throw new UsageError(`${option} ${value}: must be ${choices.join(' or ')}`);
 }
 
 type PlannedStep = FilePlan['steps'][number];
@@ -130,133 +136,143 @@ const margin = ' '.repeat(6);
  * Renders one row per step, with the line of the file that causes it. Anything that does not work
  * on a process node is noted below its step.
  */
-function renderPlan(plan: FilePlan, chosen: ChosenAddress, context: Context): string {
+function renderPlan(plan: FilePlan, nodeAddress: ChosenAddress, context: Context): string {
   const c = colours(context, 'stdout');
   const width = Math.min(widthMax, context.terminal.width);
-  const notes = notesOf(plan);
-  const below = (text: string): string =>
+  const notes = notesByStepIndex(plan);
+  const formatNote = (text: string): string =>
     c.yellow(wrap(escapeControls(text), width, `${margin}  `));
   const rows = plan.steps.flatMap((step, index) => [
-    rowOf(step, width),
-    ...detailsOf(step).map((line) => c.dim(`${margin}  ${escapeControls(line)}`)),
-    ...(notes.get(index) ?? []).map(below),
+    formatStep(step, width),
+    ...formatStepDetails(step).map((line) => c.dim(`${margin}  ${escapeControls(line)}`)),
+    ...(notes.get(index) ?? []).map(formatNote),
   ]);
-  const others = othersOf(plan).map((text) => wrap(escapeControls(text), width, '  '));
+  const dependencyLines = dependencyNotes(plan).map((text) =>
+    wrap(escapeControls(text), width, '  '),
+  );
   const kind = plan.runtime === 'docker' ? 'container' : 'process';
-  const address = chosen.isExample
-    ? `, assuming the address ${chosen.address} (set it with --address)`
+  const address = nodeAddress.isExample
+    ? `, assuming the address ${nodeAddress.address} (set it with --address)`
     : '';
-  const head = `What a ${kind} node does with ${plan.file}${address}`;
+  const header = `What a ${kind} node does with ${plan.file}${address}`;
   return [
-    wrap(head, width),
+    wrap(header, width),
     '',
     ...(rows.length === 0
       ? ['  nothing: the file has no settings']
       : [c.bold('LINE  ACTION'), ...rows]),
-    ...(others.length === 0 ? [] : ['', 'Units started as dependencies', ...others]),
-    ...clusterLines(plan, width),
+    ...(dependencyLines.length === 0
+      ? []
+      : ['', 'Units started as dependencies', ...dependencyLines]),
+    ...formatClusterSection(plan, width),
     '',
   ].join('\n');
 }
 
-function rowOf(step: PlannedStep, width: number): string {
-  const { kind, line, words, file } = step;
-  const isPlain = kind === 'file' && file !== undefined;
-  const facts = isPlain ? ` (${file.mode}, ${file.owner}, ${size(file.size)})` : '';
-  const said = kind === 'problem' ? `not applied: ${words}` : words;
-  const text = wrap(escapeControls(`${said}${facts}`), width, margin);
+function formatStep(step: PlannedStep, width: number): string {
+  const { kind, line, words: description, file } = step;
+  const isFileStep = kind === 'file' && file !== undefined;
+  const fileAttributes = isFileStep ? ` (${file.mode}, ${file.owner}, ${size(file.size)})` : '';
+  const action = kind === 'problem' ? `not applied: ${description}` : description;
+  const text = wrap(escapeControls(`${action}${fileAttributes}`), width, margin);
   return `${String(line ?? '').padStart(4)}${text.slice(4)}`;
 }
 
-function detailsOf({ settings = [], content, base64 }: PlannedStep): readonly string[] {
+function formatStepDetails({ settings = [], content, base64 }: PlannedStep): readonly string[] {
   if (content !== undefined)
     return content
       .replace(/\n$/, '')
       .split('\n')
-      .map((one) => `| ${one}`);
+      .map((line) => `| ${line}`);
   if (base64 !== undefined) return ['| (binary content)'];
-  const longest = Math.max(0, ...settings.map(({ name }) => name.length));
-  return settings.map(({ name, value }) => `${name.padEnd(longest)}  ${value}`);
+  const nameWidth = Math.max(0, ...settings.map(({ name }) => name.length));
+  return settings.map(({ name, value }) => `${name.padEnd(nameWidth)}  ${value}`);
 }
 
 /** Returns the notes about each unit, keyed by the index of the last step that concerns the unit. */
-function notesOf({ steps, units }: FilePlan): ReadonlyMap<number, readonly string[]> {
-  const last = lastStepOfUnits(steps);
-  return new Map(units.map((unit) => [last.get(unit.name) ?? -1, noteWords(unit)]));
+function notesByStepIndex({ steps, units }: FilePlan): ReadonlyMap<number, readonly string[]> {
+  const lastStepIndexes = lastStepIndexByUnit(steps);
+  return new Map(
+    units.map((unit) => [lastStepIndexes.get(unit.name) ?? -1, describeUnitProblems(unit)]),
+  );
 }
 
 /**
  * Returns the notes about units that no step mentions. Skips a unit that another unit's note
  * already names as a dependency.
  */
-function othersOf({ steps, units }: FilePlan): readonly string[] {
-  const last = lastStepOfUnits(steps);
+function dependencyNotes({ steps, units }: FilePlan): readonly string[] {
+  const lastStepIndexes = lastStepIndexByUnit(steps);
   const needed = new Set(
     units.flatMap(({ reason = '' }) =>
       [...reason.matchAll(/needs ([^\s,]+)/g)].map(([, name]) => name),
     ),
   );
   return units
-    .filter(({ name }) => !last.has(name) && !needed.has(name))
-    .flatMap((unit) => noteWords(unit).map((words) => `${unit.name} ${words}`));
+    .filter(({ name }) => !lastStepIndexes.has(name) && !needed.has(name))
+    .flatMap((unit) => describeUnitProblems(unit).map((note) => `${unit.name} ${note}`));
 }
 
-function lastStepOfUnits(steps: readonly ExplainedStep[]): ReadonlyMap<string, number> {
-  const others = ['user', 'ssh-keys', 'file', 'hostname'];
+function lastStepIndexByUnit(steps: readonly ExplainedStep[]): ReadonlyMap<string, number> {
+  const nonUnitKinds = ['user', 'ssh-keys', 'file', 'hostname'];
   return new Map(
     steps.flatMap(({ kind, subject }, index) =>
-      others.includes(kind) ? [] : [[subject, index] as const],
+      nonUnitKinds.includes(kind) ? [] : [[subject, index] as const],
     ),
   );
 }
 
-function noteWords({ state, reason = '', warnings }: DryRunUnit): readonly string[] {
-  const refusal = { starts: [], skipped: [`is skipped: ${reason}`], failed: [`fails: ${reason}`] };
-  return [...refusal[state], ...warnings.map((one) => `warning: ${one}`)];
+function describeUnitProblems({ state, reason = '', warnings }: DryRunUnit): readonly string[] {
+  const stateNotes = {
+    starts: [],
+    skipped: [`is skipped: ${reason}`],
+    failed: [`fails: ${reason}`],
+  };
+  return [...stateNotes[state], ...warnings.map((warning) => `warning: ${warning}`)];
 }
 
-function clusterLines({ cluster }: FilePlan, width: number): readonly string[] {
+function formatClusterSection({ cluster }: FilePlan, width: number): readonly string[] {
   if (cluster === undefined) return [];
-  const { role, refusal, remedies = [], warnings, settings } = cluster;
-  const chosen =
+  const { role, refusal: rejection, remedies = [], warnings, settings } = cluster;
+  const settingLines =
     settings.length === 0 ? [] : [`etcd2 options set by the cluster: ${settings.join(', ')}`];
-  const refused = [
-    `corral up rejects the file: ${refusal ?? ''}`,
-    ...remedies.map((one) => `fix  ${one}`),
+  const rejectionLines = [
+    `corral up rejects the file: ${rejection ?? ''}`,
+    ...remedies.map((remedy) => `fix  ${remedy}`),
   ];
-  const told = refusal === undefined ? [...warnings, ...chosen] : refused;
-  const lines = told.length === 0 ? ['the cluster uses the file unchanged'] : told;
-  return ['', `As a ${role} node`, ...lines.map((one) => wrap(escapeControls(one), width, '  '))];
+  const messages = rejection === undefined ? [...warnings, ...settingLines] : rejectionLines;
+  const lines = messages.length === 0 ? ['the cluster uses the file unchanged'] : messages;
+  return ['', `As a ${role} node`, ...lines.map((line) => wrap(escapeControls(line), width, '  '))];
 }
 
-type Written = ReturnType<typeof explainPlanWithContent>;
+type ExplainedSteps = ReturnType<typeof explainPlanWithContent>;
 
-const place = /(\/(?:etc|run)\/systemd\/[^\s:]+):(\d+)/g;
+const unitLocationPattern = /(\/(?:etc|run)\/systemd\/[^\s:]+):(\d+)/g;
 
 /**
  * Returns a function that replaces "/etc/systemd/system/UNIT:LINE" with "FILE:LINE" if the
  * cloud-config contains that line verbatim, because that is where the author has to fix it.
  */
-function placeTranslator(
+function createLocationTranslator(
   { file, text: source }: UserFile,
-  written: Written,
+  explainedSteps: ExplainedSteps,
 ): (text: string) => string {
-  const numbers = new Map<string, number[]>();
+  const lineNumbersByText = new Map<string, number[]>();
   for (const [index, line] of source.split('\n').entries()) {
-    const known = numbers.get(line.trim()) ?? [];
-    if (known.push(index + 1) === 1) numbers.set(line.trim(), known);
+    const lineNumbers = lineNumbersByText.get(line.trim()) ?? [];
+    if (lineNumbers.push(index + 1) === 1) lineNumbersByText.set(line.trim(), lineNumbers);
   }
-  const byPath = new Map(written.map((one) => [one.step.file?.path, one]));
+  const byPath = new Map(explainedSteps.map((entry) => [entry.step.file?.path, entry]));
   const contents = new Map<string, readonly string[]>();
-  const translate = (whole: string, path: string, line: string): string => {
-    const from = byPath.get(path);
-    const lines = contents.get(path) ?? from?.bytes?.toString().split('\n') ?? [];
+  const translate = (match: string, path: string, line: string): string => {
+    const entry = byPath.get(path);
+    const lines = contents.get(path) ?? entry?.bytes?.toString().split('\n') ?? [];
     contents.set(path, lines);
-    const wanted = lines[Number(line) - 1]?.trim() ?? '';
-    const first = from?.step.line ?? null;
-    if (wanted === '' || first === null) return whole;
-    const at = numbers.get(wanted)?.find((number) => number >= first);
-    return at === undefined ? whole : `${file}:${at}`;
+    const lineText = lines[Number(line) - 1]?.trim() ?? '';
+    const stepLine = entry?.step.line ?? null;
+    if (lineText === '' || stepLine === null) return match;
+    const sourceLine = lineNumbersByText.get(lineText)?.find((number) => number >= stepLine);
+    return sourceLine === undefined ? match : `${file}:${sourceLine}`;
   };
-  return (text) => text.replace(place, translate);
+  return (text) => text.replace(unitLocationPattern, translate);
 }

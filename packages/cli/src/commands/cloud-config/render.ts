@@ -41,10 +41,10 @@ export async function runRender(name: string, flags: RenderFlags, context: Conte
   const failures: string[] = [];
   const onFailure = ({ message }: Error): void => void failures.push(message);
   const steps = planCloudConfig(configOf(file, addresses), addresses, { onFailure });
-  const say = (line: string): void => tell(context, `${escapeControls(line)}\n`);
+  const log = (line: string): void => tell(context, `${escapeControls(line)}\n`);
   await applyPlan(steps, rootTarget({ root }), {
-    ...(isQuiet ? {} : { onLine: say }),
-    onProblem: (problem) => say(`warning: ${problem}`),
+    ...(isQuiet ? {} : { onLine: log }),
+    onProblem: (problem) => log(`warning: ${problem}`),
     onFailure,
     signal: context.signal,
   });

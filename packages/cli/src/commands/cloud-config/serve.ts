@@ -21,7 +21,7 @@ export async function runServe(
   context: Context,
   exit: (code: number) => void,
 ): Promise<void> {
-  const form = outputForm(flags);
+  const format = outputForm(flags);
   const { host = '127.0.0.1', port, allowHost: names = [], quiet = false } = flags;
   const validator = await startValidator({
     host,
@@ -30,8 +30,8 @@ export async function runServe(
   });
   try {
     const { url } = validator;
-    if (form === 'table') show(context, `${url}\n`);
-    else await printObject(context, form, { url });
+    if (format === 'table') show(context, `${url}\n`);
+    else await printObject(context, format, { url });
     if (!isLoopback(host)) {
       tell(context, 'warning: anyone who can reach this address can use the validator\n');
     }

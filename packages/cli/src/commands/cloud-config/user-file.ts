@@ -52,7 +52,7 @@ export async function readUserFile(name: string, context: Context): Promise<Requ
   const file = fileName(name);
   offerExample(name, context.folder);
   try {
-    return { file, ...readUserData(await bytesOf(name, context)) };
+    return { file, ...readUserData(await readBytes(name, context)) };
   } catch (error) {
     if (error instanceof UsageError) throw error;
     if (systemErrorCode(error) === 'EISDIR') {
@@ -65,15 +65,15 @@ export async function readUserFile(name: string, context: Context): Promise<Requ
   }
 }
 
-async function bytesOf(name: string, { ends, folder }: Context): Promise<Buffer> {
+async function readBytes(name: string, { ends: stdio, folder: cwd }: Context): Promise<Buffer> {
   if (name === '') throw new UsageError('the file name is empty');
-  if (name !== '-') return readLimited(resolve(folder, name), userDataBytesMax);
-  if (ends.stdin === undefined) throw new UsageError('-: stdin is not available');
+  if (name !== '-') return readLimited(resolve(cwd, name), userDataBytesMax);
+  if (stdio.stdin === undefined) throw new UsageError('-: stdin is not available');
   try {
     // The default iterator would destroy stdin with an error, which crashes the process.
-    return await collectLimited(ends.stdin.iterator({ destroyOnReturn: false }), userDataBytesMax);
+    return await collectLimited(stdio.stdin.iterator({ destroyOnReturn: false }), userDataBytesMax);
   } finally {
-    ends.stdin.destroy();
+    stdio.stdin.destroy();
   }
 }
 
@@ -82,11 +82,11 @@ export function chosenAddress({ address }: AddressFlags): ChosenAddress {
   if (address !== undefined && !isIPv4(address)) {
     throw new UsageError(`--address ${address}: must be an IPv4 address such as 10.0.0.1`);
   }
-  const chosen = address ?? exampleAddress;
+  const ip = address ?? exampleAddress;
   return {
-    address: chosen,
+    address: ip,
     isExample: address === undefined,
-    addresses: { privateIpv4: chosen, publicIpv4: chosen },
+    addresses: { privateIpv4: ip, publicIpv4: ip },
   };
 }
 
@@ -96,6 +96,6 @@ export function configOf({ file, text }: UserFile, addresses: Addresses): CloudC
   if (data.kind === 'cloud-config') return data.config;
   const [first] = checkUserData(text).findings;
   const { line = 1, column = 1, message = 'this is not a cloud-config' } = first ?? {};
-  const words = `${file}:${line}:${column}  ${escapeControls(message)}`;
-  throw new ClusterError('E_CLOUD_CONFIG', words, { remedies: ['correct the file'] });
+  const locatedMessage = `${file}:${line}:${column}  ${escapeControls(message)}`;
+  throw new ClusterError('E_CLOUD_CONFIG', locatedMessage, { remedies: ['correct the file'] });
 }

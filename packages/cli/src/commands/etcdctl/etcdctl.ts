@@ -31,17 +31,20 @@ import { viewOf } from '../../view/report.js';
  * quorum, an explanation follows on stderr.
  */
 export async function runEtcdctl(
-  words: readonly string[],
+  args: readonly string[],
   flags: CommonOptions,
   context: Context,
 ): Promise<number> {
-  const chosen = context.environment['ETCDCTL_API'] || undefined;
-  const api = selectApi(words, chosen);
+  const apiVariable = context.environment['ETCDCTL_API'] || undefined;
+  const api = selectApi(args, apiVariable);
   // If `ETCDCTL_API` is set, etcdctl rejects the other API's commands, so override it with the API
   // that this command needs.
-  const given = { ...context.environment, ...(chosen === undefined ? {} : { ETCDCTL_API: api }) };
-  if (isOfflineCommand(words, api)) {
-    return runOnMachine(['etcdctl', ...words], context.ends, given);
+  const baseEnvironment = {
+    ...context.environment,
+    ...(apiVariable === undefined ? {} : { ETCDCTL_API: api }),
+  };
+  if (isOfflineCommand(args, api)) {
+    return runOnMachine(['etcdctl', ...args], context.ends, baseEnvironment);
   }
   const cluster = await openCluster(undefined, flags, context, 'ambiguous');
   const view = await viewOf(cluster);
@@ -49,17 +52,17 @@ export async function runEtcdctl(
   // Check here, because etcdctl cannot tell the user how to enable v3 on this cluster.
   if (api === '3') checkServesV3(cluster.plan);
   const environment = {
-    ...given,
-    [etcdctlCommandVariable]: commandOf(cluster),
+    ...baseEnvironment,
+    [etcdctlCommandVariable]: etcdctlCommand(cluster),
     ...withMarkerVariables({
-      ETCDCTL_ENDPOINTS: centralNodes(view).flatMap(urlForClients).join(','),
+      ETCDCTL_ENDPOINTS: centralNodes(view).flatMap(firstClientUrl).join(','),
     }),
   };
-  const warnings = chosen === undefined ? [] : await warningsOf(cluster, words, api);
+  const warnings = apiVariable === undefined ? [] : await findAuthWarnings(cluster, args, api);
   context.signal.throwIfAborted();
-  const code = await cluster.runHere(['etcdctl', ...words], context.ends, environment);
+  const code = await cluster.runHere(['etcdctl', ...args], context.ends, environment);
   if (code !== 0) await explainFailure(cluster, context);
-  await explainApi(cluster, words, { api, code }, context);
+  await explainApi(cluster, args, { api, code }, context);
   if (code === 0) for (const warning of warnings) tell(context, `corral: ${warning}\n`);
   return code;
 }
@@ -68,28 +71,28 @@ export async function runEtcdctl(
  * Returns warnings about the keys that `auth enable` leaves unprotected. etcdctl does not print
  * them itself when `ETCDCTL_API` is set.
  */
-async function warningsOf(
+async function findAuthWarnings(
   cluster: Cluster,
-  words: readonly string[],
+  args: readonly string[],
   api: '2' | '3',
 ): Promise<readonly string[]> {
-  if (!words.some((word, at) => word === 'auth' && words[at + 1] === 'enable')) return [];
-  const limits = { timeoutMs: 2_000 };
-  await using v2 = await cluster.client(limits);
-  await using v3 = servesV3(cluster.plan) ? await cluster.etcd3(limits) : undefined;
-  return await unprotectedKeyWarnings(`v${api}`, { v2, v3 }, commandOf(cluster));
+  if (!args.some((arg, i) => arg === 'auth' && args[i + 1] === 'enable')) return [];
+  const clientOptions = { timeoutMs: 2_000 };
+  await using v2 = await cluster.client(clientOptions);
+  await using v3 = servesV3(cluster.plan) ? await cluster.etcd3(clientOptions) : undefined;
+  return await unprotectedKeyWarnings(`v${api}`, { v2, v3 }, etcdctlCommand(cluster));
 }
 
-function commandOf({ name }: Cluster): string {
+function etcdctlCommand({ name }: Cluster): string {
   return `corral etcdctl${nameFlag(name)}`;
 }
 
 /** Throws ClusterError E_FAILED if the cluster is stopped. */
 export function requireRunning({ name, state }: StatusView['status']): void {
-  if (state === 'stopped') throw stopped(name);
+  if (state === 'stopped') throw stoppedError(name);
 }
 
-function stopped(cluster: string): ClusterError {
+function stoppedError(cluster: string): ClusterError {
   return new ClusterError('E_FAILED', `"${cluster}" is stopped, so no member is reachable`, {
     remedies: [`corral start ${cluster}`],
   });
@@ -103,9 +106,11 @@ export async function explainFailure(cluster: Cluster, context: Context): Promis
   const view = await viewOf(cluster).catch(() => undefined);
   if (view?.status.state !== 'no-quorum') return;
   const { missing } = explainMissing(view);
-  const nodes = missing.map(({ node, why, remedy }) => `${node} ${why} (fix: ${remedy})`);
-  const why = nodes.length === 0 ? 'an election is in progress' : nodes.join(', ');
-  tell(context, `corral: "${cluster.name}" has no quorum: ${why}\n`);
+  const missingNodes = missing.map(
+    ({ node, why: cause, remedy }) => `${node} ${cause} (fix: ${remedy})`,
+  );
+  const reason = missingNodes.length === 0 ? 'an election is in progress' : missingNodes.join(', ');
+  tell(context, `corral: "${cluster.name}" has no quorum: ${reason}\n`);
 }
 
 export type EnvFlags = CommonOptions & { readonly api?: string; readonly unset?: boolean };
@@ -121,8 +126,8 @@ const clientVariables = [
   'CORRAL_ETCDCTL_ENDPOINTS',
 ] as const;
 /** Docker's default TCP port. */
-const enginePort = 2375;
-const engineVariables = ['DOCKER_HOST', nodeEngineVariable, outerEngineVariable] as const;
+const dockerPort = 2375;
+const dockerVariables = ['DOCKER_HOST', nodeEngineVariable, outerEngineVariable] as const;
 
 /**
  * Prints shell commands that configure etcd clients. If a node is named, its address comes first.
@@ -130,12 +135,12 @@ const engineVariables = ['DOCKER_HOST', nodeEngineVariable, outerEngineVariable]
  * the daemon that runs the nodes. `--unset` restores the previous `DOCKER_HOST`.
  */
 export async function runEnv(
-  word: string | undefined,
-  given: EnvFlags,
+  arg: string | undefined,
+  rawFlags: EnvFlags,
   context: Context,
 ): Promise<void> {
   try {
-    await printEnv(word, given, context);
+    await printEnv(arg, rawFlags, context);
   } catch (error) {
     // `eval "$(corral env)"` returns the status of the last printed command. Without `false`, a
     // script would continue against another cluster.
@@ -145,69 +150,72 @@ export async function runEnv(
 }
 
 async function printEnv(
-  word: string | undefined,
-  given: EnvFlags,
+  arg: string | undefined,
+  rawFlags: EnvFlags,
   context: Context,
 ): Promise<void> {
-  const { rest, options: flags } = clusterAmong(word === undefined ? [] : [word], given, context);
+  const { rest, options: flags } = clusterAmong(arg === undefined ? [] : [arg], rawFlags, context);
   const { environment } = context;
-  const outer = outerDockerHost(environment);
+  const outerHost = outerDockerHost(environment);
   if (flags.unset === true) {
-    const before = formerExceptions(environment).map(([name, value]) => exporting(name, value));
-    context.streams.stdout(unsetting(clientVariables, environment) + before.join(''));
+    const noProxyExports = formerExceptions(environment).map(([name, value]) =>
+      formatExport(name, value),
+    );
+    context.streams.stdout(formatUnset(clientVariables, environment) + noProxyExports.join(''));
     return;
   }
-  const asked = flags.api === undefined ? undefined : oneOf('--api', flags.api, apiNames);
+  const requestedApi = flags.api === undefined ? undefined : oneOf('--api', flags.api, apiNames);
   const cluster = await openCluster(undefined, flags, context);
   const [target] = rest;
-  const node = target === undefined ? await onlyMachine(cluster) : await cluster.resolve(target);
+  const node =
+    target === undefined ? await findSoleDockerNode(cluster) : await cluster.resolve(target);
   const members = centralNodes(await viewOf(cluster));
   const nodes = [...(node === undefined ? [] : [node]), ...members];
-  const [url] = nodes.flatMap(urlForClients);
-  if (url === undefined) throw stopped(cluster.name);
+  const [url] = nodes.flatMap(firstClientUrl);
+  if (url === undefined) throw stoppedError(cluster.name);
   // Corral's etcdctl infers the API from the command, and etcd 3.6 has only one API, so neither
   // needs `ETCDCTL_API`.
-  const hasTwo = /^3\.[0-5]\./.test(cluster.plan.etcd?.version ?? '');
-  const api = asked ?? (hasTwo ? 'v3' : undefined);
-  const [direct = url] = nodes.flatMap(({ clientUrls }) => clientUrls);
-  if (asked !== undefined) await requireApi(cluster.plan, direct, asked);
-  const endpoints = [...new Set(nodes.flatMap(urlForClients))];
+  const supportsApiVariable = /^3\.[0-5]\./.test(cluster.plan.etcd?.version ?? '');
+  const api = requestedApi ?? (supportsApiVariable ? 'v3' : undefined);
+  const [directUrl = url] = nodes.flatMap(({ clientUrls }) => clientUrls);
+  if (requestedApi !== undefined) await requireApi(cluster.plan, directUrl, requestedApi);
+  const endpoints = [...new Set(nodes.flatMap(firstClientUrl))];
   const urls = endpoints.join(',');
   const values = [urls, api?.slice(1), cluster.name, url, urls, urls, urls];
   // Unset a variable instead of clearing it, because etcdctl 3.6 warns even about an empty
   // `ETCDCTL_API`.
   const lines = clientVariables.map((name, i) => {
     const value = values[i];
-    return value === undefined ? `unset ${name}\n` : exporting(name, value);
+    return value === undefined ? `unset ${name}\n` : formatExport(name, value);
   });
-  const beside = newExceptions(environment, cluster.plan, endpoints);
-  lines.push(...beside.map(([name, value]) => exporting(name, value)));
+  const noProxyUpdates = newExceptions(environment, cluster.plan, endpoints);
+  lines.push(...noProxyUpdates.map(([name, value]) => formatExport(name, value)));
   if (node !== undefined && cluster.plan.runtime === 'docker') {
-    const host = await engineOf(cluster, node, context);
+    const host = await findDockerHost(cluster, node, context);
     // Export `outerHost` even if it is empty, to overwrite a stale value.
-    const engines = [host, host, outer];
-    if (host === undefined) lines.push(unsetting([], environment));
-    else lines.push(...engineVariables.map((name, i) => exporting(name, engines[i] ?? '')));
+    const dockerValues = [host, host, outerHost];
+    if (host === undefined) lines.push(formatUnset([], environment));
+    else lines.push(...dockerVariables.map((name, i) => formatExport(name, dockerValues[i] ?? '')));
   }
   context.streams.stdout(lines.join(''));
 }
 
 /** Returns the node of a single-node cluster that runs Docker, so that the user does not have to name it. */
-async function onlyMachine(cluster: Cluster): Promise<NodeStatus | undefined> {
+async function findSoleDockerNode(cluster: Cluster): Promise<NodeStatus | undefined> {
   if (!isMachineWithEngine(cluster)) return undefined;
   const { nodes } = await cluster.status({ units: false });
   return nodes.find(({ state }) => state === 'running');
 }
 
 export function isMachineWithEngine({ plan: { nodes } }: Cluster): boolean {
-  return nodes.length === 1 && nodes[0]?.published?.[enginePort] !== undefined;
+  return nodes.length === 1 && nodes[0]?.published?.[dockerPort] !== undefined;
 }
 
 /**
  * Returns the address of the node's Docker daemon, if it is reachable. If it is not, but the node's
  * cloud-config mentions Docker, warns that `docker` still uses the host's daemon.
  */
-async function engineOf(
+async function findDockerHost(
   cluster: Cluster,
   node: NodeStatus,
   context: Context,
@@ -216,10 +224,10 @@ async function engineOf(
     return await cluster.access(node, context.environment).dockerHost();
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== 'E_NODE_LACKS') throw error;
-    const isAskedFor = cluster.plan.nodes.some(
+    const mentionsDocker = cluster.plan.nodes.some(
       ({ name, cloudConfig }) => name === node.name && /docker/.test(cloudConfig.text),
     );
-    if (isAskedFor)
+    if (mentionsDocker)
       tell(
         context,
         `corral: DOCKER_HOST still points to this machine's Docker daemon: ${error.message}\n`,
@@ -229,15 +237,16 @@ async function engineOf(
 }
 
 /** Returns shell commands that unset `variables`. They also restore `DOCKER_HOST` if it points into a node. */
-function unsetting(own: readonly string[], environment: Context['environment']): string {
-  const leadsInside = leadsIntoNode(environment);
-  const names = leadsInside ? [...own, ...engineVariables] : own;
-  const outer = outerDockerHost(environment);
-  const before = leadsInside && outer !== '' ? exporting('DOCKER_HOST', outer) : '';
-  return names.length === 0 ? '' : `unset ${names.join(' ')}\n${before}`;
+function formatUnset(variables: readonly string[], environment: Context['environment']): string {
+  const pointsIntoNode = leadsIntoNode(environment);
+  const names = pointsIntoNode ? [...variables, ...dockerVariables] : variables;
+  const outerHost = outerDockerHost(environment);
+  const restoreLine =
+    pointsIntoNode && outerHost !== '' ? formatExport('DOCKER_HOST', outerHost) : '';
+  return names.length === 0 ? '' : `unset ${names.join(' ')}\n${restoreLine}`;
 }
 
-function exporting(name: string, value: string): string {
+function formatExport(name: string, value: string): string {
   return `export ${name}=${value === '' ? '' : shellQuote(value)}\n`;
 }
 
@@ -246,15 +255,15 @@ export function centralUrls(view: StatusView): readonly string[] {
   return centralNodes(view).flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
 }
 
-function urlForClients(node: NodeStatus): readonly string[] {
+function firstClientUrl(node: NodeStatus): readonly string[] {
   return urlsForClients(node).slice(0, 1);
 }
 
 function centralNodes(view: StatusView): readonly NodeStatus[] {
   const { reachable } = explainMissing(view);
   const central = view.status.nodes.filter((node) => node.role === 'central');
-  const place = ({ name, raft, slowToAnswer }: NodeStatus): number =>
+  const rank = ({ name, raft, slowToAnswer }: NodeStatus): number =>
     reachable.includes(name) ? 0 : raft === null && slowToAnswer !== true ? 2 : 1;
   // Clients try the first endpoint first, so put partitioned and stopped members last.
-  return [...central].sort((a, b) => place(a) - place(b));
+  return [...central].sort((a, b) => rank(a) - rank(b));
 }

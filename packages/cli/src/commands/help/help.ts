@@ -14,7 +14,7 @@ import { version } from '../../context/version.js';
 import { outputForm } from '../../options/forms.js';
 import type { CommonOptions } from '../../options/forms.js';
 
-const ids = Object.keys(explanations) as ErrorId[];
+const errorIds = Object.keys(explanations) as ErrorId[];
 const helpWidthMax = 100;
 
 /**
@@ -23,72 +23,82 @@ const helpWidthMax = 100;
  */
 export function runHelp(topic: readonly string[], program: Command, context: Context): void {
   const [first = '', ...rest] = topic;
-  const id = ids.find((one) => one === first.toUpperCase());
-  if (id !== undefined && rest.length === 0) show(context, explain(id, explanations[id], context));
+  const id = errorIds.find((errorId) => errorId === first.toUpperCase());
+  if (id !== undefined && rest.length === 0)
+    show(context, formatExplanation(id, explanations[id], context));
   else if (first === 'errors') show(context, listErrors());
   else if (/^E_/i.test(first))
-    throw unknownTopic(first, ids, 'To list all error IDs: corral help errors');
-  else commandOf(topic, program).outputHelp();
+    throw unknownTopicError(first, errorIds, 'To list all error IDs: corral help errors');
+  else findCommand(topic, program).outputHelp();
 }
 
 export async function runVersion(flags: CommonOptions, context: Context): Promise<void> {
-  const form = outputForm(flags);
-  const facts = {
+  const format = outputForm(flags);
+  const versions = {
     corral: version(),
     etcd: '2.3.8',
     etcd3: '3.6.14',
     node: process.versions.node,
   };
-  if (form !== 'table') await printObject(context, form, facts);
+  if (format !== 'table') await printObject(context, format, versions);
   else {
-    const { corral, etcd, etcd3, node } = facts;
+    const { corral, etcd, etcd3, node } = versions;
     show(context, `corral ${corral} (etcd ${etcd3}, etcd2 ${etcd}, node ${node})\n`);
   }
 }
 
-function explain(
+function formatExplanation(
   id: ErrorId,
-  { exitCode, means, when, todo }: Explanation,
+  { exitCode, means: meaning, when: causes, todo: remedies }: Explanation,
   context: Context,
 ): string {
   const c = colours(context, 'stdout');
   const width = Math.min(helpWidthMax, context.terminal.width);
-  const item = (text: string): string => `  - ${wrap(text, width, '    ').trimStart()}`;
+  const formatItem = (text: string): string => `  - ${wrap(text, width, '    ').trimStart()}`;
   // Do not wrap a command, so that it can be copied.
-  const remedies = todo.map((one) => (one.includes('  # ') ? `  - ${one}` : item(one)));
+  const remedyLines = remedies.map((remedy) =>
+    remedy.includes('  # ') ? `  - ${remedy}` : formatItem(remedy),
+  );
   return [
     `${c.bold(id)}  (exit code ${exitCode})`,
     '',
-    wrap(means, width),
+    wrap(meaning, width),
     '',
     'When it occurs',
-    ...when.map(item),
+    ...causes.map(formatItem),
     '',
     'What to do',
-    ...remedies,
+    ...remedyLines,
     '',
   ].join('\n');
 }
 
 function listErrors(): string {
-  const sorted = [...ids].sort((a, b) => explanations[a].exitCode - explanations[b].exitCode);
+  const sorted = [...errorIds].sort((a, b) => explanations[a].exitCode - explanations[b].exitCode);
   const rows = sorted.map((id) => [id, String(explanations[id].exitCode), explanations[id].means]);
   return `${table([['ID', 'EXIT', 'DESCRIPTION'], ...rows])}\n`;
 }
 
-function commandOf(topic: readonly string[], program: Command): Command {
+function findCommand(topic: readonly string[], program: Command): Command {
   let command = program;
-  for (const word of topic) {
-    const names = command.commands.map((one) => one.name());
-    const next = commandNamed(command, word);
-    if (next === undefined) throw unknownTopic(word, names, 'To list all commands: corral help');
+  for (const name of topic) {
+    const names = command.commands.map((subcommand) => subcommand.name());
+    const next = commandNamed(command, name);
+    if (next === undefined)
+      throw unknownTopicError(name, names, 'To list all commands: corral help');
     command = next;
   }
   return command;
 }
 
-function unknownTopic(word: string, known: readonly string[], otherwise: Hint): UsageError {
-  const asked = /^E_/i.test(word) ? word.toUpperCase() : word;
-  const hint = didYouMean(asked, known) ?? otherwise;
-  return new UsageError(`unknown help topic '${word}'. ${hint}`, { near: near(asked, known) });
+function unknownTopicError(
+  name: string,
+  topics: readonly string[],
+  fallbackHint: Hint,
+): UsageError {
+  const normalized = /^E_/i.test(name) ? name.toUpperCase() : name;
+  const hint = didYouMean(normalized, topics) ?? fallbackHint;
+  return new UsageError(`unknown help topic '${name}'. ${hint}`, {
+    near: near(normalized, topics),
+  });
 }

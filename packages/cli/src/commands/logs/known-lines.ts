@@ -4,15 +4,15 @@ import { mergeByTime } from '@corral/cluster';
 import type { LogLine, UnitLogs } from '@corral/cluster';
 import type { EventLine } from './log-events.js';
 
-type AnyLine = LogLine | EventLine;
-type Print = (line: AnyLine) => void;
+type OutputLine = LogLine | EventLine;
+type Print = (line: OutputLine) => void;
 
-export type Wanted = {
+export type LogSource = {
   readonly logs: Pick<UnitLogs, 'next' | 'remainder'>;
   readonly fits: (line: LogLine) => boolean;
 };
 
-export type Known = Wanted & {
+export type BacklogOptions = LogSource & {
   /** Sorted by time. */
   readonly events: readonly EventLine[];
   /** The number of most recent lines to print. May be `Infinity`. */
@@ -22,53 +22,53 @@ export type Known = Wanted & {
 };
 
 export async function showKnown(
-  { logs, fits, events, tail, isFollowed }: Known,
+  { logs, fits: matches, events, tail, isFollowed: isFollowing }: BacklogOptions,
   print: Print,
 ): Promise<{ readonly isNothing: boolean; readonly isCut: boolean }> {
-  let isNothing = true;
-  let held: AnyLine[] = [];
-  const add = (lines: readonly AnyLine[]): void => {
+  let isEmpty = true;
+  let buffered: OutputLine[] = [];
+  const add = (lines: readonly OutputLine[]): void => {
     for (const line of lines) {
       if (tail === Infinity) print(line);
-      else held.push(line);
+      else buffered.push(line);
     }
     // Trim the buffer only occasionally, because trimming copies the remaining lines.
-    if (held.length > 2 * (tail + 1)) held = held.slice(-tail - 1);
+    if (buffered.length > 2 * (tail + 1)) buffered = buffered.slice(-tail - 1);
   };
-  for await (const piece of piecesOf({ logs, fits }, events)) {
-    isNothing &&= piece.lines === 0;
-    add(piece.merged);
+  for await (const chunk of readChunks({ logs, fits: matches }, events)) {
+    isEmpty &&= chunk.lines === 0;
+    add(chunk.merged);
   }
-  const rest = isFollowed ? [] : logs.remainder().filter(fits);
-  add(rest);
-  for (const line of held.slice(Math.max(0, held.length - tail))) print(line);
-  return { isNothing: isNothing && rest.length === 0, isCut: held.length > tail };
+  const partialLines = isFollowing ? [] : logs.remainder().filter(matches);
+  add(partialLines);
+  for (const line of buffered.slice(Math.max(0, buffered.length - tail))) print(line);
+  return { isNothing: isEmpty && partialLines.length === 0, isCut: buffered.length > tail };
 }
 
 /** Prints the lines that were logged since the previous call. */
 export async function showNews(
-  wanted: Wanted,
+  source: LogSource,
   events: readonly EventLine[],
   print: Print,
 ): Promise<void> {
-  for await (const { merged } of piecesOf(wanted, events)) {
+  for await (const { merged } of readChunks(source, events)) {
     for (const line of merged) print(line);
   }
 }
 
-async function* piecesOf(
-  { logs, fits }: Wanted,
+async function* readChunks(
+  { logs, fits: matches }: LogSource,
   events: readonly EventLine[],
-): AsyncGenerator<{ readonly merged: readonly AnyLine[]; readonly lines: number }> {
-  let left = events;
+): AsyncGenerator<{ readonly merged: readonly OutputLine[]; readonly lines: number }> {
+  let pendingEvents = events;
   for (;;) {
-    const piece = await logs.next();
-    const last = piece.at(-1);
+    const chunk = await logs.next();
+    const last = chunk.at(-1);
     if (last === undefined) break;
-    const due = left.filter(({ time }) => time < last.time);
-    left = left.slice(due.length);
-    const lines = piece.filter(fits);
-    yield { merged: mergeByTime<AnyLine>([lines, due]), lines: lines.length };
+    const dueEvents = pendingEvents.filter(({ time }) => time < last.time);
+    pendingEvents = pendingEvents.slice(dueEvents.length);
+    const lines = chunk.filter(matches);
+    yield { merged: mergeByTime<OutputLine>([lines, dueEvents]), lines: lines.length };
   }
-  yield { merged: left, lines: 0 };
+  yield { merged: pendingEvents, lines: 0 };
 }

@@ -9,15 +9,15 @@ import { hasErrorCode, systemClock } from '@corral/kit';
  */
 export type EventLine = LogLine & { readonly forPeople: string };
 
-const mark = '--';
+const eventMarker = '--';
 const retryMs = 500;
 
 export class LogEvents {
   readonly #cluster: Cluster;
-  readonly #left = new AbortController();
-  #waiting: ClusterEvent[] = [];
+  readonly #abortController = new AbortController();
+  #pending: ClusterEvent[] = [];
   /** The highest event ID received so far. */
-  #last = 0;
+  #lastId = 0;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -25,9 +25,9 @@ export class LogEvents {
 
   /** Returns the events recorded so far. A stopped cluster has none. Throws ClusterError. */
   async past(): Promise<readonly EventLine[]> {
-    const { events } = await this.#cluster.events(this.#last);
-    this.#last = lastIdOf(events, this.#last);
-    return linesOf(events);
+    const { events } = await this.#cluster.events(this.#lastId);
+    this.#lastId = lastIdOf(events, this.#lastId);
+    return toEventLines(events);
   }
 
   /** Starts collecting new events for `takePending`, even across a stop and restart of the cluster. */
@@ -36,23 +36,23 @@ export class LogEvents {
   }
 
   more(): readonly EventLine[] {
-    const events = this.#waiting;
-    this.#waiting = [];
-    return linesOf(events);
+    const events = this.#pending;
+    this.#pending = [];
+    return toEventLines(events);
   }
 
   close(): void {
-    this.#left.abort();
+    this.#abortController.abort();
   }
 
   async #follow(): Promise<void> {
-    const { signal } = this.#left;
+    const { signal } = this.#abortController;
     while (!signal.aborted) {
       try {
-        for await (const news of this.#cluster.watch({ after: this.#last, signal })) {
-          if (news.kind !== 'event') continue;
-          this.#waiting.push(news.event);
-          this.#last = Math.max(this.#last, news.event.id);
+        for await (const update of this.#cluster.watch({ after: this.#lastId, signal })) {
+          if (update.kind !== 'event') continue;
+          this.#pending.push(update.event);
+          this.#lastId = Math.max(this.#lastId, update.event.id);
         }
       } catch (error) {
         // Retry only if the daemon is gone, because another may start. A daemon of an older version
@@ -64,24 +64,24 @@ export class LogEvents {
   }
 }
 
-function linesOf(events: readonly ClusterEvent[]): readonly EventLine[] {
-  return inOrderOfTime(events).map(lineOf);
+function toEventLines(events: readonly ClusterEvent[]): readonly EventLine[] {
+  return inOrderOfTime(events).map(toEventLine);
 }
 
-function lineOf(event: ClusterEvent): EventLine {
+function toEventLine(event: ClusterEvent): EventLine {
   const time = new Date(event.at).toISOString();
-  const msg = describe(event);
-  const clock = time.replace(/^.*T|Z$/g, '');
+  const msg = describeEvent(event);
+  const timeOfDay = time.replace(/^.*T|Z$/g, '');
   return {
-    node: mark,
+    node: eventMarker,
     time,
     text: JSON.stringify({ time, level: 'info', msg, event }),
-    forPeople: `${mark} ${clock}  ${msg} ${mark}`,
+    forPeople: `${eventMarker} ${timeOfDay}  ${msg} ${eventMarker}`,
   };
 }
 
 /** Describes an event. Faults include their ID, which `corral fault heal` accepts. */
-function describe(event: ClusterEvent): string {
+function describeEvent(event: ClusterEvent): string {
   if (event.kind === 'healed') return `fault #${event.fault} healed: ${healStory(event.spec)}`;
   if (event.kind === 'rollout') return `rolling out ${event.text}`;
   if (event.kind !== 'fault' || event.fault === null) return titleOf(event);

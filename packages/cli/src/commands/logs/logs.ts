@@ -31,64 +31,70 @@ export type LogFlags = CommonOptions & {
   readonly events?: boolean;
 };
 
-type Content = Pick<LogLine, 'text' | 'time'>;
+type LineContent = Pick<LogLine, 'text' | 'time'>;
 
-const followPauseMs = 100;
+const followIntervalMs = 100;
 /** The number of earlier lines to show when following on a terminal. */
-const followedLines = 20;
-const nodeColours = ['cyan', 'yellow', 'green', 'magenta', 'blue', 'red'] as const;
+const followTailLines = 20;
+const nodeColors = ['cyan', 'yellow', 'green', 'magenta', 'blue', 'red'] as const;
 
 /** Prints the logs. With `--follow`, continues until Ctrl-C (exit code 130) or until the cluster is removed. */
 export async function runLogs(
-  words: readonly string[],
-  given: LogFlags,
+  args: readonly string[],
+  rawFlags: LogFlags,
   context: Context,
   exit: (code: number) => void,
 ): Promise<void> {
-  const { rest: names, options: flags } = clusterAmong(severalNodes(words), given, context);
-  const fits = wantedLines(flags);
-  const tail = tailOf(flags, context);
-  refuseCount(flags.name, context);
+  const { rest: names, options: flags } = clusterAmong(severalNodes(args), rawFlags, context);
+  const matches = createLineFilter(flags);
+  const tail = readTail(flags, context);
+  rejectNumericName(flags.name, context);
   const cluster = await openCluster(undefined, flags, context);
-  const chosen = names.length === 0 ? undefined : await resolveAll(cluster, names, context);
+  const selectedNodes =
+    names.length === 0 ? undefined : await resolveNodeNames(cluster, names, context);
   const logs = new UnitLogs(cluster, {
     unit: flags.unit,
-    nodes: chosen,
-    since: sinceOf(flags),
-    last: tail === Infinity ? undefined : lastOf(tail, flags, fits),
+    nodes: selectedNodes,
+    since: readSince(flags),
+    last: tail === Infinity ? undefined : toLastLinesOption(tail, flags, matches),
     follow: flags.follow === true,
     environment: context.environment,
   });
   const withEvents = flags.events ?? (flags.follow === true && context.terminal.screen);
   const events = withEvents ? new LogEvents(cluster) : undefined;
   try {
-    const print = printer(context, chosen?.length !== 1);
-    const isFollowed = flags.follow === true;
-    const isTold = flags.quiet !== true;
-    const past = (await pastOf(events, flags)).filter(youngerBy(flags));
-    const shown = await showKnown({ logs, fits, events: past, tail, isFollowed }, print);
-    if (shown.isCut && flags.tail === undefined && isTold) {
+    const print = createPrinter(context, selectedNodes?.length !== 1);
+    const isFollowing = flags.follow === true;
+    const showsHints = flags.quiet !== true;
+    const pastEvents = (await readPastEvents(events, flags)).filter(createSinceFilter(flags));
+    const backlog = await showKnown(
+      { logs, fits: matches, events: pastEvents, tail, isFollowed: isFollowing },
+      print,
+    );
+    if (backlog.isCut && flags.tail === undefined && showsHints) {
       tell(context, 'earlier lines omitted; use --tail all to show them\n');
     }
-    const what = `log of ${flags.unit} on ${logs.accesses.map(({ node }) => node).join(' ')}`;
-    if (!isFollowed) {
-      if (!logs.seen) throw await noLog(cluster, logs.accesses, chosen ?? [], flags.unit);
-      if (shown.isNothing && isTold) tell(context, `the ${what} ${whyNothing(flags)}\n`);
+    const logName = `log of ${flags.unit} on ${logs.accesses.map(({ node }) => node).join(' ')}`;
+    if (!isFollowing) {
+      if (!logs.seen)
+        throw await noLogError(cluster, logs.accesses, selectedNodes ?? [], flags.unit);
+      if (backlog.isNothing && showsHints)
+        tell(context, `the ${logName} ${describeEmptyLog(flags)}\n`);
       return;
     }
-    if (!logs.seen && isTold) tell(context, `no ${what} yet; waiting for it\n`);
-    if (isTold && (await cluster.status({ units: false })).state === 'stopped') {
+    if (!logs.seen && showsHints) tell(context, `no ${logName} yet; waiting for it\n`);
+    if (showsHints && (await cluster.status({ units: false })).state === 'stopped') {
       tell(context, `"${cluster.name}" is stopped; waiting for it to start\n`);
     }
     events?.follow();
     for (;;) {
-      await systemClock.sleep(followPauseMs, { signal: context.signal }).catch(() => undefined);
+      await systemClock.sleep(followIntervalMs, { signal: context.signal }).catch(() => undefined);
       if (context.signal.aborted) break;
       if (!existsSync(cluster.folder)) {
         tell(context, `the cluster "${cluster.name}" was removed\n`);
         return;
       }
-      await showNews({ logs, fits }, events?.more() ?? [], print);
+      await showNews({ logs, fits: matches }, events?.more() ?? [], print);
     }
     exit(130);
   } finally {
@@ -98,7 +104,7 @@ export async function runLogs(
 }
 
 /** A daemon of an older version has no events. That is an error only if the user passed `--events`. */
-async function pastOf(
+async function readPastEvents(
   events: LogEvents | undefined,
   flags: LogFlags,
 ): Promise<readonly EventLine[]> {
@@ -111,23 +117,27 @@ async function pastOf(
 }
 
 /** Returns the number of lines to show. Throws UsageError if `--tail` is invalid. */
-function tailOf({ tail, follow, since }: LogFlags, { terminal }: Context): number {
+function readTail({ tail, follow, since }: LogFlags, { terminal }: Context): number {
   if (tail === 'all') return Infinity;
   if (tail !== undefined) return whole('--tail', tail);
-  return follow === true && since === undefined && terminal.screen ? followedLines : Infinity;
+  return follow === true && since === undefined && terminal.screen ? followTailLines : Infinity;
 }
 
 /**
  * With the default tail, requests one extra line to detect truncation. Otherwise requests at least
  * one line, to detect an empty log.
  */
-function lastOf(tail: number, flags: LogFlags, fits: (line: Content) => boolean): LastLines {
+function toLastLinesOption(
+  tail: number,
+  flags: LogFlags,
+  matches: (line: LineContent) => boolean,
+): LastLines {
   const count = flags.tail === undefined ? tail + 1 : Math.max(1, tail);
-  return { count, fits: flags.grep === undefined ? undefined : fits };
+  return { count, fits: flags.grep === undefined ? undefined : matches };
 }
 
 /** Catches `-n 10`, which means a line count in journalctl and tail, but a cluster name here. */
-function refuseCount(name: string | undefined, { home }: Context): void {
+function rejectNumericName(name: string | undefined, { home }: Context): void {
   if (name === undefined || !/^\d+$/.test(name) || Cluster.list(home).includes(name)) return;
   throw new UsageError(
     `-n selects a cluster, and no cluster is named ${name}. To show the last lines, use --tail ${name}`,
@@ -135,19 +145,19 @@ function refuseCount(name: string | undefined, { home }: Context): void {
 }
 
 /** Returns the filter for `--grep` and `--since`. Throws UsageError. */
-function wantedLines(flags: LogFlags): (line: Content) => boolean {
+function createLineFilter(flags: LogFlags): (line: LineContent) => boolean {
   const pattern = readPattern(flags.grep);
-  const isYoung = youngerBy(flags);
-  return (line) => pattern?.test(line.text) !== false && isYoung(line);
+  const isRecent = createSinceFilter(flags);
+  return (line) => pattern?.test(line.text) !== false && isRecent(line);
 }
 
 /** Returns the filter for `--since`, which accepts lines without a timestamp. Throws UsageError. */
-function youngerBy(flags: LogFlags): (line: Content) => boolean {
-  const since = sinceOf(flags) ?? '';
+function createSinceFilter(flags: LogFlags): (line: LineContent) => boolean {
+  const since = readSince(flags) ?? '';
   return ({ time }) => time === '' || time >= since;
 }
 
-function sinceOf({ since }: LogFlags): string | undefined {
+function readSince({ since }: LogFlags): string | undefined {
   if (since === undefined) return undefined;
   // Date cannot represent a time arbitrarily far back.
   const time = Math.max(0, systemClock.wallTime() - duration('--since', since));
@@ -164,54 +174,59 @@ function readPattern(text: string | undefined): RegExp | undefined {
 }
 
 /** Explains why an existing log yielded no lines. */
-function whyNothing({ grep, since }: LogFlags): string {
-  const asked = [
+function describeEmptyLog({ grep, since }: LogFlags): string {
+  const filters = [
     ...(grep === undefined ? [] : [`--grep ${grep}`]),
     ...(since === undefined ? [] : [`--since ${since}`]),
   ];
-  return asked.length === 0 ? 'is empty' : `has no lines that match ${asked.join(' ')}`;
+  return filters.length === 0 ? 'is empty' : `has no lines that match ${filters.join(' ')}`;
 }
 
 /**
  * Returns a function that prints one line. Log lines are reformatted only on a terminal, because
  * piped output may be parsed.
  */
-function printer(context: Context, withName: boolean): (line: LogLine | EventLine) => void {
+function createPrinter(context: Context, withName: boolean): (line: LogLine | EventLine) => void {
   const c = colours(context, 'stdout');
-  const known: string[] = [];
+  const seenNodes: string[] = [];
   return (line) => {
     const { node, text } = line;
     if (context.terminal.screen && 'displayText' in line) {
       show(context, `${c.bold(line.forPeople)}\n`);
       return;
     }
-    if (!known.includes(node)) known.push(node);
-    const colour = nodeColours[known.indexOf(node) % nodeColours.length] ?? 'cyan';
-    const name = withName ? printable(`${c[colour](node)}  `) : '';
+    if (!seenNodes.includes(node)) seenNodes.push(node);
+    const color = nodeColors[seenNodes.indexOf(node) % nodeColors.length] ?? 'cyan';
+    const name = withName ? printable(`${c[color](node)}  `) : '';
     context.streams.stdout(`${name}${context.terminal.screen ? formatLogLine(text) : text}\n`);
   };
 }
 
-async function noLog(
+async function noLogError(
   cluster: Cluster,
   accesses: readonly NodeAccess[],
-  chosen: readonly string[],
+  selectedNodes: readonly string[],
   unit: string,
 ): Promise<ClusterError> {
   const names = accesses.map(({ node }) => node);
   const nodes = names.join(' ');
-  const { nodes: found } = await cluster.status();
-  const state = found
+  const { nodes: nodeStatuses } = await cluster.status();
+  const unitStatus = nodeStatuses
     .filter(({ name }) => names.includes(name))
     .flatMap(({ units }) => units)
     .find(({ name, reason }) => [unit, `${unit}.service`].includes(name) && reason !== undefined);
-  const why = state === undefined ? '' : ` (${state.state}: ${state.reason ?? ''})`;
-  const known = await unitsWithLogs(accesses);
-  const there =
-    known.length === 0 ? 'no unit has run there' : `units with logs: ${known.join(' ')}`;
-  return new ClusterError('E_FAILED', `no log of ${unit} on ${nodes}${why}; ${there}`, {
-    details: { units: known },
-    remedies: known.slice(0, 1).map((one) => logsOf(cluster, chosen, one)),
+  const reason =
+    unitStatus === undefined ? '' : ` (${unitStatus.state}: ${unitStatus.reason ?? ''})`;
+  const loggedUnits = await unitsWithLogs(accesses);
+  const unitsNote =
+    loggedUnits.length === 0
+      ? 'no unit has run there'
+      : `units with logs: ${loggedUnits.join(' ')}`;
+  return new ClusterError('E_FAILED', `no log of ${unit} on ${nodes}${reason}; ${unitsNote}`, {
+    details: { units: loggedUnits },
+    remedies: loggedUnits
+      .slice(0, 1)
+      .map((loggedUnit) => formatLogsCommand(cluster, selectedNodes, loggedUnit)),
   });
 }
 
@@ -220,12 +235,12 @@ async function unitsWithLogs(accesses: readonly NodeAccess[]): Promise<readonly 
   return [...new Set(logged.flat())].sort();
 }
 
-function logsOf(cluster: Cluster, nodes: readonly string[], unit: string): Remedy {
-  const which = nodes.map((node) => ` ${node}`).join('');
-  return `corral logs${which} --unit ${shellQuote(unit)}${nameFlag(cluster.name)}`;
+function formatLogsCommand(cluster: Cluster, nodes: readonly string[], unit: string): Remedy {
+  const nodeArgs = nodes.map((node) => ` ${node}`).join('');
+  return `corral logs${nodeArgs} --unit ${shellQuote(unit)}${nameFlag(cluster.name)}`;
 }
 
-async function resolveAll(
+async function resolveNodeNames(
   cluster: Cluster,
   names: readonly string[],
   context: Context,
@@ -234,7 +249,7 @@ async function resolveAll(
     try {
       return (await findNode(cluster, name)).name;
     } catch (error) {
-      throw (await meantAsUnit(cluster, name, error as Error, context)) ?? error;
+      throw (await suggestUnitOption(cluster, name, error as Error, context)) ?? error;
     }
   };
   return [...new Set(await Promise.all(names.map(resolve)))];
@@ -244,15 +259,15 @@ async function resolveAll(
  * If an unknown node name is really a unit name, returns the error with `--unit` as its remedy.
  * Otherwise returns undefined.
  */
-async function meantAsUnit(
+async function suggestUnitOption(
   cluster: Cluster,
-  word: string,
+  arg: string,
   error: Error,
   { environment }: Context,
 ): Promise<ClusterError | undefined> {
   if (!(error instanceof ClusterError) || error.code !== 'E_UNKNOWN_NODE') return undefined;
   const { nodes } = await cluster.status({ units: false });
   const units = await unitsWithLogs(nodes.map((node) => cluster.access(node, environment)));
-  const isUnit = units.some((unit) => unit === word || unit === `${word}.service`);
-  return isUnit ? error.withRemedies([logsOf(cluster, [], word)]) : undefined;
+  const isUnit = units.some((unit) => unit === arg || unit === `${arg}.service`);
+  return isUnit ? error.withRemedies([formatLogsCommand(cluster, [], arg)]) : undefined;
 }

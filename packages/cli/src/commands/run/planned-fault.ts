@@ -12,26 +12,37 @@ export type PlannedFault = {
   readonly atMs: number | undefined;
 };
 
-const known = [...nodeFaultKinds, 'partition', 'isolate', 'no-leader', ...linkFaultKinds, 'heal'];
+const plannableFaults = [
+  ...nodeFaultKinds,
+  'partition',
+  'isolate',
+  'no-leader',
+  ...linkFaultKinds,
+  'heal',
+];
 
 /** Throws UsageError. */
 export function readPlannedFault(text: string): PlannedFault {
-  const [, order = '', , time] = /^\s*(.*?)\s*(@\s*(\S+))?\s*$/s.exec(text) ?? [];
-  const words = order.split(/\s+/);
-  const [kind = ''] = words;
-  if (!known.includes(kind)) {
+  const [, faultText = '', , time] = /^\s*(.*?)\s*(@\s*(\S+))?\s*$/s.exec(text) ?? [];
+  const args = faultText.split(/\s+/);
+  const [kind = ''] = args;
+  if (!plannableFaults.includes(kind)) {
     throw new UsageError(
-      `--fault '${text}': unknown fault. Use one of ${known.join(', ')}, for example 'kill leader @2s'`,
+      `--fault '${text}': unknown fault. Use one of ${plannableFaults.join(', ')}, for example 'kill leader @2s'`,
     );
   }
-  const [, , extra] = words;
-  if (nodeFaultKinds.some((one) => one === kind) && extra !== undefined && !extra.startsWith('-')) {
+  const [, , extra] = args;
+  if (
+    nodeFaultKinds.some((nodeKind) => nodeKind === kind) &&
+    extra !== undefined &&
+    !extra.startsWith('-')
+  ) {
     throw new UsageError(
       `--fault '${text}': unexpected argument ${extra}; a time must start with @, such as @2s`,
     );
   }
   const atMs = time === undefined ? undefined : parseDuration(time);
-  if (time === undefined || atMs !== undefined) return { words, atMs };
+  if (time === undefined || atMs !== undefined) return { words: args, atMs };
   throw new UsageError(
     `--fault '${text}': @${time} is not a valid time; use a duration such as @250ms or @2s`,
   );
@@ -43,17 +54,20 @@ export function readPlannedFault(text: string): PlannedFault {
  */
 export function timed(
   faults: readonly PlannedFault[],
-  lengthMs: number,
+  runDurationMs: number,
   prng: Prng,
 ): readonly Required<PlannedFault>[] {
   return faults
-    .map(({ words, atMs = prng.below(Math.max(1, Math.round(lengthMs / 2))) }) => ({ words, atMs }))
+    .map(({ words: args, atMs = prng.below(Math.max(1, Math.round(runDurationMs / 2))) }) => ({
+      words: args,
+      atMs,
+    }))
     .toSorted((a, b) => a.atMs - b.atMs);
 }
 
 /** Formats the `--fault` option that reproduces this fault. */
-export function asOption({ words, atMs }: PlannedFault): string {
-  const whole = atMs === undefined || atMs % 1000 > 0 ? `${atMs}ms` : `${atMs / 1000}s`;
-  const time = atMs === undefined ? [] : [`@${whole}`];
-  return `--fault ${shellQuote([...words, ...time].join(' '))}`;
+export function asOption({ words: args, atMs }: PlannedFault): string {
+  const duration = atMs === undefined || atMs % 1000 > 0 ? `${atMs}ms` : `${atMs / 1000}s`;
+  const time = atMs === undefined ? [] : [`@${duration}`];
+  return `--fault ${shellQuote([...args, ...time].join(' '))}`;
 }

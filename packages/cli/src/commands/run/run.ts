@@ -34,9 +34,9 @@ export type RunFlags = BootFlags & {
 };
 
 /** Runs a `runCli` command line in this process and returns its exit code. */
-export type Corral = (words: readonly string[], context: Context) => Promise<number>;
+export type Corral = (args: readonly string[], context: Context) => Promise<number>;
 
-type Stage = {
+type RunSession = {
   readonly cluster: Cluster;
   readonly command: readonly string[];
   readonly flags: RunFlags;
@@ -47,21 +47,21 @@ type Stage = {
 };
 
 /** The exit code of a command that the user interrupted with Ctrl-C. It needs no failure report. */
-const interrupted = 130;
+const interruptedExitCode = 130;
 /** The limit is high, because an event may have occurred long before the end of the output. */
-const linesMax = 2_000;
+const outputLinesMax = 2_000;
 /**
  * Extra runs allowed with random fault times. Runs that end before their fault refine the estimate
  * of the run's duration.
  */
-const chancesMore = 3;
+const extraRandomRuns = 3;
 
 /** Returns the exit code of the first run that failed, or 0 if all passed. */
 export async function runCommand(
   command: readonly string[],
   flags: RunFlags,
   context: Context,
-  corral: Corral,
+  runCli: Corral,
 ): Promise<number> {
   const faults = flags.fault.map(readPlannedFault);
   const repeat = whole('--repeat', flags.repeat ?? '1');
@@ -69,80 +69,90 @@ export async function runCommand(
   if (repeat === 0) throw new UsageError('--repeat 0: must be at least 1');
   checkBootFlags(flags);
   requireProgram(command, context);
-  const { ports, surround } = await (await protocolOf(flags)).forRun(flags, context);
+  const { ports, surround: createHarness } = await (await protocolOf(flags)).forRun(flags, context);
   const cluster = await bootTemporaryCluster('run', flags, context, ports);
-  let around: Surroundings | undefined;
+  let harness: Surroundings | undefined;
   try {
     // Validate the faults first, so that the tests do not run for an impossible fault.
-    for (const { words } of faults) {
-      const code = await causeFault({ cluster, context, corral }, words, '--check');
+    for (const { words: args } of faults) {
+      const code = await runFaultCommand({ cluster, context, corral: runCli }, args, '--check');
       if (code !== 0) return code;
     }
-    around = await surround(cluster);
-    const look = faults.length > 0 ? around.reach : undefined;
-    const warning = look && new UnreachedWarning(look, context);
-    const stage = { cluster, command, flags, context, corral, around, warning };
-    const code = await runAll(stage, faults, { repeat, seed }).finally(() => warning?.conclude());
-    const isOfInterest = faults.length > 0 && code !== interrupted;
-    if (isOfInterest && flags.quiet !== true) warnOfBypass(around, context);
+    harness = await createHarness(cluster);
+    const checkUsage = faults.length > 0 ? harness.reach : undefined;
+    const warning = checkUsage && new UnreachedWarning(checkUsage, context);
+    const session = { cluster, command, flags, context, corral: runCli, around: harness, warning };
+    const code = await runRepeatedly(session, faults, { repeat, seed }).finally(() =>
+      warning?.conclude(),
+    );
+    const shouldCheckBypass = faults.length > 0 && code !== interruptedExitCode;
+    if (shouldCheckBypass && flags.quiet !== true) warnOfBypass(harness, context);
     return code;
   } finally {
-    await around?.close();
+    await harness?.close();
     await cluster.down();
   }
 }
 
-async function runAll(
-  stage: Stage,
+async function runRepeatedly(
+  session: RunSession,
   faults: readonly PlannedFault[],
   { repeat, seed }: { readonly repeat: number; readonly seed: number },
 ): Promise<number> {
-  const { around, flags, context } = stage;
+  const { around: harness, flags, context } = session;
   const prng = seededPrng(seed);
-  const isByChance = faults.some(({ atMs }) => atMs === undefined);
-  let lengthMs = Infinity;
-  if (isByChance) {
-    const plain = await runOnce(stage, []);
-    lengthMs = plain.lengthMs;
-    if (plain.code !== 0) return tellFailure(stage, plain, 'without a fault');
-    requireReached(around);
+  const hasRandomTimes = faults.some(({ atMs }) => atMs === undefined);
+  let durationMs = Infinity;
+  if (hasRandomTimes) {
+    const baseline = await runOnce(session, []);
+    durationMs = baseline.lengthMs;
+    if (baseline.code !== 0) return reportFailure(session, baseline, 'without a fault');
+    requireReached(harness);
     if (flags.quiet !== true) {
-      tell(context, `corral: the baseline run passed in ${seconds(lengthMs)}; seed ${seed}\n`);
+      tell(
+        context,
+        `corral: the baseline run passed in ${formatSeconds(durationMs)}; seed ${seed}\n`,
+      );
     }
   }
   let passed = 0;
   // Runs that ended before any fault was injected prove nothing, and do not count.
-  let unharmed = 0;
+  let faultFreeRuns = 0;
   while (passed < repeat && !context.signal.aborted) {
-    if (passed + unharmed > 0 || isByChance) await around.reset();
-    const run = await runOnce(stage, timed(faults, lengthMs, prng));
-    const which = repeat === 1 ? '' : `in run ${passed + 1} of ${repeat}`;
-    if (run.code === interrupted) return run.code;
-    if (run.code !== 0) return tellFailure(stage, run, which);
+    if (passed + faultFreeRuns > 0 || hasRandomTimes) await harness.reset();
+    const run = await runOnce(session, timed(faults, durationMs, prng));
+    const runLabel = repeat === 1 ? '' : `in run ${passed + 1} of ${repeat}`;
+    if (run.code === interruptedExitCode) return run.code;
+    if (run.code !== 0) return reportFailure(session, run, runLabel);
     if (run.refused !== 0) return run.refused;
-    if (faults.length > 0) requireReached(around);
+    if (faults.length > 0) requireReached(harness);
     if (faults.length > 0 && !wasMet(run)) {
-      unharmed += 1;
+      faultFreeRuns += 1;
       // Lower the estimate, because the first run is the slowest if it compiles the tests.
-      lengthMs = Math.min(lengthMs, run.lengthMs);
-      if (unharmed < repeat + (isByChance ? chancesMore : 0)) continue;
-      throw untested(stage, faults, { repeat, lengthMs, passed, unharmed });
+      durationMs = Math.min(durationMs, run.lengthMs);
+      if (faultFreeRuns < repeat + (hasRandomTimes ? extraRandomRuns : 0)) continue;
+      throw faultTooLateError(session, faults, {
+        repeat,
+        lengthMs: durationMs,
+        passed,
+        unharmed: faultFreeRuns,
+      });
     }
     passed += 1;
-    for (const { words } of run.late) {
+    for (const { words: args } of run.late) {
       tell(
         context,
-        `corral: the command exited before this fault was injected: ${words.join(' ')}\n`,
+        `corral: the command exited before this fault was injected: ${args.join(' ')}\n`,
       );
     }
   }
-  if (context.signal.aborted) return interrupted;
+  if (context.signal.aborted) return interruptedExitCode;
   if (repeat > 1 && flags.quiet !== true) {
-    const more =
-      unharmed > 0
-        ? `; ${unharmed} more finished before any fault was injected, and did not count`
+    const uncountedNote =
+      faultFreeRuns > 0
+        ? `; ${faultFreeRuns} more finished before any fault was injected, and did not count`
         : '';
-    tell(context, `corral: passed ${repeat} of ${repeat}${more}\n`);
+    tell(context, `corral: passed ${repeat} of ${repeat}${uncountedNote}\n`);
   }
   return 0;
 }
@@ -151,50 +161,58 @@ async function runAll(
  * Throws ClusterError if the tests bypassed the cluster, because passing against another server
  * says nothing about faults.
  */
-function requireReached(around: Surroundings): void {
-  const error = around.bypassed?.();
+function requireReached(harness: Surroundings): void {
+  const error = harness.bypassed?.();
   if (error !== undefined) throw error;
 }
 
 /** Reports whether a planned fault took effect before the command exited. */
-export function wasMet({ from, lengthMs, events, faults, late }: Ended): boolean {
+export function wasMet({
+  from: startWallTime,
+  lengthMs: durationMs,
+  events,
+  faults,
+  late: missedFaults,
+}: CompletedRun): boolean {
   // Events alone are not enough, because the tests may inject faults of their own.
-  if (late.length === faults.length) return false;
-  return events.some((event) => event.kind === 'fault' && doneAt(event) <= from + lengthMs);
+  if (missedFaults.length === faults.length) return false;
+  return events.some(
+    (event) => event.kind === 'fault' && doneAt(event) <= startWallTime + durationMs,
+  );
 }
 
 /** Returns the error for a command that passed before its faults were injected, and so proved nothing. */
-function untested(
-  { command, flags }: Stage,
+function faultTooLateError(
+  { command, flags }: RunSession,
   faults: readonly PlannedFault[],
   {
     repeat,
-    lengthMs,
+    lengthMs: durationMs,
     passed,
-    unharmed,
+    unharmed: faultFreeRuns,
   }: Readonly<Record<'repeat' | 'lengthMs' | 'passed' | 'unharmed', number>>,
 ): ClusterError {
-  const others =
+  const repeatNote =
     passed === 0
       ? ''
-      : `. This happened in ${unharmed} runs; only ${passed} of the ${repeat} requested runs passed with a fault`;
-  const isByChance = faults.every(({ atMs }) => atMs === undefined);
+      : `. This happened in ${faultFreeRuns} runs; only ${passed} of the ${repeat} requested runs passed with a fault`;
+  const hasOnlyRandomTimes = faults.every(({ atMs }) => atMs === undefined);
   const options = [
     ...optionsOf(flags),
-    ...faults.map(({ words }) => asOption({ words, atMs: undefined })),
-    ...(isByChance ? [`--repeat ${repeat * 10}`] : []),
+    ...faults.map(({ words: args }) => asOption({ words: args, atMs: undefined })),
+    ...(hasOnlyRandomTimes ? [`--repeat ${repeat * 10}`] : []),
   ];
-  const why = isByChance
+  const explanation = hasOnlyRandomTimes
     ? 'tries more random times'
     : 'without a time, the fault is injected while the command runs';
   return new ClusterError(
     'E_FAULT_LATE',
-    `the command passed, but exited after ${seconds(lengthMs)}, before any fault was injected${others}`,
-    { remedies: [`${againWith(options, command)}  # ${why}`] },
+    `the command passed, but exited after ${formatSeconds(durationMs)}, before any fault was injected${repeatNote}`,
+    { remedies: [`${formatRunCommand(options, command)}  # ${explanation}`] },
   );
 }
 
-type Ended = Run & {
+type CompletedRun = Run & {
   readonly code: number;
   readonly lengthMs: number;
   readonly faults: readonly PlannedFault[];
@@ -204,80 +222,105 @@ type Ended = Run & {
   readonly refused: number;
 };
 
-async function runOnce(stage: Stage, faults: readonly Required<PlannedFault>[]): Promise<Ended> {
-  const { cluster, command, context, around, warning } = stage;
-  const last = lastIdOf((await cluster.events()).events);
+async function runOnce(
+  session: RunSession,
+  faults: readonly Required<PlannedFault>[],
+): Promise<CompletedRun> {
+  const { cluster, command, context, around: harness, warning } = session;
+  const lastEventId = lastIdOf((await cluster.events()).events);
   // Many test runners disable colors when their output is piped.
-  const colours = context.terminal.colour.stdout ? { FORCE_COLOR: '1' } : {};
-  const given = { ...colours, ...withUsersPath(context.environment) };
-  const environment = await environmentIn(cluster, given, around);
-  const recorded = new RecordedOutput(context.ends, linesMax);
-  const over = new AbortController();
-  const from = systemClock.wallTime();
-  const begun = systemClock.now();
+  const colorVariables = context.terminal.colour.stdout ? { FORCE_COLOR: '1' } : {};
+  const baseEnvironment = { ...colorVariables, ...withUsersPath(context.environment) };
+  const environment = await environmentIn(cluster, baseEnvironment, harness);
+  const recorded = new RecordedOutput(context.ends, outputLinesMax);
+  const finished = new AbortController();
+  const startWallTime = systemClock.wallTime();
+  const startedAt = systemClock.now();
   const running = runHere(command, recorded.ends, {
     cwd: context.folder,
     env: environment,
     where: 'on this machine',
     isAlone: true,
   });
-  const struck = breakMeanwhile(stage, faults, over.signal);
-  const code = await (warning?.during(running) ?? running).finally(() => over.abort());
-  const lengthMs = systemClock.now() - begun;
+  const injecting = injectOnSchedule(session, faults, finished.signal);
+  const code = await (warning?.during(running) ?? running).finally(() => finished.abort());
+  const durationMs = systemClock.now() - startedAt;
   recorded.finish();
-  const { late, refused } = await struck;
+  const { late: missedFaults, refused: faultExitCode } = await injecting;
   await warning?.check();
-  const { events } = await cluster.events(last);
-  return { from, events, output: recorded.lines, code, lengthMs, faults, late, refused };
+  const { events } = await cluster.events(lastEventId);
+  return {
+    from: startWallTime,
+    events,
+    output: recorded.lines,
+    code,
+    lengthMs: durationMs,
+    faults,
+    late: missedFaults,
+    refused: faultExitCode,
+  };
 }
 
-async function breakMeanwhile(
-  stage: Stage,
+async function injectOnSchedule(
+  session: RunSession,
   faults: readonly Required<PlannedFault>[],
   signal: AbortSignal,
-): Promise<Pick<Ended, 'late' | 'refused'>> {
-  let refused = 0;
-  const begun = systemClock.now();
-  for (const [i, { words, atMs = 0 }] of faults.entries()) {
-    const isTime = await systemClock.sleep(begun + atMs - systemClock.now(), { signal }).then(
+): Promise<Pick<CompletedRun, 'late' | 'refused'>> {
+  let faultExitCode = 0;
+  const startedAt = systemClock.now();
+  for (const [i, { words: args, atMs = 0 }] of faults.entries()) {
+    const isDue = await systemClock.sleep(startedAt + atMs - systemClock.now(), { signal }).then(
       () => true,
       () => false,
     );
-    if (!isTime) return { late: faults.slice(i), refused };
-    const code = await causeFault(stage, words);
-    refused ||= code;
+    if (!isDue) return { late: faults.slice(i), refused: faultExitCode };
+    const code = await runFaultCommand(session, args);
+    faultExitCode ||= code;
   }
-  return { late: [], refused };
+  return { late: [], refused: faultExitCode };
 }
 
 /** Runs `corral fault` and returns its exit code. Prints its error if it fails. */
-async function causeFault(
-  { cluster, context, corral }: Pick<Stage, 'cluster' | 'context' | 'corral'>,
-  words: readonly string[],
-  ...more: readonly string[]
+async function runFaultCommand(
+  { cluster, context, corral: runCli }: Pick<RunSession, 'cluster' | 'context' | 'corral'>,
+  args: readonly string[],
+  ...extraArgs: readonly string[]
 ): Promise<number> {
-  let said = '';
-  const streams = { stdout: () => undefined, stderr: (text: string) => void (said += text) };
-  const line = ['fault', ...words, ...more, '-q', '-n', cluster.name];
-  const code = await corral(line, { ...context, streams });
-  if (code !== 0) tell(context, `corral: cannot inject the fault "${words.join(' ')}": ${said}`);
+  let errorOutput = '';
+  const streams = { stdout: () => undefined, stderr: (text: string) => void (errorOutput += text) };
+  const argv = ['fault', ...args, ...extraArgs, '-q', '-n', cluster.name];
+  const code = await runCli(argv, { ...context, streams });
+  if (code !== 0)
+    tell(context, `corral: cannot inject the fault "${args.join(' ')}": ${errorOutput}`);
   return code;
 }
 
-function tellFailure({ command, flags, context }: Stage, run: Ended, which: string): number {
-  const again = againWith([...optionsOf(flags), ...run.faults.map(asOption)], command);
-  const when = [which, `after ${seconds(run.lengthMs)}`].filter((one) => one !== '').join(', ');
+function reportFailure(
+  { command, flags, context }: RunSession,
+  run: CompletedRun,
+  runLabel: string,
+): number {
+  const reproduceCommand = formatRunCommand(
+    [...optionsOf(flags), ...run.faults.map(asOption)],
+    command,
+  );
+  const timing = [runLabel, `after ${formatSeconds(run.lengthMs)}`]
+    .filter((part) => part !== '')
+    .join(', ');
   tell(
     context,
-    `\ncorral: the command exited with ${run.code} ${when}\n${storyOf(run)}Reproduce: ${again}\n`,
+    `\ncorral: the command exited with ${run.code} ${timing}\n${storyOf(run)}Reproduce: ${reproduceCommand}\n`,
   );
   return run.code;
 }
 
-function againWith(options: readonly string[], command: readonly string[]): `corral run ${string}` {
+function formatRunCommand(
+  options: readonly string[],
+  command: readonly string[],
+): `corral run ${string}` {
   return `corral run ${[...options, '--', ...command.map(shellQuote)].join(' ')}`;
 }
 
-function seconds(ms: number): string {
+function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }

@@ -15,31 +15,35 @@ export type Run = {
  * A few lines suffice, because the full output is printed above the timeline. Many test runners
  * print all their output at the end.
  */
-const linesBeside = 2;
-const besideMs = 1_000;
+const contextLines = 2;
+const contextMs = 1_000;
 
 /** Marks the command's lines with `|`. Returns an empty string if there are no events. */
-export function storyOf({ from, events, output }: Run): string {
+export function storyOf({ from: startWallTime, events, output }: Run): string {
   const lines = output.toSorted((a, b) => a.at - b.at);
   // A fault that takes a while to inject can affect the command at its start or at its end.
   const times = events.flatMap((event) => [event.at, doneAt(event)]);
-  const beside = new Set(times.flatMap((time) => linesAt(time, lines)));
+  const nearbyLines = new Set(times.flatMap((time) => findLinesNear(time, lines)));
   const entries = [
     ...events.map((event) => ({ at: event.at, text: titleOf(event), isTold: true })),
-    ...lines.map((line) => ({ at: line.at, text: `| ${line.text}`, isTold: beside.has(line) })),
+    ...lines.map((line) => ({
+      at: line.at,
+      text: `| ${line.text}`,
+      isTold: nearbyLines.has(line),
+    })),
   ].toSorted((a, b) => a.at - b.at);
   return entries
-    .map(({ at, text, isTold }, i) => {
-      if (!isTold) return '';
+    .map(({ at, text, isTold: isShown }, i) => {
+      if (!isShown) return '';
       const gap = entries[i - 1]?.isTold === false ? `${'…'.padStart(9)}\n` : '';
-      return `${gap}${`${((at - from) / 1000).toFixed(2)} s`.padStart(9)}  ${text}\n`;
+      return `${gap}${`${((at - startWallTime) / 1000).toFixed(2)} s`.padStart(9)}  ${text}\n`;
     })
     .join('');
 }
 
-function linesAt(time: number, lines: readonly Said[]): readonly Said[] {
+function findLinesNear(time: number, lines: readonly Said[]): readonly Said[] {
   const next = lines.findLastIndex(({ at }) => at < time) + 1;
   return lines
-    .slice(Math.max(0, next - linesBeside), next + linesBeside)
-    .filter(({ at }) => Math.abs(at - time) <= besideMs);
+    .slice(Math.max(0, next - contextLines), next + contextLines)
+    .filter(({ at }) => Math.abs(at - time) <= contextMs);
 }

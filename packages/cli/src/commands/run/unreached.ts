@@ -6,15 +6,15 @@ import type { Context } from '../../context/context.js';
 import type { Reach, Surroundings } from '../../temporary-cluster/surroundings.js';
 
 /** Warn after this long without a request, because tests that hang would otherwise never get the warning. */
-const silenceMs = 5_000;
+const earlyWarningMs = 5_000;
 
-const elsewhere = `  Unless the tests failed to start or a fault blocked their first connection, they do not use ETCD_ENDPOINTS.
+const otherAddressAdvice = `  Unless the tests failed to start or a fault blocked their first connection, they do not use ETCD_ENDPOINTS.
   Specify where they connect to etcd:
     --port 2379                  a fixed port on localhost
     --env 'NAME={host}:{port}'   another environment variable; {url} and {urls} also work
   Corral cannot inject faults into an embedded etcd or a container that the tests start.
 `;
-const ownEtcd = `  The tests started their own etcd, but --fault only affects Corral's cluster.
+const separateEtcdAdvice = `  The tests started their own etcd, but --fault only affects Corral's cluster.
   Use corral try to inject faults into requests to that etcd.
 `;
 
@@ -22,10 +22,10 @@ const ownEtcd = `  The tests started their own etcd, but --fault only affects Co
  * Warns if the command sent no request. A failed command may not have started its tests, so this is
  * not an error.
  */
-export function warnOfBypass(around: Surroundings, context: Context): void {
-  const error = around.bypassed?.();
+export function warnOfBypass(harness: Surroundings, context: Context): void {
+  const error = harness.bypassed?.();
   if (error === undefined) return;
-  const remedies = error.remedies.map((one) => `  ${one}\n`).join('');
+  const remedies = error.remedies.map((remedy) => `  ${remedy}\n`).join('');
   tell(
     context,
     `corral: ${error.message}\nIf the command failed before its tests ran, for example with a compile error, fix that first. Otherwise:\n${remedies}`,
@@ -33,39 +33,43 @@ export function warnOfBypass(around: Surroundings, context: Context): void {
 }
 
 export class UnreachedWarning {
-  readonly #look: () => Promise<Reach>;
+  readonly #checkUsage: () => Promise<Reach>;
   readonly #context: Context;
   #isReached = false;
   #hasRun = false;
   #hasWarned = false;
 
-  constructor(look: () => Promise<Reach>, context: Context) {
-    this.#look = look;
+  constructor(checkUsage: () => Promise<Reach>, context: Context) {
+    this.#checkUsage = checkUsage;
     this.#context = context;
   }
 
   /** Waits for one run of the command. During the first run, warns early if no request arrives. */
   async during<T>(running: Promise<T>): Promise<T> {
-    let early: Promise<void> | undefined;
+    let earlyWarning: Promise<void> | undefined;
     const warnEarly = (): void => {
-      early = this.#warn(`no request has reached the cluster in the first ${silenceMs / 1000} s`);
+      earlyWarning = this.#warn(
+        `no request has reached the cluster in the first ${earlyWarningMs / 1000} s`,
+      );
     };
-    const timer = this.#hasRun ? undefined : systemClock.setTimer(silenceMs, warnEarly);
+    const timer = this.#hasRun ? undefined : systemClock.setTimer(earlyWarningMs, warnEarly);
     this.#hasRun = true;
     const result = await running.finally(() => timer?.cancel());
-    await early;
+    await earlyWarning;
     return result;
   }
 
   /** Call this after each run, because a reset may clear the cluster's record of requests. */
   async check(): Promise<Reach> {
     // Do not warn if the cluster cannot be queried.
-    const reach = this.#isReached ? 'reached' : await this.#look().catch(() => 'reached' as const);
-    if (reach === 'reached' && !this.#isReached && this.#hasWarned) {
+    const usage = this.#isReached
+      ? 'reached'
+      : await this.#checkUsage().catch(() => 'reached' as const);
+    if (usage === 'reached' && !this.#isReached && this.#hasWarned) {
       tell(this.#context, 'corral: requests are now reaching the cluster\n');
     }
-    this.#isReached = reach === 'reached';
-    return reach;
+    this.#isReached = usage === 'reached';
+    return usage;
   }
 
   /** Call this after the last run. Warns if no request ever reached the cluster. */
@@ -74,9 +78,9 @@ export class UnreachedWarning {
   }
 
   async #warn(text: string): Promise<void> {
-    const reach = await this.check();
-    if (reach === 'reached') return;
-    const advice = reach === 'own-etcd' ? ownEtcd : elsewhere;
+    const usage = await this.check();
+    if (usage === 'reached') return;
+    const advice = usage === 'own-etcd' ? separateEtcdAdvice : otherAddressAdvice;
     tell(this.#context, `corral: ${text}.\n${advice}`);
     this.#hasWarned = true;
   }

@@ -22,7 +22,7 @@ import type { TryFlags, Wishes } from './wishes.js';
  * Variables to include in reproduce commands, because they control how tests are built or find
  * their server. Others may contain secrets.
  */
-const neededVariables = [
+const reproduceVariables = [
   'GO111MODULE',
   'GOFLAGS',
   'GOPATH',
@@ -36,12 +36,13 @@ const neededVariables = [
  * findings as accepted.
  */
 export async function report(
-  searched: Findings,
-  { form, accepted, junitPath, pagePath }: Wishes,
+  rawFindings: Findings,
+  { form: format, accepted, junitPath, pagePath: htmlPath }: Wishes,
   { command, flags, context }: { command: readonly string[]; flags: TryFlags; context: Context },
 ): Promise<Verdict> {
-  const found = flags.accept === true ? withAccepted(searched) : searched;
-  if (flags.accept === true) writeAccepted(resolve(context.folder, acceptedName), accepted, found);
+  const findings = flags.accept === true ? withAccepted(rawFindings) : rawFindings;
+  if (flags.accept === true)
+    writeAccepted(resolve(context.folder, acceptedName), accepted, findings);
   const { kill, operator, list } = flags;
   const options = [
     ...optionsOf(flags),
@@ -49,22 +50,22 @@ export async function report(
       value === undefined ? [] : `--${name} ${shellQuote(value)}`,
     ),
   ];
-  const variables = neededVariables.flatMap((name) => {
+  const variables = reproduceVariables.flatMap((name) => {
     const value = context.environment[name] ?? '';
     return value === '' ? [] : `${name}=${shellQuote(value)}`;
   });
-  const origin = [command, options, variables] as const;
-  if (junitPath !== undefined) writeJunit(junitPath, found, ...origin);
-  if (pagePath !== undefined) writeFindingsPage(pagePath, found, ...origin);
+  const invocation = [command, options, variables] as const;
+  if (junitPath !== undefined) writeJunit(junitPath, findings, ...invocation);
+  if (htmlPath !== undefined) writeFindingsPage(htmlPath, findings, ...invocation);
   // Print the raw findings, so that the user sees what `--accept` is accepting.
-  if (form === 'table') show(context, renderFindings(searched, ...origin));
-  else await printObject(context, form, objectOf(found, ...origin));
-  const written = [
+  if (format === 'table') show(context, renderFindings(rawFindings, ...invocation));
+  else await printObject(context, format, objectOf(findings, ...invocation));
+  const outputFiles = [
     flags.accept === true ? acceptedName : undefined,
     flags.junit,
     flags.html ?? flags.page,
   ];
-  const names = written.filter((name) => name !== undefined);
+  const names = outputFiles.filter((name) => name !== undefined);
   if (names.length > 0 && flags.quiet !== true) tell(context, `wrote ${names.join(', ')}\n`);
-  return verdictOf(found);
+  return verdictOf(findings);
 }

@@ -19,20 +19,20 @@ export async function runTry(
   flags: TryFlags,
   context: Context,
 ): Promise<number> {
-  const wishes = wishesOf(flags, context);
+  const tryOptions = wishesOf(flags, context);
   requireProgram(command, context);
   const { kill } = flags;
-  const options = { kill, command, context, only: wishes.only };
-  const setting = await (await protocolOf(flags)).forSearch(flags, options);
-  const { protocol, openStage, jobsMax = Infinity } = setting;
-  const jobs = Math.min(wishes.jobs, jobsMax);
-  const stages: OpenStage[] = [];
+  const options = { kill, command, context, only: tryOptions.only };
+  const setup = await (await protocolOf(flags)).forSearch(flags, options);
+  const { protocol, openStage: openTestEnvironment, jobsMax = Infinity } = setup;
+  const jobs = Math.min(tryOptions.jobs, jobsMax);
+  const testEnvironments: OpenStage[] = [];
   const open = async (): Promise<OpenStage> => {
-    const stage = await openStage();
-    stages.push(stage);
-    return stage;
+    const testEnvironment = await openTestEnvironment();
+    testEnvironments.push(testEnvironment);
+    return testEnvironment;
   };
-  const say = (text: string): void => {
+  const log = (text: string): void => {
     if (flags.quiet !== true) tell(context, text);
   };
   try {
@@ -44,16 +44,25 @@ export async function runTry(
       runner: flags.list === undefined ? undefined : templateRunner(flags.list),
       test: flags.test,
     };
-    const found = await searchWhole({ ...wishes, suite, jobs, protocol, open, kill, signal, say });
-    const verdict = await report(found, wishes, { command, flags, context });
+    const findings = await searchWhole({
+      ...tryOptions,
+      suite,
+      jobs,
+      protocol,
+      open,
+      kill,
+      signal,
+      say: log,
+    });
+    const verdict = await report(findings, tryOptions, { command, flags, context });
     if (verdict === 'broken') return 9;
     if (context.signal.aborted) return 130;
-    const [problem] = found.problems;
+    const [problem] = findings.problems;
     // The JSON document already includes the problem. Throwing would print a second document.
-    if (problem !== undefined && wishes.form !== 'table') return exitCodeOf(problem);
+    if (problem !== undefined && tryOptions.form !== 'table') return exitCodeOf(problem);
     if (problem !== undefined) throw problem;
     return verdict === 'untested' ? exitCodes.E_TIMEOUT : 0;
   } finally {
-    await Promise.all(stages.map((stage) => stage.close()));
+    await Promise.all(testEnvironments.map((testEnvironment) => testEnvironment.close()));
   }
 }

@@ -37,7 +37,7 @@ export type TryFlags = SearchFlags & {
 };
 
 export const acceptedName = 'corral-try.json';
-const searchMs = 300_000;
+const defaultSearchTimeMs = 300_000;
 
 export type Wishes = {
   readonly shard: Shard | undefined;
@@ -56,12 +56,12 @@ export type Wishes = {
 export function wishesOf(flags: TryFlags, context: Context): Wishes {
   checkBootFlags(flags);
   // Use half the CPUs, because each job runs both a cluster and the test command.
-  const usualJobs = Math.max(1, Math.floor(availableParallelism() / 2));
-  const jobs = whole('--jobs', flags.jobs ?? String(usualJobs));
+  const defaultJobs = Math.max(1, Math.floor(availableParallelism() / 2));
+  const jobs = whole('--jobs', flags.jobs ?? String(defaultJobs));
   if (jobs === 0) throw new UsageError('--jobs 0: must be at least 1');
   if (flags.kill?.trim() === '')
     throw new UsageError('--kill: expected part of the command line of the process to kill');
-  const only = flags.only.map((text) => readOnly(text, failureKinds[protocolNameOf(flags)]));
+  const only = flags.only.map((text) => parseOnlyOption(text, failureKinds[protocolNameOf(flags)]));
   if (flags.kill === undefined && only.some(({ kind }) => kind.startsWith('killed-'))) {
     throw new UsageError(
       'killed-before and killed-after require --kill TEXT, which selects the processes to kill',
@@ -73,13 +73,13 @@ export function wishesOf(flags: TryFlags, context: Context): Wishes {
     only,
     shard: readShard(flags),
     isStrict: flags.strict === true,
-    ...patienceOf(flags),
+    ...readTimeouts(flags),
     accepted: readAccepted(resolve(context.folder, acceptedName)),
-    junitPath: reportPath('--junit', flags.junit, context),
+    junitPath: prepareReportPath('--junit', flags.junit, context),
     pagePath:
       flags.html === undefined
-        ? reportPath('--page', flags.page, context)
-        : reportPath('--html', flags.html, context),
+        ? prepareReportPath('--page', flags.page, context)
+        : prepareReportPath('--html', flags.html, context),
   };
 }
 
@@ -87,18 +87,18 @@ export function wishesOf(flags: TryFlags, context: Context): Wishes {
  * With `--only`, neither timeout applies by default, because users often step through a single
  * fault in a debugger.
  */
-function patienceOf(flags: TryFlags): {
+function readTimeouts(flags: TryFlags): {
   readonly timeMs: number;
   readonly limitMs: number | undefined;
 } {
   const { time, runTimeout, only } = flags;
   const [option, limit] =
     runTimeout === undefined ? ['--limit', flags.limit] : ['--run-timeout', runTimeout];
-  const [usualTimeMs, usualLimitMs] =
-    only.length > 0 ? [Infinity, Infinity] : [searchMs, undefined];
+  const [defaultTimeMs, defaultRunTimeoutMs] =
+    only.length > 0 ? [Infinity, Infinity] : [defaultSearchTimeMs, undefined];
   return {
-    timeMs: time === undefined ? usualTimeMs : duration('--time', time),
-    limitMs: limit === undefined ? usualLimitMs : duration(option, limit),
+    timeMs: time === undefined ? defaultTimeMs : duration('--time', time),
+    limitMs: limit === undefined ? defaultRunTimeoutMs : duration(option, limit),
   };
 }
 
@@ -106,13 +106,13 @@ function patienceOf(flags: TryFlags): {
  * Checks now that a report can be written, because failing at the end would waste the whole search.
  * Throws UsageError.
  */
-function reportPath(
+function prepareReportPath(
   option: string,
   name: string | undefined,
-  { folder }: Context,
+  { folder: cwd }: Context,
 ): string | undefined {
   if (name === undefined) return undefined;
-  const path = resolve(folder, name);
+  const path = resolve(cwd, name);
   try {
     mkdirSync(dirname(path), { recursive: true });
     accessSync(dirname(path), constants.W_OK);
@@ -123,9 +123,9 @@ function reportPath(
   throw new UsageError(`${option} ${name}: not a regular file`);
 }
 
-function readOnly(text: string, kinds: readonly FailureKind[]): Failure {
-  const failure = readId(text, kinds);
-  if (failure !== undefined) return failure;
+function parseOnlyOption(text: string, kinds: readonly FailureKind[]): Failure {
+  const fault = readId(text, kinds);
+  if (fault !== undefined) return fault;
   throw new UsageError(
     `--only '${text}': expected REQUEST#COUNT=FAULT, as printed in a finding. FAULT is one of ${kinds.join(', ')}. Append -twice, as in refused-twice, to fail the retry as well`,
   );

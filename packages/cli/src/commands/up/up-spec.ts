@@ -34,63 +34,68 @@ export type SpecFlags = {
 export function readSpec(
   name: string,
   flags: SpecFlags,
-  there: ClusterPlan | undefined,
+  existing: ClusterPlan | undefined,
 ): ClusterSpec {
-  const nodes = (role: Role): ClusterPlan['nodes'] =>
-    there?.nodes.filter((node) => node.role === role) ?? [];
-  const given = readCloudConfigs(flags.cloudConfig);
-  const preset = presets.find((one) => one === flags.preset);
+  const nodesWithRole = (role: Role): ClusterPlan['nodes'] =>
+    existing?.nodes.filter((node) => node.role === role) ?? [];
+  const configsFromFlags = readCloudConfigs(flags.cloudConfig);
+  const preset = presets.find((candidate) => candidate === flags.preset);
   if (preset === undefined && flags.preset !== undefined) {
     throw new UsageError(`--preset ${flags.preset}: expected one of: ${presets.join(', ')}`);
   }
-  const cloudConfigs = { ...given };
-  const kept = (['central', 'worker'] as const).filter((role) => {
-    const own = nodes(role)[0]?.cloudConfig;
-    if (given[role] !== undefined || own === undefined || preset !== undefined) return false;
-    cloudConfigs[role] = own;
+  const cloudConfigs = { ...configsFromFlags };
+  const keptRoles = (['central', 'worker'] as const).filter((role) => {
+    const existingConfig = nodesWithRole(role)[0]?.cloudConfig;
+    if (
+      configsFromFlags[role] !== undefined ||
+      existingConfig === undefined ||
+      preset !== undefined
+    )
+      return false;
+    cloudConfigs[role] = existingConfig;
     return true;
   });
   const kind = preset ?? 'plain';
   const { central, workers } =
-    there === undefined
+    existing === undefined
       ? architectures[kind]
       : fittingNumbers(kind, {
-          central: nodes('central').length,
-          workers: nodes('worker').length,
+          central: nodesWithRole('central').length,
+          workers: nodesWithRole('worker').length,
         });
   return {
     name,
-    central: flags.central === undefined ? central : count('--central', flags.central),
-    workers: flags.workers === undefined ? workers : count('--workers', flags.workers),
+    central: flags.central === undefined ? central : readCount('--central', flags.central),
+    workers: flags.workers === undefined ? workers : readCount('--workers', flags.workers),
     cloudConfigs,
     preset,
-    kept,
-    store: storeOf(flags.store) ?? (there?.etcd === undefined ? undefined : 'etcd'),
+    kept: keptRoles,
+    store: storeOf(flags.store) ?? (existing?.etcd === undefined ? undefined : 'etcd'),
     enableV3: flags.enableV3,
-    failover: failoverNamed(flags.failover) ?? (there && askedFailover(there)),
-    set: { ...(there && askedSet(there)), ...readSettings(flags.set) },
+    failover: failoverNamed(flags.failover) ?? (existing && askedFailover(existing)),
+    set: { ...(existing && askedSet(existing)), ...readSettings(flags.set) },
     from: flags.from,
-    ports: readPorts(flags.port) ?? there?.ports,
+    ports: readPorts(flags.port) ?? existing?.ports,
     ignoreUnknown: flags.ignoreUnknown === true,
   };
 }
 
 function readCloudConfigs(list: readonly string[]): Partial<Record<Role, CloudConfigFile>> {
-  const found: Partial<Record<Role, CloudConfigFile>> = {};
-  for (const one of list) {
-    const equals = one.indexOf('=');
-    const role = one.slice(0, Math.max(0, equals));
-    const file = one.slice(equals + 1);
+  const configs: Partial<Record<Role, CloudConfigFile>> = {};
+  for (const option of list) {
+    const equalsIndex = option.indexOf('=');
+    const role = option.slice(0, Math.max(0, equalsIndex));
+    const file = option.slice(equalsIndex + 1);
     if (role !== 'central' && role !== 'worker') {
-      throw new UsageError(`--cloud-config ${one}: expected central=FILE or worker=FILE`);
+      throw new UsageError(`--cloud-config ${option}: expected central=FILE or worker=FILE`);
     }
     offerExample(file);
-    found[role] = readCloudConfig(file);
+    configs[role] = readCloudConfig(file);
   }
-  return found;
+  return configs;
 }
 
-function count(flag: string, text: string): number {
+function readCount(flag: string, text: string): number {
   if (/^\d{1,4}$/.test(text)) return Number(text);
   throw new UsageError(`${flag} ${text}: expected a whole number`);
 }

@@ -52,7 +52,7 @@ export type UpFlags = CommonOptions &
     readonly input: boolean;
   };
 
-const stoppedAgain = 'The cluster is stopped again; its data is kept';
+const stoppedAgainMessage = 'The cluster is stopped again; its data is kept';
 
 type StartFlags = CommonOptions & { readonly timeout?: string };
 
@@ -61,46 +61,54 @@ export async function runUp(
   flags: UpFlags,
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags);
-  const asked = askedRuntime(flags.runtime, context);
+  const format = outputForm(flags);
+  const requestedRuntime = askedRuntime(flags.runtime, context);
   const name = clusterName(argument, flags, context);
   await notEnding(context.home, name);
   if (!Cluster.list(context.home).includes(name)) {
     await recoverClusters(context.home, context.environment);
   }
-  const there = attachIfThere(context.home, name);
-  const replaced = flags.recreate === true ? there : undefined;
-  const kept = replaced === undefined ? there?.plan : undefined;
-  const wanted = readSpec(name, flags, kept);
-  const { runtime, why } = await runtimeOf(wanted, asked, kept, context);
+  const existing = attachIfExists(context.home, name);
+  const replaced = flags.recreate === true ? existing : undefined;
+  const keptPlan = replaced === undefined ? existing?.plan : undefined;
+  const requestedSpec = readSpec(name, flags, keptPlan);
+  const { runtime, why: reason } = await selectRuntime(
+    requestedSpec,
+    requestedRuntime,
+    keptPlan,
+    context,
+  );
   if (flags.quiet !== true) {
-    const because = why === '' ? '' : ` (${why})`;
-    tell(context, `corral ${version()} · runtime: ${runtime}${because} · cluster "${name}"\n`);
+    const reasonSuffix = reason === '' ? '' : ` (${reason})`;
+    tell(context, `corral ${version()} · runtime: ${runtime}${reasonSuffix} · cluster "${name}"\n`);
   }
-  const spec = { ...wanted, runtime };
+  const spec = { ...requestedSpec, runtime };
   if (replaced !== undefined) await Cluster.check(context.home, spec, context.environment);
   if (flags.dryRun === true) {
-    await sayWhatWould(spec, there, replaced, form, context);
+    await printDryRun(spec, existing, replaced, format, context);
     return;
   }
-  if (replaced !== undefined) await remove(replaced, spec, flags, context);
-  const begun = performance.now();
-  const { cluster, was } = await boot(spec, kept !== undefined, flags, context);
+  if (replaced !== undefined) await confirmAndRemove(replaced, spec, flags, context);
+  const startedAt = performance.now();
+  const { cluster, was: previousState } = await boot(spec, keptPlan !== undefined, flags, context);
   // Nodes report their units while they start. Querying the units later requires running a program
   // in each container.
-  const isTold = was !== 'running' || runtime === 'process';
-  const units = form !== 'table' || flags.verbose === true || flags.strict === true || isTold;
-  const status = await cluster.status({ units, asTold: was !== 'running' });
-  if (flags.strict === true) refuseFailedParts(status);
-  if (form !== 'table') return printObject(context, form, status);
-  const seconds = ((performance.now() - begun) / 1000).toFixed(1);
-  const done = { absent: 'Ready in', stopped: 'Started in', running: 'Unchanged,' }[was];
-  show(context, `${done} ${seconds} s. ${verdict(status)}\n`);
-  if (was !== 'absent') show(context, await leftInside(cluster, status));
+  const hasCheapUnitStatus = previousState !== 'running' || runtime === 'process';
+  const needsUnits =
+    format !== 'table' || flags.verbose === true || flags.strict === true || hasCheapUnitStatus;
+  const status = await cluster.status({ units: needsUnits, asTold: previousState !== 'running' });
+  if (flags.strict === true) requireNoFailedParts(status);
+  if (format !== 'table') return printObject(context, format, status);
+  const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
+  const headline = { absent: 'Ready in', stopped: 'Started in', running: 'Unchanged,' }[
+    previousState
+  ];
+  show(context, `${headline} ${seconds} s. ${describeHealth(status)}\n`);
+  if (previousState !== 'absent') show(context, await leftInside(cluster, status));
   if (flags.quiet !== true) {
-    show(context, [...unitProblems(status), hints(cluster, status, context)].join('\n'));
+    show(context, [...unitProblems(status), formatHints(cluster, status, context)].join('\n'));
   }
-  if (flags.verbose === true) show(context, facts(cluster, status, context));
+  if (flags.verbose === true) show(context, formatDetails(cluster, status, context));
 }
 
 export async function runStart(
@@ -108,51 +116,51 @@ export async function runStart(
   flags: StartFlags,
   context: Context,
 ): Promise<void> {
-  const form = outputForm(flags);
+  const format = outputForm(flags);
   const cluster = await openCluster(argument, flags, context);
   const progress = progressOf(flags, context, `corral start ${cluster.name}`);
   const hint: Hint = `to retry: corral start ${cluster.name}`;
-  context.onLeave({ undoing: stoppedAgain, hint });
+  context.onLeave({ undoing: stoppedAgainMessage, hint });
   await bounded(
     {
       context,
       timeout: flags.timeout,
       what: 'corral start',
-      undoing: stoppedAgain,
+      undoing: stoppedAgainMessage,
       cluster: () => cluster,
     },
     (signal) => cluster.start(progress.on, signal),
   ).finally(() => progress.close());
   const view = await viewOf(cluster, await cluster.status({ asTold: true }));
-  if (form !== 'table') return printObject(context, form, view.status);
+  if (format !== 'table') return printObject(context, format, view.status);
   show(context, flags.quiet === true ? `started ${cluster.name}\n` : renderStatus(view, context));
-  if (flags.verbose === true) show(context, facts(cluster, view.status, context));
+  if (flags.verbose === true) show(context, formatDetails(cluster, view.status, context));
 }
 
 /** Creates or starts the cluster, and undoes the work if it is interrupted or times out. */
 async function boot(
   spec: ClusterSpec,
-  isKept: boolean,
+  isExisting: boolean,
   flags: UpFlags,
   context: Context,
 ): ReturnType<typeof Cluster.ensure> {
   const { name } = spec;
   const keepOnFailure = flags.keepOnFailure === true;
-  const undoing = keepOnFailure
+  const cleanupMessage = keepOnFailure
     ? 'The cluster is stopped and kept'
-    : isKept
-      ? stoppedAgain
+    : isExisting
+      ? stoppedAgainMessage
       : `"${name}" is removed, with its ${pluralize(spec.central + spec.workers, 'node')}`;
   const progress = progressOf(flags, context, `corral up ${name}`);
   const hint: Hint = `cleanup continues in the background; to check on it: corral ls; to retry: ${upCommand(spec)}`;
-  context.onLeave({ undoing, hint });
+  context.onLeave({ undoing: cleanupMessage, hint });
   return bounded(
     {
       context,
       timeout: flags.timeout,
       what: 'corral up',
-      undoing,
-      cluster: () => attachIfThere(context.home, name),
+      undoing: cleanupMessage,
+      cluster: () => attachIfExists(context.home, name),
     },
     (signal) =>
       Cluster.ensure({
@@ -171,47 +179,49 @@ async function boot(
  * Chooses the runtime. In order of precedence: the requested one, the one that the preset requires,
  * that of the existing cluster, and the best one available.
  */
-async function runtimeOf(
+async function selectRuntime(
   { preset = 'plain' }: ClusterSpec,
-  asked: ReturnType<typeof askedRuntime>,
-  there: ClusterPlan | undefined,
+  requestedRuntime: ReturnType<typeof askedRuntime>,
+  existing: ClusterPlan | undefined,
   { environment }: Context,
 ): Promise<ChosenRuntime> {
-  if (asked !== 'auto') return { runtime: asked, why: '' };
-  const needed = architectures[preset].runtime;
-  if (needed !== undefined)
-    return { runtime: needed, why: `--preset ${preset} requires containers` };
-  return there === undefined ? chooseRuntime(environment) : { runtime: there.runtime, why: '' };
+  if (requestedRuntime !== 'auto') return { runtime: requestedRuntime, why: '' };
+  const requiredRuntime = architectures[preset].runtime;
+  if (requiredRuntime !== undefined)
+    return { runtime: requiredRuntime, why: `--preset ${preset} requires containers` };
+  return existing === undefined
+    ? chooseRuntime(environment)
+    : { runtime: existing.runtime, why: '' };
 }
 
 /** Prints what `up` would do. Throws the same validation errors as a real `up`. */
-async function sayWhatWould(
+async function printDryRun(
   spec: ClusterSpec,
-  there: Cluster | undefined,
+  existing: Cluster | undefined,
   replaced: Cluster | undefined,
-  form: ResultForm,
+  format: ResultForm,
   context: Context,
 ): Promise<void> {
-  const boots = there === undefined || replaced !== undefined;
+  const wouldBoot = existing === undefined || replaced !== undefined;
   const { home, environment } = context;
-  const warnings = boots ? await Cluster.check(home, spec, environment) : [];
-  if (!boots) await there.checkSame(spec);
+  const warnings = wouldBoot ? await Cluster.check(home, spec, environment) : [];
+  if (!wouldBoot) await existing.checkSame(spec);
   for (const { text } of warnings) tell(context, `  warning  ${text}\n`);
-  const runs = boots ? false : await there.isRunning();
-  const would = boots ? 'boot' : runs ? 'leave' : 'start';
-  if (form !== 'table') {
+  const isRunning = wouldBoot ? false : await existing.isRunning();
+  const action = wouldBoot ? 'boot' : isRunning ? 'leave' : 'start';
+  if (format !== 'table') {
     const { name, central, workers } = spec;
-    const what = { name, would, removes: replaced !== undefined, central, workers };
-    await printObject(context, form, what);
+    const result = { name, would: action, removes: replaced !== undefined, central, workers };
+    await printObject(context, format, result);
     return;
   }
-  if (replaced !== undefined) show(context, `would remove ${await describe(replaced)}\n`);
+  if (replaced !== undefined) show(context, `would remove ${await describeCluster(replaced)}\n`);
   const nodes = `${pluralize(spec.central, 'central node')} and ${pluralize(spec.workers, 'worker')}`;
   show(
     context,
-    boots
+    wouldBoot
       ? `would boot "${spec.name}" with ${nodes}\n`
-      : `would ${would} "${spec.name}" with its ${pluralize(spec.central + spec.workers, 'node')}\n`,
+      : `would ${action} "${spec.name}" with its ${pluralize(spec.central + spec.workers, 'node')}\n`,
   );
 }
 
@@ -219,16 +229,16 @@ async function sayWhatWould(
  * Removes the cluster, after asking for confirmation if the session is interactive. Throws
  * ClusterError E_FAILED if the user declines.
  */
-async function remove(
+async function confirmAndRemove(
   cluster: Cluster,
   spec: ClusterSpec,
   flags: UpFlags,
   context: Context,
 ): Promise<void> {
-  const what = await describe(cluster);
-  const ask = flags.yes === true || !flags.input ? undefined : context.ask;
-  if (ask !== undefined) {
-    const answer = await ask(`This removes ${what}. Continue? [y/N] `);
+  const description = await describeCluster(cluster);
+  const prompt = flags.yes === true || !flags.input ? undefined : context.ask;
+  if (prompt !== undefined) {
+    const answer = await prompt(`This removes ${description}. Continue? [y/N] `);
     if (!/^y(es)?$/i.test(answer.trim())) {
       throw new ClusterError('E_FAILED', `not confirmed: "${cluster.name}" was not changed`, {
         remedies: [upCommand(spec, '--recreate --yes')],
@@ -236,27 +246,27 @@ async function remove(
     }
   }
   await cluster.down();
-  if (flags.quiet !== true) tell(context, `removed ${what}\n`);
+  if (flags.quiet !== true) tell(context, `removed ${description}\n`);
 }
 
-async function describe(cluster: Cluster): Promise<string> {
+async function describeCluster(cluster: Cluster): Promise<string> {
   const bytes = await folderBytes(cluster.folder);
   return `"${cluster.name}": ${pluralize(cluster.plan.nodes.length, 'node')} with ${size(bytes)} of data`;
 }
 
-function attachIfThere(home: string, name: string): Cluster | undefined {
+function attachIfExists(home: string, name: string): Cluster | undefined {
   return Cluster.list(home).includes(name) ? Cluster.attach(home, name) : undefined;
 }
 
-function verdict(status: ClusterStatus): string {
+function describeHealth(status: ClusterStatus): string {
   const alarms = describeAlarms(status);
   if (alarms.length > 0) return `State: ${status.state}; ${alarms.join('; ')}.`;
   const slow = slowOf(status);
   if (slow.length > 0) return `State: ${status.state}; slow to respond: ${slow.join(' ')}.`;
-  const but = failures(status);
+  const failureSuffix = formatFailureCount(status);
   return status.state === 'healthy'
-    ? `Healthy: ${toleranceOf(status)}${but}.`
-    : `State: ${status.state}${but}.`;
+    ? `Healthy: ${toleranceOf(status)}${failureSuffix}.`
+    : `State: ${status.state}${failureSuffix}.`;
 }
 
 /** Lists the parts of the cloud-configs that failed, each with its node and the reason. */
@@ -274,7 +284,7 @@ function failedParts({ nodes }: ClusterStatus): readonly string[] {
 }
 
 /** Throws ClusterError E_CLOUD_CONFIG if any part of a cloud-config failed. */
-function refuseFailedParts(status: ClusterStatus): void {
+function requireNoFailedParts(status: ClusterStatus): void {
   const failed = failedParts(status);
   if (failed.length === 0) return;
   const lines = failed.map((part) => `\n  ${part}`).join('');
@@ -285,27 +295,27 @@ function refuseFailedParts(status: ClusterStatus): void {
 }
 
 /** Gives only the number of failed parts, because the reasons are printed below the headline. */
-function failures(status: ClusterStatus): string {
+function formatFailureCount(status: ClusterStatus): string {
   const failed = failedParts(status);
   return failed.length === 0
     ? ''
     : `, but ${pluralize(failed.length, 'part')} of its cloud-configs failed`;
 }
 
-function hints(cluster: Cluster, status: ClusterStatus, { environment }: Context): string {
-  const n = nameFlag(status.name);
+function formatHints(cluster: Cluster, status: ClusterStatus, { environment }: Context): string {
+  const nameOption = nameFlag(status.name);
   const urls = status.nodes
     .filter((node) => node.role === 'central')
     .map((node) => urlsForClients(node)[0] ?? '')
     .join(',');
-  const use: Remedy = isMachineWithEngine(cluster)
-    ? `eval "$(corral env${n})" && docker ps`
-    : `corral fault kill leader${n}`;
-  const page = cluster.pageUrl;
+  const exampleCommand: Remedy = isMachineWithEngine(cluster)
+    ? `eval "$(corral env${nameOption})" && docker ps`
+    : `corral fault kill leader${nameOption}`;
+  const dashboardUrl = cluster.pageUrl;
   const { etcd } = cluster.plan;
   const hasV3 = servesV3(cluster.plan);
-  const hidden = newExceptions(environment, cluster.plan).length > 0;
-  const write = hasV3 ? 'put hello world' : 'set /hello world';
+  const needsNoProxy = newExceptions(environment, cluster.plan).length > 0;
+  const writeArgs = hasV3 ? 'put hello world' : 'set /hello world';
   return (
     `  store  ${urls}\n` +
     (status.ports ?? [])
@@ -314,19 +324,19 @@ function hints(cluster: Cluster, status: ClusterStatus, { environment }: Context
     (etcd === undefined ? '' : `  etcd   ${etcd.version}, ${etcd.file}\n`) +
     (status.data === undefined ? '' : `  data   ${describeData(status.data)}\n`) +
     (hasV3 ? '' : `  api    v2 only; to add the v3 API: ${enableV3Command(status.name)}\n`) +
-    (page === undefined ? '' : `  ui     ${page}\n`) +
-    `  next   corral etcdctl${n} ${write}     ${use}     corral status${n}\n` +
-    `  env    eval "$(corral env${n})"  # configures etcdctl and your own clients\n` +
-    (hidden
+    (dashboardUrl === undefined ? '' : `  ui     ${dashboardUrl}\n`) +
+    `  next   corral etcdctl${nameOption} ${writeArgs}     ${exampleCommand}     corral status${nameOption}\n` +
+    `  env    eval "$(corral env${nameOption})"  # configures etcdctl and your own clients\n` +
+    (needsNoProxy
       ? `  proxy  ${proxyIn(environment) ?? ''} is set, and no_proxy does not list the nodes; corral env adds them\n`
       : '')
   );
 }
 
-function facts(cluster: Cluster, status: ClusterStatus, context: Context): string {
+function formatDetails(cluster: Cluster, status: ClusterStatus, context: Context): string {
   const nodes = status.nodes.map((node) => {
-    const { logPlace } = cluster.access(node, context.environment);
-    return `  ${node.name}  ${node.address}  pid ${node.pid ?? '-'}  ${logPlace}\n`;
+    const { logPlace: logLocation } = cluster.access(node, context.environment);
+    return `  ${node.name}  ${node.address}  pid ${node.pid ?? '-'}  ${logLocation}\n`;
   });
   return `  state  ${cluster.folder}\n${nodes.join('')}`;
 }

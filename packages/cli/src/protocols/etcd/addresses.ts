@@ -33,6 +33,12 @@ export async function chooseAddresses({ port, env }: BootFlags): Promise<Address
   return { ports, templates };
 }
 
-export function withTemplates(given: Environment, { ports, templates }: Addresses): Environment {
-  return { ...given, ...fillTemplates(templates, given['ETCD_ENDPOINTS'] ?? '', ports[0]) };
+export function withTemplates(
+  environment: Environment,
+  { ports, templates }: Addresses,
+): Environment {
+  return {
+    ...environment,
+    ...fillTemplates(templates, environment['ETCD_ENDPOINTS'] ?? '', ports[0]),
+  };
 }

@@ -19,15 +19,15 @@ export async function prepareRun(flags: BootFlags, context: Context): Promise<Ru
   await requireLocalPorts(ports).catch(rethrowPortError);
   const isTls = flags.tls === true;
   // With TLS, this process listens on the user's ports and forwards to a plaintext port of the cluster.
-  const ofCluster = isTls && ports.length > 0 ? [await freePort()] : ports;
+  const clusterPorts = isTls && ports.length > 0 ? [await freePort()] : ports;
   return {
-    ports: ofCluster.length === 0 ? undefined : ofCluster,
+    ports: clusterPorts.length === 0 ? undefined : clusterPorts,
     async surround(cluster) {
       await cluster.requests.watch();
       const shim = await EtcdShim.open({ cluster, context, templates: addresses.templates });
-      const way = isTls ? await openTlsProxy(cluster, ports) : plainly(cluster);
+      const transport = isTls ? await openTlsProxy(cluster, ports) : createDirectHarness(cluster);
       return {
-        ...way,
+        ...transport,
         complete: (environment) => shim.onPath(withTemplates(environment, addresses)),
         async reach() {
           if (await cluster.requests.hasClients()) return 'reached';
@@ -35,42 +35,49 @@ export async function prepareRun(flags: BootFlags, context: Context): Promise<Ru
         },
         async reset() {
           await shim.stopServers();
-          await way.reset();
+          await transport.reset();
         },
         async close() {
           await shim.close();
-          await way.close();
+          await transport.close();
         },
       };
     },
   };
 }
 
-function plainly(cluster: Cluster): Surroundings {
+function createDirectHarness(cluster: Cluster): Surroundings {
   return { variables: {}, reset: () => cluster.reset(), close: () => Promise.resolve() };
 }
 
-async function openTlsProxy(cluster: Cluster, numbers: readonly number[]): Promise<Surroundings> {
+async function openTlsProxy(
+  cluster: Cluster,
+  portNumbers: readonly number[],
+): Promise<Surroundings> {
   const { tls, variables } = certify(cluster.folder);
   const members = await cluster.endpoints();
-  const living = (cluster.plan.ports ?? []).map((port) => `http://127.0.0.1:${port}`);
-  const witness = await Witness.open({ members: [...members, ...living], clock: systemClock, tls });
-  witness.begin({ isNoted: false });
-  const ports = await LocalPorts.take(numbers).catch(async (error: unknown) => {
-    await witness.close();
+  const forwardingUrls = (cluster.plan.ports ?? []).map((port) => `http://127.0.0.1:${port}`);
+  const faultProxy = await Witness.open({
+    members: [...members, ...forwardingUrls],
+    clock: systemClock,
+    tls,
+  });
+  faultProxy.begin({ isNoted: false });
+  const ports = await LocalPorts.take(portNumbers).catch(async (error: unknown) => {
+    await faultProxy.close();
     throw error;
   });
-  ports.leadTo(witness, living);
+  ports.leadTo(faultProxy, forwardingUrls);
   return {
     variables,
-    urls: witness.urls.slice(0, members.length),
+    urls: faultProxy.urls.slice(0, members.length),
     async reset() {
       await cluster.reset();
-      await witness.ready();
+      await faultProxy.ready();
     },
     async close() {
       ports.close();
-      await witness.close();
+      await faultProxy.close();
     },
   };
 }

@@ -3,8 +3,8 @@ import { killAsLeader } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import type { FaithfulProxy } from '@corral/witness';
 
-const electionLimitMs = 30_000;
-const returnLimitMs = 60_000;
+const electionTimeoutMs = 30_000;
+const recoveryTimeoutMs = 60_000;
 /** With fewer members, the survivors have no quorum to elect a new leader. */
 export const membersToLoseOne = 3;
 
@@ -12,14 +12,14 @@ export class LeaderDeath {
   readonly #cluster: Cluster;
   readonly #members: readonly string[];
   /** Forwards to the last member, which is never killed. */
-  readonly #side: FaithfulProxy;
-  #death: Promise<string> | undefined;
+  readonly #directProxy: FaithfulProxy;
+  #killing: Promise<string> | undefined;
   #election: Promise<unknown> = Promise.resolve();
 
-  constructor(cluster: Cluster, members: readonly string[], side: FaithfulProxy) {
+  constructor(cluster: Cluster, members: readonly string[], directProxy: FaithfulProxy) {
     this.#cluster = cluster;
     this.#members = members;
-    this.#side = side;
+    this.#directProxy = directProxy;
   }
 
   /**
@@ -28,24 +28,24 @@ export class LeaderDeath {
    */
   readonly kill = async (url: string): Promise<void> => {
     const [first = url] = this.#members;
-    this.#side.hold();
-    this.#death = killAsLeader(this.#cluster, url === this.#members.at(-1) ? first : url);
-    this.#election = this.#death
-      .then((lost) => this.#cluster.settle({ lost, withinMs: electionLimitMs }))
+    this.#directProxy.hold();
+    this.#killing = killAsLeader(this.#cluster, url === this.#members.at(-1) ? first : url);
+    this.#election = this.#killing
+      .then((killedNode) => this.#cluster.settle({ lost: killedNode, withinMs: electionTimeoutMs }))
       .catch(() => undefined)
-      .then(() => this.#side.release());
-    await this.#death;
+      .then(() => this.#directProxy.release());
+    await this.#killing;
   };
 
   /** Restarts the killed member and waits until the cluster is healthy. Returns false if no kill was attempted. */
   async undo(): Promise<boolean> {
-    if (this.#death === undefined) return false;
+    if (this.#killing === undefined) return false;
     // If the kill failed, the reason is already recorded with the request.
-    await this.#death.catch(() => undefined);
+    await this.#killing.catch(() => undefined);
     await this.#election;
-    this.#death = undefined;
+    this.#killing = undefined;
     await this.#cluster.heal();
-    await this.#cluster.waitFor.healthy({ within: returnLimitMs });
+    await this.#cluster.waitFor.healthy({ within: recoveryTimeoutMs });
     return true;
   }
 }

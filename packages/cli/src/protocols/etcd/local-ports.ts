@@ -11,22 +11,24 @@ import type { Witness } from '@corral/witness';
 export function rethrowPortError(error: unknown): never {
   if (!(error instanceof ClusterError)) throw error;
   throw error.withRemedies(
-    error.remedies.map((one) => (one.includes('corral up') ? 'use another port with --port' : one)),
+    error.remedies.map((remedy) =>
+      remedy.includes('corral up') ? 'use another port with --port' : remedy,
+    ),
   );
 }
 
 export class LocalPorts {
   readonly #listeners = new Map<number, Listener>();
-  readonly #yielded = new Set<number>();
+  readonly #suspended = new Set<number>();
   #serve: ((listener: Listener) => void) | undefined;
-  #adding: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
   /** Binds all of the ports or none. Throws ClusterError E_PORT_TAKEN. */
-  static async take(numbers: readonly number[]): Promise<LocalPorts> {
+  static async take(portNumbers: readonly number[]): Promise<LocalPorts> {
     const ports = new LocalPorts();
     try {
-      for (const number of numbers) await ports.#add(number);
+      for (const port of portNumbers) await ports.#add(port);
     } catch (error) {
       ports.close();
       throw error;
@@ -35,20 +37,20 @@ export class LocalPorts {
   }
 
   /** Forwards all ports through the fault proxy, including ports that are added later. */
-  leadTo(witness: Witness, members?: readonly string[]): void {
-    this.#serve = (listener) => witness.serve(listener, members);
+  leadTo(faultProxy: Witness, members?: readonly string[]): void {
+    this.#serve = (listener) => faultProxy.serve(listener, members);
     this.#listeners.forEach(this.#serve);
   }
 
   /** Binds one more port. Returns false if another program is using it. */
   tryToAdd(port: number): Promise<boolean> {
-    const added = this.#adding
+    const added = this.#queue
       .then(() => this.#add(port))
       .then(
         () => true,
         () => false,
       );
-    this.#adding = added;
+    this.#queue = added;
     return added;
   }
 
@@ -57,7 +59,7 @@ export class LocalPorts {
    * and sends nothing to it.
    */
   isFree(port: number): Promise<boolean> {
-    const probed = this.#adding
+    const probed = this.#queue
       .then(async () => {
         if (!this.#listeners.has(port)) (await takeLocalPort(port)).close();
       })
@@ -65,7 +67,7 @@ export class LocalPorts {
         () => true,
         () => false,
       );
-    this.#adding = probed;
+    this.#queue = probed;
     return probed;
   }
 
@@ -73,7 +75,7 @@ export class LocalPorts {
   releaseIfUnused(port: number): boolean {
     if (this.#listeners.get(port)?.isUsed === true) return false;
     this.yield(port);
-    this.#yielded.delete(port);
+    this.#suspended.delete(port);
     return true;
   }
 
@@ -83,7 +85,7 @@ export class LocalPorts {
    */
   yield(port: number): void {
     this.#listeners.get(port)?.close();
-    if (this.#listeners.delete(port)) this.#yielded.add(port);
+    if (this.#listeners.delete(port)) this.#suspended.add(port);
   }
 
   /**
@@ -91,8 +93,8 @@ export class LocalPorts {
    * another program took one, because the next run must not start without it.
    */
   async reopen(): Promise<void> {
-    for (const port of this.#yielded) await this.#add(port);
-    this.#yielded.clear();
+    for (const port of this.#suspended) await this.#add(port);
+    this.#suspended.clear();
     for (const [port, listener] of this.#listeners) {
       await listener.reopen().catch((error: unknown) => {
         rethrowPortError(localPortError(port, error));

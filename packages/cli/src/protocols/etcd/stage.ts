@@ -18,10 +18,10 @@ import { LeaderDeath } from './leader-death.js';
 import { LocalPorts } from './local-ports.js';
 import { EtcdShim } from './shim/shim.js';
 
-const returnLimitMs = 60_000;
+const recoveryTimeoutMs = 60_000;
 const etcdPort = 2379;
 
-type Parts = {
+type Resources = {
   readonly cluster: Cluster;
   readonly witness: Witness;
   readonly side: FaithfulProxy;
@@ -34,46 +34,51 @@ type Parts = {
   readonly ids: string | undefined;
 };
 
-type EtcdStageOptions = StageOptions & {
+type EtcdTestEnvironmentOptions = StageOptions & {
   readonly flags: BootFlags;
 };
 
 export class EtcdStage implements OpenStage {
   readonly usualPort: UsualPort;
-  readonly #options: EtcdStageOptions;
+  readonly #options: EtcdTestEnvironmentOptions;
   readonly #addresses: Addresses;
   /** Kept apart from `#resources`, so that the ports stay bound when the cluster is replaced. */
   readonly #ports: LocalPorts;
-  #parts: Parts;
+  #resources: Resources;
   #isUsed = false;
   #isClosed = false;
   /** True while the proxies still hold the previous run's counts. */
   #isPreparing = false;
 
   private constructor(
-    options: EtcdStageOptions,
+    options: EtcdTestEnvironmentOptions,
     addresses: Addresses,
     ports: LocalPorts,
-    parts: Parts,
+    resources: Resources,
   ) {
     this.#options = options;
     this.#addresses = addresses;
     this.#ports = ports;
-    this.#parts = parts;
-    const isNamed = addresses.ports.length > 0 || addresses.templates.some(hasAddress);
+    this.#resources = resources;
+    const hasExplicitAddress = addresses.ports.length > 0 || addresses.templates.some(hasAddress);
     this.usualPort = {
       number: etcdPort,
       isFree: () => ports.isFree(etcdPort),
-      take: () => (isNamed ? Promise.resolve(false) : ports.tryToAdd(etcdPort)),
+      take: () => (hasExplicitAddress ? Promise.resolve(false) : ports.tryToAdd(etcdPort)),
       releaseIfUnused: () => ports.releaseIfUnused(etcdPort),
     };
   }
 
-  static async open(options: EtcdStageOptions): Promise<EtcdStage> {
+  static async open(options: EtcdTestEnvironmentOptions): Promise<EtcdStage> {
     const addresses = await chooseAddresses(options.flags);
     const ports = await LocalPorts.take(addresses.ports);
     try {
-      return new EtcdStage(options, addresses, ports, await partsOf(options, addresses, ports));
+      return new EtcdStage(
+        options,
+        addresses,
+        ports,
+        await createResources(options, addresses, ports),
+      );
     } catch (error) {
       ports.close();
       throw error;
@@ -81,110 +86,127 @@ export class EtcdStage implements OpenStage {
   }
 
   async run(options: RunOptions = {}): Promise<Attempt> {
-    const { failure, vocabulary } = options;
+    const { failure: fault, vocabulary } = options;
     this.#isPreparing = true;
-    await this.#clear();
+    await this.#reset();
     await this.#ports.reopen();
-    const { cluster, witness, side, shim, certified, endpoints } = this.#parts;
-    const clients = { kill: this.#options.kill };
-    const ran = await runUnderTest(this.#options, options, {
+    const {
       cluster,
-      urls: witness.urls,
+      witness: faultProxy,
+      side: directProxy,
+      shim,
+      certified: certificates,
       endpoints,
-      variables: { ...certified?.variables, CORRAL_DIRECT_ENDPOINTS: side.url },
+    } = this.#resources;
+    const clients = { kill: this.#options.kill };
+    const result = await runUnderTest(this.#options, options, {
+      cluster,
+      urls: faultProxy.urls,
+      endpoints,
+      variables: { ...certificates?.variables, CORRAL_DIRECT_ENDPOINTS: directProxy.url },
       complete: (environment) => shim.onPath(withTemplates(environment, this.#addresses)),
       begin: () => {
-        witness.begin({ clients, ...(failure && { failure }), ...(vocabulary && { vocabulary }) });
-        side.connections = 0;
+        faultProxy.begin({
+          clients,
+          ...(fault && { failure: fault }),
+          ...(vocabulary && { vocabulary }),
+        });
+        directProxy.connections = 0;
         this.#isPreparing = false;
       },
     });
     const hasOwnServer = shim.started > 0;
     await shim.stopServers();
-    await witness.end();
-    const { outage, seen } = witness;
+    await faultProxy.end();
+    const { outage, seen: requests } = faultProxy;
     return {
-      ...ran,
+      ...result,
       protocol: 'etcd',
       ...(outage && { outage }),
-      failure,
+      failure: fault,
       hasOwnServer,
-      usesDirect: side.isUsed,
-      seen: [...seen],
+      usesDirect: directProxy.isUsed,
+      seen: [...requests],
     };
   }
 
   requestsSoFar(): number {
     if (this.#isPreparing) return 0;
-    const { witness, side, shim } = this.#parts;
+    const { witness: faultProxy, side: directProxy, shim } = this.#resources;
     // A test suite that started its own etcd counts as having reached a store, even before it sends
     // a request.
-    return Math.max(witness.connections, shim.proxied) + side.connections;
+    return Math.max(faultProxy.connections, shim.proxied) + directProxy.connections;
   }
 
   /** Restores the state right after the boot, except for the hidden keys and the users of the v2 API. */
-  async #clear(): Promise<void> {
-    const { cluster, witness, death, members, ids } = this.#parts;
-    const wasDead = await death.undo();
-    const isBroken = this.#isUsed && (await cluster.faults()).length > 0;
-    if (isBroken) {
+  async #reset(): Promise<void> {
+    const {
+      cluster,
+      witness: faultProxy,
+      death: leaderKiller,
+      members,
+      ids: memberIds,
+    } = this.#resources;
+    const wasLeaderKilled = await leaderKiller.undo();
+    const hasFaults = this.#isUsed && (await cluster.faults()).length > 0;
+    if (hasFaults) {
       await cluster.heal();
-      await cluster.waitFor.healthy({ within: returnLimitMs });
+      await cluster.waitFor.healthy({ within: recoveryTimeoutMs });
     }
-    if (wasDead || isBroken) await witness.ready();
+    if (wasLeaderKilled || hasFaults) await faultProxy.ready();
     const isUsed = this.#isUsed;
     this.#isUsed = true;
     if (!isUsed) return;
     if (cluster.plan.data !== undefined) {
       await cluster.reset();
-      await witness.ready();
+      await faultProxy.ready();
       return;
     }
     const isEmpty = await emptyStore(members).then(
-      async () => (await idsOf(members)) === ids,
+      async () => (await fetchMemberIds(members)) === memberIds,
       () => false,
     );
     if (isEmpty) return;
     // Authentication and membership changes cannot be undone, so boot a new cluster.
-    await this.#closeParts();
-    this.#parts = await partsOf(this.#options, this.#addresses, this.#ports);
+    await this.#closeResources();
+    this.#resources = await createResources(this.#options, this.#addresses, this.#ports);
     this.#isClosed = false;
   }
 
   async close(): Promise<void> {
     this.#ports.close();
-    await this.#closeParts();
+    await this.#closeResources();
   }
 
-  async #closeParts(): Promise<void> {
+  async #closeResources(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    const { cluster, witness, side, shim } = this.#parts;
+    const { cluster, witness: faultProxy, side: directProxy, shim } = this.#resources;
     await shim.close();
-    await Promise.all([witness.close(), side.close()]);
+    await Promise.all([faultProxy.close(), directProxy.close()]);
     await cluster.down();
   }
 }
 
 /** Boots a cluster with its proxies and shim. If any step fails, closes everything that was created. */
-async function partsOf(
-  { boot, flags, context }: EtcdStageOptions,
+async function createResources(
+  { boot, flags, context }: EtcdTestEnvironmentOptions,
   addresses: Addresses,
   ports: LocalPorts,
-): Promise<Parts> {
+): Promise<Resources> {
   const cluster = await boot();
-  let side: FaithfulProxy | undefined;
-  let witness: Witness | undefined;
+  let directProxy: FaithfulProxy | undefined;
+  let faultProxy: Witness | undefined;
   try {
     const [members, endpoints] = await Promise.all([membersOf(cluster), cluster.endpoints()]);
-    const certified = flags.tls === true ? certify(cluster.folder) : undefined;
-    const common = { clock: systemClock, tls: certified?.tls };
-    side = await FaithfulProxy.open({ ...common, member: members.at(-1) ?? '' });
-    const death = new LeaderDeath(cluster, members, side);
-    witness = await Witness.open({ ...common, members, killLeader: death.kill });
-    ports.leadTo(witness);
-    const ids = await idsOf(members);
-    const yieldPort = (port: number): void => {
+    const certificates = flags.tls === true ? certify(cluster.folder) : undefined;
+    const proxyOptions = { clock: systemClock, tls: certificates?.tls };
+    directProxy = await FaithfulProxy.open({ ...proxyOptions, member: members.at(-1) ?? '' });
+    const leaderKiller = new LeaderDeath(cluster, members, directProxy);
+    faultProxy = await Witness.open({ ...proxyOptions, members, killLeader: leaderKiller.kill });
+    ports.leadTo(faultProxy);
+    const memberIds = await fetchMemberIds(members);
+    const releasePort = (port: number): void => {
       // A port that the user passed with `--port` keeps forwarding to the cluster.
       if (!addresses.ports.includes(port)) ports.yield(port);
     };
@@ -192,11 +214,21 @@ async function partsOf(
       cluster,
       context,
       templates: addresses.templates,
-      proxy: { witness, yieldPort },
+      proxy: { witness: faultProxy, yieldPort: releasePort },
     });
-    return { cluster, witness, side, shim, death, certified, members, endpoints, ids };
+    return {
+      cluster,
+      witness: faultProxy,
+      side: directProxy,
+      shim,
+      death: leaderKiller,
+      certified: certificates,
+      members,
+      endpoints,
+      ids: memberIds,
+    };
   } catch (error) {
-    await Promise.all([witness?.close(), side?.close()]);
+    await Promise.all([faultProxy?.close(), directProxy?.close()]);
     await cluster.down();
     throw error;
   }
@@ -206,10 +238,10 @@ async function partsOf(
  * Returns the sorted member IDs as the first member reports them, or undefined if the store has
  * only the v2 API.
  */
-async function idsOf([url = '']: readonly string[]): Promise<string | undefined> {
-  const answer = await fetch(`${url}/v3/cluster/member/list`, { method: 'POST', body: '{}' });
-  if (!answer.ok) return undefined;
-  const { members = [] } = (await answer.json()) as { members?: readonly { ID: string }[] };
+async function fetchMemberIds([url = '']: readonly string[]): Promise<string | undefined> {
+  const response = await fetch(`${url}/v3/cluster/member/list`, { method: 'POST', body: '{}' });
+  if (!response.ok) return undefined;
+  const { members = [] } = (await response.json()) as { members?: readonly { ID: string }[] };
   return members
     .map(({ ID }) => ID)
     .sort()

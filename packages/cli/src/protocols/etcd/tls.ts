@@ -10,17 +10,17 @@ export type Certified = {
   readonly variables: Readonly<Record<string, string>>;
 };
 
-export function certify(clusterFolder: string): Certified {
+export function certify(clusterDir: string): Certified {
   const { authority, server, issueClient } = issueCertificates({
     authorityName: 'corral',
     hosts: ['127.0.0.1', 'localhost', '::1'],
     now: systemClock.wallTime(),
   });
   const client = issueClient('client');
-  const folder = join(clusterFolder, 'tls');
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const dir = join(clusterDir, 'tls');
+  mkdirSync(dir, { recursive: true, mode: 0o700 });
   const write = (name: string, text: string): string => {
-    const file = join(folder, name);
+    const file = join(dir, name);
     writeFileSync(file, text, { mode: 0o600 });
     return file;
   };

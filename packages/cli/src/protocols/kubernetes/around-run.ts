@@ -10,12 +10,12 @@ import type { Context } from '../../context/context.js';
 import type { Surroundings } from '../../temporary-cluster/surroundings.js';
 import { startTestbed } from './testbed.js';
 
-const returnLimitMs = 60_000;
+const recoveryTimeoutMs = 60_000;
 /** The `killed-*` faults are excluded, because only `corral try` knows which processes it may kill. */
-const kinds = failureKinds.kubernetes.filter((kind) => !kind.startsWith('killed-'));
-const stopped =
+const faultKinds = failureKinds.kubernetes.filter((kind) => !kind.startsWith('killed-'));
+const noLongerReachedMessage =
   "this run sent no requests to Corral's API server, although earlier runs did, so no fault could affect it. The tests may have been skipped.";
-const uncached = [
+const testCacheRemedies = [
   'run Gradle with --rerun after the test task, or it skips tests that are up to date',
   'run go test with -count=1, or it prints cached results',
 ] as const;
@@ -27,19 +27,27 @@ export async function surroundWithKubernetes(
 ): Promise<Surroundings> {
   const testbed = await startTestbed(cluster, programs, context);
   const requests = nextRequestsAt(testbed.witness);
-  const { pageUrl: page } = cluster;
-  const front = await (
-    page === undefined ? undefined : startFailNextFront({ page, requests, kinds })
+  const { pageUrl: dashboardUrl } = cluster;
+  const failNextServer = await (
+    dashboardUrl === undefined
+      ? undefined
+      : startFailNextFront({ page: dashboardUrl, requests, kinds: faultKinds })
   )?.catch(async (error: unknown) => {
     await testbed[Symbol.asyncDispose]();
     throw error;
   });
   let wasReached = false;
   return {
-    variables: { ...testbed.variables, ...(front && { CORRAL_API_URL: `${front.url}api/v1` }) },
+    variables: {
+      ...testbed.variables,
+      ...(failNextServer && { CORRAL_API_URL: `${failNextServer.url}api/v1` }),
+    },
     bypassed() {
       if (testbed.witness.isReached) return undefined;
-      if (wasReached) return new ClusterError('E_FAILED', stopped, { remedies: uncached });
+      if (wasReached)
+        return new ClusterError('E_FAILED', noLongerReachedMessage, {
+          remedies: testCacheRemedies,
+        });
       const message = `no request reached Corral's API server, so no fault can affect the tests. ${bypass.said}`;
       return new ClusterError('E_FAILED', message, { remedies: bypass.remedies });
     },
@@ -47,12 +55,12 @@ export async function surroundWithKubernetes(
       wasReached ||= testbed.witness.isReached;
       await requests.forget();
       await cluster.heal();
-      await cluster.waitFor.healthy({ within: returnLimitMs });
+      await cluster.waitFor.healthy({ within: recoveryTimeoutMs });
       await testbed.witness.begin({ isNoted: false });
       await testbed.reset();
     },
     async close() {
-      await front?.close();
+      await failNextServer?.close();
       await testbed[Symbol.asyncDispose]();
     },
   };

@@ -34,41 +34,48 @@ export class KubernetesStage implements OpenStage {
     }
   }
 
-  async run(run: RunOptions = {}): Promise<Attempt> {
+  async run(runOptions: RunOptions = {}): Promise<Attempt> {
     await this.#testbed.witness.begin({ isNoted: false });
     if (this.#isUsed) await this.#testbed.reset();
     this.#isUsed = true;
-    return this.#testbed.record(run, () => this.#attempt(run));
+    return this.#testbed.record(runOptions, () => this.#runOnce(runOptions));
   }
 
-  async #attempt(run: RunOptions): Promise<Attempt> {
-    const { failure, vocabulary, spares, pause, inspector } = run;
-    const { witness, variables } = this.#testbed;
+  async #runOnce(runOptions: RunOptions): Promise<Attempt> {
+    const { failure: fault, vocabulary, spares, pause, inspector } = runOptions;
+    const { witness: faultProxy, variables } = this.#testbed;
     const clients = { kill: this.#options.kill, isNamed: true };
     // Test code that requests a fault does nothing if `CORRAL_DIRECT_ENDPOINTS` differs from
     // `ETCD_ENDPOINTS`.
     const [member] = await membersOf(this.#cluster);
-    const ran = await runUnderTest(this.#options, run, {
+    const result = await runUnderTest(this.#options, runOptions, {
       cluster: this.#cluster,
       variables: { ...variables, CORRAL_DIRECT_ENDPOINTS: member },
       begin: () =>
-        witness.begin({
+        faultProxy.begin({
           clients,
           spares,
           pause,
           look: inspector && (() => inspector.look()),
-          ...(failure && { failure }),
+          ...(fault && { failure: fault }),
           ...(vocabulary && { vocabulary }),
         }),
     });
-    const { usesDirect, seen, fixedPorts } = witness;
-    return { ...ran, protocol: 'kubernetes', failure, usesDirect, fixedPorts, seen: [...seen] };
+    const { usesDirect, seen: requests, fixedPorts } = faultProxy;
+    return {
+      ...result,
+      protocol: 'kubernetes',
+      failure: fault,
+      usesDirect,
+      fixedPorts,
+      seen: [...requests],
+    };
   }
 
   requestsSoFar(): number {
-    const { seen, usesDirect } = this.#testbed.witness;
+    const { seen: requests, usesDirect } = this.#testbed.witness;
     // The recorded requests do not include the test's direct reads.
-    return Math.max(seen.length, usesDirect ? 1 : 0);
+    return Math.max(requests.length, usesDirect ? 1 : 0);
   }
 
   async close(): Promise<void> {

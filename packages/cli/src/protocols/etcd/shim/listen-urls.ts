@@ -5,11 +5,11 @@ import type { ListenAddress } from '@corral/kit';
 import type { Changes, Settings } from './settings.js';
 
 export const defaultClientUrl = 'http://localhost:2379';
-const wildcards = ['0.0.0.0', '[::]'];
+const wildcardHosts = ['0.0.0.0', '[::]'];
 
 export function clientPortsOf(settings: Settings): readonly number[] {
   const urls = settings.get('listen-client-urls') ?? defaultClientUrl;
-  return urls.split(',').map((url) => Number(parsed(url)?.port));
+  return urls.split(',').map((url) => Number(tryParseUrl(url)?.port));
 }
 
 /**
@@ -19,11 +19,11 @@ export function clientPortsOf(settings: Settings): readonly number[] {
 export async function wildcardsMoved(settings: Settings): Promise<Changes> {
   const changes: Record<string, string> = {};
   for (const name of ['listen-client-urls', 'listen-peer-urls']) {
-    const asked = settings.get(name);
-    if (asked === undefined) continue;
+    const configured = settings.get(name);
+    if (configured === undefined) continue;
     const urls: string[] = [];
-    for (const url of asked.split(',')) urls.push(await moved(url));
-    if (urls.join() !== asked) changes[name] = [...new Set(urls)].join();
+    for (const url of configured.split(',')) urls.push(await rewriteIfBlocked(url));
+    if (urls.join() !== configured) changes[name] = [...new Set(urls)].join();
   }
   return changes;
 }
@@ -34,7 +34,7 @@ export async function wildcardsMoved(settings: Settings): Promise<Changes> {
  */
 export function proxyAddressesOf(urls: string): readonly ListenAddress[] {
   const addresses = urls.split(',').flatMap((text) => {
-    const url = parsed(text);
+    const url = tryParseUrl(text);
     if (url?.protocol === 'https:') throw new Error(`${text} uses TLS`);
     const port = Number(url?.port);
     const host = unbracketHost(url?.hostname ?? '');
@@ -47,18 +47,20 @@ export function proxyAddressesOf(urls: string): readonly ListenAddress[] {
       ? [{ host, port }, ...localhostAddresses(port).slice(1)]
       : [{ host, port }];
   });
-  return [...new Map(addresses.map((one) => [`${one.host} ${one.port}`, one])).values()];
+  return [
+    ...new Map(addresses.map((address) => [`${address.host} ${address.port}`, address])).values(),
+  ];
 }
 
-async function moved(text: string): Promise<string> {
-  const url = parsed(text);
-  if (url === undefined || !wildcards.includes(url.hostname)) return text;
+async function rewriteIfBlocked(text: string): Promise<string> {
+  const url = tryParseUrl(text);
+  if (url === undefined || !wildcardHosts.includes(url.hostname)) return text;
   const port = Number(url.port);
   const isBlocked = !(await canBind('0.0.0.0', port)) && (await canBind('127.0.0.1', port));
   return isBlocked ? `${url.protocol}//127.0.0.1:${port}` : text;
 }
 
-function parsed(text: string): URL | undefined {
+function tryParseUrl(text: string): URL | undefined {
   return URL.canParse(text) ? new URL(text) : undefined;
 }
 

@@ -25,8 +25,8 @@ export type Answer = {
 /** The server inherits a FIFO on this descriptor, so EOF on the FIFO means that the server has exited. */
 export const lifeDescriptor = 9;
 
-export function fifoOf(directory: string, pid: number | '$$'): string {
-  return join(directory, `life-${pid}`);
+export function fifoOf(dir: string, pid: number | '$$'): string {
+  return join(dir, `life-${pid}`);
 }
 
 /**
@@ -34,23 +34,23 @@ export function fifoOf(directory: string, pid: number | '$$'): string {
  * All paths are absolute, because a test suite may pass an empty environment.
  */
 export function writeScripts(
-  directory: string,
+  dir: string,
   { port, secret, server }: { port: number; secret: string; server: readonly string[] },
 ): void {
-  const asker = join(directory, 'ask.cjs');
-  writeFileSync(asker, askerFor(port, secret), { mode: 0o600 });
+  const clientPath = join(dir, 'ask.cjs');
+  writeFileSync(clientPath, renderClientScript(port, secret), { mode: 0o600 });
   const mkfifo = shellQuote(findTool('mkfifo', undefined) ?? 'mkfifo');
-  const fifo = `${shellQuote(directory)}/${fifoOf('', '$$')}`;
+  const fifo = `${shellQuote(dir)}/${fifoOf('', '$$')}`;
   const script = `#!/bin/sh
 # Options for the suite's Node, such as loaders and coverage, are not for Corral's programs.
 unset NODE_OPTIONS NODE_V8_COVERAGE CORRAL_ETCD_SHIM
-if ${mkfifo} ${fifo} && exec ${lifeDescriptor}<>${fifo} && corral_answer=$(${lineOf([process.execPath, asker])} $$ "$@"); then
+if ${mkfifo} ${fifo} && exec ${lifeDescriptor}<>${fifo} && corral_answer=$(${toCommandLine([process.execPath, clientPath])} $$ "$@"); then
   eval "$corral_answer"
 fi
 echo 'corral: this etcd cannot reach the corral process that runs the tests, so no faults are injected into its requests' >&2
-exec ${lineOf(server)} "$@"
+exec ${toCommandLine(server)} "$@"
 `;
-  writeFileSync(join(directory, 'etcd'), script, { mode: 0o700 });
+  writeFileSync(join(dir, 'etcd'), script, { mode: 0o700 });
 }
 
 /** Renders the response as shell code for the shim to evaluate. */
@@ -58,11 +58,11 @@ export function answerText({ command, unset, notes }: Answer): string {
   return [
     ...notes.map((note) => `printf '%s\\n' ${shellQuote(`corral: ${note}`)} >&2\n`),
     ...unset.map((name) => `unset ${name}\n`),
-    `exec ${lineOf(command)}\n`,
+    `exec ${toCommandLine(command)}\n`,
   ].join('');
 }
 
-function askerFor(port: number, secret: string): string {
+function renderClientScript(port: number, secret: string): string {
   return `const [pid, ...words] = process.argv.slice(2);
 const variables = Object.fromEntries(Object.entries(process.env).filter(([name]) => name.startsWith('ETCD_')));
 const question = { secret: '${secret}', pid: Number(pid), words, cwd: process.cwd(), variables };
@@ -73,6 +73,6 @@ corral.pipe(process.stdout.on('error', () => process.exit(1)));
 `;
 }
 
-function lineOf(words: readonly string[]): string {
-  return words.map(shellQuote).join(' ');
+function toCommandLine(args: readonly string[]): string {
+  return args.map(shellQuote).join(' ');
 }

@@ -15,9 +15,9 @@ import { Socket, connect } from 'node:net';
 import { systemClock } from '@corral/kit';
 import { fifoOf, lifeDescriptor } from './scripts.js';
 
-const pollMs = 5;
+const pollIntervalMs = 5;
 /** Limits the wait after a kill, because a child of a wrapper script may keep the FIFO open. */
-const killLimitMs = 2_000;
+const killTimeoutMs = 2_000;
 
 export class ServerProcess {
   readonly ended: Promise<void>;
@@ -26,8 +26,8 @@ export class ServerProcess {
   readonly #inode: number;
 
   /** Throws if the shim has already exited. */
-  constructor(directory: string, pid: number) {
-    const path = fifoOf(directory, pid);
+  constructor(dir: string, pid: number) {
+    const path = fifoOf(dir, pid);
     const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
     rmSync(path);
     if (!hasWriter(fd)) {
@@ -51,7 +51,7 @@ export class ServerProcess {
       );
       socket.destroy();
       if (isUp) return true;
-      await systemClock.sleep(pollMs);
+      await systemClock.sleep(pollIntervalMs);
     }
     return false;
   }
@@ -62,9 +62,9 @@ export class ServerProcess {
     } catch {
       // The process has already exited.
     }
-    const limit = systemClock.setTimer(killLimitMs, () => this.#fifo.destroy());
+    const timer = systemClock.setTimer(killTimeoutMs, () => this.#fifo.destroy());
     await this.ended;
-    limit.cancel();
+    timer.cancel();
   }
 
   /**

@@ -18,20 +18,20 @@ export interface Settings {
    * conflict. May write a modified config file to `scratchFile`.
    */
   with(
-    changes: Changes,
+    overrides: Changes,
     scratchFile: string,
   ): { words: readonly string[]; unset: readonly string[] };
 }
 
-type Start = Pick<Question, 'words' | 'variables' | 'cwd'>;
+type EtcdInvocation = Pick<Question, 'words' | 'variables' | 'cwd'>;
 
 /** Throws if the config file cannot be read. */
-export function settingsOf(start: Start): Settings {
-  const flags = ofFlags(start);
+export function settingsOf(invocation: EtcdInvocation): Settings {
+  const flags = readFlagSettings(invocation);
   const file = flags.get('config-file');
   if (file === undefined) return flags;
   // With a config file, etcd ignores flags and environment variables.
-  const document: Document = parseDocument(readConfig(file, start.cwd), {
+  const document: Document = parseDocument(readConfig(file, invocation.cwd), {
     schema: 'yaml-1.1',
     uniqueKeys: false,
   });
@@ -46,10 +46,10 @@ export function settingsOf(start: Start): Settings {
       const value = document.get(name);
       return typeof value === 'string' && value !== '' ? value : undefined;
     },
-    with(changes, scratchFile) {
-      if (Object.keys(changes).length === 0) return flags.with({}, scratchFile);
+    with(overrides, scratchFile) {
+      if (Object.keys(overrides).length === 0) return flags.with({}, scratchFile);
       const copy = document.clone();
-      for (const [name, value] of Object.entries(changes)) copy.set(name, value);
+      for (const [name, value] of Object.entries(overrides)) copy.set(name, value);
       writeFileSync(scratchFile, String(copy), { mode: 0o600 });
       return flags.with({ 'config-file': scratchFile }, scratchFile);
     },
@@ -68,28 +68,28 @@ function readConfig(file: string, cwd: string): string {
  * Parses flags as Go does: with one or two dashes, and with the value after `=` or in the next
  * argument. The last occurrence wins.
  */
-function ofFlags({ words, variables }: Start): Settings {
-  const isBare = (word: string | undefined, name: string): boolean =>
-    word === `-${name}` || word === `--${name}`;
-  const isFlag = (word: string, name: string): boolean => isBare(word.split('=')[0], name);
+function readFlagSettings({ words: args, variables }: EtcdInvocation): Settings {
+  const isBareFlag = (arg: string | undefined, name: string): boolean =>
+    arg === `-${name}` || arg === `--${name}`;
+  const isFlag = (arg: string, name: string): boolean => isBareFlag(arg.split('=')[0], name);
   return {
     get(name) {
-      const at = words.findLastIndex((word) => isFlag(word, name));
-      const word = words[at];
-      if (word === undefined) return variables[variableOf(name)] || undefined;
-      return isBare(word, name) ? words[at + 1] : word.slice(word.indexOf('=') + 1);
+      const index = args.findLastIndex((arg) => isFlag(arg, name));
+      const arg = args[index];
+      if (arg === undefined) return variables[toVariableName(name)] || undefined;
+      return isBareFlag(arg, name) ? args[index + 1] : arg.slice(arg.indexOf('=') + 1);
     },
-    with(changes) {
-      const names = Object.keys(changes);
-      const kept = words.filter(
-        (word, i) => !names.some((name) => isFlag(word, name) || isBare(words[i - 1], name)),
+    with(overrides) {
+      const names = Object.keys(overrides);
+      const remaining = args.filter(
+        (arg, i) => !names.some((name) => isFlag(arg, name) || isBareFlag(args[i - 1], name)),
       );
-      const added = Object.entries(changes).map(([name, value]) => `--${name}=${value}`);
-      return { words: [...added, ...kept], unset: names.map(variableOf) };
+      const added = Object.entries(overrides).map(([name, value]) => `--${name}=${value}`);
+      return { words: [...added, ...remaining], unset: names.map(toVariableName) };
     },
   };
 }
 
-function variableOf(name: string): string {
+function toVariableName(name: string): string {
   return `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
 }

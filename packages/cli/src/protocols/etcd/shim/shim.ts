@@ -45,13 +45,13 @@ export type ShimOptions = {
 
 export class EtcdShim {
   readonly #options: ShimOptions;
-  readonly #directory: string;
+  readonly #dir: string;
   readonly #command: readonly string[];
   /**
    * Variables that Corral sets for clients. The server must not see them, because etcd would read
    * them as settings.
    */
-  readonly #ownVariables: readonly string[];
+  readonly #clientVariables: readonly string[];
   readonly #secret = randomUUID();
   readonly #server = createServer((socket) => void this.#serve(socket));
   readonly #sockets = new Set<Socket>();
@@ -67,34 +67,34 @@ export class EtcdShim {
     const { cluster, templates } = options;
     const { etcd } = cluster.plan;
     this.#options = options;
-    this.#directory = join(cluster.folder, etcdShimDirectory);
+    this.#dir = join(cluster.folder, etcdShimDirectory);
     this.#command = etcd === undefined ? [process.execPath, findInstallation().etcd] : [etcd.file];
     const names = templates.filter(hasAddress).map(({ name }) => name);
-    this.#ownVariables = ['ETCD_ENDPOINTS', 'ETCD_CACERT', ...names];
+    this.#clientVariables = ['ETCD_ENDPOINTS', 'ETCD_CACERT', ...names];
   }
 
   static async open(options: ShimOptions): Promise<EtcdShim> {
     const shim = new EtcdShim(options);
-    mkdirSync(shim.#directory, { recursive: true, mode: 0o700 });
+    mkdirSync(shim.#dir, { recursive: true, mode: 0o700 });
     await once(shim.#server.listen({ host: '127.0.0.1', port: 0 }).unref(), 'listening');
     const { port } = shim.#server.address() as AddressInfo;
-    writeScripts(shim.#directory, { port, secret: shim.#secret, server: shim.#command });
+    writeScripts(shim.#dir, { port, secret: shim.#secret, server: shim.#command });
     return shim;
   }
 
-  onPath(given: Environment): Environment {
+  onPath(environment: Environment): Environment {
     // If PATH is unset, programs search the system's default path.
-    const { PATH = '/usr/local/bin:/usr/bin:/bin' } = given;
+    const { PATH = '/usr/local/bin:/usr/bin:/bin' } = environment;
     // npm prepends `node_modules/.bin`, which may contain Corral's own `etcd`. That one redirects
     // to the shim through this variable.
-    const CORRAL_ETCD_SHIM = join(this.#directory, 'etcd');
-    return { ...given, PATH: `${this.#directory}${delimiter}${PATH}`, CORRAL_ETCD_SHIM };
+    const CORRAL_ETCD_SHIM = join(this.#dir, 'etcd');
+    return { ...environment, PATH: `${this.#dir}${delimiter}${PATH}`, CORRAL_ETCD_SHIM };
   }
 
   /** Kills any servers that the test suite left running, and resolves when their ports are free. */
   async stopServers(): Promise<void> {
     await this.#queue;
-    await Promise.all([...this.#processes].map((one) => one.kill()));
+    await Promise.all([...this.#processes].map((server) => server.kill()));
     this.started = 0;
     this.proxied = 0;
   }
@@ -111,51 +111,59 @@ export class EtcdShim {
     socket.once('close', () => this.#sockets.delete(socket));
     try {
       const [line] = (await once(createInterface(socket), 'line')) as [string];
-      const question = JSON.parse(line) as Question;
-      if (question.secret !== this.#secret) throw new Error('not from our shim');
-      const answer = this.#queue.then(() => this.#answer(question));
-      this.#queue = answer.catch(() => undefined);
-      socket.end(answerText(await answer));
+      const request = JSON.parse(line) as Question;
+      if (request.secret !== this.#secret) throw new Error('not from our shim');
+      const response = this.#queue.then(() => this.#handleRequest(request));
+      this.#queue = response.catch(() => undefined);
+      socket.end(answerText(await response));
     } catch {
       // The shim reports the missing response itself.
       socket.destroy();
     }
   }
 
-  async #answer(question: Question): Promise<Answer> {
-    const { pid, words } = question;
-    const server = new ServerProcess(this.#directory, pid);
+  async #handleRequest(request: Question): Promise<Answer> {
+    const { pid, words: args } = request;
+    const server = new ServerProcess(this.#dir, pid);
     this.#processes.add(server);
     void server.ended.then(() => this.#processes.delete(server));
-    const plain = { command: [...this.#command, ...words], unset: this.#ownVariables, notes: [] };
-    if (words.some((word) => /^--?(h|help|version)(=true)?$/.test(word))) return plain;
-    if (['gateway', 'grpc-proxy'].includes(words[0] ?? '')) {
+    const unchanged = {
+      command: [...this.#command, ...args],
+      unset: this.#clientVariables,
+      notes: [],
+    };
+    if (args.some((arg) => /^--?(h|help|version)(=true)?$/.test(arg))) return unchanged;
+    if (['gateway', 'grpc-proxy'].includes(args[0] ?? '')) {
       // These subcommands are etcd clients, which Corral's etcd does not implement.
-      const real = findTool('etcd', withUsersPath(this.#options.context.environment), []);
-      const isOurs = this.#options.cluster.plan.etcd === undefined;
-      return isOurs && real !== undefined ? { ...plain, command: [real, ...words] } : plain;
+      const realEtcd = findTool('etcd', withUsersPath(this.#options.context.environment), []);
+      const usesCorralEtcd = this.#options.cluster.plan.etcd === undefined;
+      return usesCorralEtcd && realEtcd !== undefined
+        ? { ...unchanged, command: [realEtcd, ...args] }
+        : unchanged;
     }
     this.started += 1;
     let settings: Settings;
     try {
-      settings = settingsOf(question);
+      settings = settingsOf(request);
     } catch (error) {
-      return { ...plain, notes: this.#unproxied(error) };
+      return { ...unchanged, notes: this.#warnUnproxied(error) };
     }
     for (const port of clientPortsOf(settings)) this.#options.proxy?.yieldPort(port);
-    const moved = await wildcardsMoved(settings);
-    const notes = Object.entries(moved).map(
+    const wildcardOverrides = await wildcardsMoved(settings);
+    const notes = Object.entries(wildcardOverrides).map(
       ([name, urls]) =>
         `changed --${name} to ${urls}, because the port is in use on another address`,
     );
-    const behind = await this.#putBehindProxy(server, settings, moved).catch((error: unknown) => {
-      notes.push(...this.#unproxied(error));
-      return {};
-    });
-    const scratchFile = join(this.#directory, `config-${pid}.yml`);
-    const changed = settings.with({ ...moved, ...behind }, scratchFile);
-    const unset = [...this.#ownVariables, ...changed.unset];
-    return { command: [...this.#command, ...changed.words], unset, notes };
+    const proxyOverrides = await this.#putBehindProxy(server, settings, wildcardOverrides).catch(
+      (error: unknown) => {
+        notes.push(...this.#warnUnproxied(error));
+        return {};
+      },
+    );
+    const scratchFile = join(this.#dir, `config-${pid}.yml`);
+    const rewritten = settings.with({ ...wildcardOverrides, ...proxyOverrides }, scratchFile);
+    const unset = [...this.#clientVariables, ...rewritten.unset];
+    return { command: [...this.#command, ...rewritten.words], unset, notes };
   }
 
   /**
@@ -165,15 +173,16 @@ export class EtcdShim {
   async #putBehindProxy(
     server: ServerProcess,
     settings: Settings,
-    moved: Changes,
+    wildcardOverrides: Changes,
   ): Promise<Changes> {
     const { proxy } = this.#options;
     if (proxy === undefined) return {};
     if (settings.get('listen-client-http-urls') !== undefined) {
       throw new Error('--listen-client-http-urls separates HTTP from gRPC');
     }
-    const asked = moved['listen-client-urls'] ?? settings.get('listen-client-urls');
-    const addresses = proxyAddressesOf(asked ?? defaultClientUrl);
+    const listenUrls =
+      wildcardOverrides['listen-client-urls'] ?? settings.get('listen-client-urls');
+    const addresses = proxyAddressesOf(listenUrls ?? defaultClientUrl);
     const port = await freePort();
     // Like etcd, accept connections early and hold them until the server is ready.
     const listener = await Listener.open(addresses);
@@ -181,14 +190,14 @@ export class EtcdShim {
     const url = `http://127.0.0.1:${port}`;
     void server.listensAt(port).then(async (isUp) => {
       if (!isUp) return;
-      const leave = proxy.witness.standBefore(url, listener);
+      const detach = proxy.witness.standBefore(url, listener);
       await server.ended;
-      leave();
+      detach();
     });
     this.proxied += 1;
     // etcd requires advertised URLs whenever listen URLs are set.
     const needsAdvertised =
-      asked === undefined && settings.get('advertise-client-urls') === undefined;
+      listenUrls === undefined && settings.get('advertise-client-urls') === undefined;
     return {
       'listen-client-urls': url,
       ...(needsAdvertised && { 'advertise-client-urls': defaultClientUrl }),
@@ -199,9 +208,9 @@ export class EtcdShim {
    * Returns a note for the shim to print. Also prints it once from Corral, because test suites
    * often discard their etcd's output.
    */
-  #unproxied(why: unknown): readonly string[] {
+  #warnUnproxied(error: unknown): readonly string[] {
     if (this.#options.proxy === undefined) return [];
-    const note = `the etcd that the tests started runs without fault injection: ${errorMessage(why)}`;
+    const note = `the etcd that the tests started runs without fault injection: ${errorMessage(error)}`;
     if (!this.#hasWarned) tell(this.#options.context, `corral: ${note}\n`);
     this.#hasWarned = true;
     return [note];
