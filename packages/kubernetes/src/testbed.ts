@@ -24,7 +24,7 @@ export type TestbedOptions = ControlPlaneOptions & {
 };
 
 /** What a run did on its API servers. */
-export type Recorded = {
+export type RunRecording = {
   readonly hasReusedServer: boolean;
   /** Undefined if the changes could not be recorded completely. */
   readonly changes: readonly ObjectChange[] | undefined;
@@ -33,7 +33,7 @@ export type Recorded = {
 type Variables = Readonly<Record<string, string | undefined>>;
 
 /** How long controllers get to react to a reset. */
-const settlingMs = 200;
+const settleMs = 200;
 /**
  * How long the store must be unchanged before the baseline is taken. A readiness check is not
  * enough, because Kubernetes versions differ in what their controllers write at startup.
@@ -44,24 +44,29 @@ export class Testbed implements AsyncDisposable {
   /** The fault proxy in front of all API servers. */
   readonly witness = new KubernetesWitness(systemClock);
   readonly #options: TestbedOptions;
-  readonly #plane: ControlPlane;
+  readonly #controlPlane: ControlPlane;
   readonly #store: Etcd3Client;
-  readonly #log: ChangeLog;
+  readonly #changeLog: ChangeLog;
   readonly #pool: Pool;
-  readonly #starts: Starts;
-  #standIns: StandIns | undefined;
+  readonly #launcher: Starts;
+  #shims: StandIns | undefined;
   #baseline: Baseline | undefined;
-  #groups: readonly string[] = [];
+  #initialGroups: readonly string[] = [];
   #variables: Variables = {};
 
-  private constructor(options: TestbedOptions, plane: ControlPlane) {
+  private constructor(options: TestbedOptions, controlPlane: ControlPlane) {
     this.#options = options;
-    this.#plane = plane;
+    this.#controlPlane = controlPlane;
     this.#store = new Etcd3Client({ endpoints: options.members });
-    this.#log = new ChangeLog(this.#store);
-    const shared = { ...options, secrets: plane.secrets, store: this.#store, log: this.#log };
-    this.#pool = new Pool(shared);
-    this.#starts = new Starts({ ...shared, witness: this.witness, pool: this.#pool });
+    this.#changeLog = new ChangeLog(this.#store);
+    const sharedOptions = {
+      ...options,
+      secrets: controlPlane.secrets,
+      store: this.#store,
+      log: this.#changeLog,
+    };
+    this.#pool = new Pool(sharedOptions);
+    this.#launcher = new Starts({ ...sharedOptions, witness: this.witness, pool: this.#pool });
   }
 
   /** Throws `ClusterError` if the control plane does not start. */
@@ -86,77 +91,83 @@ export class Testbed implements AsyncDisposable {
    * Calls `run` and records its changes. During the run, envtest gets pooled API servers unless
    * `needsNewServer` is set. Requires `isForSearch`.
    */
-  async record<Ran>(
+  async record<Result>(
     { needsNewServer = false }: { readonly needsNewServer?: boolean },
-    run: () => Promise<Ran>,
-  ): Promise<Ran & Recorded> {
-    this.#starts.begin({ keepsServers: !needsNewServer });
-    await this.#log.begin(ownPrefix);
-    const ran = await run();
+    run: () => Promise<Result>,
+  ): Promise<Result & RunRecording> {
+    this.#launcher.begin({ keepsServers: !needsNewServer });
+    await this.#changeLog.begin(ownPrefix);
+    const result = await run();
     return {
-      ...ran,
-      hasReusedServer: this.#starts.hasReusedServer,
-      changes: await this.#log.end(),
+      ...result,
+      hasReusedServer: this.#launcher.hasReusedServer,
+      changes: await this.#changeLog.end(),
     };
   }
 
   /** Restores the initial objects, and stops the servers that tests have left running. Throws `ClusterError`. */
   async reset(): Promise<void> {
-    this.#standIns?.clear();
+    this.#shims?.clear();
     await this.#store.delete({ prefix: envtestPrefix });
     const hasControllers = this.#options.programs.controllers !== undefined;
     await this.#baseline?.settle(async (round) => {
-      if (hasControllers || round > 1) await systemClock.sleep(settlingMs);
+      if (hasControllers || round > 1) await systemClock.sleep(settleMs);
     });
     // Tests that define a kind again wait for it to appear in discovery, so the old definition must
     // be gone from there.
-    await this.#plane.until("the API server to drop the previous run's kinds", async () =>
-      (await this.#groupsNow()).every((name) => this.#groups.includes(name)),
+    await this.#controlPlane.until("the API server to drop the previous run's kinds", async () =>
+      (await this.#listApiGroups()).every((name) => this.#initialGroups.includes(name)),
     );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#standIns?.close();
+    this.#shims?.close();
     this.witness.close();
-    this.#log.close();
+    this.#changeLog.close();
     await this.#pool.close();
     this.#store.close();
-    await this.#plane[Symbol.asyncDispose]();
+    await this.#controlPlane[Symbol.asyncDispose]();
   }
 
   async #open(): Promise<void> {
-    const { folder } = this.#options;
-    const { secrets, port } = this.#plane;
-    const frontOf = async (isDirect: boolean): Promise<string> => {
+    const { folder: dir } = this.#options;
+    const { secrets, port } = this.#controlPlane;
+    const openProxyPort = async (isDirect: boolean): Promise<string> => {
       const server = { port, ca: secrets.ca, front: secrets.front };
-      const own = { host: '127.0.0.1', port: await freePort(), certificate: secrets.server };
-      return (await this.witness.standBefore({ ...own, server, isDirect })).url;
+      const listenOptions = {
+        host: '127.0.0.1',
+        port: await freePort(),
+        certificate: secrets.server,
+      };
+      return (await this.witness.standBefore({ ...listenOptions, server, isDirect })).url;
     };
-    this.#standIns = await StandIns.open({
+    this.#shims = await StandIns.open({
       ...this.#options,
-      answer: (question, gone) => this.#starts.answer(question, gone),
-      folder: join(folder, 'bin'),
+      answer: (request, signal) => this.#launcher.answer(request, signal),
+      folder: join(dir, 'bin'),
     });
-    if (this.#options.isForSearch === true) await this.#standIns.cacheHelp();
+    if (this.#options.isForSearch === true) await this.#shims.cacheHelp();
     this.#variables = {
-      ...this.#standIns.variables,
-      KUBECONFIG: secrets.writeKubeconfig('operator', await frontOf(false)),
-      CORRAL_DIRECT_KUBECONFIG: secrets.writeKubeconfig('test', await frontOf(true)),
+      ...this.#shims.variables,
+      KUBECONFIG: secrets.writeKubeconfig('operator', await openProxyPort(false)),
+      CORRAL_DIRECT_KUBECONFIG: secrets.writeKubeconfig('test', await openProxyPort(true)),
       // Otherwise kubectl caches discovery data for each port in the user's home directory.
-      KUBECACHEDIR: join(folder, 'cache'),
+      KUBECACHEDIR: join(dir, 'cache'),
       // Otherwise tests that run in a pod would use the surrounding cluster.
       KUBERNETES_SERVICE_HOST: undefined,
       KUBERNETES_SERVICE_PORT: undefined,
     };
-    this.#groups = await this.#groupsNow();
+    this.#initialGroups = await this.#listApiGroups();
     this.#baseline =
       this.#options.programs.controllers === undefined
         ? await Baseline.of(this.#store)
         : await Baseline.whenQuiet(this.#store, () => systemClock.sleep(quietMs));
   }
 
-  async #groupsNow(): Promise<readonly string[]> {
+  async #listApiGroups(): Promise<readonly string[]> {
     type Groups = { readonly groups: readonly { readonly name: string }[] };
-    return (await this.#plane.api.ask<Groups>('GET', '/apis')).groups.map(({ name }) => name);
+    return (await this.#controlPlane.api.ask<Groups>('GET', '/apis')).groups.map(
+      ({ name }) => name,
+    );
   }
 }

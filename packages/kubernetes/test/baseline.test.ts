@@ -4,23 +4,25 @@ import { expect, it } from 'vitest';
 import { Baseline } from '../src/control-plane/baseline.js';
 
 /** Returns a baseline for a store in which a deleted pod reappears `times` times. */
-async function withReturningPod(times: number): Promise<[Baseline, deleted: Operation[]]> {
+async function createBaselineWithRecreatedPod(
+  times: number,
+): Promise<[Baseline, deleted: Operation[]]> {
   const deleted: Operation[] = [];
-  let left = 0;
+  let remaining = 0;
   const pod = { key: '/registry/pods/default/web', valueBytes: Buffer.alloc(0) };
   const store = {
-    list: () => Promise.resolve({ kvs: left-- > 0 ? [pod] : [] }),
+    list: () => Promise.resolve({ kvs: remaining-- > 0 ? [pod] : [] }),
     txn: ({ then }: { then: Operation[] }) => Promise.resolve(deleted.push(...then)),
   };
   const baseline = await Baseline.of(store as unknown as Etcd3Client);
-  left = times;
+  remaining = times;
   return [baseline, deleted];
 }
 
 const noPause = (): Promise<void> => Promise.resolve();
 
 it('deletes an object each time it is recreated', async () => {
-  const [baseline, deleted] = await withReturningPod(7);
+  const [baseline, deleted] = await createBaselineWithRecreatedPod(7);
 
   await baseline.settle(noPause);
 
@@ -28,7 +30,7 @@ it('deletes an object each time it is recreated', async () => {
 });
 
 it('names the objects that keep being recreated in its error', async () => {
-  const [baseline] = await withReturningPod(Infinity);
+  const [baseline] = await createBaselineWithRecreatedPod(Infinity);
 
   await expect(baseline.settle(noPause)).rejects.toThrow(/still changing.*pods\/default\/web/);
 });
@@ -36,11 +38,11 @@ it('names the objects that keep being recreated in its error', async () => {
 it('includes objects that a controller writes just after startup', async () => {
   const kvs: { key: string; valueBytes: Buffer }[] = [];
   const store = { list: () => Promise.resolve({ kvs }), txn: () => Promise.resolve({}) };
-  const late = ['a', 'b'].map((name) => ({
+  const lateWrites = ['a', 'b'].map((name) => ({
     key: `/registry/${name}`,
     valueBytes: Buffer.alloc(0),
   }));
-  const writeOne = (): Promise<void> => Promise.resolve(void kvs.push(...late.splice(0, 1)));
+  const writeOne = (): Promise<void> => Promise.resolve(void kvs.push(...lateWrites.splice(0, 1)));
 
   const baseline = await Baseline.whenQuiet(store as unknown as Etcd3Client, writeOne);
 

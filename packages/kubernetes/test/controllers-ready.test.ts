@@ -3,11 +3,11 @@ import { expect, it } from 'vitest';
 import { areControllersReady } from '../src/control-plane/controllers-ready.js';
 import type { Listed } from '../src/control-plane/controllers-ready.js';
 
-const named = (name: string, namespace = ''): Listed => ({ metadata: { name, namespace } });
-const [reading, writing] = [{ verbs: ['get'] }, { verbs: ['create'] }];
-const rolesWith = (rules: readonly unknown[] | null): readonly Listed[] => [
-  { metadata: { name: 'reader', labels: { to: 'edit' } }, rules: [reading] },
-  { metadata: { name: 'writer', labels: { to: 'edit' } }, rules: [writing] },
+const createObject = (name: string, namespace = ''): Listed => ({ metadata: { name, namespace } });
+const [readRule, writeRule] = [{ verbs: ['get'] }, { verbs: ['create'] }];
+const createRoles = (rules: readonly unknown[] | null): readonly Listed[] => [
+  { metadata: { name: 'reader', labels: { to: 'edit' } }, rules: [readRule] },
+  { metadata: { name: 'writer', labels: { to: 'edit' } }, rules: [writeRule] },
   { metadata: { name: 'other', labels: { to: 'admin' } }, rules: [{ verbs: ['*'] }] },
   {
     metadata: { name: 'edit' },
@@ -15,16 +15,19 @@ const rolesWith = (rules: readonly unknown[] | null): readonly Listed[] => [
     aggregationRule: { clusterRoleSelectors: [{ matchLabels: { to: 'edit' } }] },
   },
 ];
-const complete: Readonly<Record<string, readonly Listed[]>> = {
-  nodes: [named('node-1')],
-  namespaces: [named('default'), named('kube-system')],
-  serviceaccounts: [named('default', 'default'), named('default', 'kube-system')],
-  configmaps: [named('kube-root-ca.crt', 'default'), named('kube-root-ca.crt', 'kube-system')],
-  clusterroles: rolesWith([reading, writing]),
+const readyObjects: Readonly<Record<string, readonly Listed[]>> = {
+  nodes: [createObject('node-1')],
+  namespaces: [createObject('default'), createObject('kube-system')],
+  serviceaccounts: [createObject('default', 'default'), createObject('default', 'kube-system')],
+  configmaps: [
+    createObject('kube-root-ca.crt', 'default'),
+    createObject('kube-root-ca.crt', 'kube-system'),
+  ],
+  clusterroles: createRoles([readRule, writeRule]),
 };
 
-function isReadyWith(changed: typeof complete): Promise<boolean> {
-  const objects = { ...complete, ...changed };
+function isReadyWith(overrides: typeof readyObjects): Promise<boolean> {
+  const objects = { ...readyObjects, ...overrides };
   return areControllersReady((path) => Promise.resolve(objects[path.split('/').at(-1)!]!), 1);
 }
 
@@ -32,15 +35,23 @@ it('is ready when the controllers have written everything', async () => {
   expect(await isReadyWith({})).toBe(true);
 });
 
-it.each<[string, typeof complete]>([
-  ['a node is tainted', { nodes: [{ ...named('node-1'), spec: { taints: [{}] } }] }],
-  ['a namespace lacks its service account', { serviceaccounts: [named('default', 'default')] }],
+it.each<[string, typeof readyObjects]>([
+  ['a node is tainted', { nodes: [{ ...createObject('node-1'), spec: { taints: [{}] } }] }],
+  [
+    'a namespace lacks its service account',
+    { serviceaccounts: [createObject('default', 'default')] },
+  ],
   [
     'a namespace lacks the root certificate',
-    { configmaps: [named('kube-root-ca.crt', 'default'), named('other', 'kube-system')] },
+    {
+      configmaps: [
+        createObject('kube-root-ca.crt', 'default'),
+        createObject('other', 'kube-system'),
+      ],
+    },
   ],
-  ['a role is not aggregated', { clusterroles: rolesWith(null) }],
-  ['a role is partly aggregated', { clusterroles: rolesWith([reading]) }],
-])('is not ready while %s', async (_, changed) => {
-  expect(await isReadyWith(changed)).toBe(false);
+  ['a role is not aggregated', { clusterroles: createRoles(null) }],
+  ['a role is partly aggregated', { clusterroles: createRoles([readRule]) }],
+])('is not ready while %s', async (_, overrides) => {
+  expect(await isReadyWith(overrides)).toBe(false);
 });

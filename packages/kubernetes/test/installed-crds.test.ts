@@ -20,8 +20,8 @@ it.each([
   ['no CRD whose write is followed by other work', 'get crd a, create crd, list pods, poll', []],
   ['no CRD whose write is followed by unrelated discovery', 'get crd a, create crd, get, poll', []],
   ['no CRD whose status is polled', 'get crd a, create crd, get crd a, poll', []],
-])('keeps %s', (_, said, names) => {
-  const requests = said.split(', ').map((request) => {
+])('keeps %s', (_, script, names) => {
+  const requests = script.split(', ').map((request) => {
     const [verb = '', resource, name] = request
       .replace('crd', 'customresourcedefinitions')
       .split(' ');

@@ -7,29 +7,29 @@ import { Pool } from '../src/kept/pool.js';
  * Takes three leases, and returns whether each got a server. `failures` says, in order, whether
  * each new server's first reset fails.
  */
-async function leasesWith(failures: readonly boolean[]): Promise<boolean[]> {
+async function leaseThreeTimes(failures: readonly boolean[]): Promise<boolean[]> {
   onTestFinished(() => void vi.restoreAllMocks());
-  const left = [...failures];
+  const remaining = [...failures];
   vi.spyOn(KeptServer.prototype, 'boot').mockResolvedValue();
   vi.spyOn(KeptServer.prototype, 'stop').mockResolvedValue();
   vi.spyOn(KeptServer.prototype, 'prepareFor').mockImplementation(() =>
-    left.shift() === true ? Promise.reject(new Error('timeout')) : Promise.resolve(),
+    remaining.shift() === true ? Promise.reject(new Error('timeout')) : Promise.resolve(),
   );
   const options = { folder: 'unused', store: { delete: () => Promise.resolve() } };
   const pool = new Pool(options as unknown as ConstructorParameters<typeof Pool>[0]);
-  const recipe = { key: 'a', flags: [], variables: {} };
+  const spec = { key: 'a', flags: [], variables: {} };
   const leases = [];
   for (let i = 0; i < 3; i += 1) {
-    leases.push(await pool.lease(recipe, '.', new AbortController().signal));
+    leases.push(await pool.lease(spec, '.', new AbortController().signal));
   }
   await pool.close();
   return leases.map((server) => server !== undefined);
 }
 
 it('boots another server after a single failure', async () => {
-  expect(await leasesWith([true, false, true])).toEqual([true, true, true]);
+  expect(await leaseThreeTimes([true, false, true])).toEqual([true, true, true]);
 });
 
 it('gives up after two failures in a row', async () => {
-  expect(await leasesWith([true, true])).toEqual([false, false, false]);
+  expect(await leaseThreeTimes([true, true])).toEqual([false, false, false]);
 });

@@ -6,30 +6,28 @@ import { afterAll, expect, it } from 'vitest';
 import { valueOf, without } from '../src/envtest/flags.js';
 import { findPrograms } from '../src/index.js';
 
-const top = mkdtempSync(join(tmpdir(), 'corral-kubernetes-'));
-afterAll(() => rmSync(top, { recursive: true }));
+const rootDir = mkdtempSync(join(tmpdir(), 'corral-kubernetes-'));
+afterAll(() => rmSync(rootDir, { recursive: true }));
 
-function serverIn(name: string): string {
-  mkdirSync(join(top, name));
-  writeFileSync(join(top, name, 'kube-apiserver'), '', { mode: 0o755 });
-  return join(top, name, 'kube-apiserver');
+function createServerBinary(name: string): string {
+  mkdirSync(join(rootDir, name));
+  writeFileSync(join(rootDir, name, 'kube-apiserver'), '', { mode: 0o755 });
+  return join(rootDir, name, 'kube-apiserver');
 }
 
-const [named, asset, onPath] = ['named', 'assets', 'path'].map(serverIn) as [
-  string,
-  string,
-  string,
-];
-const PATH = join(top, 'path');
-const KUBEBUILDER_ASSETS = join(top, 'assets');
-const alone = { hasControllers: false };
+const [fromVariable, fromAssets, fromPath] = ['named', 'assets', 'path'].map(
+  createServerBinary,
+) as [string, string, string];
+const PATH = join(rootDir, 'path');
+const KUBEBUILDER_ASSETS = join(rootDir, 'assets');
+const withoutControllers = { hasControllers: false };
 
 it.each([
-  [{ TEST_ASSET_KUBE_APISERVER: named, KUBEBUILDER_ASSETS, PATH }, named],
-  [{ KUBEBUILDER_ASSETS, PATH }, asset],
-  [{ KUBEBUILDER_ASSETS: top, PATH }, onPath],
-])("searches envtest's locations first, then PATH", (environment, found) => {
-  expect(findPrograms(environment, alone).apiServer).toBe(found);
+  [{ TEST_ASSET_KUBE_APISERVER: fromVariable, KUBEBUILDER_ASSETS, PATH }, fromVariable],
+  [{ KUBEBUILDER_ASSETS, PATH }, fromAssets],
+  [{ KUBEBUILDER_ASSETS: rootDir, PATH }, fromPath],
+])("searches envtest's locations first, then PATH", (environment, expected) => {
+  expect(findPrograms(environment, withoutControllers).apiServer).toBe(expected);
 });
 
 it('reports which binary is missing, and how to install it', () => {
@@ -40,18 +38,18 @@ it('reports which binary is missing, and how to install it', () => {
       remedies: [expect.stringContaining('kubernetes-server')],
     }),
   );
-  expect(() => findPrograms({ TEST_ASSET_KUBE_APISERVER: '/none', PATH }, alone)).toThrow(
-    'TEST_ASSET_KUBE_APISERVER is set to /none, which is not an executable file',
-  );
+  expect(() =>
+    findPrograms({ TEST_ASSET_KUBE_APISERVER: '/none', PATH }, withoutControllers),
+  ).toThrow('TEST_ASSET_KUBE_APISERVER is set to /none, which is not an executable file');
 });
 
 it('reads and removes flags written with and without an equals sign', () => {
-  const words = ['--port=1', '--dir', '/a=b', '--port', '2', '--ports=3', '--quiet'];
+  const args = ['--port=1', '--dir', '/a=b', '--port', '2', '--ports=3', '--quiet'];
 
-  expect(['port', 'dir', 'none'].map((name) => valueOf(words, name))).toEqual([
+  expect(['port', 'dir', 'none'].map((name) => valueOf(args, name))).toEqual([
     '2',
     '/a=b',
     undefined,
   ]);
-  expect(without(words, ['port', 'dir'])).toEqual(['--ports=3', '--quiet']);
+  expect(without(args, ['port', 'dir'])).toEqual(['--ports=3', '--quiet']);
 });

@@ -8,40 +8,43 @@ import { recipeOf } from '../src/envtest/recipe.js';
 let port = 4_000;
 
 /** Returns the spec key for a start that has its own port, directory and key files. */
-function keyOf(more: readonly string[], { tokens = '', variables = {} } = {}): string | undefined {
+function getSpecKey(
+  extraArgs: readonly string[],
+  { tokens = '', variables = {} } = {},
+): string | undefined {
   const cwd = mkdtempSync(join(tmpdir(), 'corral-recipe-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   port += 1;
   writeFileSync(join(cwd, 'key'), String(port));
   writeFileSync(join(cwd, 'tokens'), tokens);
-  const words = [
+  const args = [
     `--cert-dir=${cwd}`,
     `--secure-port=${port}`,
     `--etcd-servers=http://127.0.0.1:1${port}`,
     `--service-account-issuer=https://127.0.0.1:${port}/`,
     `--service-account-key-file=${cwd}/key`,
     `--client-ca-file=${cwd}/key`,
-    ...more,
+    ...extraArgs,
   ];
-  return recipeOf({ secret: '', program: 'kube-apiserver', words, cwd, variables })?.key;
+  return recipeOf({ secret: '', program: 'kube-apiserver', words: args, cwd, variables })?.key;
 }
 
 it('ignores ports, directories, key files, and the order and syntax of flags', () => {
-  const key = keyOf(['--v=2', '--allow-privileged', '--insecure-port=0']);
+  const key = getSpecKey(['--v=2', '--allow-privileged', '--insecure-port=0']);
 
   expect(key).toBeDefined();
-  expect(keyOf(['--insecure-port', '0', '--allow-privileged', '-v', '2'])).toBe(key);
+  expect(getSpecKey(['--insecure-port', '0', '--allow-privileged', '-v', '2'])).toBe(key);
 });
 
 it('distinguishes other flags, issuers and Kubernetes environment variables', () => {
   const keys = [
-    keyOf([]),
-    keyOf(['--feature-gates=A=true']),
-    keyOf(['--feature-gates=A=false']),
-    keyOf(['--runtime-config=api/all=true']),
-    keyOf(['--service-account-issuer=https://a.test']),
-    keyOf(['--service-account-issuer=https://b.test']),
-    keyOf([], { variables: { KUBE_FEATURE_A: 'true' } }),
+    getSpecKey([]),
+    getSpecKey(['--feature-gates=A=true']),
+    getSpecKey(['--feature-gates=A=false']),
+    getSpecKey(['--runtime-config=api/all=true']),
+    getSpecKey(['--service-account-issuer=https://a.test']),
+    getSpecKey(['--service-account-issuer=https://b.test']),
+    getSpecKey([], { variables: { KUBE_FEATURE_A: 'true' } }),
   ];
 
   expect(new Set(keys).size).toBe(keys.length);
@@ -49,11 +52,11 @@ it('distinguishes other flags, issuers and Kubernetes environment variables', ()
 });
 
 it('compares input files by content', () => {
-  const [a, again, b] = ['a', 'a', 'b'].map((tokens) =>
-    keyOf(['--token-auth-file=tokens'], { tokens }),
+  const [a, sameAsA, b] = ['a', 'a', 'b'].map((tokens) =>
+    getSpecKey(['--token-auth-file=tokens'], { tokens }),
   );
 
-  expect(again).toBe(a);
+  expect(sameAsA).toBe(a);
   expect(b).not.toBe(a);
 });
 
@@ -67,12 +70,12 @@ it.each([
   '--insecure-port=8080',
   '--token-auth-file=missing',
   'stray',
-])('requires a new server for %s', (word) => {
-  expect(keyOf([word])).toBeUndefined();
+])('requires a new server for %s', (arg) => {
+  expect(getSpecKey([arg])).toBeUndefined();
 });
 
 it('requires a new server instead of comparing a file above 16 MiB', () => {
   const tokens = 'a'.repeat(16 * 2 ** 20 + 1);
 
-  expect(keyOf(['--token-auth-file=tokens'], { tokens })?.length).toBeUndefined();
+  expect(getSpecKey(['--token-auth-file=tokens'], { tokens })?.length).toBeUndefined();
 });

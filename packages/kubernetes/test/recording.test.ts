@@ -4,9 +4,9 @@ import { expect, it } from 'vitest';
 import { crdKeys, ownPrefix } from '../src/changes/stored.js';
 import { Recording } from '../src/changes/recording.js';
 
-const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
+const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
 
-function recorded(key: string, object: object, times = 1): Recording['changes'] {
+function recordPuts(key: string, object: object, times = 1): Recording['changes'] {
   const recording = new Recording();
   recording.include(ownPrefix, { skipsFirstCrds: false });
   const kv = { key: ownPrefix + key, value: JSON.stringify(object), version: 1 };
@@ -15,19 +15,21 @@ function recorded(key: string, object: object, times = 1): Recording['changes'] 
 }
 
 it('omits the body of a CRD', () => {
-  const crd = { ...map, kind: 'CustomResourceDefinition' };
+  const crd = { ...configMap, kind: 'CustomResourceDefinition' };
 
-  expect(recorded(`${crdKeys}a`, { ...crd, spec: {} })).toEqual([
+  expect(recordPuts(`${crdKeys}a`, { ...crd, spec: {} })).toEqual([
     { at: 7, type: 'created', object: crd },
   ]);
 });
 
 it('skips values that are not API objects', () => {
-  expect(recorded('other', { a: 1 })).toEqual([]);
+  expect(recordPuts('other', { a: 1 })).toEqual([]);
 });
 
 it('discards the recording above the limit on changes or bytes', () => {
-  expect(recorded('configmaps/a', map, 20_000)).toHaveLength(20_000);
-  expect(recorded('configmaps/a', map, 20_001)).toBeUndefined();
-  expect(recorded('configmaps/a', { ...map, data: 'x'.repeat(2 ** 20) }, 64)).toBeUndefined();
+  expect(recordPuts('configmaps/a', configMap, 20_000)).toHaveLength(20_000);
+  expect(recordPuts('configmaps/a', configMap, 20_001)).toBeUndefined();
+  expect(
+    recordPuts('configmaps/a', { ...configMap, data: 'x'.repeat(2 ** 20) }, 64),
+  ).toBeUndefined();
 });

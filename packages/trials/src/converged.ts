@@ -14,20 +14,20 @@ export async function compareStores(
   api: Pick<StoreApi, 'content'>,
 ): Promise<ClusterError | 'different' | undefined> {
   // Skip learners, which do not serve a read of all keys.
-  const central = nodes.filter(({ role, raft }) => role === 'central' && raft?.learner !== true);
-  if (leader === null || central.some(({ raft }) => raft === null)) return 'different';
-  const stores = await Promise.all(
-    central.map(async ({ name, clientUrls: [url = ''] }) => {
+  const voters = nodes.filter(({ role, raft }) => role === 'central' && raft?.learner !== true);
+  if (leader === null || voters.some(({ raft }) => raft === null)) return 'different';
+  const contents = await Promise.all(
+    voters.map(async ({ name, clientUrls: [url = ''] }) => {
       const content = await api.content(url);
       return content && { name, ...content };
     }),
   );
-  const known = stores.filter((store) => store !== undefined);
-  if (known.length < stores.length) return 'different';
-  if (new Set(known.map(({ hash }) => hash)).size === 1) return undefined;
-  const [index = 0, ...others] = new Set(known.map((store) => store.index));
-  if (others.length > 0) return 'different';
-  const hashes = known.map(({ name, hash }) => `${name} ${hash.slice(0, 8)}`).join(', ');
+  const received = contents.filter((content) => content !== undefined);
+  if (received.length < contents.length) return 'different';
+  if (new Set(received.map(({ hash }) => hash)).size === 1) return undefined;
+  const [index = 0, ...otherIndexes] = new Set(received.map((content) => content.index));
+  if (otherIndexes.length > 0) return 'different';
+  const hashes = received.map(({ name, hash }) => `${name} ${hash.slice(0, 8)}`).join(', ');
   return new ClusterError(
     'E_DIVERGED',
     `members have different data at the same index ${index}: ${hashes}`,

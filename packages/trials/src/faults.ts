@@ -43,7 +43,7 @@ export type FaultKind = FaultSpec['kind'];
 export type NodeFaultKind = Extract<Fault, { readonly node: string }>['kind'];
 export type LinkFault = Extract<Fault, { readonly links: unknown }>;
 export type LinkFaultKind = LinkFault['kind'];
-type WholeFaultKind = Exclude<Fault['kind'], NodeFaultKind | LinkFaultKind>;
+type ClusterFaultKind = Exclude<Fault['kind'], NodeFaultKind | LinkFaultKind>;
 
 /** An active fault, as `corral fault ls -o json` prints it. */
 export type FaultRecord = {
@@ -54,7 +54,7 @@ export type FaultRecord = {
   readonly until: string | null;
 };
 
-type Description = {
+type FaultDescription = {
   /** The description in `corral fault --help`. */
   readonly help: string;
   /** The past participle for messages, as in "n2 was killed". */
@@ -64,7 +64,7 @@ type Description = {
 };
 
 /** Faults that require a running node. Each is a method of the node's handle. */
-export const nodeFaults: Readonly<Record<NodeFaultKind, Description>> = {
+export const nodeFaults: Readonly<Record<NodeFaultKind, FaultDescription>> = {
   kill: {
     help: 'send SIGKILL to all processes of a node; it stays down until healed',
     past: 'killed',
@@ -74,14 +74,14 @@ export const nodeFaults: Readonly<Record<NodeFaultKind, Description>> = {
   stop: { help: 'shut a node down gracefully', past: 'stopped' },
 };
 
-type LinkDescription = Description & {
+type LinkFaultDescription = FaultDescription & {
   /**
    * Whether the fault blocks all traffic. Injecting it verifies that, and it can isolate a node
    * from the others.
    */
   readonly blocks?: true;
   /** The parameters that set the fault's severity. */
-  readonly measures: readonly MeasureName[];
+  readonly measures: readonly FaultParameterName[];
   /**
    * Why process nodes do not support the fault. Corral reports this instead of faking the fault.
    * Container nodes support all link faults.
@@ -89,7 +89,7 @@ type LinkDescription = Description & {
   readonly notOnProcesses?: string;
 };
 
-export const linkFaults: Readonly<Record<LinkFaultKind, LinkDescription>> = {
+export const linkFaults: Readonly<Record<LinkFaultKind, LinkFaultDescription>> = {
   cut: {
     help: 'cut all links between two groups of nodes, such as n1,n2 / n3',
     past: 'cut',
@@ -125,9 +125,9 @@ export const linkFaults: Readonly<Record<LinkFaultKind, LinkDescription>> = {
   },
 };
 
-type MeasureName = 'delayMs' | 'jitterMs' | 'bytesPerSecond' | 'lossRatio';
+type FaultParameterName = 'delayMs' | 'jitterMs' | 'bytesPerSecond' | 'lossRatio';
 
-type Measure = {
+type FaultParameter = {
   /** The command-line flag, without dashes. */
   readonly flag: 'delay' | 'jitter' | 'rate' | 'loss';
   /** The format of the flag's value, such as 80ms, 1mbit or 30%. */
@@ -140,7 +140,7 @@ type Measure = {
 };
 
 /** The fields that set a fault's severity. Their values are non-negative numbers. */
-export const measures: Readonly<Record<MeasureName, Measure>> = {
+export const measures: Readonly<Record<FaultParameterName, FaultParameter>> = {
   delayMs: { flag: 'delay', value: 'duration', help: 'latency to add' },
   jitterMs: {
     flag: 'jitter',
@@ -185,31 +185,31 @@ export const wholeFaults = {
     story: 'the members were prevented from electing a leader',
     healed: 'the members can elect a leader again',
   },
-} as const satisfies Record<WholeFaultKind, unknown>;
+} as const satisfies Record<ClusterFaultKind, unknown>;
 
-type WholeFault = Readonly<Record<'where' | 'mark' | 'title' | 'story' | 'healed', string>>;
+type ClusterFaultTexts = Readonly<Record<'where' | 'mark' | 'title' | 'story' | 'healed', string>>;
 
 /** Also handles kinds that only the daemon of a newer version knows. */
-export function wholeFaultOf(kind: string): WholeFault {
-  const known: Readonly<Record<string, WholeFault>> = wholeFaults;
+export function wholeFaultOf(kind: string): ClusterFaultTexts {
+  const textsByKind: Readonly<Record<string, ClusterFaultTexts>> = wholeFaults;
   const [where, story, healed] = [kind, `${kind} began`, `${kind} is over`];
-  return known[kind] ?? { where, mark: kind, title: kind, story, healed };
+  return textsByKind[kind] ?? { where, mark: kind, title: kind, story, healed };
 }
 
 /** The kinds, in the order of the tables above. */
 export const nodeFaultKinds = Object.keys(nodeFaults) as readonly NodeFaultKind[];
 export const linkFaultKinds = Object.keys(linkFaults) as readonly LinkFaultKind[];
-export const wholeFaultKinds = Object.keys(wholeFaults) as readonly WholeFaultKind[];
+export const wholeFaultKinds = Object.keys(wholeFaults) as readonly ClusterFaultKind[];
 
 /** The link fault kinds that block all traffic. */
 export const blockingKinds = linkFaultKinds.filter((kind) => linkFaults[kind].blocks === true);
 
 export function isNodeKind(kind: unknown): kind is NodeFaultKind {
-  return nodeFaultKinds.some((one) => one === kind);
+  return nodeFaultKinds.some((candidate) => candidate === kind);
 }
 
 export function isLinkKind(kind: unknown): kind is LinkFaultKind {
-  return linkFaultKinds.some((one) => one === kind);
+  return linkFaultKinds.some((candidate) => candidate === kind);
 }
 
 /** Returns why nodes of this runtime do not support the fault, or undefined if they do. */
@@ -224,16 +224,16 @@ export function whyNot(spec: FaultSpec, runtime: 'process' | 'docker'): string |
 export function nodesOf(spec: Fault): readonly string[] {
   if ('node' in spec) return [spec.node];
   if (!('links' in spec)) return [];
-  const ends = new Set(spec.links.flatMap(({ from, to }) => [from, to]));
-  return [...ends].filter((name) => name !== client);
+  const endpoints = new Set(spec.links.flatMap(({ from, to }) => [from, to]));
+  return [...endpoints].filter((name) => name !== client);
 }
 
 /** Returns the severity parameters that are set on the fault. */
-export function measuresOf(spec: LinkFault): readonly (readonly [MeasureName, number])[] {
+export function measuresOf(spec: LinkFault): readonly (readonly [FaultParameterName, number])[] {
   const fields: Readonly<Record<string, unknown>> = spec;
   return linkFaults[spec.kind].measures.flatMap((name) => {
-    const amount = fields[name];
-    return typeof amount === 'number' ? [[name, amount] as const] : [];
+    const value = fields[name];
+    return typeof value === 'number' ? [[name, value] as const] : [];
   });
 }
 
@@ -262,7 +262,7 @@ export function linksBetween(
 
 /** Returns all links within a group of nodes, in both directions. */
 export function linksAmong(names: readonly string[]): readonly LinkName[] {
-  return names.flatMap((one, i) => linksBetween([one], names.slice(i + 1)));
+  return names.flatMap((name, i) => linksBetween([name], names.slice(i + 1)));
 }
 
 /**

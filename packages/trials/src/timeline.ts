@@ -5,22 +5,22 @@ import { sidesOf, wholeFaultOf } from './faults.js';
 import type { Fault } from './faults.js';
 
 export class Timeline {
-  readonly #notes: TimelineEvent[] = [];
-  #learned: readonly TimelineEvent[] = [];
+  readonly #localEvents: TimelineEvent[] = [];
+  #daemonEvents: readonly TimelineEvent[] = [];
 
   /** All events, sorted by start time. Times are in milliseconds of the system clock's `now`. */
   get marks(): readonly TimelineEvent[] {
-    return [...this.#learned, ...this.#notes].sort((a, b) => a.at - b.at);
+    return [...this.#daemonEvents, ...this.#localEvents].sort((a, b) => a.at - b.at);
   }
 
   /** Adds an instantaneous event that the cluster's daemon does not know about. */
-  note(at: number, text: string, kind: TimelineEvent['kind'] = 'note'): void {
-    this.#notes.push({ at, kind, text });
+  note(timestamp: number, text: string, kind: TimelineEvent['kind'] = 'note'): void {
+    this.#localEvents.push({ at: timestamp, kind, text });
   }
 
   /** Replaces the events from the daemon with its current list. */
-  learn(marks: readonly TimelineEvent[]): void {
-    this.#learned = marks;
+  learn(events: readonly TimelineEvent[]): void {
+    this.#daemonEvents = events;
   }
 }
 

@@ -16,35 +16,35 @@ export type WaitOptions = {
 };
 
 export class Waits<View extends ClusterView> {
-  readonly #look: () => Promise<View>;
+  readonly #fetchStatus: () => Promise<View>;
   readonly #api: () => ApiName;
-  readonly #couldBeQuicker: () => boolean;
+  readonly #canShortenLimits: () => boolean;
 
   /**
    * `api` returns the API that the cluster's store is configured for. `canShortenLimits` says
    * whether a timeout error may suggest shorter limits (see store/failover-advice.ts).
    */
   constructor(
-    look: () => Promise<View>,
+    fetchStatus: () => Promise<View>,
     api: () => ApiName = () => 'v2',
-    couldBeQuicker: () => boolean = () => false,
+    canShortenLimits: () => boolean = () => false,
   ) {
-    this.#look = sharedLook(look);
+    this.#fetchStatus = coalesce(fetchStatus);
     this.#api = api;
-    this.#couldBeQuicker = couldBeQuicker;
+    this.#canShortenLimits = canShortenLimits;
   }
 
   /** Waits for a leader that can reach a quorum, other than the node in `not`. */
   leader(
     options: WaitOptions & { readonly not?: string | { readonly name: string } } = {},
   ): Promise<View['nodes'][number]> {
-    const not = typeof options.not === 'object' ? options.not.name : options.not;
-    const what = not === undefined ? 'a leader' : `a leader other than ${not}`;
+    const excluded = typeof options.not === 'object' ? options.not.name : options.not;
+    const description = excluded === undefined ? 'a leader' : `a leader other than ${excluded}`;
     return this.until(
-      what,
+      description,
       ({ nodes, leader }) => {
-        const found = nodes.find(({ name }) => name === leader && name !== not);
-        return found === undefined || isDeposed(found, nodes) ? undefined : found;
+        const candidate = nodes.find(({ name }) => name === leader && name !== excluded);
+        return candidate === undefined || isDeposed(candidate, nodes) ? undefined : candidate;
       },
       options,
     );
@@ -52,9 +52,9 @@ export class Waits<View extends ClusterView> {
 
   /** Waits until all nodes are running, no fault or alarm is active, and every central node follows the leader. */
   healthy(options: WaitOptions = {}): Promise<View> {
-    const look = (status: View): View | undefined =>
+    const check = (status: View): View | undefined =>
       status.state === 'healthy' ? status : undefined;
-    return this.until('a healthy cluster', look, options);
+    return this.until('a healthy cluster', check, options);
   }
 
   /**
@@ -67,13 +67,13 @@ export class Waits<View extends ClusterView> {
   ): Promise<View> {
     const api = storeApis[options.api ?? this.#api()];
     let difference: ClusterError | undefined;
-    const what = 'all members to converge';
+    const description = 'all members to converge';
     return this.until(
-      what,
+      description,
       async (status) => {
-        const compared = await compareStores(status, api);
-        difference = typeof compared === 'string' ? undefined : compared;
-        return compared === undefined ? status : undefined;
+        const comparison = await compareStores(status, api);
+        difference = typeof comparison === 'string' ? undefined : comparison;
+        return comparison === undefined ? status : undefined;
       },
       options,
     ).catch((error: unknown) => {
@@ -86,21 +86,21 @@ export class Waits<View extends ClusterView> {
    * `ClusterError` E_TIMEOUT.
    */
   async until<T>(
-    what: string,
-    look: (status: View) => T | undefined | Promise<T | undefined>,
+    description: string,
+    check: (status: View) => T | undefined | Promise<T | undefined>,
     { within = 15_000, signal }: WaitOptions = {},
   ): Promise<T> {
     const timeoutMs = toMilliseconds(within);
-    let last: View | undefined;
+    let lastStatus: View | undefined;
     try {
       return await poll(
         async () => {
-          last = await this.#look();
-          return look(last);
+          lastStatus = await this.#fetchStatus();
+          return check(lastStatus);
         },
         {
           clock: systemClock,
-          what,
+          what: description,
           timeoutMs,
           intervalMaxMs: 50,
           ...(signal === undefined ? {} : { signal }),
@@ -108,9 +108,9 @@ export class Waits<View extends ClusterView> {
       );
     } catch (error) {
       if (!(error instanceof PollTimeoutError)) throw error;
-      const state = last === undefined ? 'no response' : describe(last);
-      const message = `waited ${timeoutMs} ms for ${what}; current state: ${state}`;
-      const advice = quickerWay(timeoutMs, this.#couldBeQuicker());
+      const state = lastStatus === undefined ? 'no response' : describeCluster(lastStatus);
+      const message = `waited ${timeoutMs} ms for ${description}; current state: ${state}`;
+      const advice = quickerWay(timeoutMs, this.#canShortenLimits());
       throw new ClusterError('E_TIMEOUT', `${message}${advice}`, { cause: error });
     }
   }
@@ -119,41 +119,44 @@ export class Waits<View extends ClusterView> {
 /** Whether a leader has lost its quorum. Such a node still reports itself as the leader until it notices. */
 function isDeposed({ name, raft, faults }: NodeView, nodes: readonly NodeView[]): boolean {
   const voters = nodes.filter((node) => node.role === 'central' && node.raft?.learner !== true);
-  const lost = voters.filter(
+  const unreachable = voters.filter(
     (other) =>
       (other.raft?.term ?? 0) > (raft?.term ?? 0) ||
       blockingKinds.some((kind) =>
-        [`${kind}:${name}>${other.name}`, `${kind}:${other.name}>${name}`].some((word) =>
-          faults.includes(word),
+        [`${kind}:${name}>${other.name}`, `${kind}:${other.name}>${name}`].some((faultName) =>
+          faults.includes(faultName),
         ),
       ),
   );
-  return faults.includes('no-leader') || lost.length >= voters.length / 2;
+  return faults.includes('no-leader') || unreachable.length >= voters.length / 2;
 }
 
 /** Returns a summary such as "degraded, n1 leader term 3 applied 41, n2 killed, n3 follower ... (cut:n1>n3)". */
-function describe({ state, nodes, alarms = [] }: ClusterView): string {
-  const each = nodes.map(({ name, state: life, raft, slowToAnswer, faults }) => {
-    const role = raft === null ? life : `${raft.role} term ${raft.term} applied ${raft.applied}`;
+function describeCluster({ state, nodes, alarms = [] }: ClusterView): string {
+  const nodeSummaries = nodes.map(({ name, state: nodeState, raft, slowToAnswer, faults }) => {
+    const role =
+      raft === null ? nodeState : `${raft.role} term ${raft.term} applied ${raft.applied}`;
     const slow = slowToAnswer === true ? ', slow to respond' : '';
     return `${name} ${role}${slow}${faults.length === 0 ? '' : ` (${faults.join(' ')})`}`;
   });
-  return [state, ...new Set(alarms.map(({ alarm }) => `alarm ${alarm}`)), ...each].join(', ');
+  return [state, ...new Set(alarms.map(({ alarm }) => `alarm ${alarm}`)), ...nodeSummaries].join(
+    ', ',
+  );
 }
 
 /**
  * Wraps `fetch` so that each caller gets the result of a fetch that started after its call. Callers
  * that arrive while a fetch is in flight share the next one.
  */
-function sharedLook<T>(look: () => Promise<T>): () => Promise<T> {
-  let underWay: Promise<unknown> = Promise.resolve();
+function coalesce<T>(fetch: () => Promise<T>): () => Promise<T> {
+  let inFlight: Promise<unknown> = Promise.resolve();
   let next: Promise<T> | undefined;
   return () => {
-    next ??= underWay.then(() => {
+    next ??= inFlight.then(() => {
       next = undefined;
-      const now = look();
-      underWay = now.catch(() => undefined);
-      return now;
+      const current = fetch();
+      inFlight = current.catch(() => undefined);
+      return current;
     });
     return next;
   };

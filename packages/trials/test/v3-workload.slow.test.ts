@@ -21,92 +21,101 @@ import { Workload } from '../src/workload/workload.js';
 import { FakeGateway } from './support/fake-gateway.js';
 import { patienceMs } from './support/lying.js';
 
-function workOn(url: string, name: (typeof workloadNames)[number]): Workload {
+function createWorkload(url: string, name: (typeof workloadNames)[number]): Workload {
   const stores = (): Promise<{ name: string; url: string }[]> =>
     Promise.resolve([{ name: 'n1', url }]);
   return new Workload({ ...workloads[name], clients: 3, seed: 1 }, { stores, api: 'v3' });
 }
 
 /** Starts a workload on a fake store that has `misbehavior` from the start. */
-async function begin(name: (typeof workloadNames)[number], lie: Partial<FakeGateway> = {}) {
-  const store = Object.assign(await FakeGateway.start(), lie);
-  const load = workOn(store.url, name);
-  await load.start();
-  return { store, load };
+async function startWorkload(
+  name: (typeof workloadNames)[number],
+  misbehavior: Partial<FakeGateway> = {},
+) {
+  const store = Object.assign(await FakeGateway.start(), misbehavior);
+  const workload = createWorkload(store.url, name);
+  await workload.start();
+  return { store, load: workload };
 }
 
-async function violationOfLocks(load: Workload): Promise<void> {
-  const isWrong = (): true | undefined =>
-    judge(load.history).locks?.kind === 'violation' || undefined;
-  await poll(isWrong, { clock: systemClock, what: 'a violation', timeoutMs: 30_000 });
+async function waitForLockViolation(workload: Workload): Promise<void> {
+  const hasViolation = (): true | undefined =>
+    judge(workload.history).locks?.kind === 'violation' || undefined;
+  await poll(hasViolation, { clock: systemClock, what: 'a violation', timeoutMs: 30_000 });
 }
 
 describe('v3 workloads', () => {
   it.each(workloadNames)('passes the %s workload on a correct store', async (name) => {
-    const { load } = await begin(name);
-    await load.progress(name === 'lock' ? 20 : 100, patienceMs);
+    const { load: workload } = await startWorkload(name);
+    await workload.progress(name === 'lock' ? 20 : 100, patienceMs);
 
-    expect(judge(await load.stop())).toMatchObject({ verdict: 'passed', notTaken: 0, unknown: 0 });
+    expect(judge(await workload.stop())).toMatchObject({
+      verdict: 'passed',
+      notTaken: 0,
+      unknown: 0,
+    });
   });
 
   it('detects an acknowledged write that was lost', async () => {
-    const { store, load } = await begin('set');
+    const { store, load: workload } = await startWorkload('set');
     store.mood = 'forgetful';
-    await load.progress(3, patienceMs);
+    await workload.progress(3, patienceMs);
     store.mood = 'well';
-    await load.progress(3, patienceMs);
+    await workload.progress(3, patienceMs);
 
-    const { verdict, lost } = judge(await load.stop());
+    const { verdict, lost } = judge(await workload.stop());
 
     expect(verdict).toBe('violation');
     expect(lost.length).toBeGreaterThan(0);
   });
 
   it('detects a write that the lock failed to guard', async () => {
-    const { store, load } = await begin('lock');
+    const { store, load: workload } = await startWorkload('lock');
     store.isUnfenced = true;
-    await violationOfLocks(load);
+    await waitForLockViolation(workload);
 
-    expect(reasonOf(judge(await load.stop()))).toMatch(
+    expect(reasonOf(judge(await workload.stop()))).toMatch(
       /locks\/\d: client \d+ wrote at revision \d+, but (its lock key was already deleted|client \d+ had held the lock)/,
     );
   });
 
   it('detects a lease that expired early', async () => {
-    const { load } = await begin('lock', { isHasty: true });
-    await violationOfLocks(load);
+    const { load: workload } = await startWorkload('lock', { isHasty: true });
+    await waitForLockViolation(workload);
 
-    expect(reasonOf(judge(await load.stop()))).toMatch(/lost its lease \d+ ms after a renewal/);
+    expect(reasonOf(judge(await workload.stop()))).toMatch(/lost its lease \d+ ms after a renewal/);
   });
 
   it('detects a change that a watcher missed', async () => {
-    const { store, load } = await begin('watch', { isDeaf: true });
-    await load.progress(20, patienceMs);
+    const { store, load: workload } = await startWorkload('watch', { isDeaf: true });
+    await workload.progress(20, patienceMs);
     store.isDeaf = false;
 
-    expect(reasonOf(judge(await load.stop()))).toMatch(/^watcher 1 missed .* \(index \d+\)$/);
+    expect(reasonOf(judge(await workload.stop()))).toMatch(/^watcher 1 missed .* \(index \d+\)$/);
   });
 
   it.each(['lock', 'watch'] as const)('rejects the %s workload with the v2 API', (name) => {
-    const world = { stores: () => Promise.resolve([]) };
+    const environment = { stores: () => Promise.resolve([]) };
 
-    expect(() => new Workload({ ...workloads[name], api: 'v2' }, world)).toThrow(/need the v3 API/);
+    expect(() => new Workload({ ...workloads[name], api: 'v2' }, environment)).toThrow(
+      /need the v3 API/,
+    );
   });
 
   it.each(['mute-before', 'mute-after', 'leaderless'] as const)(
     'records a write that may have been applied as unknown (%s)',
-    async (mood) => {
-      const { store, load } = await begin('register');
-      store.mood = mood;
-      await poll(() => Promise.resolve(load.counts.unknown > 2 || undefined), {
+    async (mode) => {
+      const { store, load: workload } = await startWorkload('register');
+      store.mood = mode;
+      await poll(() => Promise.resolve(workload.counts.unknown > 2 || undefined), {
         clock: systemClock,
         what: 'writes without a response',
         timeoutMs: 10_000,
       });
       store.mood = 'well';
-      await load.progress(20, patienceMs);
+      await workload.progress(20, patienceMs);
 
-      expect(judge(await load.stop())).toMatchObject({ verdict: 'passed', lost: [] });
+      expect(judge(await workload.stop())).toMatchObject({ verdict: 'passed', lost: [] });
     },
   );
 });
@@ -140,63 +149,69 @@ it.each([
   expect(outcome).toEqual({ kind });
 });
 
-const program = '/usr/bin/etcd';
-if (!existsSync(program))
-  reportNotTested(`no ${program} installed: v3 workloads are tested only against a fake store`);
+const etcdPath = '/usr/bin/etcd';
+if (!existsSync(etcdPath))
+  reportNotTested(`no ${etcdPath} installed: v3 workloads are tested only against a fake store`);
 
 /** Starts a single member that is stopped when the test finishes. */
 async function startEtcd(): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-trials-'));
+  const dir = mkdtempSync(join(tmpdir(), 'corral-trials-'));
   const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
-  const words = { 'listen-client-urls': client, 'advertise-client-urls': client };
-  const peers = { 'listen-peer-urls': peer, 'initial-advertise-peer-urls': peer };
-  const all = { name: 'm', 'data-dir': folder, ...words, ...peers, 'initial-cluster': `m=${peer}` };
+  const clientFlags = { 'listen-client-urls': client, 'advertise-client-urls': client };
+  const peerFlags = { 'listen-peer-urls': peer, 'initial-advertise-peer-urls': peer };
+  const flags = {
+    name: 'm',
+    'data-dir': dir,
+    ...clientFlags,
+    ...peerFlags,
+    'initial-cluster': `m=${peer}`,
+  };
   const server = spawn(
-    program,
-    Object.entries(all).map(([flag, value]) => `--${flag}=${value}`),
+    etcdPath,
+    Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
     { stdio: 'ignore' },
   );
   onTestFinished(async () => {
     server.kill('SIGKILL');
     await once(server, 'exit');
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   });
   const url = client ?? '';
-  const serves = async (): Promise<true | undefined> =>
+  const isServing = async (): Promise<true | undefined> =>
     (await storeApis.v3.content(url)) === undefined ? undefined : true;
-  await poll(serves, { clock: systemClock, what: 'etcd to start', timeoutMs: 30_000 });
+  await poll(isServing, { clock: systemClock, what: 'etcd to start', timeoutMs: 30_000 });
   return url;
 }
 
-describe.skipIf(!existsSync(program))('with a real etcd', () => {
+describe.skipIf(!existsSync(etcdPath))('with a real etcd', () => {
   it('maps the response to each action to the right history outcome', async () => {
     const client = storeApis.v3.connect({ endpoints: [await startEtcd()] });
-    const told: string[] = [];
-    const act = async (action: Action): Promise<number> => {
+    const outcomes: string[] = [];
+    const perform = async (action: Action): Promise<number> => {
       const { outcome } = await client.perform('/a/b', action);
       const isOk = outcome.kind === 'ok';
       const node = isOk ? (outcome.node?.value ?? 'gone') : '';
-      told.push(outcome.kind === 'refused' ? outcome.reason : `${outcome.kind} ${node}`);
+      outcomes.push(outcome.kind === 'refused' ? outcome.reason : `${outcome.kind} ${node}`);
       return isOk ? (outcome.node?.modifiedIndex ?? 0) : 0;
     };
 
-    await act({ kind: 'get', quorum: true });
-    await act({ kind: 'update', value: '1' });
-    await act({ kind: 'compareAndSwap', value: '1', previous: { value: '0' } });
-    await act({ kind: 'create', value: '2' });
-    await act({ kind: 'create', value: '3' });
-    const modifiedIndex = await act({ kind: 'update', value: '4' });
-    await act({ kind: 'compareAndSwap', value: '5', previous: { modifiedIndex: 1 } });
-    await act({ kind: 'compareAndSwap', value: '6', previous: { modifiedIndex, value: '4' } });
-    await act({ kind: 'get', quorum: false });
-    await act({ kind: 'compareAndDelete', previous: { value: '4' } });
-    await act({ kind: 'compareAndDelete', previous: { value: '6' } });
-    await act({ kind: 'delete' });
-    await act({ kind: 'set', value: '7' });
-    await act({ kind: 'delete' });
+    await perform({ kind: 'get', quorum: true });
+    await perform({ kind: 'update', value: '1' });
+    await perform({ kind: 'compareAndSwap', value: '1', previous: { value: '0' } });
+    await perform({ kind: 'create', value: '2' });
+    await perform({ kind: 'create', value: '3' });
+    const modifiedIndex = await perform({ kind: 'update', value: '4' });
+    await perform({ kind: 'compareAndSwap', value: '5', previous: { modifiedIndex: 1 } });
+    await perform({ kind: 'compareAndSwap', value: '6', previous: { modifiedIndex, value: '4' } });
+    await perform({ kind: 'get', quorum: false });
+    await perform({ kind: 'compareAndDelete', previous: { value: '4' } });
+    await perform({ kind: 'compareAndDelete', previous: { value: '6' } });
+    await perform({ kind: 'delete' });
+    await perform({ kind: 'set', value: '7' });
+    await perform({ kind: 'delete' });
     client.close();
 
-    expect(told).toEqual([
+    expect(outcomes).toEqual([
       'not-found',
       'not-found',
       'not-found',
@@ -227,24 +242,28 @@ describe.skipIf(!existsSync(program))('with a real etcd', () => {
       endpoints: () => [url],
       prng: seededPrng(1),
     });
-    const isBehind = (): unknown => watchers.records[0]?.cleared;
-    await poll(isBehind, { clock: systemClock, what: 'the compaction', timeoutMs: 30_000 });
-    const last = await client.put('/a/b', '5');
-    await watchers.finish(last.revision, 30_000);
+    const hasSkipped = (): unknown => watchers.records[0]?.cleared;
+    await poll(hasSkipped, { clock: systemClock, what: 'the compaction', timeoutMs: 30_000 });
+    const lastPut = await client.put('/a/b', '5');
+    await watchers.finish(lastPut.revision, 30_000);
     const [record] = watchers.records;
 
     expect(record).toMatchObject({
       cleared: [{ after: 1, next: revision + 1, isKept: false }],
-      changes: [{ index: last.revision, key: '/a/b', value: '5' }],
+      changes: [{ index: lastPut.revision, key: '/a/b', value: '5' }],
     });
     expect(checkWatch(watchers.records)).toMatchObject({ kind: 'complete', changes: 1 });
   });
 
   it.each(workloadNames)('passes the %s workload', async (name) => {
-    const load = workOn(await startEtcd(), name);
-    await load.start();
-    await load.progress(50, patienceMs);
+    const workload = createWorkload(await startEtcd(), name);
+    await workload.start();
+    await workload.progress(50, patienceMs);
 
-    expect(judge(await load.stop())).toMatchObject({ verdict: 'passed', notTaken: 0, unknown: 0 });
+    expect(judge(await workload.stop())).toMatchObject({
+      verdict: 'passed',
+      notTaken: 0,
+      unknown: 0,
+    });
   });
 });

@@ -9,20 +9,32 @@ import type { WorkloadOptions } from '../src/workload/options.js';
 import { FakeStore } from './support/fake-store.js';
 import { patienceMs } from './support/lying.js';
 
-const everything = { set: 4, create: 2, update: 2, cas: 4, delete: 2, cad: 2, get: 3, localGet: 1 };
+const allOperationsMix = {
+  set: 4,
+  create: 2,
+  update: 2,
+  cas: 4,
+  delete: 2,
+  cad: 2,
+  get: 3,
+  localGet: 1,
+};
 
-async function begin(
+async function startWorkload(
   options: WorkloadOptions = {},
 ): Promise<{ readonly store: FakeStore; readonly load: Workload }> {
   const store = await FakeStore.start();
   const addresses = [{ name: 'n1', url: store.url }];
-  const load = new Workload({ seed: 7, ...options }, { stores: () => Promise.resolve(addresses) });
-  onTestFinished(() => load.halt());
-  await load.start();
-  return { store, load };
+  const workload = new Workload(
+    { seed: 7, ...options },
+    { stores: () => Promise.resolve(addresses) },
+  );
+  onTestFinished(() => workload.halt());
+  await workload.start();
+  return { store, load: workload };
 }
 
-function outcomes(operations: readonly Operation[]): ReadonlySet<string> {
+function collectOutcomes(operations: readonly Operation[]): ReadonlySet<string> {
   return new Set(
     operations.map(({ outcome }) => (outcome.kind === 'refused' ? outcome.reason : outcome.kind)),
   );
@@ -30,10 +42,10 @@ function outcomes(operations: readonly Operation[]): ReadonlySet<string> {
 
 describe('Workload', () => {
   it('runs every operation in the mix, and records a linearizable history', async () => {
-    const { store, load } = await begin({ clients: 5, mix: everything });
+    const { store, load: workload } = await startWorkload({ clients: 5, mix: allOperationsMix });
 
-    await load.progress(400, patienceMs);
-    const history = await load.stop();
+    await workload.progress(400, patienceMs);
+    const history = await workload.stop();
 
     const kinds = new Set(history.operations.map(({ action }) => action.kind));
     expect([...kinds].sort()).toEqual([
@@ -45,7 +57,7 @@ describe('Workload', () => {
       'set',
       'update',
     ]);
-    expect(outcomes(history.operations)).toEqual(
+    expect(collectOutcomes(history.operations)).toEqual(
       new Set(['ok', 'not-found', 'exists', 'compare-failed']),
     );
     expect(store.busiest).toBeLessThanOrEqual(5);
@@ -55,90 +67,98 @@ describe('Workload', () => {
 
   it('runs twelve clients without a listener leak warning', async () => {
     const warnings: string[] = [];
-    const note = ({ message }: Error): number => warnings.push(message);
-    process.on('warning', note);
-    onTestFinished(() => void process.off('warning', note));
+    const onWarning = ({ message }: Error): number => warnings.push(message);
+    process.on('warning', onWarning);
+    onTestFinished(() => void process.off('warning', onWarning));
 
-    const { load } = await begin({ clients: 12, rate: 24 });
-    await load.progress(12, patienceMs);
-    await load.halt();
+    const { load: workload } = await startWorkload({ clients: 12, rate: 24 });
+    await workload.progress(12, patienceMs);
+    await workload.halt();
 
     expect(warnings).toEqual([]);
   });
 
   it('sends the same requests for the same seed', async () => {
-    const asked = async (seed: number): Promise<readonly string[]> => {
-      const { load } = await begin({ clients: 1, mix: { set: 1, create: 1, get: 1 }, seed });
-      await load.progress(20, patienceMs);
-      const { operations } = await load.stop();
+    const recordRequests = async (seed: number): Promise<readonly string[]> => {
+      const { load: workload } = await startWorkload({
+        clients: 1,
+        mix: { set: 1, create: 1, get: 1 },
+        seed,
+      });
+      await workload.progress(20, patienceMs);
+      const { operations } = await workload.stop();
       return operations
         .slice(0, 20)
-        .map(({ key, action }) => `${action.kind} ${key.slice(load.directory.length)}`);
+        .map(({ key, action }) => `${action.kind} ${key.slice(workload.directory.length)}`);
     };
 
-    const first = await asked(3);
+    const first = await recordRequests(3);
 
-    expect(await asked(3)).toEqual(first);
-    expect(await asked(4)).not.toEqual(first);
+    expect(await recordRequests(3)).toEqual(first);
+    expect(await recordRequests(4)).not.toEqual(first);
   });
 
   it('writes each fresh key once, and reads all of them back across directories', async () => {
-    const { store, load } = await begin({ clients: 8, keys: 'fresh' });
+    const { store, load: workload } = await startWorkload({ clients: 8, keys: 'fresh' });
 
-    await load.progress(1_100, patienceMs);
-    const { operations } = await load.stop();
+    await workload.progress(1_100, patienceMs);
+    const { operations } = await workload.stop();
 
-    const written = operations.filter(({ action }) => action.kind === 'create');
-    const last = new Set(operations.slice(-written.length).map(({ key }) => key));
-    expect(new Set(written.map(({ key }) => key)).size).toBe(written.length);
-    expect(last).toEqual(new Set(store.keys.keys()));
+    const writes = operations.filter(({ action }) => action.kind === 'create');
+    const finalReadKeys = new Set(operations.slice(-writes.length).map(({ key }) => key));
+    expect(new Set(writes.map(({ key }) => key)).size).toBe(writes.length);
+    expect(finalReadKeys).toEqual(new Set(store.keys.keys()));
   });
 
   it.each(['mute-before', 'mute-after'] as const)(
     'records a write without a response as unknown, and switches clients (%s)',
-    async (mood) => {
-      const { store, load } = await begin({ clients: 2, mix: { set: 1 } });
+    async (mode) => {
+      const { store, load: workload } = await startWorkload({ clients: 2, mix: { set: 1 } });
 
-      store.mood = mood;
-      await expect.poll(() => load.counts.unknown).toBeGreaterThan(3);
+      store.mood = mode;
+      await expect.poll(() => workload.counts.unknown).toBeGreaterThan(3);
       store.mood = 'well';
-      await load.progress(20, patienceMs);
-      const history = await load.stop();
+      await workload.progress(20, patienceMs);
+      const history = await workload.stop();
 
-      const lost = history.operations.filter(({ outcome }) => outcome.kind === 'unknown');
-      const after = history.operations.filter(({ client, invokedAt }) =>
-        lost.some((one) => one.client === client && one.invokedAt < invokedAt),
+      const unknownWrites = history.operations.filter(({ outcome }) => outcome.kind === 'unknown');
+      const laterOperations = history.operations.filter(({ client, invokedAt }) =>
+        unknownWrites.some((write) => write.client === client && write.invokedAt < invokedAt),
       );
-      expect(new Set(lost.map(({ returnedAt }) => returnedAt))).toEqual(new Set([undefined]));
-      expect(after).toEqual([]);
+      expect(new Set(unknownWrites.map(({ returnedAt }) => returnedAt))).toEqual(
+        new Set([undefined]),
+      );
+      expect(laterOperations).toEqual([]);
       expect(checkHistory(history)).toMatchObject({ kind: 'linearizable' });
     },
   );
 
   it('records a write that the store rejected as not-taken', async () => {
-    const { store, load } = await begin({ mix: { set: 1 } });
+    const { store, load: workload } = await startWorkload({ mix: { set: 1 } });
 
     store.mood = 'leaderless';
-    await expect.poll(() => load.counts.notTaken).toBeGreaterThan(3);
+    await expect.poll(() => workload.counts.notTaken).toBeGreaterThan(3);
     store.mood = 'well';
-    await load.progress(5, patienceMs);
-    const { operations } = await load.stop();
+    await workload.progress(5, patienceMs);
+    const { operations } = await workload.stop();
 
     const writes = operations.filter(({ action }) => action.kind === 'set');
-    expect(outcomes(writes)).toEqual(new Set(['ok', 'not-taken']));
-    expect(load.failures.at(-1)).toMatch(/no leader/);
+    expect(collectOutcomes(writes)).toEqual(new Set(['ok', 'not-taken']));
+    expect(workload.failures.at(-1)).toMatch(/no leader/);
   });
 
   it('does not exceed its request rate', async () => {
-    const begunAt = systemClock.now();
-    const { load } = await begin({ clients: 4, rate: 200, mix: { set: 1 } });
+    const startedAt = systemClock.now();
+    const { load: workload } = await startWorkload({ clients: 4, rate: 200, mix: { set: 1 } });
 
-    await load.progress(100, patienceMs);
-    const { operations } = load.history;
+    await workload.progress(100, patienceMs);
+    const { operations } = workload.history;
 
     // Each of the four clients sends at most one request every 20 ms. A timer may fire slightly early.
-    const invoked = operations.map(({ invokedAt }) => invokedAt).sort((a, b) => a - b);
-    const tooEarly = invoked.filter((at, i) => at < begunAt + Math.floor(i / 4) * 20 - 2);
+    const invocationTimes = operations.map(({ invokedAt }) => invokedAt).sort((a, b) => a - b);
+    const tooEarly = invocationTimes.filter(
+      (time, i) => time < startedAt + Math.floor(i / 4) * 20 - 2,
+    );
     expect(tooEarly).toEqual([]);
   });
 });
@@ -157,31 +177,31 @@ describe('Workload errors', () => {
   });
 
   it('reports how many writes were acknowledged when progress() times out', async () => {
-    const { store, load } = await begin({ mix: { set: 1 } });
+    const { store, load: workload } = await startWorkload({ mix: { set: 1 } });
     store.mood = 'leaderless';
-    await expect.poll(() => load.counts.notTaken).toBeGreaterThan(3);
+    await expect.poll(() => workload.counts.notTaken).toBeGreaterThan(3);
 
-    await expect(load.progress(5, 100)).rejects.toThrow(
+    await expect(workload.progress(5, 100)).rejects.toThrow(
       /only 0 of 5 writes were acknowledged within 100 ms; last error: .*no leader/,
     );
   });
 
   it('fails stop() if the store is down, but keeps the history', async () => {
-    const { store, load } = await begin({ mix: { set: 1 } });
+    const { store, load: workload } = await startWorkload({ mix: { set: 1 } });
     store.close();
 
-    await expect(load.stop(200)).rejects.toMatchObject({
+    await expect(workload.stop(200)).rejects.toMatchObject({
       code: 'E_TIMEOUT',
       message: expect.stringMatching(
         /could not read back the workload's keys within 200 ms: .*ECONNREFUSED/,
       ) as string,
     });
-    expect(load.history.operations.length).toBeGreaterThan(0);
+    expect(workload.history.operations.length).toBeGreaterThan(0);
   });
 
   it('rejects a second start()', async () => {
-    const { load } = await begin();
+    const { load: workload } = await startWorkload();
 
-    await expect(load.start()).rejects.toThrow(/has already been started/);
+    await expect(workload.start()).rejects.toThrow(/has already been started/);
   });
 });

@@ -11,8 +11,8 @@ import { randomPrng, silentLogger, systemClock } from '@corral/kit';
 import { startEmbeddedStore } from '@corral/kv-raft';
 import { Witness } from '../dist/index.js';
 
-const puts = 5_000;
-const untimed = 1_000;
+const putCount = 5_000;
+const warmupCount = 1_000;
 
 const dataDir = mkdtempSync(join(tmpdir(), 'witness-bench-'));
 const store = await startEmbeddedStore({
@@ -24,34 +24,36 @@ const store = await startEmbeddedStore({
   enableV3: true,
   onFatal: console.error,
 });
-const witness = await Witness.open({ members: [store.clientUrl], clock: systemClock });
+const proxy = await Witness.open({ members: [store.clientUrl], clock: systemClock });
 // Use the same options as `corral try`.
-witness.begin({ clients: {} });
-const ways = [
-  { name: 'without', put: putTo(store.clientUrl), micros: [] },
-  { name: 'with the proxy', put: putTo(witness.urls[0]), micros: [] },
+proxy.begin({ clients: {} });
+const variants = [
+  { name: 'without', put: createPut(store.clientUrl), micros: [] },
+  { name: 'with the proxy', put: createPut(proxy.urls[0]), micros: [] },
 ];
 try {
-  for (let done = 0; done < untimed + puts; done += 1) {
-    for (const { put, micros } of ways) {
-      const begun = process.hrtime.bigint();
+  for (let i = 0; i < warmupCount + putCount; i += 1) {
+    for (const { put, micros } of variants) {
+      const startedAt = process.hrtime.bigint();
       await put();
-      if (done >= untimed) micros.push(Number(process.hrtime.bigint() - begun) / 1_000);
+      if (i >= warmupCount) micros.push(Number(process.hrtime.bigint() - startedAt) / 1_000);
     }
   }
-  for (const { name, micros } of ways) {
+  for (const { name, micros } of variants) {
     micros.sort((a, b) => a - b);
-    const [tenth, median] = [micros[puts / 10], micros[puts / 2]].map((one) => one.toFixed(0));
-    console.log(`${name}: median ${median} µs a put, quickest tenth ${tenth} µs`);
+    const [p10, median] = [micros[putCount / 10], micros[putCount / 2]].map((value) =>
+      value.toFixed(0),
+    );
+    console.log(`${name}: median ${median} µs a put, quickest tenth ${p10} µs`);
   }
 } finally {
-  await witness.close();
+  await proxy.close();
   await store.close();
   rmSync(dataDir, { recursive: true });
   process.exit();
 }
 
-function putTo(url) {
+function createPut(url) {
   const { path, request, response } = rpcs.put;
   const options = { 'grpc.use_local_subchannel_pool': 1 };
   const client = new Client(new URL(url).host, credentials.createInsecure(), options);
@@ -60,7 +62,7 @@ function putTo(url) {
   const put = { key: 'queue/1', value: 'x' };
   return () =>
     new Promise((resolve, reject) => {
-      const onAnswer = (error) => (error === null ? resolve() : reject(error));
-      client.makeUnaryRequest(path, encode, decode, put, onAnswer);
+      const onResponse = (error) => (error === null ? resolve() : reject(error));
+      client.makeUnaryRequest(path, encode, decode, put, onResponse);
     });
 }

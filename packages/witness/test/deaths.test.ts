@@ -9,12 +9,12 @@ it.each(['killed-before', 'killed-after'] as const)(
   'does not inject %s if the process has already exited',
   (kind) => {
     const { pid } = spawnSync('true');
-    const deaths = new Deaths({ of: () => ({ victims: [pid] }) } as unknown as Clients);
+    const killer = new Deaths({ of: () => ({ victims: [pid] }) } as unknown as Clients);
     const entry = new Entry({ at: 0, text: '', name: '', count: 1, sort: 'write', parts: [] });
 
-    const isDead = deaths.doom(kind, entry, {} as Connection) || deaths.taken(entry);
+    const wasKilled = killer.doom(kind, entry, {} as Connection) || killer.taken(entry);
 
-    expect([isDead, entry.failure]).toEqual([false, undefined]);
+    expect([wasKilled, entry.failure]).toEqual([false, undefined]);
     expect(entry.problem).toBe('the process that sent the request had already exited');
   },
 );

@@ -3,24 +3,24 @@ import { expect, it } from 'vitest';
 import { Disguise } from '../src/etcd/calls/disguise.js';
 
 const members = ['http://127.0.0.1:2379', 'http://10.0.0.2:2379', 'http://10.0.0.3:2379'];
-const urls = ['http://127.0.0.1:1', 'http://127.0.0.1:2', 'http://127.0.0.1:3'];
+const proxyUrls = ['http://127.0.0.1:1', 'http://127.0.0.1:2', 'http://127.0.0.1:3'];
 
 it('maps each member to its proxy URL, regardless of order', () => {
-  const disguise = new Disguise(members, urls);
+  const rewriter = new Disguise(members, proxyUrls);
 
-  const addresses = disguise.addresses([
+  const rewritten = rewriter.addresses([
     ['http://10.0.0.3:2379'],
     ['http://localhost:2379', 'http://127.0.0.1:2379'],
     ['http://10.0.0.2:2379'],
   ]);
 
-  expect(addresses).toEqual([[urls[2]], [urls[0]], [urls[1]]]);
+  expect(rewritten).toEqual([[proxyUrls[2]], [proxyUrls[0]], [proxyUrls[1]]]);
 });
 
 it('assigns an unused proxy URL to a member with an unknown address', () => {
-  const disguise = new Disguise(members, urls);
+  const rewriter = new Disguise(members, proxyUrls);
 
-  const addresses = disguise.addresses([['http://n2:2379'], ['http://127.0.0.1:2379'], []]);
+  const rewritten = rewriter.addresses([['http://n2:2379'], ['http://127.0.0.1:2379'], []]);
 
-  expect(addresses).toEqual([[urls[1]], [urls[0]], []]);
+  expect(rewritten).toEqual([[proxyUrls[1]], [proxyUrls[0]], []]);
 });

@@ -8,17 +8,17 @@ import { startOurs } from './support/store.js';
 it('holds requests until release() is called', async () => {
   const store = await startOurs();
   onTestFinished(() => store.stop());
-  const side = await FaithfulProxy.open({ member: store.url, clock: systemClock });
-  onTestFinished(() => side.close());
-  using client = new GrpcClient(side.url);
-  using direct = new GrpcClient(store.url);
+  const proxy = await FaithfulProxy.open({ member: store.url, clock: systemClock });
+  onTestFinished(() => proxy.close());
+  using client = new GrpcClient(proxy.url);
+  using directClient = new GrpcClient(store.url);
   await client.call('put', { key: 'a', value: '1' });
 
-  side.hold();
-  const waiting = client.call('put', { key: 'a', value: '2' });
-  for (let i = 0; i < 10; i += 1) await direct.call('put', { key: 'a', value: '3' });
-  side.release();
-  await waiting;
+  proxy.hold();
+  const heldPut = client.call('put', { key: 'a', value: '2' });
+  for (let i = 0; i < 10; i += 1) await directClient.call('put', { key: 'a', value: '3' });
+  proxy.release();
+  await heldPut;
 
   expect((await client.call('range', { key: 'a' })).kvs[0]?.value).toBe('2');
 });

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { freePort } from '../src/machine/ports.js';
 import { fixedPortsOf } from '../src/machine/processes.js';
 
-async function listenAt(port: number): Promise<number> {
+async function listenOn(port: number): Promise<number> {
   const server = createServer();
   onTestFinished(() => void server.close());
   await once(server.listen(port, '127.0.0.1'), 'listening');
@@ -15,9 +15,9 @@ async function listenAt(port: number): Promise<number> {
 
 it("finds a process's fixed listening ports, but not its ephemeral ones", async ({ skip }) => {
   skip(process.platform !== 'linux', 'only Linux has /proc');
-  const [named, chosen] = [await listenAt(await freePort()), await listenAt(0)];
+  const [fixedPort, ephemeralPort] = [await listenOn(await freePort()), await listenOn(0)];
 
-  expect(fixedPortsOf(process.pid)).toContain(named);
-  expect(fixedPortsOf(process.pid)).not.toContain(chosen);
-  expect(fixedPortsOf(process.ppid)).not.toContain(named);
+  expect(fixedPortsOf(process.pid)).toContain(fixedPort);
+  expect(fixedPortsOf(process.pid)).not.toContain(ephemeralPort);
+  expect(fixedPortsOf(process.ppid)).not.toContain(fixedPort);
 });

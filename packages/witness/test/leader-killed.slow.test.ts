@@ -8,32 +8,33 @@ import { GrpcClient, until } from './support/client.js';
 import { stores } from './support/store.js';
 
 it.each(stores)('fails the request and closes the port when %s is killed', async (_, start) => {
-  const [store, other] = [await start(), await start()];
-  onTestFinished(() => other.stop());
+  const [store, otherStore] = [await start(), await start()];
+  onTestFinished(() => otherStore.stop());
   const killed: string[] = [];
-  await using witness = await Witness.open({
-    members: [store.url, other.url],
+  await using proxy = await Witness.open({
+    members: [store.url, otherStore.url],
     clock: systemClock,
     killLeader: async (member) => {
       killed.push(member);
       await store.stop();
     },
   });
-  const [url = '', otherUrl = ''] = witness.urls;
-  witness.begin({ failure: { name: 'Put a', count: 2, kind: 'leader-killed' } });
+  const [url = '', otherUrl = ''] = proxy.urls;
+  proxy.begin({ failure: { name: 'Put a', count: 2, kind: 'leader-killed' } });
   using client = new GrpcClient(url);
   using otherClient = new GrpcClient(otherUrl);
 
   await client.call('put', { key: 'a' });
   await expect(client.call('put', { key: 'a' })).rejects.toMatchObject({ code: 14 });
-  let again: unknown;
+  let lastError: unknown;
   const isRefused = (): boolean =>
-    (again as { code?: string } | undefined)?.code === 'ECONNREFUSED';
-  while (!isRefused()) again = await rawFetch(`${url}/version`).catch((error: unknown) => error);
+    (lastError as { code?: string } | undefined)?.code === 'ECONNREFUSED';
+  while (!isRefused())
+    lastError = await rawFetch(`${url}/version`).catch((error: unknown) => error);
   await otherClient.call('put', { key: 'a' });
 
   expect(killed).toEqual([store.url]);
-  expect(witness.seen.map(({ text, answer, failure }) => [text, answer, failure])).toEqual([
+  expect(proxy.seen.map(({ text, answer, failure: fault }) => [text, answer, fault])).toEqual([
     ['Put a', 'taken', undefined],
     ['Put a', undefined, 'leader-killed'],
     ['Put a', 'taken', undefined],
@@ -43,13 +44,13 @@ it.each(stores)('fails the request and closes the port when %s is killed', async
 it.each(stores)('ends a watch without delivering its event when %s is killed', async (_, start) => {
   const store = await start();
   const killLeader = (): Promise<void> => store.stop();
-  await using witness = await Witness.open({
+  await using proxy = await Witness.open({
     members: [store.url],
     clock: systemClock,
     killLeader,
   });
-  witness.begin({ failure: { name: 'Watch a: put a', count: 1, kind: 'leader-killed' } });
-  using client = new GrpcClient(witness.urls[0]!);
+  proxy.begin({ failure: { name: 'Watch a: put a', count: 1, kind: 'leader-killed' } });
+  using client = new GrpcClient(proxy.urls[0]!);
   const watch = client.open('watch');
   watch.send({ createRequest: { key: 'a' } });
   await until(() => watch.got.length === 1);
@@ -58,7 +59,7 @@ it.each(stores)('ends a watch without delivering its event when %s is killed', a
 
   expect(await watch.ended).toMatchObject({ code: 14 });
   expect(watch.got.length).toBe(1);
-  expect(witness.seen.find(({ sort }) => sort === 'event')).toMatchObject({
+  expect(proxy.seen.find(({ sort }) => sort === 'event')).toMatchObject({
     answer: undefined,
     failure: 'leader-killed',
   });
@@ -68,14 +69,14 @@ it('forwards the request and reports a problem if killLeader is missing', async 
   const [[, start]] = stores as [(typeof stores)[number]];
   const store = await start();
   onTestFinished(() => store.stop());
-  await using witness = await Witness.open({ members: [store.url], clock: systemClock });
-  witness.begin({ failure: { name: 'Put a', count: 1, kind: 'leader-killed' } });
-  using client = new GrpcClient(witness.urls[0]!);
+  await using proxy = await Witness.open({ members: [store.url], clock: systemClock });
+  proxy.begin({ failure: { name: 'Put a', count: 1, kind: 'leader-killed' } });
+  using client = new GrpcClient(proxy.urls[0]!);
 
   await client.call('put', { key: 'a' });
 
-  expect(witness.seen).toMatchObject([
+  expect(proxy.seen).toMatchObject([
     { answer: 'taken', problem: expect.stringContaining('without killLeader') as string },
   ]);
-  expect(witness.seen[0]).not.toHaveProperty('failure');
+  expect(proxy.seen[0]).not.toHaveProperty('failure');
 });

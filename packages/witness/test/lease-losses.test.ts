@@ -5,7 +5,7 @@ import type { EtcdSeen } from '../src/index.js';
 import { oneKey } from '../src/names/key-ranges.js';
 import { Entry } from '../src/run/entry.js';
 
-const entry = (): Entry =>
+const createEntry = (): Entry =>
   new Entry({ at: 0, text: '', name: '', count: 1, sort: 'write', parts: [] });
 
 it.each([
@@ -15,19 +15,19 @@ it.each([
   ['after', 2n, undefined],
 ])(
   'after a put acknowledged %s the expiry of lease 1, with lease %s, flags the next write: %s',
-  async (when, lease, mark) => {
-    const losses = new LeaseLosses();
-    const [lock, write] = [entry(), entry()];
-    const acknowledge = (): void => losses.applied(lock, [{ keys: oneKey('lock'), lease }]);
-    losses.sent(lock, 'A');
+  async (when, lease, isFlagged) => {
+    const tracker = new LeaseLosses();
+    const [lock, write] = [createEntry(), createEntry()];
+    const acknowledge = (): void => tracker.applied(lock, [{ keys: oneKey('lock'), lease }]);
+    tracker.sent(lock, 'A');
 
-    const expiry = losses.follow(() => Promise.resolve(new Set([1n])), entry());
+    const expiry = tracker.follow(() => Promise.resolve(new Set([1n])), createEntry());
     if (when === 'during') acknowledge();
     await expiry;
     if (when === 'after') acknowledge();
-    losses.sent(write, 'A');
-    losses.applied(write, [{ keys: oneKey('seat'), lease: 0n }]);
+    tracker.sent(write, 'A');
+    tracker.applied(write, [{ keys: oneKey('seat'), lease: 0n }]);
 
-    expect((write as EtcdSeen).isAfterLeaseLoss).toBe(mark);
+    expect((write as EtcdSeen).isAfterLeaseLoss).toBe(isFlagged);
   },
 );

@@ -19,13 +19,13 @@ import { Store } from '../src/etcd/run/store.js';
 
 const mebibyte = Buffer.alloc(2 ** 20, 'A');
 
-function start(path: string): { run: EtcdRun; line: RequestLine } {
-  const store = new Store(
+function createRun(path: string): { run: EtcdRun; line: RequestLine } {
+  const storeAdmin = new Store(
     () => [],
     () => Promise.resolve(),
   );
-  const line = { method: 'POST', url: new URL(path, 'http://member'), connection: {} };
-  return { run: new EtcdRun(new ManualClock(), store, {}), line: line as RequestLine };
+  const head = { method: 'POST', url: new URL(path, 'http://member'), connection: {} };
+  return { run: new EtcdRun(new ManualClock(), storeAdmin, {}), line: head as RequestLine };
 }
 
 /** Pairs of a message size in MiB, below and above the limit, and the number of messages that get inspected. */
@@ -34,68 +34,72 @@ const sizes = [
   [65, 0],
 ] as const;
 
-function repeat(count: number, send: (piece: Buffer) => unknown): void {
+function sendMebibytes(count: number, send: (chunk: Buffer) => unknown): void {
   for (let i = 0; i < count; i += 1) send(mebibyte);
 }
 
-it.each(sizes)('inspects a gRPC request only up to the limit (%i MiB)', (size, inspected) => {
-  const { run, line } = start('/');
-  const stream = new GrpcStream(1, 'put', callOf('put', run, line), 'application/grpc');
+it.each(sizes)('inspects a gRPC request only up to the limit (%i MiB)', (size, inspectedCount) => {
+  const { run, line: head } = createRun('/');
+  const stream = new GrpcStream(1, 'put', callOf('put', run, head), 'application/grpc');
   const bytes = frameMessage(
     rpcs.put.request.encode({ key: 'a', value: 'A'.repeat(size * 2 ** 20) }),
   );
 
-  for (let at = 0; at < bytes.length; at += 16_384) stream.request(bytes.subarray(at, at + 16_384));
+  for (let offset = 0; offset < bytes.length; offset += 16_384)
+    stream.request(bytes.subarray(offset, offset + 16_384));
 
-  expect(run.seen).toHaveLength(inspected);
+  expect(run.seen).toHaveLength(inspectedCount);
 });
 
-it.each(sizes)('decompresses a message only up to the limit (%i MiB)', (size, inspected) => {
+it.each(sizes)('decompresses a message only up to the limit (%i MiB)', (size, inspectedCount) => {
   const message = gzipSync(Buffer.alloc(size * 2 ** 20), { level: 1 });
 
-  expect(unpacked(message)?.length ?? 0).toBe(inspected * size * 2 ** 20);
+  expect(unpacked(message)?.length ?? 0).toBe(inspectedCount * size * 2 ** 20);
 });
 
-it.each(sizes)('inspects a v2 request only up to the limit (%i MiB)', (size, inspected) => {
-  const { run, line } = start('/v2/keys/a');
-  const exchange = new V2Exchange(line, run);
+it.each(sizes)('inspects a v2 request only up to the limit (%i MiB)', (size, inspectedCount) => {
+  const { run, line: head } = createRun('/v2/keys/a');
+  const exchange = new V2Exchange(head, run);
 
-  repeat(size, (piece) => exchange.request(piece, false));
+  sendMebibytes(size, (chunk) => exchange.request(chunk, false));
   exchange.request(Buffer.alloc(0), true);
 
-  expect(run.seen).toHaveLength(inspected);
+  expect(run.seen).toHaveLength(inspectedCount);
 });
 
-it.each(sizes)('inspects a gateway request only up to the limit (%i MiB)', (size, inspected) => {
-  const { run, line } = start('/v3/kv/put');
-  const exchange = new GatewayExchange('put', line, run, new Disguise());
+it.each(sizes)(
+  'inspects a gateway request only up to the limit (%i MiB)',
+  (size, inspectedCount) => {
+    const { run, line: head } = createRun('/v3/kv/put');
+    const exchange = new GatewayExchange('put', head, run, new Disguise());
 
-  exchange.request(Buffer.from('{"key":"YQ==","value":"'), false);
-  repeat(size, (piece) => exchange.request(piece, false));
-  exchange.request(Buffer.from('"}'), true);
+    exchange.request(Buffer.from('{"key":"YQ==","value":"'), false);
+    sendMebibytes(size, (chunk) => exchange.request(chunk, false));
+    exchange.request(Buffer.from('"}'), true);
 
-  expect(run.seen).toHaveLength(inspected);
-});
+    expect(run.seen).toHaveLength(inspectedCount);
+  },
+);
 
-it.each(sizes)('still reads the line after a response line of %i MiB', (size, inspected) => {
-  const lines = new Lines();
+it.each(sizes)('still reads the line after a response line of %i MiB', (size, inspectedCount) => {
+  const splitter = new Lines();
 
-  repeat(size, (piece) => lines.read(piece, false));
-  const read = lines.read(Buffer.from('\nnext\n'), false);
+  sendMebibytes(size, (chunk) => splitter.read(chunk, false));
+  const lines = splitter.read(Buffer.from('\nnext\n'), false);
 
-  expect([read.length, read.at(-1)]).toEqual([inspected + 1, 'next']);
+  expect([lines.length, lines.at(-1)]).toEqual([inspectedCount + 1, 'next']);
 });
 
 it('rejects an HTTP/2 header block above 16 MiB', () => {
   const blocks = new HeaderBlocks();
 
-  expect(() => repeat(17, (piece) => blocks.read(1, 0, piece, piece))).toThrow('16 MiB');
+  expect(() => sendMebibytes(17, (chunk) => blocks.read(1, 0, chunk, chunk))).toThrow('16 MiB');
 });
 
 it('rejects a chunk header above 1 MiB', () => {
   const reader = new Http1Reader(() => true, 0);
-  const read = (piece: Buffer): unknown => [...reader.read(piece)];
+  const read = (chunk: Buffer): unknown => [...reader.read(chunk)];
   read(Buffer.from('POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n'));
 
-  expect(() => repeat(2, read)).toThrow('1 MiB');
+  expect(() => sendMebibytes(2, read)).toThrow('1 MiB');
 });

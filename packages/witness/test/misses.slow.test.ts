@@ -17,14 +17,17 @@ beforeAll(async () => {
 afterAll(() => store.stop());
 
 /** Starts a proxy that can neither reach the members itself nor kill the leader, and a client for it. */
-async function powerless(): Promise<[LinkWitness, GrpcClient]> {
+async function startProxyWithoutStoreAccess(): Promise<[LinkWitness, GrpcClient]> {
   const killLeader = (): Promise<void> => Promise.reject(new Error('there is no leader'));
-  const witness = new LinkWitness({ clock: systemClock, members: () => [], killLeader });
+  const proxy = new LinkWitness({ clock: systemClock, members: () => [], killLeader });
   const server = createServer((socket) => {
-    const end = witness.before(connect(Number(new URL(store.url).port), '127.0.0.1'), store.url);
-    socket.on('error', () => end.destroy());
-    end.on('error', () => socket.destroy());
-    socket.pipe(end).pipe(socket);
+    const proxySocket = proxy.before(
+      connect(Number(new URL(store.url).port), '127.0.0.1'),
+      store.url,
+    );
+    socket.on('error', () => proxySocket.destroy());
+    proxySocket.on('error', () => socket.destroy());
+    socket.pipe(proxySocket).pipe(socket);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const client = new GrpcClient(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
@@ -32,7 +35,7 @@ async function powerless(): Promise<[LinkWitness, GrpcClient]> {
     client.close();
     server.close();
   });
-  return [witness, client];
+  return [proxy, client];
 }
 
 it.each([
@@ -44,26 +47,26 @@ it.each([
 ] as const)(
   'forwards a put and reports a problem if %s cannot be injected',
   async (kind, problem) => {
-    const [witness, client] = await powerless();
-    const { came } = witness.failNext('Put a', kind, 1);
+    const [proxy, client] = await startProxyWithoutStoreAccess();
+    const { came: triggered } = proxy.failNext('Put a', kind, 1);
 
     await client.call('put', { key: 'a' });
 
-    expect(await came).toMatchObject({ problem });
-    expect(await came).not.toHaveProperty('failure');
+    expect(await triggered).toMatchObject({ problem });
+    expect(await triggered).not.toHaveProperty('failure');
   },
 );
 
 it('does not inject lease-expired if the lease cannot be revoked', async () => {
-  const [witness, client] = await powerless();
+  const [proxy, client] = await startProxyWithoutStoreAccess();
   await client.call('leaseGrant', { ttl: 60 });
 
   for (const key of ['a', 'b']) {
-    const { came } = witness.failNext(`Put ${key}`, 'lease-expired', 1);
+    const { came: triggered } = proxy.failNext(`Put ${key}`, 'lease-expired', 1);
     await client.call('put', { key });
 
-    expect((await came).problem).toContain('leaseRevoke: no member responded');
-    expect(await came).not.toHaveProperty('failure');
+    expect((await triggered).problem).toContain('leaseRevoke: no member responded');
+    expect(await triggered).not.toHaveProperty('failure');
   }
 });
 
@@ -71,8 +74,8 @@ it.each([
   ['watch-compacted', 'no member responded'],
   ['leader-killed', 'there is no leader'],
 ] as const)('only ends the watch if %s cannot be injected at an event', async (kind, problem) => {
-  const [witness, client] = await powerless();
-  const { came } = witness.failNext('Watch a: put a', kind, 1);
+  const [proxy, client] = await startProxyWithoutStoreAccess();
+  const { came: triggered } = proxy.failNext('Watch a: put a', kind, 1);
   const watch = client.open('watch');
   watch.send({ createRequest: { key: 'a' } });
   await until(() => watch.got.length === 1);
@@ -80,16 +83,16 @@ it.each([
   await client.call('put', { key: 'a' });
 
   expect(await watch.ended).toMatchObject({ code: 14 });
-  expect((await came).failure).toBe('watch-ended');
-  expect((await came).problem).toContain(problem);
+  expect((await triggered).failure).toBe('watch-ended');
+  expect((await triggered).problem).toContain(problem);
 });
 
 it('injects unavailable without access to the store', async () => {
-  const [witness, client] = await powerless();
-  const { came } = witness.failNext('Put a', 'unavailable', 1);
+  const [proxy, client] = await startProxyWithoutStoreAccess();
+  const { came: triggered } = proxy.failNext('Put a', 'unavailable', 1);
 
   await expect(client.call('put', { key: 'a' })).rejects.toThrow('server stopped');
   await expect(client.call('status', {})).rejects.toMatchObject({ code: 14 });
 
-  expect(await came).toMatchObject({ failure: 'unavailable' });
+  expect(await triggered).toMatchObject({ failure: 'unavailable' });
 });

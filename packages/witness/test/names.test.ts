@@ -5,7 +5,7 @@ import type { EtcdSeen as Seen, Sort } from '../src/index.js';
 import { oneKey } from '../src/names/key-ranges.js';
 
 /** Builds the recorded requests of a run. Keys are written between backticks. */
-function run(...requests: readonly (string | readonly [Sort, string, number?])[]): Seen[] {
+function recordRun(...requests: readonly (string | readonly [Sort, string, number?])[]): Seen[] {
   return requests.map((request) => {
     const [sort, text, leases = 0] =
       typeof request === 'string' ? (['write', request] as const) : request;
@@ -15,35 +15,46 @@ function run(...requests: readonly (string | readonly [Sort, string, number?])[]
   });
 }
 
-const namesOf = (seen: readonly Seen[], runs: readonly (readonly Seen[])[]): readonly string[] => {
-  const cases = casesOf(seen, learn(runs));
-  return cases.filter(({ kind }) => kind === 'answer-lost').map(({ name }) => name);
+const selectedNames = (
+  baseline: readonly Seen[],
+  runs: readonly (readonly Seen[])[],
+): readonly string[] => {
+  const faults = casesOf(baseline, learn(runs));
+  return faults.filter(({ kind }) => kind === 'answer-lost').map(({ name }) => name);
 };
 
 it('keeps the key segments that occur in every run', () => {
-  const runs = ['f3a9', '77', 'b2'].map((random) => run(`Put \`hosts/${random}/state\``));
+  const runs = ['f3a9', '77', 'b2'].map((suffix) => recordRun(`Put \`hosts/${suffix}/state\``));
 
   expect(learn(runs)).toEqual({ paths: ['hosts', 'hosts/*/state'], words: ['hosts', 'state'] });
-  expect(namesOf(runs[1]!, runs)).toEqual(['Put hosts/*/state']);
+  expect(selectedNames(runs[1]!, runs)).toEqual(['Put hosts/*/state']);
 });
 
 it('keeps numbers only if all runs have exactly the same ones', () => {
-  const counted = [run('Put `job/1`', 'Put `job/2`'), run('Put `job/2`', 'Put `job/1`')];
-  const random = [run('Put `job/1`', 'Put `job/2`'), run('Put `job/2`', 'Put `job/7`')];
+  const sequentialRuns = [
+    recordRun('Put `job/1`', 'Put `job/2`'),
+    recordRun('Put `job/2`', 'Put `job/1`'),
+  ];
+  const randomRuns = [
+    recordRun('Put `job/1`', 'Put `job/2`'),
+    recordRun('Put `job/2`', 'Put `job/7`'),
+  ];
 
-  expect(learn(counted).paths).toEqual(['job', 'job/1', 'job/2']);
-  expect(learn(random).paths).toEqual(['job']);
+  expect(learn(sequentialRuns).paths).toEqual(['job', 'job/1', 'job/2']);
+  expect(learn(randomRuns).paths).toEqual(['job']);
 });
 
 it('keeps the stable words in a key segment that varies', () => {
   const times = ['2026-12-21T10:05:03.123Z', '2026-12-21T10:05:04.001Z'];
-  const runs = times.map((time, index) => run(`Put \`log/${time}\``, `Put \`web-${index}x/up\``));
+  const runs = times.map((time, index) =>
+    recordRun(`Put \`log/${time}\``, `Put \`web-${index}x/up\``),
+  );
 
-  expect(namesOf(runs[0]!, runs)).toEqual(['Put log/*', 'Put web-*/up']);
+  expect(selectedNames(runs[0]!, runs)).toEqual(['Put log/*', 'Put web-*/up']);
 });
 
 it('selects one fault per kind and request class, most promising first', () => {
-  const seen = run(
+  const baseline = recordRun(
     ['read', 'Get `config/a`'],
     'Put `jobs/1`',
     'Put `jobs/2`',
@@ -56,9 +67,9 @@ it('selects one fault per kind and request class, most promising first', () => {
     ['read', 'Get `config/b`', 1],
   );
 
-  const cases = casesOf(seen, learn([seen]));
+  const faults = casesOf(baseline, learn([baseline]));
 
-  expect(cases.map(({ kind, name }) => `${kind}: ${name}`)).toEqual([
+  expect(faults.map(({ kind, name }) => `${kind}: ${name}`)).toEqual([
     'answer-lost: Get config/a',
     'answer-lost: Put jobs/2',
     'answer-lost: LeaseGrant',
@@ -86,10 +97,10 @@ it('selects one fault per kind and request class, most promising first', () => {
 });
 
 it('targets the first killable request, skipping an earlier one from the test', () => {
-  const [ofTest, ofWorker] = run('Put `stock`', 'Put `stock`') as [Seen, Seen];
-  const seen = [ofTest, { ...ofWorker, isKillable: true }];
+  const [testPut, workerPut] = recordRun('Put `stock`', 'Put `stock`') as [Seen, Seen];
+  const baseline = [testPut, { ...workerPut, isKillable: true }];
 
-  expect(casesOf(seen, learn([seen])).slice(0, 2)).toEqual([
+  expect(casesOf(baseline, learn([baseline])).slice(0, 2)).toEqual([
     { name: 'Put stock', count: 2, kind: 'killed-before' },
     { name: 'Put stock', count: 2, kind: 'killed-after' },
   ]);
@@ -97,35 +108,38 @@ it('targets the first killable request, skipping an earlier one from the test', 
 
 it('targets the second lease renewal if there is one', () => {
   const renewal = ['renewal', 'LeaseKeepAlive `{lease}`', 1] as const;
-  const countsOf = (seen: readonly Seen[]): readonly number[] =>
-    casesOf(seen, learn([seen])).flatMap(({ name, count }) => (name === '' ? [] : count));
+  const selectedCounts = (baseline: readonly Seen[]): readonly number[] =>
+    casesOf(baseline, learn([baseline])).flatMap(({ name, count }) => (name === '' ? [] : count));
 
-  expect(countsOf(run(renewal))).toEqual([1, 1]);
-  expect(countsOf(run(renewal, renewal, renewal))).toEqual([2, 2]);
+  expect(selectedCounts(recordRun(renewal))).toEqual([1, 1]);
+  expect(selectedCounts(recordRun(renewal, renewal, renewal))).toEqual([2, 2]);
 });
 
 it('classifies requests by the key segment below their common root directory', () => {
-  const seen = run(
+  const baseline = recordRun(
     'Put `/shop/db/leader`',
     'Put `/shop/db/members/ann`',
     'Put `/shop/db/members/bob`',
     ['read', 'Get all below `/shop/db/`'],
     ['renewal', 'LeaseKeepAlive `{lease}`', 1],
   );
-  const names = run('Put `hosts/ann`', 'Put `hosts/bob`');
+  const flatKeys = recordRun('Put `hosts/ann`', 'Put `hosts/bob`');
 
-  expect(namesOf(seen, [seen])).toEqual([
+  expect(selectedNames(baseline, [baseline])).toEqual([
     'Put /shop/db/leader',
     'Put /shop/db/members/ann',
     'Get all below /shop/db/',
   ]);
-  expect(namesOf(names, [names])).toEqual(['Put hosts/ann']);
-  const apart = run('Put `/hosts/ann`', 'Put `hosts/bob/up`', 'Put `hosts/cid/up`');
-  expect(namesOf(apart, [apart])).toEqual(['Put /hosts/ann', 'Put hosts/bob/up']);
+  expect(selectedNames(flatKeys, [flatKeys])).toEqual(['Put hosts/ann']);
+  const unrelatedKeys = recordRun('Put `/hosts/ann`', 'Put `hosts/bob/up`', 'Put `hosts/cid/up`');
+  expect(selectedNames(unrelatedKeys, [unrelatedKeys])).toEqual([
+    'Put /hosts/ann',
+    'Put hosts/bob/up',
+  ]);
 });
 
 it('lists the remaining requests of each class, smallest classes first', () => {
-  const seen = run(
+  const baseline = recordRun(
     'Put `jobs/1`',
     'Put `jobs/2`',
     'Put `jobs/3`',
@@ -133,7 +147,7 @@ it('lists the remaining requests of each class, smallest classes first', () => {
     'Put `registry/configmaps/order`',
   );
 
-  const similar = similarCasesOf(seen, learn([seen]));
+  const similar = similarCasesOf(baseline, learn([baseline]));
 
   expect(similar.map(({ kind, name }) => `${kind}: ${name}`)).toEqual([
     'answer-lost: Put registry/configmaps/order',
@@ -158,51 +172,53 @@ it('selects a race for each write or watch that another write could overtake', (
     { text: 'Put `log`', sort: 'write', keys: [oneKey('log')] },
     { text: 'Put `log`', sort: 'write', keys: [oneKey('log')] },
   ] as const;
-  const seen = rows.map(({ text, sort, keys }, i): Seen => {
-    const [one] = run([sort, text]);
-    return { ...one!, at: i * 100, keys, wrote: sort === 'write' ? keys : [] };
+  const baseline = rows.map(({ text, sort, keys }, i): Seen => {
+    const [record] = recordRun([sort, text]);
+    return { ...record!, at: i * 100, keys, wrote: sort === 'write' ? keys : [] };
   });
 
-  expect(racesOf(seen, learn([seen]))).toEqual([
+  expect(racesOf(baseline, learn([baseline]))).toEqual([
     { name: 'Put count', count: 1, kind: 'overtaken', withinMs: 500 },
     { name: 'Watch all below jobs/', count: 1, kind: 'overtaken', withinMs: 400 },
   ]);
 });
 
 it('finds races with a client that wrote elsewhere, and with an unacknowledged write', () => {
-  const [ten, eleven] = [[oneKey('rooms/10')], [oneKey('rooms/11')]];
-  const booking = (client: string, sort: Sort, keys: typeof ten, answer = 'taken'): Seen => {
+  const [room10, room11] = [[oneKey('rooms/10')], [oneKey('rooms/11')]];
+  const booking = (client: string, sort: Sort, keys: typeof room10, answer = 'taken'): Seen => {
     const key = keys[0]!.from;
-    const [one] = run([sort, `${sort === 'read' ? 'Get' : 'Put'} \`${key}\``]);
+    const [record] = recordRun([sort, `${sort === 'read' ? 'Get' : 'Put'} \`${key}\``]);
     const wrote = sort === 'write' && answer !== '' ? keys : [];
-    return { ...one!, client, keys, wrote, answer: answer === '' ? undefined : answer };
+    return { ...record!, client, keys, wrote, answer: answer === '' ? undefined : answer };
   };
-  const ann = [booking('A', 'read', ten), booking('A', 'write', ten)];
-  const bob = [booking('B', 'read', ten), booking('B', 'write', eleven)];
-  const namesIn = (...seen: readonly Seen[]): readonly string[] =>
-    racesOf(seen, learn([seen])).map(({ name }) => name);
+  const ann = [booking('A', 'read', room10), booking('A', 'write', room10)];
+  const bob = [booking('B', 'read', room10), booking('B', 'write', room11)];
+  const raceNames = (...baseline: readonly Seen[]): readonly string[] =>
+    racesOf(baseline, learn([baseline])).map(({ name }) => name);
 
-  expect(namesIn(...ann, ...bob)).toEqual(['Put rooms/10']);
-  expect(namesIn(...ann, booking('A', 'read', ten), booking('A', 'write', eleven))).toEqual([]);
-  expect(namesIn(...ann, booking('B', 'write', ten, ''))).toEqual(['Put rooms/10']);
+  expect(raceNames(...ann, ...bob)).toEqual(['Put rooms/10']);
+  expect(raceNames(...ann, booking('A', 'read', room10), booking('A', 'write', room11))).toEqual(
+    [],
+  );
+  expect(raceNames(...ann, booking('B', 'write', room10, ''))).toEqual(['Put rooms/10']);
 });
 
 it("selects a race with another client's later read of the written key", () => {
   const keys = [oneKey('owner')];
   const request = (text: string, client: string, connection: number, at = 0): Seen => {
     const sort = text.startsWith('Get') ? 'read' : 'write';
-    const [one] = run([sort, text]);
-    return { ...one!, at, client, connection, keys, wrote: sort === 'write' ? keys : [] };
+    const [record] = recordRun([sort, text]);
+    return { ...record!, at, client, connection, keys, wrote: sort === 'write' ? keys : [] };
   };
-  const first = [request('Get `owner`', 'A', 1), request('Put `owner`', 'A', 1)];
-  const racesIn = (...seen: readonly Seen[]): unknown => racesOf(seen, learn([seen]));
+  const checkThenAct = [request('Get `owner`', 'A', 1), request('Put `owner`', 'A', 1)];
+  const findRaces = (...baseline: readonly Seen[]): unknown => racesOf(baseline, learn([baseline]));
   const race = { name: 'Put owner', count: 1, kind: 'overtaken', withinMs: 600, until: 'read' };
 
-  expect(racesIn(...first, request('Get `owner`', 'B', 2, 300))).toEqual([race]);
+  expect(findRaces(...checkThenAct, request('Get `owner`', 'B', 2, 300))).toEqual([race]);
   // A new client reuses the letter of one that has disconnected.
-  expect(racesIn(...first, request('Get `owner`', 'A', 2, 300))).toEqual([race]);
-  expect(racesIn(...first, request('Get all below `o`', 'A', 2, 300))).toEqual([]);
-  expect(racesIn(...first, request('Get `owner`', 'A', 1, 300))).toEqual([]);
-  expect(racesIn(...first, request('Get `owner`', 'B', 2, 60_000))).toEqual([]);
-  expect(racesIn(first[1]!, request('Get `owner`', 'B', 2, 300))).toEqual([]);
+  expect(findRaces(...checkThenAct, request('Get `owner`', 'A', 2, 300))).toEqual([race]);
+  expect(findRaces(...checkThenAct, request('Get all below `o`', 'A', 2, 300))).toEqual([]);
+  expect(findRaces(...checkThenAct, request('Get `owner`', 'A', 1, 300))).toEqual([]);
+  expect(findRaces(...checkThenAct, request('Get `owner`', 'B', 2, 60_000))).toEqual([]);
+  expect(findRaces(checkThenAct[1]!, request('Get `owner`', 'B', 2, 300))).toEqual([]);
 });

@@ -12,18 +12,18 @@ import type { TestStore } from './support/store.js';
 
 describe.each(stores)('forwarding to %s', (_, start) => {
   let store: TestStore;
-  let witness: Witness;
+  let proxy: Witness;
   let url: string;
   let client: GrpcClient;
   beforeAll(async () => {
     store = await start();
-    witness = await Witness.open({ members: [store.url], clock: systemClock });
-    url = witness.urls[0]!;
+    proxy = await Witness.open({ members: [store.url], clock: systemClock });
+    url = proxy.urls[0]!;
     client = new GrpcClient(url);
   });
   afterAll(async () => {
     client.close();
-    await witness.close();
+    await proxy.close();
     await store.stop();
   });
 
@@ -37,23 +37,23 @@ describe.each(stores)('forwarding to %s', (_, start) => {
       client.call('range', { key: 'large/1', countOnly: true }),
     ]);
 
-    expect(kvs.map((one) => one.value === value)).toEqual([true, true, true]);
+    expect(kvs.map((kv) => kv.value === value)).toEqual([true, true, true]);
     expect(small.count).toBe(1);
   });
 
   it("propagates a client's cancellation to the member", async () => {
     const { key } = await client.call('lock', { name: 'job' });
-    const waiting = client.open('lock');
-    waiting.send({ name: 'job' });
-    waiting.stream.end();
+    const blockedLock = client.open('lock');
+    blockedLock.send({ name: 'job' });
+    blockedLock.stream.end();
     const count = async (): Promise<number> =>
       (await client.call('range', { key: 'job/', rangeEnd: 'job0' })).count;
     while ((await count()) < 2) await systemClock.sleep(5);
 
-    waiting.stream.cancel();
+    blockedLock.stream.cancel();
     while ((await count()) > 1) await systemClock.sleep(5);
 
-    expect(await waiting.ended).toMatchObject({ code: status.CANCELLED });
+    expect(await blockedLock.ended).toMatchObject({ code: status.CANCELLED });
     await client.call('unlock', { key });
   });
 
@@ -67,72 +67,72 @@ describe.each(stores)('forwarding to %s', (_, start) => {
     metadata.set('token', token);
     try {
       const refused = await client.call('put', { key: 'mine' }).catch((error: unknown) => error);
-      witness.begin({ failure: { name: 'Get mine', count: 1, kind: 'lease-expired' } });
-      using own = new GrpcClient(url);
-      const { id } = await own.call('leaseGrant', { ttl: 60 }, metadata);
-      await own.call('put', { key: 'mine', lease: id }, metadata);
-      const { count } = await own.call('range', { key: 'mine' }, metadata);
-      await own.call('roleAdd', { name: 'reader' }, metadata);
+      proxy.begin({ failure: { name: 'Get mine', count: 1, kind: 'lease-expired' } });
+      using rootClient = new GrpcClient(url);
+      const { id } = await rootClient.call('leaseGrant', { ttl: 60 }, metadata);
+      await rootClient.call('put', { key: 'mine', lease: id }, metadata);
+      const { count } = await rootClient.call('range', { key: 'mine' }, metadata);
+      await rootClient.call('roleAdd', { name: 'reader' }, metadata);
       const perm = { permType: 0, key: 'w/', rangeEnd: 'w0' };
-      await own.call('roleGrantPermission', { name: 'reader', perm }, metadata);
-      await own.call('userAdd', { name: 'reader', password: 'x' }, metadata);
-      await own.call('userGrantRole', { user: 'reader', role: 'reader' }, metadata);
-      const login = await own.call('authenticate', { name: 'reader', password: 'x' });
-      witness.begin({ failure: { name: 'Watch w/a: put w/a', count: 1, kind: 'watch-compacted' } });
-      using other = new GrpcClient(url);
-      const reader = new Metadata();
-      reader.set('token', login.token);
-      const watch = other.open('watch', reader);
+      await rootClient.call('roleGrantPermission', { name: 'reader', perm }, metadata);
+      await rootClient.call('userAdd', { name: 'reader', password: 'x' }, metadata);
+      await rootClient.call('userGrantRole', { user: 'reader', role: 'reader' }, metadata);
+      const login = await rootClient.call('authenticate', { name: 'reader', password: 'x' });
+      proxy.begin({ failure: { name: 'Watch w/a: put w/a', count: 1, kind: 'watch-compacted' } });
+      using watchClient = new GrpcClient(url);
+      const readerMetadata = new Metadata();
+      readerMetadata.set('token', login.token);
+      const watch = watchClient.open('watch', readerMetadata);
       watch.send({ createRequest: { key: 'w/a' } });
       await until(() => watch.got.length === 1);
-      await other.call('put', { key: 'w/a' }, metadata);
+      await watchClient.call('put', { key: 'w/a' }, metadata);
       await watch.ended;
 
-      expect(witness.seen.at(-1)).toMatchObject({
+      expect(proxy.seen.at(-1)).toMatchObject({
         failure: 'watch-ended',
         problem: expect.stringContaining('permission denied') as unknown,
       });
       expect(refused).toMatchObject({ details: 'etcdserver: user name is empty' });
       expect(count).toBe(0);
     } finally {
-      using own = new GrpcClient(url);
-      await own.call('authDisable', {}, metadata);
+      using rootClient = new GrpcClient(url);
+      await rootClient.call('authDisable', {}, metadata);
     }
   });
 
   it('lets the member reject a malformed request', async () => {
-    const read = async (base: string): Promise<unknown> => {
-      const { status, body } = await rawFetch(`${base}/v3/kv/put`, {
+    const sendMalformed = async (baseUrl: string): Promise<unknown> => {
+      const { status, body } = await rawFetch(`${baseUrl}/v3/kv/put`, {
         method: 'POST',
         body: '{"key":5',
       });
       return [status, body];
     };
 
-    expect(await read(url)).toEqual(await read(store.url));
-    expect(await read(url)).toEqual([400, expect.any(String)]);
+    expect(await sendMalformed(url)).toEqual(await sendMalformed(store.url));
+    expect(await sendMalformed(url)).toEqual([400, expect.any(String)]);
   });
 
   it('forwards puts and watches of a JSON gateway client', async () => {
-    witness.begin();
+    proxy.begin();
     await using etcd = new Etcd3Client({ endpoints: [url] });
     const { revision } = await etcd.put('web/a', '1');
-    const seen: string[] = [];
+    const keys: string[] = [];
     for await (const { kv } of etcd.watch({ prefix: 'web/' }, { fromRevision: revision })) {
-      seen.push(kv.key);
-      if (seen.length === 1) await etcd.put('web/b', '2');
+      keys.push(kv.key);
+      if (keys.length === 1) await etcd.put('web/b', '2');
       else break;
     }
 
-    expect(seen).toEqual(['web/a', 'web/b']);
-    expect(witness.seen.map(({ name }) => name)).toContain('Watch all below web/: put web/b');
+    expect(keys).toEqual(['web/a', 'web/b']);
+    expect(proxy.seen.map(({ name }) => name)).toContain('Watch all below web/: put web/b');
   });
 });
 
 it('refuses connections for as long as the member does', async () => {
   const store = await startOurs();
-  await using witness = await Witness.open({ members: [store.url], clock: systemClock });
-  const url = witness.urls[0]!;
+  await using proxy = await Witness.open({ members: [store.url], clock: systemClock });
+  const url = proxy.urls[0]!;
   using client = new GrpcClient(url);
   const watch = client.open('watch');
   watch.send({ createRequest: { key: 'a' } });
@@ -140,16 +140,16 @@ it('refuses connections for as long as the member does', async () => {
 
   await store.stop();
   const { code } = await watch.ended;
-  const askThere = (): Promise<unknown> =>
+  const probeProxy = (): Promise<unknown> =>
     rawFetch(`${url}/version`).then(
-      (answer) => answer.status,
+      (response) => response.status,
       (error: unknown) => systemErrorCode(error),
     );
-  while ((await askThere()) !== 'ECONNREFUSED') await systemClock.sleep(5);
-  const again = createServer((_, response) => void response.writeHead(204).end());
-  again.listen(Number(new URL(store.url).port), '127.0.0.1');
-  while ((await askThere()) !== 204) await systemClock.sleep(5);
-  again.close();
+  while ((await probeProxy()) !== 'ECONNREFUSED') await systemClock.sleep(5);
+  const replacementServer = createServer((_, response) => void response.writeHead(204).end());
+  replacementServer.listen(Number(new URL(store.url).port), '127.0.0.1');
+  while ((await probeProxy()) !== 204) await systemClock.sleep(5);
+  replacementServer.close();
 
   expect(code).toBe(status.UNAVAILABLE);
 });

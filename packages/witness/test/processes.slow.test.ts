@@ -13,37 +13,37 @@ import { GrpcClient } from './support/client.js';
 import { startOurs } from './support/store.js';
 import type { TestStore } from './support/store.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'corral-witness-'));
+const dir = mkdtempSync(join(tmpdir(), 'corral-witness-'));
 const keys = { a: 'YQ==', b: 'Yg==' };
 let store: TestStore;
-let witness: Witness;
-let direct: GrpcClient;
+let proxy: Witness;
+let directClient: GrpcClient;
 
 beforeAll(async () => {
   store = await startOurs();
-  witness = await Witness.open({ members: [store.url], clock: systemClock });
-  direct = new GrpcClient(store.url);
+  proxy = await Witness.open({ members: [store.url], clock: systemClock });
+  directClient = new GrpcClient(store.url);
   const puts = Object.values(keys).map((key) => `curl -sf "$URL/v3/kv/put" -d '{"key":"${key}"}'`);
-  writeFileSync(join(folder, 'program.sh'), puts.join('\n'));
-  writeFileSync(join(folder, 'check-worker.sh'), 'python3 test_program.py; true');
-  writeFileSync(join(folder, 'test_program.py'), `import os\nos.system('sh program.sh')\n`);
+  writeFileSync(join(dir, 'program.sh'), puts.join('\n'));
+  writeFileSync(join(dir, 'check-worker.sh'), 'python3 test_program.py; true');
+  writeFileSync(join(dir, 'test_program.py'), `import os\nos.system('sh program.sh')\n`);
 });
-beforeEach(() => direct.call('deleteRange', { key: '\0', rangeEnd: '\0' }));
+beforeEach(() => directClient.call('deleteRange', { key: '\0', rangeEnd: '\0' }));
 afterAll(async () => {
-  direct.close();
-  await witness.close();
+  directClient.close();
+  await proxy.close();
   await store.stop();
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
 });
 
 /** Runs a command the way a search runs the test command, and returns its output. */
-async function run(file: string, ...words: readonly string[]): Promise<string> {
-  const env = { PATH: process.env['PATH'], URL: witness.urls[0] };
-  return (await promisify(execFile)(file, words, { cwd: folder, env })).stdout;
+async function runCommand(file: string, ...args: readonly string[]): Promise<string> {
+  const env = { PATH: process.env['PATH'], URL: proxy.urls[0] };
+  return (await promisify(execFile)(file, args, { cwd: dir, env })).stdout;
 }
 
-async function keysThere(): Promise<readonly string[]> {
-  const { kvs } = await direct.call('range', { key: '\0', rangeEnd: '\0' });
+async function listKeys(): Promise<readonly string[]> {
+  const { kvs } = await directClient.call('range', { key: '\0', rangeEnd: '\0' });
   return kvs.map(({ key }) => key);
 }
 
@@ -51,15 +51,18 @@ it.each([
   ['killed-before', 'Put a', []],
   ['killed-after', 'Put a', ['a']],
   ['killed-before', 'Put b', ['a']],
-] as const)('%s at %s kills the shell script that sent the request', async (kind, name, there) => {
-  witness.begin({ failure: { name, count: 1, kind }, clients: { kill: 'program.sh' } });
+] as const)(
+  '%s at %s kills the shell script that sent the request',
+  async (kind, name, expectedKeys) => {
+    proxy.begin({ failure: { name, count: 1, kind }, clients: { kill: 'program.sh' } });
 
-  const said = await run('sh', '-c', 'sh program.sh; echo "ended with $?"');
+    const output = await runCommand('sh', '-c', 'sh program.sh; echo "ended with $?"');
 
-  expect(said).toContain('ended with 137\n');
-  expect(await keysThere()).toEqual(there);
-  expect(witness.seen.at(-1)).toMatchObject({ name, failure: kind, isKillable: true });
-});
+    expect(output).toContain('ended with 137\n');
+    expect(await listKeys()).toEqual(expectedKeys);
+    expect(proxy.seen.at(-1)).toMatchObject({ name, failure: kind, isKillable: true });
+  },
+);
 
 it.each([
   ['the command', ['sh', 'program.sh'], 'program.sh'],
@@ -70,44 +73,44 @@ it.each([
     'worker',
   ],
   ['a process that does not match', ['sh', '-c', 'sh program.sh; true'], 'worker'],
-] as const)('never kills %s', async (_, [file, ...words], kill) => {
-  witness.begin({ failure: { name: 'Put a', count: 1, kind: 'killed-before' }, clients: { kill } });
+] as const)('never kills %s', async (_, [file, ...args], kill) => {
+  proxy.begin({ failure: { name: 'Put a', count: 1, kind: 'killed-before' }, clients: { kill } });
 
-  await run(file, ...words);
+  await runCommand(file, ...args);
 
-  expect(await keysThere()).toEqual(['a', 'b']);
-  expect(witness.seen[0]).toMatchObject({
+  expect(await listKeys()).toEqual(['a', 'b']);
+  expect(proxy.seen[0]).toMatchObject({
     problem: 'the request did not come from a process that may be killed',
   });
-  expect(witness.seen[0]).not.toHaveProperty('failure');
+  expect(proxy.seen[0]).not.toHaveProperty('failure');
 });
 
 it("kills an application whose arguments contain a test runner's directory", async () => {
-  const failure = { name: 'Put a', count: 1, kind: 'killed-before' } as const;
-  witness.begin({ failure, clients: { kill: 'program.sh' } });
+  const fault = { name: 'Put a', count: 1, kind: 'killed-before' } as const;
+  proxy.begin({ failure: fault, clients: { kill: 'program.sh' } });
 
-  const said = await run(
+  const output = await runCommand(
     'sh',
     '-c',
     'sh program.sh /tmp/pytest-of-ann/junit; echo "ended with $?"',
   );
 
-  expect(said).toContain('ended with 137\n');
+  expect(output).toContain('ended with 137\n');
 });
 
 it.each([
   ['kills an application that the command started in the background', 'sh', 'killed-before'],
   ['never kills a process in another session', 'setsid sh', undefined],
-])('%s', async (_, shell, hit) => {
-  const failure = { name: 'Put a', count: 1, kind: 'killed-before' } as const;
-  witness.begin({ failure, clients: { kill: 'program.sh' } });
-  const env = { PATH: process.env['PATH'], URL: witness.urls[0] };
+])('%s', async (_, shell, expectedFault) => {
+  const fault = { name: 'Put a', count: 1, kind: 'killed-before' } as const;
+  proxy.begin({ failure: fault, clients: { kill: 'program.sh' } });
+  const env = { PATH: process.env['PATH'], URL: proxy.urls[0] };
   // The application starts only after its parent has exited. `cat` exits when the application does.
   const orphan = `${shell} -c 'read go <&3; exec sh program.sh' &`;
   const script = `{ (${orphan}); echo begun >&2; } | cat`;
   const stdio = ['ignore', 'ignore', 'pipe', 'pipe'] as const;
   const command = spawn('sh', ['-c', script], {
-    cwd: folder,
+    cwd: dir,
     env,
     detached: true,
     stdio: [...stdio],
@@ -117,7 +120,7 @@ it.each([
   (command.stdio[3] as NodeJS.WritableStream).end('go\n');
   await once(command, 'exit');
 
-  expect(witness.seen[0]?.failure).toBe(hit);
+  expect(proxy.seen[0]?.failure).toBe(expectedFault);
 });
 
 it.for([
@@ -132,9 +135,9 @@ it.for([
     ['sh', '-c', `mkfifo go; { (sh -c 'read go <go; exec sh program.sh' &); echo >go; } | cat`],
     'killed-before',
   ],
-] as const)('%s when running as PID 1 in a container', async ([, command, failure], { skip }) => {
-  const apart = ['--map-root-user', '--pid', '--fork', '--mount-proc'];
-  if (spawnSync('unshare', [...apart, 'true']).status !== 0) {
+] as const)('%s when running as PID 1 in a container', async ([, command, fault], { skip }) => {
+  const unshareFlags = ['--map-root-user', '--pid', '--fork', '--mount-proc'];
+  if (spawnSync('unshare', [...unshareFlags, 'true']).status !== 0) {
     reportNotTested(
       'not tested: --kill as PID 1, because unshare cannot create a PID namespace here',
     );
@@ -143,9 +146,9 @@ it.for([
   const runSources = join(import.meta.dirname, '../../../tools/run-sources.js');
   const main = join(import.meta.dirname, 'support/first-process.ts');
 
-  const said = await run(
+  const output = await runCommand(
     'unshare',
-    ...apart,
+    ...unshareFlags,
     process.execPath,
     runSources,
     main,
@@ -153,32 +156,32 @@ it.for([
     ...command,
   );
 
-  expect(JSON.parse(said)).toEqual({ pid: 1, code: 0, failure });
+  expect(JSON.parse(output)).toEqual({ pid: 1, code: 0, failure: fault });
 });
 
 it('skips the slow process lookup if nothing is to be killed', async () => {
-  witness.begin({ clients: {} });
+  proxy.begin({ clients: {} });
 
-  await run('sh', 'program.sh');
+  await runCommand('sh', 'program.sh');
 
-  expect(witness.seen.map(({ process }) => process)).toEqual([undefined, undefined]);
+  expect(proxy.seen.map(({ process }) => process)).toEqual([undefined, undefined]);
 });
 
 it('distinguishes clients by process and by connection to the same member', async () => {
-  witness.begin({ clients: { kill: 'worker' } });
-  using first = new GrpcClient(witness.urls[0]!);
-  using second = new GrpcClient(witness.urls[0]!);
+  proxy.begin({ clients: { kill: 'worker' } });
+  using first = new GrpcClient(proxy.urls[0]!);
+  using second = new GrpcClient(proxy.urls[0]!);
 
   await first.call('put', { key: 'a' });
   await second.call('put', { key: 'a' });
   await first.call('put', { key: 'b' });
-  await run('sh', '-c', `curl -sf "$URL/v3/kv/put" -d '{"key":"${keys.b}"}'; true`);
+  await runCommand('sh', '-c', `curl -sf "$URL/v3/kv/put" -d '{"key":"${keys.b}"}'; true`);
 
-  expect(witness.seen.map(({ client, text }) => `${client} ${text}`)).toEqual([
+  expect(proxy.seen.map(({ client, text }) => `${client} ${text}`)).toEqual([
     'A Put a',
     'B Put a',
     'A Put b',
     'C Put b',
   ]);
-  expect(witness.seen.at(-1)?.process).toMatch(/^curl -sf http/);
+  expect(proxy.seen.at(-1)?.process).toMatch(/^curl -sf http/);
 });

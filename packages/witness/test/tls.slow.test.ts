@@ -16,40 +16,40 @@ const { authority, server, issueClient } = issueCertificates({
   hosts,
   now: Date.now(),
 });
-const own = { ca: authority, ...issueClient('client') };
+const clientTls = { ca: authority, ...issueClient('client') };
 const tls = { ...server, ca: authority };
 
 describe.each(stores)('TLS in front of %s', (name, start) => {
   let store: TestStore;
-  let witness: Witness;
+  let proxy: Witness;
   let url: string;
   beforeAll(async () => {
     store = await start();
     const killLeader = (): Promise<void> => store.stop();
     const members = [store.url];
-    witness = await Witness.open({ members, clock: systemClock, killLeader, tls });
-    url = witness.urls[0]!;
+    proxy = await Witness.open({ members, clock: systemClock, killLeader, tls });
+    url = proxy.urls[0]!;
   });
   afterAll(async () => {
-    await witness.close();
+    await proxy.close();
     await store.stop();
   });
 
-  const put = (options: RequestOptions = own): Promise<string> =>
+  const put = (options: RequestOptions = clientTls): Promise<string> =>
     post(`${url}/v3/kv/put`, '{"key":"YQ=="}', options);
 
   it('forwards gRPC and HTTP/1.1 with and without a client certificate', async () => {
-    witness.begin();
-    using certified = new GrpcClient(url, own);
-    using plain = new GrpcClient(url, { ca: authority });
+    proxy.begin();
+    using clientWithCert = new GrpcClient(url, clientTls);
+    using clientWithoutCert = new GrpcClient(url, { ca: authority });
 
-    await certified.call('put', { key: 'a' });
-    const { members } = await plain.call('memberList', {});
+    await clientWithCert.call('put', { key: 'a' });
+    const { members } = await clientWithoutCert.call('memberList', {});
     await put();
     await put({ ca: authority });
 
     expect(members[0]?.clientUrls).toEqual([url]);
-    expect(witness.seen.filter(({ text }) => text === 'Put a')).toMatchObject([
+    expect(proxy.seen.filter(({ text }) => text === 'Put a')).toMatchObject([
       { answer: 'taken' },
       { answer: 'taken' },
       { answer: 'taken' },
@@ -77,11 +77,11 @@ describe.each(stores)('TLS in front of %s', (name, start) => {
   });
 
   it('answer-lost fails only the gRPC call, but closes an HTTP/1.1 connection', async () => {
-    witness.begin({ failure: { name: 'Put a', count: 1, kind: 'answer-lost' } });
-    using client = new GrpcClient(url, own);
+    proxy.begin({ failure: { name: 'Put a', count: 1, kind: 'answer-lost' } });
+    using client = new GrpcClient(url, clientTls);
     await expect(client.call('put', { key: 'a' })).rejects.toMatchObject({ code: 14 });
     await client.call('put', { key: 'a' });
-    witness.begin({ failure: { name: 'Put a', count: 1, kind: 'answer-lost' } });
+    proxy.begin({ failure: { name: 'Put a', count: 1, kind: 'answer-lost' } });
 
     await expect(put()).rejects.toMatchObject({ code: 'ECONNRESET' });
   });
@@ -90,13 +90,13 @@ describe.each(stores)('TLS in front of %s', (name, start) => {
   it.runIf(name === 'etcd')(
     'closes connections and refuses new ones when the member is killed',
     async () => {
-      witness.begin({ failure: { name: 'Put a', count: 1, kind: 'leader-killed' } });
-      using client = new GrpcClient(url, own);
+      proxy.begin({ failure: { name: 'Put a', count: 1, kind: 'leader-killed' } });
+      using client = new GrpcClient(url, clientTls);
 
       await expect(client.call('put', { key: 'a' })).rejects.toMatchObject({ code: 14 });
-      let next: unknown = { code: 'ECONNRESET' };
-      while (isReset(next)) next = await put().catch((error: unknown) => error);
-      expect(next).toMatchObject({ code: 'ECONNREFUSED' });
+      let lastError: unknown = { code: 'ECONNRESET' };
+      while (isReset(lastError)) lastError = await put().catch((error: unknown) => error);
+      expect(lastError).toMatchObject({ code: 'ECONNREFUSED' });
     },
   );
 });
@@ -108,11 +108,11 @@ function isReset(error: unknown): boolean {
 
 function post(url: string, body: string, options: RequestOptions): Promise<string> {
   return new Promise((resolve, reject) => {
-    const asked = request(url, { method: 'POST', agent: false, ...options }, (answer) => {
+    const outgoing = request(url, { method: 'POST', agent: false, ...options }, (response) => {
       let text = '';
-      answer.on('data', (piece: Buffer) => (text += piece.toString()));
-      answer.on('error', reject).on('end', () => resolve(text));
+      response.on('data', (chunk: Buffer) => (text += chunk.toString()));
+      response.on('error', reject).on('end', () => resolve(text));
     });
-    asked.on('error', reject).end(body);
+    outgoing.on('error', reject).end(body);
   });
 }

@@ -2,21 +2,21 @@
 import { expect, it } from 'vitest';
 import { isTestRunner, programOf } from '../src/run/victims.js';
 
-const processOf = (line: string) => ({ pid: 7, words: line.split('|') });
+const parseProcess = (line: string) => ({ pid: 7, words: line.split('|') });
 const cargoTest = '/shop/target/debug/deps/worker-3f2a9c0b1d4e5f67';
-const booter = '/shop/target/surefire/surefirebooter-20261226101500123_3.jar';
+const surefireBooter = '/shop/target/surefire/surefirebooter-20261226101500123_3.jar';
 
 it.each([
   `${cargoTest}|--exact|takes_a_job`,
   'deps/worker-3f2a9c0b1d4e5f67',
-  `java|-jar|${booter}|/shop/target/surefire`,
-  `java|--add-opens|java.base/java.lang=ALL-UNNAMED|@/shop/jvm.args|-jar|${booter}`,
+  `java|-jar|${surefireBooter}|/shop/target/surefire`,
+  `java|--add-opens|java.base/java.lang=ALL-UNNAMED|@/shop/jvm.args|-jar|${surefireBooter}`,
   'java|--add-opens|java.base/java.lang=ALL-UNNAMED|org.apache.maven.surefire.booter.ForkedBooter',
   'java|-classpath|/maven/boot.jar|org.codehaus.plexus.classworlds.launcher.Launcher|test',
   '/venv/bin/python3|-u|-c|import sys;exec(eval(sys.stdin.readline()))',
   '[pytest-xdist running] test_worker.py::test_takes_a_job',
 ])('recognizes %s as a test runner', (line) => {
-  expect(isTestRunner(processOf(line), undefined)).toBe(true);
+  expect(isTestRunner(parseProcess(line), undefined)).toBe(true);
 });
 
 it.each([
@@ -24,19 +24,21 @@ it.each([
   'java|-jar|worker.jar|/shop/target/surefire',
   'python3|-c|import worker; worker.main()',
 ])('does not treat %s as a test runner', (line) => {
-  expect(isTestRunner(processOf(line), undefined)).toBe(false);
+  expect(isTestRunner(parseProcess(line), undefined)).toBe(false);
 });
 
 it('treats a cargo test binary that started itself as the application', () => {
-  expect(isTestRunner(processOf(`${cargoTest}|worker`), processOf(cargoTest))).toBe(false);
+  expect(isTestRunner(parseProcess(`${cargoTest}|worker`), parseProcess(cargoTest))).toBe(false);
 });
 
 it("strips the timestamp from Surefire's jar name", () => {
-  expect(programOf(['java', '-jar', booter])).toBe('/shop/target/surefire/surefirebooter.jar');
+  expect(programOf(['java', '-jar', surefireBooter])).toBe(
+    '/shop/target/surefire/surefirebooter.jar',
+  );
 });
 
 const gradleWorker = 'worker.org.gradle.process.internal.worker.GradleWorkerMain';
-const wrapper = 'org.apache.maven.wrapper.MavenWrapperMain';
+const mavenWrapper = 'org.apache.maven.wrapper.MavenWrapperMain';
 
 it.each([
   [
@@ -54,7 +56,7 @@ it.each([
     '/t/surefire/surefireargs',
     true,
   ],
-  [`java|-classpath|.mvn/wrapper/maven-wrapper.jar|${wrapper}|test`, wrapper, true],
+  [`java|-classpath|.mvn/wrapper/maven-wrapper.jar|${mavenWrapper}|test`, mavenWrapper, true],
   [`${cargoTest}|--exact|takes_a_job|--nocapture`, '/shop/target/debug/deps/worker', true],
   ['/t/rustdoctestAb12Cd/rust_out', '/t/rustdoctestAb12Cd/rust_out', true],
   ['java|@/t/idea_arg_file1234567|com.example.Operator', 'com.example.Operator', false],
@@ -67,7 +69,7 @@ it.each([
   ['java|@/t/operator-20261226.args|--port|8080', '/t/operator.args', false],
   ['java|-version', 'java', false],
 ])('identifies the program of %s as %s', (line, program, isTest) => {
-  const one = processOf(line);
+  const info = parseProcess(line);
 
-  expect([programOf(one.words), isTestRunner(one, undefined)]).toEqual([program, isTest]);
+  expect([programOf(info.words), isTestRunner(info, undefined)]).toEqual([program, isTest]);
 });

@@ -10,14 +10,14 @@ import { Store } from '../src/etcd/run/store.js';
 
 it('forwards bytes unchanged after the 101 response, including those in the same chunk', () => {
   const [client, member] = [new EventEmitter(), new EventEmitter()];
-  const heard = new Map([
+  const received = new Map([
     [client, ''],
     [member, ''],
   ]);
-  const send = (to: EventEmitter, bytes: Uint8Array): void => {
-    heard.set(to, `${heard.get(to)}${Buffer.from(bytes).toString('latin1')}`);
+  const send = (target: EventEmitter, bytes: Uint8Array): void => {
+    received.set(target, `${received.get(target)}${Buffer.from(bytes).toString('latin1')}`);
   };
-  const pair = { client, member, send, destroy: () => undefined } as unknown as Pair;
+  const connection = { client, member, send, destroy: () => undefined } as unknown as Pair;
   const run = new EtcdRun(
     systemClock,
     new Store(
@@ -26,15 +26,15 @@ it('forwards bytes unchanged after the 101 response, including those in the same
     ),
     {},
   );
-  new Http1Link(pair, run, new Disguise([], []));
-  const asked = 'GET /v3/watch HTTP/1.1\r\nUpgrade: websocket\r\n\r\n';
-  const agreed = 'HTTP/1.1 101 Switching Protocols\r\n\r\n\x81\x02{}';
+  new Http1Link(connection, run, new Disguise([], []));
+  const upgradeRequest = 'GET /v3/watch HTTP/1.1\r\nUpgrade: websocket\r\n\r\n';
+  const upgradeResponse = 'HTTP/1.1 101 Switching Protocols\r\n\r\n\x81\x02{}';
 
-  client.emit('data', Buffer.from(asked, 'latin1'));
-  member.emit('data', Buffer.from(agreed, 'latin1'));
+  client.emit('data', Buffer.from(upgradeRequest, 'latin1'));
+  member.emit('data', Buffer.from(upgradeResponse, 'latin1'));
   client.emit('data', Buffer.from('\x81\x80mask', 'latin1'));
   member.emit('data', Buffer.from('\x88\x00', 'latin1'));
 
-  expect(heard.get(member)).toBe(`${asked}\x81\x80mask`);
-  expect(heard.get(client)).toBe(`${agreed}\x88\x00`);
+  expect(received.get(member)).toBe(`${upgradeRequest}\x81\x80mask`);
+  expect(received.get(client)).toBe(`${upgradeResponse}\x88\x00`);
 });

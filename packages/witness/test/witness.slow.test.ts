@@ -8,40 +8,40 @@ import { GrpcClient, until } from './support/client.js';
 import { stores } from './support/store.js';
 import type { TestStore } from './support/store.js';
 
-const told = (seen: readonly Seen[]): readonly unknown[] =>
-  seen.map(({ text, answer }) => `${text} -> ${answer ?? '...'}`);
+const summarize = (requests: readonly Seen[]): readonly unknown[] =>
+  requests.map(({ text, answer }) => `${text} -> ${answer ?? '...'}`);
 
 describe.each(stores)('recording in front of %s', (_, start) => {
   let store: TestStore;
-  let witness: Witness;
+  let proxy: Witness;
   let url: string;
   beforeAll(async () => {
     store = await start();
-    witness = await Witness.open({ members: [store.url], clock: systemClock });
-    url = witness.urls[0]!;
+    proxy = await Witness.open({ members: [store.url], clock: systemClock });
+    url = proxy.urls[0]!;
   });
   afterAll(async () => {
-    await witness.close();
+    await proxy.close();
     await store.stop();
   });
 
   it('records requests with their responses', async () => {
-    witness.begin();
+    proxy.begin();
     using client = new GrpcClient(url);
 
     await client.call('put', { key: 'queue/0', value: 'x' });
     const { kvs } = await client.call('range', { key: 'queue/0' });
-    const swap = {
+    const conditionalDelete = {
       compare: [{ target: 2, key: 'queue/0', modRevision: 1 }],
       success: [{ requestDeleteRange: { key: 'queue/0' } }],
     };
-    const { succeeded } = await client.call('txn', swap);
-    const refused = await client.call('put', { key: '' }).catch(String);
+    const { succeeded } = await client.call('txn', conditionalDelete);
+    const rejection = await client.call('put', { key: '' }).catch(String);
 
     expect(kvs[0]?.value).toBe('x');
     expect(succeeded).toBe(false);
-    expect(refused).toContain('etcdserver: key is not provided');
-    expect(told(witness.seen)).toEqual([
+    expect(rejection).toContain('etcdserver: key is not provided');
+    expect(summarize(proxy.seen)).toEqual([
       'Put queue/0 -> taken',
       'Get queue/0 -> found',
       'Txn: if queue/0 is unchanged: delete queue/0 -> condition did not hold',
@@ -50,7 +50,7 @@ describe.each(stores)('recording in front of %s', (_, start) => {
   });
 
   it('records watches, watch events and lease renewals', async () => {
-    witness.begin();
+    proxy.begin();
     using client = new GrpcClient(url);
     const watch = client.open('watch');
     watch.send({ createRequest: { key: 'hosts/', rangeEnd: 'hosts0' } });
@@ -64,7 +64,7 @@ describe.each(stores)('recording in front of %s', (_, start) => {
     await client.call('leaseRevoke', { id });
     await until(() => watch.got.length === 3);
 
-    expect(witness.seen.map(({ name, answer }) => `${name} -> ${answer ?? ''}`)).toEqual([
+    expect(proxy.seen.map(({ name, answer }) => `${name} -> ${answer ?? ''}`)).toEqual([
       'Watch all below hosts/ -> watching',
       'LeaseGrant -> taken',
       'Put hosts/{lease} -> taken',
@@ -76,7 +76,7 @@ describe.each(stores)('recording in front of %s', (_, start) => {
   });
 
   it('records JSON gateway and v2 requests', async () => {
-    witness.begin();
+    proxy.begin();
     const post = (path: string, body: object): Promise<unknown> =>
       rawFetch(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });
 
@@ -97,7 +97,7 @@ describe.each(stores)('recording in front of %s', (_, start) => {
     const version = await rawFetch(`${url}/version`);
 
     expect(version.body).toBe((await rawFetch(`${store.url}/version`)).body);
-    expect(told(witness.seen)).toEqual([
+    expect(summarize(proxy.seen)).toEqual([
       'Put a -> taken',
       'Get a -> found',
       'PUT /v2/keys/q/1 if it does not exist -> taken',
@@ -107,7 +107,7 @@ describe.each(stores)('recording in front of %s', (_, start) => {
   });
 
   it("returns the proxy's URL in member lists", async () => {
-    witness.begin();
+    proxy.begin();
     using client = new GrpcClient(url);
 
     const { members } = await client.call('memberList', {});
@@ -126,8 +126,8 @@ describe.each(stores)('recording in front of %s', (_, start) => {
 });
 
 it('rejects a member URL that uses https', async () => {
-  const opened = Witness.open({ members: ['https://127.0.0.1:2379'], clock: systemClock });
+  const opening = Witness.open({ members: ['https://127.0.0.1:2379'], clock: systemClock });
 
-  await expect(opened).rejects.toThrow(WitnessError);
-  await expect(opened).rejects.toMatchObject({ code: 'E_WITNESS_MEMBER' });
+  await expect(opening).rejects.toThrow(WitnessError);
+  await expect(opening).rejects.toMatchObject({ code: 'E_WITNESS_MEMBER' });
 });

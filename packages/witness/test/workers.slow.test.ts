@@ -9,7 +9,7 @@ import { GrpcClient } from './support/client.js';
 import { stores } from './support/store.js';
 
 /** Retries a request once if its outcome is unknown. */
-class PatientClient extends GrpcClient {
+class RetryingClient extends GrpcClient {
   override call: GrpcClient['call'] = async (...request) =>
     super.call(...request).catch((error: unknown) => {
       if ((error as ServiceError).code !== status.UNAVAILABLE) throw error;
@@ -18,12 +18,12 @@ class PatientClient extends GrpcClient {
 }
 
 /** Five workers, each with its own lease, take jobs from a queue and store the results under random keys. */
-async function program(url: string): Promise<void> {
+async function runApplication(url: string): Promise<void> {
   const prng = randomPrng();
-  using filling = new PatientClient(url);
-  for (let job = 0; job < 10; job += 1) await filling.call('put', { key: `queue/${job}` });
+  using producer = new RetryingClient(url);
+  for (let job = 0; job < 10; job += 1) await producer.call('put', { key: `queue/${job}` });
   const work = async (): Promise<void> => {
-    using client = new PatientClient(url);
+    using client = new RetryingClient(url);
     const { id } = await client.call('leaseGrant', { ttl: 60 });
     await client.call('put', { key: `workers/${id}`, lease: id });
     for (;;) {
@@ -45,26 +45,26 @@ async function program(url: string): Promise<void> {
 it.each(stores)('injects every selected fault in a later run against %s', async (_, start) => {
   const store = await start();
   onTestFinished(() => store.stop());
-  await using witness = await Witness.open({ members: [store.url], clock: systemClock });
-  const url = witness.urls[0]!;
+  await using proxy = await Witness.open({ members: [store.url], clock: systemClock });
+  const url = proxy.urls[0]!;
   const runs: (readonly Seen[])[] = [];
   for (let run = 0; run < 3; run += 1) {
-    witness.begin();
-    await program(url);
-    runs.push([...witness.seen]);
+    proxy.begin();
+    await runApplication(url);
+    runs.push([...proxy.seen]);
   }
 
   const vocabulary = learn(runs);
-  const cases = casesOf(runs[2]!, vocabulary).filter(({ kind }) => kind === 'answer-lost');
-  const hits: unknown[] = [];
-  for (const failure of cases) {
-    witness.begin({ failure, vocabulary });
-    await program(url);
-    const hit = witness.seen.filter((seen) => seen.failure !== undefined);
-    hits.push(hit.map(({ name, count }) => ({ name, count, kind: 'answer-lost' })));
+  const faults = casesOf(runs[2]!, vocabulary).filter(({ kind }) => kind === 'answer-lost');
+  const injected: unknown[] = [];
+  for (const fault of faults) {
+    proxy.begin({ failure: fault, vocabulary });
+    await runApplication(url);
+    const faulted = proxy.seen.filter((request) => request.failure !== undefined);
+    injected.push(faulted.map(({ name, count }) => ({ name, count, kind: 'answer-lost' })));
   }
 
-  expect(cases.map(({ name }) => name.replace(/\d+/g, 'N'))).toEqual([
+  expect(faults.map(({ name }) => name.replace(/\d+/g, 'N'))).toEqual([
     'Put queue/N',
     'LeaseGrant',
     'Put workers/{lease}',
@@ -72,5 +72,5 @@ it.each(stores)('injects every selected fault in a later run against %s', async 
     'Txn: if queue/N is unchanged: delete queue/N',
     'Put results/*',
   ]);
-  expect(hits).toEqual(cases.map((one) => [one]));
+  expect(injected).toEqual(faults.map((fault) => [fault]));
 });

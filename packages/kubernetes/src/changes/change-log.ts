@@ -12,7 +12,7 @@ export class ChangeLog {
   readonly #store: Etcd3Client;
   readonly #progress = new EventEmitter().setMaxListeners(0);
   #run: { readonly recording: Recording; readonly over: AbortController } | undefined;
-  #revision = 0;
+  #markerRevision = 0;
 
   constructor(store: Etcd3Client) {
     this.#store = store;
@@ -32,12 +32,12 @@ export class ChangeLog {
 
   /** Also records one of envtest's servers, from now on. */
   async include(prefix: string): Promise<void> {
-    (await this.#caughtUp())?.include(prefix, { skipsFirstCrds: true });
+    (await this.#catchUp())?.include(prefix, { skipsFirstCrds: true });
   }
 
   /** Stops recording a server, so that its later changes are not attributed to the run. */
   async exclude(prefix: string): Promise<void> {
-    (await this.#caughtUp())?.exclude(prefix);
+    (await this.#catchUp())?.exclude(prefix);
   }
 
   /** Marks the recording as incomplete, because the run has a server whose objects cannot be observed. */
@@ -47,7 +47,7 @@ export class ChangeLog {
 
   /** Stops recording, and returns all changes since `start`. Returns undefined if the recording is incomplete. */
   async end(): Promise<readonly ObjectChange[] | undefined> {
-    const recording = await this.#caughtUp();
+    const recording = await this.#catchUp();
     this.close();
     return recording?.changes;
   }
@@ -63,19 +63,19 @@ export class ChangeLog {
       if (signal.aborted) return;
       recording.add(event, systemClock.wallTime());
       if (event.kv.key !== markerKey) continue;
-      this.#revision = event.kv.modRevision;
+      this.#markerRevision = event.kv.modRevision;
       this.#progress.emit('marker');
     }
   }
 
-  async #caughtUp(): Promise<Recording | undefined> {
+  async #catchUp(): Promise<Recording | undefined> {
     const run = this.#run;
     if (run === undefined) return undefined;
-    const { recording, over } = run;
+    const { recording, over: stopped } = run;
     try {
       const { revision } = await this.#store.put(markerKey, '');
-      while (this.#revision < revision)
-        await once(this.#progress, 'marker', { signal: over.signal });
+      while (this.#markerRevision < revision)
+        await once(this.#progress, 'marker', { signal: stopped.signal });
     } catch {
       // If the recording has already been stopped, it is complete and stays valid.
       if (this.#run === run) recording.giveUp();

@@ -18,7 +18,7 @@ const allocationKeys = /^(ranges|ipaddresses)\//;
 
 export class Recording {
   #changes: ObjectChange[] | undefined = [];
-  #bytes = 0;
+  #byteCount = 0;
   /** The recorded servers by key prefix. A server is in setup for as long as it has received only CRDs. */
   readonly #servers = new Map<string, { isInSetUp: boolean }>();
 
@@ -43,14 +43,14 @@ export class Recording {
     this.#changes = undefined;
   }
 
-  add(event: WatchEvent, at: number): void {
+  add(event: WatchEvent, timestamp: number): void {
     const { kv, previous } = event;
     const prefix = kv.key.slice(0, kv.key.indexOf('/', 1) + 1);
     const key = kv.key.slice(prefix.length);
     const server = this.#servers.get(prefix);
     if (this.#changes === undefined || server === undefined) return;
     if (isRenewed(prefix, key) || allocationKeys.test(key)) return;
-    const type = typeOf(event);
+    const type = getChangeType(event);
     const stored = parseStored((type === 'deleted' ? previous : kv)?.value ?? '');
     if (stored === 'unreadable') {
       this.giveUp();
@@ -61,14 +61,14 @@ export class Recording {
     const isCrd = key.startsWith(crdKeys);
     if (isCrd && (server.isInSetUp || (type === 'changed' && hasSameSpec(stored, event)))) return;
     server.isInSetUp = false;
-    const object = trimmed(stored, isCrd);
-    this.#bytes += JSON.stringify(object).length;
-    this.#changes.push({ at, type, object });
-    if (this.#changes.length > changesMax || this.#bytes > bytesMax) this.giveUp();
+    const object = trimObject(stored, isCrd);
+    this.#byteCount += JSON.stringify(object).length;
+    this.#changes.push({ at: timestamp, type, object });
+    if (this.#changes.length > changesMax || this.#byteCount > bytesMax) this.giveUp();
   }
 }
 
-function typeOf({ type, kv }: WatchEvent): ObjectChange['type'] {
+function getChangeType({ type, kv }: WatchEvent): ObjectChange['type'] {
   if (type === 'delete') return 'deleted';
   return kv.version === 1 ? 'created' : 'changed';
 }
@@ -78,7 +78,7 @@ function hasSameSpec({ metadata }: Stored, { previous }: WatchEvent): boolean {
   return objectIn(previous?.value ?? '')?.metadata.generation === metadata.generation;
 }
 
-function trimmed(stored: Stored, isCrd: boolean): ObjectChange['object'] {
+function trimObject(stored: Stored, isCrd: boolean): ObjectChange['object'] {
   const { managedFields: _, ...metadata } = stored.metadata;
   const { apiVersion, kind } = stored;
   if (!isCrd) return { ...stored, metadata };

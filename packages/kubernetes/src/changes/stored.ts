@@ -15,10 +15,10 @@ export const jsonStorage = { 'storage-media-type': 'application/json' };
 export const crdKeys = 'apiextensions.k8s.io/customresourcedefinitions/';
 /** The key prefix of the API server that KUBECONFIG points to. */
 export const ownPrefix = '/registry/';
-const serversLeases =
+const serverLeasePattern =
   /^(masterleases\/|peerserverleases\/|leases\/kube-system\/(kube-)?apiserver-)/;
-const nodesLeases = /^leases\/kube-node-lease\/node-[123]$/;
-const ownManagers =
+const nodeLeasePattern = /^leases\/kube-node-lease\/node-[123]$/;
+const serverManagerPattern =
   /^(kube-apiserver|api-priority-and-fairness-|kubernetes-service-cidr-controller)/;
 
 /**
@@ -26,7 +26,7 @@ const ownManagers =
  * version would disrupt its owner.
  */
 export function isRenewed(prefix: string, key: string): boolean {
-  return serversLeases.test(key) || (prefix === ownPrefix && nodesLeases.test(key));
+  return serverLeasePattern.test(key) || (prefix === ownPrefix && nodeLeasePattern.test(key));
 }
 
 /** Returns `unreadable` if `value` is not JSON, and undefined if it is JSON but not an API object. */
@@ -50,7 +50,7 @@ export function objectIn(value: string): Stored | undefined {
 export function isWrittenByServer({ metadata }: Stored): boolean {
   const { managedFields = [] } = metadata;
   if (managedFields.length === 0) return false;
-  return managedFields.every(({ manager = '' }) => ownManagers.test(manager));
+  return managedFields.every(({ manager = '' }) => serverManagerPattern.test(manager));
 }
 
 /** Whether the object is an APIService that the server creates and deletes along with the CRDs of its group. */

@@ -16,7 +16,7 @@ export type KubernetesObject = {
   readonly status?: Readonly<Record<string, unknown>>;
 };
 
-type List = {
+type ObjectList = {
   readonly metadata: { readonly resourceVersion: string };
   readonly items: readonly KubernetesObject[];
 };
@@ -41,7 +41,7 @@ export class Refusal extends Error {
 
 export class KubernetesApi {
   readonly url: string;
-  readonly #login: Readonly<Record<string, string>>;
+  readonly #authHeaders: Readonly<Record<string, string>>;
   readonly #agent: Agent;
 
   /**
@@ -55,7 +55,7 @@ export class KubernetesApi {
     ),
   ) {
     this.url = options.url;
-    this.#login =
+    this.#authHeaders =
       'token' in options
         ? { authorization: `Bearer ${options.token}` }
         : { 'x-remote-user': ownUser, 'x-remote-group': 'system:masters' };
@@ -73,11 +73,12 @@ export class KubernetesApi {
 
   /** Like `ask`, but returns the response body as text. */
   async askForText(method: Method, path: string, body?: unknown): Promise<string> {
-    const answer = await this.#send(method, path, { body });
+    const response = await this.#send(method, path, { body });
     let text = '';
-    for await (const part of answer.setEncoding('utf8')) text += String(part);
-    const status = answer.statusCode ?? 0;
-    if (status >= 400) throw new Refusal(status, `${method} ${path}: ${status} ${messageOf(text)}`);
+    for await (const chunk of response.setEncoding('utf8')) text += String(chunk);
+    const status = response.statusCode ?? 0;
+    if (status >= 400)
+      throw new Refusal(status, `${method} ${path}: ${status} ${extractMessage(text)}`);
     return text;
   }
 
@@ -88,27 +89,27 @@ export class KubernetesApi {
    */
   async follow(
     path: string,
-    tell: (change: Change) => void,
+    onEvent: (event: Change) => void,
     { signal }: { readonly signal: AbortSignal },
   ): Promise<void> {
-    let from: string | undefined;
+    let resourceVersion: string | undefined;
     while (!signal.aborted) {
       try {
-        if (from === undefined) {
-          const { items, metadata } = await this.ask<List>('GET', path);
-          for (const object of items) tell({ type: 'ADDED', object });
-          from = metadata.resourceVersion;
+        if (resourceVersion === undefined) {
+          const { items, metadata } = await this.ask<ObjectList>('GET', path);
+          for (const object of items) onEvent({ type: 'ADDED', object });
+          resourceVersion = metadata.resourceVersion;
         }
-        for await (const change of this.#watch(path, from, signal)) {
-          if (change.type === 'ERROR') {
-            from = undefined;
+        for await (const event of this.#watch(path, resourceVersion, signal)) {
+          if (event.type === 'ERROR') {
+            resourceVersion = undefined;
             break;
           }
-          from = change.object.metadata.resourceVersion;
-          if (change.type !== 'BOOKMARK') tell(change);
+          resourceVersion = event.object.metadata.resourceVersion;
+          if (event.type !== 'BOOKMARK') onEvent(event);
         }
       } catch (error) {
-        if (error instanceof Refusal && error.status === 410) from = undefined;
+        if (error instanceof Refusal && error.status === 410) resourceVersion = undefined;
         await systemClock.sleep(200, { signal }).catch(() => undefined);
       }
     }
@@ -118,18 +119,26 @@ export class KubernetesApi {
     this.#agent.destroy();
   }
 
-  async *#watch(path: string, from: string, signal: AbortSignal): AsyncGenerator<Change> {
-    const more = `watch=1&allowWatchBookmarks=true&resourceVersion=${from}`;
-    const answer = await this.#send('GET', `${path}${path.includes('?') ? '&' : '?'}${more}`, {
-      signal,
-    });
-    if (answer.statusCode !== 200) {
-      answer.resume();
-      throw new Refusal(answer.statusCode ?? 0, `the API server rejected the watch on ${path}`);
+  async *#watch(
+    path: string,
+    resourceVersion: string,
+    signal: AbortSignal,
+  ): AsyncGenerator<Change> {
+    const watchQuery = `watch=1&allowWatchBookmarks=true&resourceVersion=${resourceVersion}`;
+    const response = await this.#send(
+      'GET',
+      `${path}${path.includes('?') ? '&' : '?'}${watchQuery}`,
+      {
+        signal,
+      },
+    );
+    if (response.statusCode !== 200) {
+      response.resume();
+      throw new Refusal(response.statusCode ?? 0, `the API server rejected the watch on ${path}`);
     }
     const lines = new LineSplitter();
-    for await (const part of answer) {
-      for (const { text } of lines.push(part as Buffer)) yield JSON.parse(text) as Change;
+    for await (const chunk of response) {
+      for (const { text } of lines.push(chunk as Buffer)) yield JSON.parse(text) as Change;
     }
   }
 
@@ -142,24 +151,24 @@ export class KubernetesApi {
     const text = body === undefined ? '' : JSON.stringify(body);
     // Node sets no Content-Length for a DELETE, so the server would read the body as the next request.
     const length = Buffer.byteLength(text);
-    const sent = request(`${this.url}${path}`, {
+    const outgoing = request(`${this.url}${path}`, {
       method,
       agent: this.#agent,
       headers: {
-        ...this.#login,
+        ...this.#authHeaders,
         'content-type': type,
         'content-length': length,
       },
       ...(signal === undefined ? {} : { signal }),
     });
-    sent.end(text);
-    const [answer] = (await once(sent, 'response')) as [IncomingMessage];
-    return answer;
+    outgoing.end(text);
+    const [response] = (await once(outgoing, 'response')) as [IncomingMessage];
+    return response;
   }
 }
 
 /** Returns the message of a Status object, or `text` itself if it is not JSON. */
-function messageOf(text: string): string {
+function extractMessage(text: string): string {
   try {
     return String((JSON.parse(text) as { message?: unknown }).message);
   } catch {

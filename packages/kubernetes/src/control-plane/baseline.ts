@@ -14,12 +14,12 @@ const [operationsMax, bytesMax] = [128, 512 * 1024];
 
 /** Restoring takes several rounds, because controllers recreate a deleted object until its owner is gone too. */
 const roundsMax = 25;
-const keysShown = 5;
+const reportedKeysMax = 5;
 
 /** An object that a reset has deleted or written. `key` is relative to the prefix. */
 export type Restored = { readonly key: string; readonly value: string; readonly revision: number };
 
-export type Exceptions = {
+export type RestoreOptions = {
   /** Returns true to leave an object unchanged although it differs from the baseline. */
   readonly stays?: (key: string, value: string, isNew: boolean) => boolean;
 };
@@ -36,7 +36,7 @@ export class Baseline {
   }
 
   static async of(store: Etcd3Client, prefix = ownPrefix): Promise<Baseline> {
-    return new Baseline(store, prefix, await valuesIn(store, prefix));
+    return new Baseline(store, prefix, await readValues(store, prefix));
   }
 
   /**
@@ -44,12 +44,12 @@ export class Baseline {
    * controllers have only just started.
    */
   static async whenQuiet(store: Etcd3Client, pause: () => Promise<void>): Promise<Baseline> {
-    let values = await valuesIn(store, ownPrefix);
+    let values = await readValues(store, ownPrefix);
     for (let round = 1; round < roundsMax; round += 1) {
-      const before = values;
+      const previous = values;
       await pause();
-      values = await valuesIn(store, ownPrefix);
-      if (isDeepStrictEqual(values, before)) break;
+      values = await readValues(store, ownPrefix);
+      if (isDeepStrictEqual(values, previous)) break;
     }
     return new Baseline(store, ownPrefix, values);
   }
@@ -60,55 +60,60 @@ export class Baseline {
    */
   async settle(
     pause: (round: number) => Promise<void>,
-    exceptions: Exceptions = {},
+    options: RestoreOptions = {},
   ): Promise<readonly Restored[]> {
-    const all: Restored[] = [];
+    const allRestored: Restored[] = [];
     for (let round = 1; ; round += 1) {
-      const restored = await this.#restore(exceptions);
-      if (restored.length === 0) return all;
-      if (round === roundsMax) throw unsettled(restored.map(({ key }) => key));
-      for (const one of restored) all.push(one);
+      const restored = await this.#restoreOnce(options);
+      if (restored.length === 0) return allRestored;
+      if (round === roundsMax) throw createUnsettledError(restored.map(({ key }) => key));
+      for (const object of restored) allRestored.push(object);
       await pause(round);
     }
   }
 
-  async #restore({ stays = () => false }: Exceptions): Promise<readonly Restored[]> {
-    const now = await valuesIn(this.#store, this.#prefix);
+  async #restoreOnce({
+    stays: shouldKeep = () => false,
+  }: RestoreOptions): Promise<readonly Restored[]> {
+    const current = await readValues(this.#store, this.#prefix);
     const restored: Restored[] = [];
     let batch: { operation: Operation; key: string; value: Buffer }[] = [];
     let bytes = 0;
-    const send = async (): Promise<void> => {
+    const flush = async (): Promise<void> => {
       if (batch.length === 0) return;
       const { revision } = await this.#store.txn({ then: batch.map(({ operation }) => operation) });
       for (const { key, value } of batch) restored.push({ key, value: String(value), revision });
       [batch, bytes] = [[], 0];
     };
-    for (const [key, value] of new Map([...now, ...this.#values])) {
-      const [isNew, found] = [!this.#values.has(key), now.get(key)];
-      if (!isNew && found?.equals(value) === true) continue;
-      if (found !== undefined && stays(key, String(found), isNew)) continue;
+    for (const [key, value] of new Map([...current, ...this.#values])) {
+      const [isNew, currentValue] = [!this.#values.has(key), current.get(key)];
+      if (!isNew && currentValue?.equals(value) === true) continue;
+      if (currentValue !== undefined && shouldKeep(key, String(currentValue), isNew)) continue;
       const path = this.#prefix + key;
       const size = path.length + (isNew ? 0 : value.length);
-      if (batch.length === operationsMax || bytes + size > bytesMax) await send();
+      if (batch.length === operationsMax || bytes + size > bytesMax) await flush();
       batch.push({ operation: isNew ? { delete: path } : { put: path, value }, key, value });
       bytes += size;
     }
-    await send();
+    await flush();
     return restored;
   }
 }
 
-function unsettled(keys: readonly string[]): ClusterError {
-  const shown = keys.slice(0, keysShown);
-  const more = keys.length > keysShown ? ` and ${keys.length - keysShown} more` : '';
+function createUnsettledError(keys: readonly string[]): ClusterError {
+  const reported = keys.slice(0, reportedKeysMax);
+  const suffix = keys.length > reportedKeysMax ? ` and ${keys.length - reportedKeysMax} more` : '';
   return new ClusterError(
     'E_FAILED',
-    `cannot reset the API server: after ${roundsMax} rounds, objects are still changing: ${shown.join(', ')}${more}; ` +
+    `cannot reset the API server: after ${roundsMax} rounds, objects are still changing: ${reported.join(', ')}${suffix}; ` +
       'make sure that the test command stops every process that it starts',
   );
 }
 
-async function valuesIn(store: Etcd3Client, prefix: string): Promise<ReadonlyMap<string, Buffer>> {
+async function readValues(
+  store: Etcd3Client,
+  prefix: string,
+): Promise<ReadonlyMap<string, Buffer>> {
   const { kvs } = await store.list({ prefix });
   const entries = kvs.map(({ key, valueBytes }) => [key.slice(prefix.length), valueBytes] as const);
   return new Map(entries.filter(([key]) => !isRenewed(prefix, key)));

@@ -15,8 +15,8 @@ import type { Programs } from './programs.js';
 import { Secrets } from './secrets.js';
 
 /** Generous, because the first start creates all of a cluster's default objects. */
-const readyMs = 90_000;
-const nodes = ['node-1', 'node-2', 'node-3'];
+const readyTimeoutMs = 90_000;
+const nodeNames = ['node-1', 'node-2', 'node-3'];
 const logLinesMax = 8;
 
 export type ControlPlaneOptions = {
@@ -39,8 +39,8 @@ export class ControlPlane implements AsyncDisposable {
   readonly port: number;
   readonly #options: ControlPlaneOptions;
   readonly #servers: { readonly process: ChildProcess; readonly log: string }[] = [];
-  readonly #ended = new AbortController();
-  #problemOfNodes: string | undefined;
+  readonly #stopped = new AbortController();
+  #nodeError: string | undefined;
 
   private constructor(options: ControlPlaneOptions, port: number) {
     this.#options = options;
@@ -52,16 +52,16 @@ export class ControlPlane implements AsyncDisposable {
 
   /** Resolves when the API server is ready and, with controllers, when pods can run. Throws `ClusterError`. */
   static async start(options: ControlPlaneOptions): Promise<ControlPlane> {
-    const plane = new ControlPlane(options, await freePort());
+    const controlPlane = new ControlPlane(options, await freePort());
     try {
-      const accountsKey = plane.secrets.writeAccountsKey();
-      await plane.#startApiServer(accountsKey);
-      await plane.#startControllers(accountsKey);
+      const accountsKey = controlPlane.secrets.writeAccountsKey();
+      await controlPlane.#startApiServer(accountsKey);
+      await controlPlane.#startControllers(accountsKey);
     } catch (error) {
-      await plane[Symbol.asyncDispose]();
+      await controlPlane[Symbol.asyncDispose]();
       throw error;
     }
-    return plane;
+    return controlPlane;
   }
 
   /**
@@ -71,34 +71,43 @@ export class ControlPlane implements AsyncDisposable {
   check(): void {
     for (const { process, log } of this.#servers) {
       if (process.exitCode === null && process.signalCode === null) continue;
-      const end = readFileSync(log, 'utf8').trimEnd().split('\n').slice(-logLinesMax).join('\n');
-      throw new ClusterError('E_FAILED', `${basename(log, '.log')} has exited:\n${end}`);
+      const logTail = readFileSync(log, 'utf8')
+        .trimEnd()
+        .split('\n')
+        .slice(-logLinesMax)
+        .join('\n');
+      throw new ClusterError('E_FAILED', `${basename(log, '.log')} has exited:\n${logTail}`);
     }
-    if (this.#problemOfNodes === undefined) return;
-    throw new ClusterError('E_FAILED', `the nodes have failed: ${this.#problemOfNodes}`);
+    if (this.#nodeError === undefined) return;
+    throw new ClusterError('E_FAILED', `the nodes have failed: ${this.#nodeError}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#ended.abort();
+    this.#stopped.abort();
     this.api.close();
     for (const { process } of this.#servers) {
       if (process.exitCode !== null || process.signalCode !== null) continue;
-      const ended = once(process, 'exit');
+      const exited = once(process, 'exit');
       // SIGKILL is safe, because all state is in the store.
       process.kill('SIGKILL');
-      await ended;
+      await exited;
     }
   }
 
   /** Polls until `condition` is true. Throws `ClusterError` on a timeout, or if a process exits in the meantime. */
-  async until(what: string, isSo: () => Promise<boolean>): Promise<void> {
+  async until(description: string, condition: () => Promise<boolean>): Promise<void> {
     const { signal } = this.#options;
     const attempt = async (): Promise<true | undefined> => {
       this.check();
-      return (await isSo().catch(() => false)) || undefined;
+      return (await condition().catch(() => false)) || undefined;
     };
-    const waiting = { clock: systemClock, what, timeoutMs: readyMs, ...(signal && { signal }) };
-    await poll(attempt, waiting).catch((error: unknown) => {
+    const pollOptions = {
+      clock: systemClock,
+      what: description,
+      timeoutMs: readyTimeoutMs,
+      ...(signal && { signal }),
+    };
+    await poll(attempt, pollOptions).catch((error: unknown) => {
       throw error instanceof PollTimeoutError
         ? new ClusterError('E_TIMEOUT', error.message)
         : error;
@@ -106,8 +115,8 @@ export class ControlPlane implements AsyncDisposable {
   }
 
   async #startApiServer(accountsKey: string): Promise<void> {
-    const { programs, etcdServers } = this.#options;
-    this.#run(programs.apiServer, {
+    const { programs: binaries, etcdServers } = this.#options;
+    this.#spawn(binaries.apiServer, {
       ...this.secrets.servingFlags,
       'etcd-servers': etcdServers.join(),
       'secure-port': String(this.port),
@@ -122,12 +131,12 @@ export class ControlPlane implements AsyncDisposable {
       'service-account-key-file': accountsKey,
       'service-cluster-ip-range': '10.96.0.0/16',
       // As in envtest: without controllers, nothing creates the service accounts that pods would need.
-      ...(programs.controllers === undefined && { 'disable-admission-plugins': 'ServiceAccount' }),
+      ...(binaries.controllers === undefined && { 'disable-admission-plugins': 'ServiceAccount' }),
       ...this.#options.flags,
     });
     await this.until('a ready API server', async () => {
       await this.api.askForText('GET', '/readyz');
-      return this.#has('/api/v1/namespaces/default/services/kubernetes');
+      return this.#assertExists('/api/v1/namespaces/default/services/kubernetes');
     });
   }
 
@@ -136,36 +145,36 @@ export class ControlPlane implements AsyncDisposable {
     if (controllers === undefined) return;
     const kubeconfig = this.secrets.writeKubeconfig('admin', this.api.url);
     // Each component has only one instance, so leader election is not needed.
-    const usual = { kubeconfig, 'leader-elect': 'false', 'secure-port': '0' };
-    this.#run(controllers.manager, {
-      ...usual,
+    const commonFlags = { kubeconfig, 'leader-elect': 'false', 'secure-port': '0' };
+    this.#spawn(controllers.manager, {
+      ...commonFlags,
       'service-account-private-key-file': accountsKey,
       'root-ca-file': this.secrets.caFile,
       // The controller manager creates this directory, and the default is a system directory on the
       // host.
       'flex-volume-plugin-dir': join(this.#options.folder, 'volume-plugins'),
     });
-    this.#run(controllers.scheduler, usual);
-    runNodes(this.api, nodes, {
-      signal: this.#ended.signal,
-      onProblem: (error) => (this.#problemOfNodes ??= errorMessage(error)),
+    this.#spawn(controllers.scheduler, commonFlags);
+    runNodes(this.api, nodeNames, {
+      signal: this.#stopped.signal,
+      onProblem: (error) => (this.#nodeError ??= errorMessage(error)),
     });
     const list = async (path: string): Promise<readonly Listed[]> =>
       (await this.api.ask<{ items: Listed[] }>('GET', path)).items;
     await this.until('start of the Kubernetes controllers', () =>
-      areControllersReady(list, nodes.length),
+      areControllersReady(list, nodeNames.length),
     );
   }
 
-  async #has(path: string): Promise<true> {
+  async #assertExists(path: string): Promise<true> {
     await this.api.ask('GET', path);
     return true;
   }
 
-  #run(program: string, flags: Flags): void {
-    const log = join(this.#options.folder, `${basename(program)}.log`);
+  #spawn(binary: string, flags: Flags): void {
+    const log = join(this.#options.folder, `${basename(binary)}.log`);
     const output = openSync(log, 'a');
-    this.#servers.push({ process: startGuarded([program, ...wordsOf(flags)], output), log });
+    this.#servers.push({ process: startGuarded([binary, ...wordsOf(flags)], output), log });
     closeSync(output);
   }
 }

@@ -15,7 +15,7 @@ export type Listed = KubernetesObject & {
 };
 
 /** The objects that controllers create in every namespace, by resource. */
-const inEachNamespace = { serviceaccounts: 'default', configmaps: 'kube-root-ca.crt' };
+const perNamespaceObjects = { serviceaccounts: 'default', configmaps: 'kube-root-ca.crt' };
 
 export async function areControllersReady(
   list: (path: string) => Promise<readonly Listed[]>,
@@ -24,10 +24,10 @@ export async function areControllersReady(
   const nodes = await list('/api/v1/nodes');
   if (nodes.filter(({ spec }) => spec?.['taints'] === undefined).length < nodeCount) return false;
   const namespaces = await list('/api/v1/namespaces');
-  for (const [kind, name] of Object.entries(inEachNamespace)) {
+  for (const [kind, name] of Object.entries(perNamespaceObjects)) {
     const objects = await list(`/api/v1/${kind}`);
-    const found = objects.filter(({ metadata }) => metadata.name === name);
-    if (found.length < namespaces.length) return false;
+    const matching = objects.filter(({ metadata }) => metadata.name === name);
+    if (matching.length < namespaces.length) return false;
   }
   const roles = await list('/apis/rbac.authorization.k8s.io/v1/clusterroles');
   return roles.every((role) => isAggregated(role, roles));
@@ -41,7 +41,7 @@ function isAggregated({ aggregationRule, rules }: Listed, roles: readonly Listed
   return (aggregationRule?.clusterRoleSelectors ?? [])
     .flatMap(({ matchLabels = {} }) => roles.filter((role) => hasLabels(role, matchLabels)))
     .flatMap((role) => role.rules ?? [])
-    .every((wanted) => rules?.some((rule) => isDeepStrictEqual(rule, wanted)) === true);
+    .every((expectedRule) => rules?.some((rule) => isDeepStrictEqual(rule, expectedRule)) === true);
 }
 
 function hasLabels({ metadata }: Listed, labels: Labels): boolean {

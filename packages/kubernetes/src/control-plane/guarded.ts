@@ -6,11 +6,11 @@ import type { ChildProcess } from 'node:child_process';
  * A background shell waits for the pipe from this process to close, and then kills its process
  * group, which includes the program.
  */
-const guard = '(read -r end <&3; kill -KILL 0) >/dev/null 2>&1 & exec "$@" 3<&-';
+const guardScript = '(read -r end <&3; kill -KILL 0) >/dev/null 2>&1 & exec "$@" 3<&-';
 
 /** The child gets its own process group, so that it receives signals only from this process. */
-export function startGuarded(words: readonly string[], output: 'inherit' | number): ChildProcess {
-  const child = spawn('/bin/sh', ['-c', guard, 'sh', ...words], {
+export function startGuarded(args: readonly string[], output: 'inherit' | number): ChildProcess {
+  const child = spawn('/bin/sh', ['-c', guardScript, 'sh', ...args], {
     detached: true,
     stdio: ['ignore', output, output, 'pipe'],
   });

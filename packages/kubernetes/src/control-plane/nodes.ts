@@ -4,8 +4,8 @@ import { systemClock } from '@corral/kit';
 import { Refusal } from './api.js';
 import type { Change, KubernetesApi, KubernetesObject } from './api.js';
 
-const renewMs = 10_000;
-const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
+const leaseRenewalMs = 10_000;
+const leasesPath = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
 /** Runs the nodes until `signal` aborts. `onError` receives the errors that retrying cannot fix. */
 export function runNodes(
@@ -13,58 +13,64 @@ export function runNodes(
   names: readonly string[],
   {
     signal,
-    onProblem,
+    onProblem: onError,
   }: { readonly signal: AbortSignal; readonly onProblem: (error: unknown) => void },
 ): void {
-  const work = names.map(async (name) => {
-    await persist(() => register(api, name), signal);
+  const heartbeats = names.map(async (name) => {
+    await retry(() => register(api, name), signal);
     while (!signal.aborted) {
-      const spec = { renewTime: microTime() };
-      await persist(() => api.ask('PATCH', `${leases}/${name}`, { spec }), signal);
-      await systemClock.sleep(renewMs, { signal }).catch(() => undefined);
+      const spec = { renewTime: formatMicroTime() };
+      await retry(() => api.ask('PATCH', `${leasesPath}/${name}`, { spec }), signal);
+      await systemClock.sleep(leaseRenewalMs, { signal }).catch(() => undefined);
     }
   });
-  let pods = 0;
+  let podCount = 0;
   const onPod = ({ type, object }: Change): void => {
     if (type === 'DELETED' || object.spec?.['nodeName'] === undefined) return;
     if (object.metadata.deletionTimestamp !== undefined) {
-      persist(() => remove(api, object), signal).catch(onProblem);
+      retry(() => finishDeletion(api, object), signal).catch(onError);
     } else if (object.status?.['phase'] === 'Pending') {
-      pods += 1;
-      const address = `10.97.${(pods >> 8) & 255}.${pods & 255}`;
-      persist(() => begin(api, object, address), signal).catch(onProblem);
+      podCount += 1;
+      const address = `10.97.${(podCount >> 8) & 255}.${podCount & 255}`;
+      retry(() => markRunning(api, object, address), signal).catch(onError);
     }
   };
-  Promise.all([...work, api.follow('/api/v1/pods', onPod, { signal })]).catch(onProblem);
+  Promise.all([...heartbeats, api.follow('/api/v1/pods', onPod, { signal })]).catch(onError);
 }
 
 async function register(api: KubernetesApi, name: string): Promise<void> {
   const labels = { 'kubernetes.io/hostname': name };
-  const lease = { holderIdentity: name, leaseDurationSeconds: 40, renewTime: microTime() };
-  await unlessThere(api.ask('POST', '/api/v1/nodes', { metadata: { name, labels } }));
-  await unlessThere(api.ask('POST', leases, { metadata: { name }, spec: lease }));
-  const room = { cpu: '64', memory: '256Gi', pods: '500' };
-  const ready = condition('Ready', 'KubeletReady');
-  const status = { capacity: room, allocatable: room, conditions: [ready] };
+  const lease = { holderIdentity: name, leaseDurationSeconds: 40, renewTime: formatMicroTime() };
+  await ignoreAlreadyExists(api.ask('POST', '/api/v1/nodes', { metadata: { name, labels } }));
+  await ignoreAlreadyExists(api.ask('POST', leasesPath, { metadata: { name }, spec: lease }));
+  const resources = { cpu: '64', memory: '256Gi', pods: '500' };
+  const ready = createCondition('Ready', 'KubeletReady');
+  const status = { capacity: resources, allocatable: resources, conditions: [ready] };
   await api.ask('PATCH', `/api/v1/nodes/${name}/status`, { status });
 }
 
-async function begin(api: KubernetesApi, pod: KubernetesObject, podIP: string): Promise<void> {
-  const conditions = ['Initialized', 'ContainersReady', 'Ready'].map((type) => condition(type));
-  const status = { phase: 'Running', podIP, startTime: now(), conditions };
-  await api.ask('PATCH', `${pathOf(pod)}/status`, { status });
+async function markRunning(
+  api: KubernetesApi,
+  pod: KubernetesObject,
+  podIP: string,
+): Promise<void> {
+  const conditions = ['Initialized', 'ContainersReady', 'Ready'].map((type) =>
+    createCondition(type),
+  );
+  const status = { phase: 'Running', podIP, startTime: formatTime(), conditions };
+  await api.ask('PATCH', `${getPodPath(pod)}/status`, { status });
 }
 
 /** A pod's node is responsible for completing its deletion. */
-async function remove(api: KubernetesApi, pod: KubernetesObject): Promise<void> {
-  await api.ask('DELETE', pathOf(pod), { gracePeriodSeconds: 0 });
+async function finishDeletion(api: KubernetesApi, pod: KubernetesObject): Promise<void> {
+  await api.ask('DELETE', getPodPath(pod), { gracePeriodSeconds: 0 });
 }
 
 /** Retries until the server accepts the request or the object is gone. Throws errors that retrying cannot fix. */
-async function persist(work: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
+async function retry(request: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     try {
-      await work();
+      await request();
       return;
     } catch (error) {
       if (error instanceof Refusal && error.status === 404) return;
@@ -74,25 +80,25 @@ async function persist(work: () => Promise<unknown>, signal: AbortSignal): Promi
   }
 }
 
-async function unlessThere(request: Promise<unknown>): Promise<void> {
+async function ignoreAlreadyExists(request: Promise<unknown>): Promise<void> {
   await request.catch((error: unknown) => {
     if (!(error instanceof Refusal && error.status === 409)) throw error;
   });
 }
 
-function condition(type: string, reason?: string): object {
-  return { type, status: 'True', reason, lastTransitionTime: now() };
+function createCondition(type: string, reason?: string): object {
+  return { type, status: 'True', reason, lastTransitionTime: formatTime() };
 }
 
-function pathOf({ metadata: { namespace = '', name } }: KubernetesObject): string {
+function getPodPath({ metadata: { namespace = '', name } }: KubernetesObject): string {
   return `/api/v1/namespaces/${namespace}/pods/${name}`;
 }
 
-function now(): string {
+function formatTime(): string {
   return new Date(systemClock.wallTime()).toISOString().replace(/\.\d+/, '');
 }
 
 /** The current time with microseconds, as leases require. */
-function microTime(): string {
+function formatMicroTime(): string {
   return new Date(systemClock.wallTime()).toISOString().replace('Z', '000Z');
 }

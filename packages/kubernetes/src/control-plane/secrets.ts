@@ -11,7 +11,7 @@ const users = ['admin', 'operator', 'test'] as const;
 type User = (typeof users)[number];
 
 export class Secrets {
-  readonly #folder: string;
+  readonly #dir: string;
   readonly #tokens = new Map(users.map((user) => [user, randomUUID()]));
   /** The CA certificate in PEM format. */
   readonly ca: string;
@@ -23,9 +23,9 @@ export class Secrets {
   readonly servingFlags: Readonly<Record<string, string>>;
 
   /** Creates `dir`, and writes the certificates to it. */
-  constructor(folder: string) {
-    this.#folder = folder;
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+  constructor(dir: string) {
+    this.#dir = dir;
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
     const { authority, server, issueClient } = issueCertificates({
       authorityName: 'corral',
       hosts: ['127.0.0.1', 'localhost'],
@@ -79,7 +79,7 @@ export class Secrets {
 
   /** Writes a file that only the current user can read, and returns its path. */
   write(name: string, text: string): string {
-    const file = join(this.#folder, name);
+    const file = join(this.#dir, name);
     writeFileSync(file, text, { mode: 0o600 });
     return file;
   }

@@ -4,14 +4,14 @@ import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import type { OnDemand } from './messages.js';
 
-const health = '{"health":"true","reason":""}';
-const healthy = [
+const healthBody = '{"health":"true","reason":""}';
+const healthResponse = [
   'HTTP/1.1 200 OK',
   'Content-Type: application/json',
-  `Content-Length: ${health.length}`,
+  `Content-Length: ${healthBody.length}`,
   'Connection: close',
   '',
-  health,
+  healthBody,
 ].join('\r\n');
 const retryMs = 20;
 
@@ -19,14 +19,14 @@ export function serveOnDemand({ host, port, realPort }: OnDemand, start: () => v
   let isStarted = false;
   const server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => {
     client.on('error', () => client.destroy());
-    client.once('data', (first: Buffer) => {
-      if (!isStarted && first.toString('latin1').startsWith('GET /health ')) {
-        client.end(healthy);
+    client.once('data', (firstChunk: Buffer) => {
+      if (!isStarted && firstChunk.toString('latin1').startsWith('GET /health ')) {
+        client.end(healthResponse);
         return;
       }
       if (!isStarted) start();
       isStarted = true;
-      client.pause().unshift(first);
+      client.pause().unshift(firstChunk);
       forward(client, realPort);
     });
   });
@@ -36,15 +36,15 @@ export function serveOnDemand({ host, port, realPort }: OnDemand, start: () => v
 /** Retries until etcd is listening. If etcd fails to start, this process exits with it. */
 function forward(client: Socket, port: number): void {
   if (client.destroyed) return;
-  const real = connect({ host: '127.0.0.1', port, noDelay: true, allowHalfOpen: true });
+  const upstream = connect({ host: '127.0.0.1', port, noDelay: true, allowHalfOpen: true });
   // Imported lazily, because every run waits for this shim to start.
   const retry = (): void =>
     void import('@corral/kit').then(({ systemClock }) =>
       systemClock.setTimer(retryMs, () => forward(client, port)),
     );
-  real.once('error', retry).once('connect', () => {
-    real.off('error', retry).on('error', () => client.destroy());
-    client.once('close', () => real.destroy());
-    client.pipe(real).pipe(client);
+  upstream.once('error', retry).once('connect', () => {
+    upstream.off('error', retry).on('error', () => client.destroy());
+    client.once('close', () => upstream.destroy());
+    client.pipe(upstream).pipe(client);
   });
 }

@@ -10,43 +10,48 @@ import type { Question } from './messages.js';
  * Flags that rule out reuse. They make the server write files that the test reads, depend on the
  * test's servers or files, or store data differently.
  */
-const needsNewServer = [
+const unpoolableFlagPatterns = [
   /^(audit|requestheader|proxy-client|encryption|oidc|peer|tracing|egress)-/,
   /^etcd-(cafile|certfile|keyfile|servers-overrides)$/,
   /-webhook-|(?<!^runtime)-config(-file)?$/,
   /^(log-file|log-dir|debug-socket-path|service-account-signing-endpoint|tls-sni-cert-key)$/,
 ];
 /** Flags that Corral replaces, because it provides the proxy port and the store. */
-const replaced =
+const replacedFlagPattern =
   /^(secure-port|bind-address|cert-dir|tls-(cert|private-key)-file|etcd-(servers|prefix)|storage-media-type)$/;
-const inputFiles = /-file$|-manifest$|^kubelet-(certificate-authority|client-(certificate|key))$/;
+const inputFileFlagPattern =
+  /-file$|-manifest$|^kubelet-(certificate-authority|client-(certificate|key))$/;
 
 /** Returns undefined if this start needs a new server. */
-export function recipeOf({ words, cwd, variables }: Question): Recipe | undefined {
-  const all = flagsOf(words);
-  if (all === undefined || all.some(rulesOutReuse)) return undefined;
-  const certificates = resolve(cwd, valueOf(words, 'cert-dir') ?? '/var/run/kubernetes');
-  const port = valueOf(words, 'secure-port');
+export function recipeOf({ words: args, cwd, variables }: Question): Recipe | undefined {
+  const allFlags = flagsOf(args);
+  if (allFlags === undefined || allFlags.some(rulesOutReuse)) return undefined;
+  const certDir = resolve(cwd, valueOf(args, 'cert-dir') ?? '/var/run/kubernetes');
+  const port = valueOf(args, 'secure-port');
   const isPerRun = ({ name, value = '' }: Flag): boolean =>
     name === 'client-ca-file' ||
     (name === 'service-account-issuer' && value.endsWith(`:${port}/`)) ||
-    (/^service-account-.*-file$/.test(name) && dirname(resolve(cwd, value)) === certificates);
+    (/^service-account-.*-file$/.test(name) && dirname(resolve(cwd, value)) === certDir);
   try {
-    const flags = all
-      .filter(({ name }) => !replaced.test(name))
+    const flags = allFlags
+      .filter(({ name }) => !replacedFlagPattern.test(name))
       .toSorted((a, b) => a.name.localeCompare(b.name))
       .map(({ name, value }) => {
-        const isFile = inputFiles.test(name) && value !== undefined && value !== '';
+        const isFile = inputFileFlagPattern.test(name) && value !== undefined && value !== '';
         return {
           name,
           value,
           content: isFile ? readFlagFile(name, resolve(cwd, value)) : undefined,
         };
       });
-    const compared = flags.map((flag) =>
+    const comparableFlags = flags.map((flag) =>
       isPerRun(flag) ? [flag.name] : [flag.name, flag.content?.toString('base64') ?? flag.value],
     );
-    return { key: JSON.stringify([compared, Object.entries(variables).sort()]), flags, variables };
+    return {
+      key: JSON.stringify([comparableFlags, Object.entries(variables).sort()]),
+      flags,
+      variables,
+    };
   } catch {
     // Start a new server, which will report the file that it cannot read.
     return undefined;
@@ -56,5 +61,5 @@ export function recipeOf({ words, cwd, variables }: Question): Recipe | undefine
 function rulesOutReuse({ name, value }: Flag): boolean {
   if (name === 'insecure-port') return value !== '0';
   if (name === 'storage-media-type') return value !== 'application/json';
-  return needsNewServer.some((pattern) => pattern.test(name));
+  return unpoolableFlagPatterns.some((pattern) => pattern.test(name));
 }

@@ -10,7 +10,7 @@ import { startGuarded } from '../control-plane/guarded.js';
 import { serveOnDemand } from './etcd-on-demand.js';
 import type { Answer, Question } from './messages.js';
 
-const [program = '', ...words] = process.argv.slice(2);
+const [program = '', ...args] = process.argv.slice(2);
 const [port, secret = ''] = (process.env['CORRAL_STAND_IN'] ?? '').split(' ');
 
 function fail(problem: string): never {
@@ -18,14 +18,14 @@ function fail(problem: string): never {
   process.exit(1);
 }
 
-let real: ChildProcess | undefined;
+let child: ChildProcess | undefined;
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const) {
-  process.on(signal, () => (real === undefined ? process.exit(0) : real.kill(signal)));
+  process.on(signal, () => (child === undefined ? process.exit(0) : child.kill(signal)));
 }
 
 function start(command: readonly string[]): void {
-  real = startGuarded(command, 'inherit');
-  real.once('exit', (code, signal) => {
+  child = startGuarded(command, 'inherit');
+  child.once('exit', (code, signal) => {
     process.exit(signal === null ? (code ?? 0) : 128 + constants.signals[signal]);
   });
 }
@@ -35,19 +35,19 @@ corral.on('error', () => fail('the corral process that started these tests has e
 // When this process exits, the child's guard kills the child.
 corral.on('close', () => process.exit(1));
 const variables = Object.entries(process.env).filter(([name]) => name.startsWith('KUBE_'));
-const question: Question = {
+const request: Question = {
   secret,
   program,
-  words,
+  words: args,
   cwd: process.cwd(),
   variables: Object.fromEntries(variables),
 };
-corral.write(`${JSON.stringify(question)}\n`);
+corral.write(`${JSON.stringify(request)}\n`);
 const [line] = (await once(createInterface(corral), 'line')) as [string];
-const answer = JSON.parse(line) as Answer;
-if ('problem' in answer) fail(answer.problem);
-if ('words' in answer) {
-  const { words: command, onDemand } = answer;
+const response = JSON.parse(line) as Answer;
+if ('problem' in response) fail(response.problem);
+if ('words' in response) {
+  const { words: command, onDemand } = response;
   if (onDemand === undefined) start(command);
   else serveOnDemand(onDemand, () => start(command)).on('error', ({ message }) => fail(message));
 }

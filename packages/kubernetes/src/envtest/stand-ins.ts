@@ -14,32 +14,32 @@ import type { Programs } from '../control-plane/programs.js';
 import type { Answer, Question } from './messages.js';
 import type { OwnFiles } from './starts.js';
 
-export type StandInOptions = {
+export type ShimOptions = {
   readonly programs: Programs;
   readonly files: OwnFiles;
   /** Decides what a shim should do. `signal` aborts when the shim exits. */
-  readonly answer: (question: Question, gone: AbortSignal) => Promise<Answer>;
+  readonly answer: (request: Question, signal: AbortSignal) => Promise<Answer>;
   /** The directory for the shims. It is created, and becomes KUBEBUILDER_ASSETS. */
   readonly folder: string;
 };
 
-const names = ['kube-apiserver', 'etcd'];
+const shimNames = ['kube-apiserver', 'etcd'];
 
 export class StandIns {
-  readonly #options: StandInOptions;
+  readonly #options: ShimOptions;
   readonly #secret = randomUUID();
   readonly #server: Server = createServer((socket) => void this.#serve(socket));
   readonly #sockets = new Set<Socket>();
 
-  private constructor(options: StandInOptions) {
+  private constructor(options: ShimOptions) {
     this.#options = options;
   }
 
-  static async open(options: StandInOptions): Promise<StandIns> {
-    const standIns = new StandIns(options);
-    await once(standIns.#server.listen({ host: '127.0.0.1', port: 0 }), 'listening');
-    standIns.#writePrograms();
-    return standIns;
+  static async open(options: ShimOptions): Promise<StandIns> {
+    const server = new StandIns(options);
+    await once(server.#server.listen({ host: '127.0.0.1', port: 0 }), 'listening');
+    server.#writeShims();
+    return server;
   }
 
   /**
@@ -47,11 +47,11 @@ export class StandIns {
    * overrides KUBEBUILDER_ASSETS.
    */
   get variables(): Readonly<Record<string, string>> {
-    const { folder } = this.#options;
+    const { folder: dir } = this.#options;
     return {
-      KUBEBUILDER_ASSETS: folder,
-      TEST_ASSET_KUBE_APISERVER: join(folder, 'kube-apiserver'),
-      TEST_ASSET_ETCD: join(folder, 'etcd'),
+      KUBEBUILDER_ASSETS: dir,
+      TEST_ASSET_KUBE_APISERVER: join(dir, 'kube-apiserver'),
+      TEST_ASSET_ETCD: join(dir, 'etcd'),
     };
   }
 
@@ -62,7 +62,7 @@ export class StandIns {
       writeFileSync(`${file}.help`, stdout + stderr);
     };
     // Ignore errors: the program will fail again for envtest, which reports it.
-    await Promise.allSettled(names.map((name) => cache(join(this.#options.folder, name))));
+    await Promise.allSettled(shimNames.map((name) => cache(join(this.#options.folder, name))));
   }
 
   /** Stops the shims that tests have left running. */
@@ -75,40 +75,40 @@ export class StandIns {
     this.#server.close();
   }
 
-  #writePrograms(): void {
-    const { folder, files, programs } = this.#options;
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+  #writeShims(): void {
+    const { folder: dir, files, programs: binaries } = this.#options;
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
     const { port } = this.#server.address() as AddressInfo;
-    for (const name of names) {
-      const start = [process.execPath, files.standIn, name].map(shellQuote).join(' ');
-      const help = shellQuote(join(folder, `${name}.help`));
+    for (const name of shimNames) {
+      const command = [process.execPath, files.standIn, name].map(shellQuote).join(' ');
+      const help = shellQuote(join(dir, `${name}.help`));
       const script = [
         '#!/bin/sh',
         `[ "$*" = --help ] && [ -f ${help} ] && exec /bin/cat ${help}`,
-        `CORRAL_STAND_IN='${port} ${this.#secret}' exec ${start} "$@"\n`,
+        `CORRAL_STAND_IN='${port} ${this.#secret}' exec ${command} "$@"\n`,
       ];
-      writeFileSync(join(folder, name), script.join('\n'), { mode: 0o700 });
+      writeFileSync(join(dir, name), script.join('\n'), { mode: 0o700 });
     }
-    if (programs.kubectl !== undefined) symlinkSync(programs.kubectl, join(folder, 'kubectl'));
+    if (binaries.kubectl !== undefined) symlinkSync(binaries.kubectl, join(dir, 'kubectl'));
   }
 
   async #serve(socket: Socket): Promise<void> {
     this.#sockets.add(socket);
-    const gone = new AbortController();
+    const exited = new AbortController();
     socket.on('error', () => socket.destroy());
     socket.once('close', () => {
       this.#sockets.delete(socket);
-      gone.abort();
+      exited.abort();
     });
     const lines = createInterface(socket).on('error', () => undefined);
-    const answer: Answer = await once(lines, 'line', { signal: gone.signal })
+    const response: Answer = await once(lines, 'line', { signal: exited.signal })
       .then(([line]) => {
-        const question = JSON.parse(line as string) as Question;
-        if (question.secret !== this.#secret)
+        const request = JSON.parse(line as string) as Question;
+        if (request.secret !== this.#secret)
           throw new Error('it belongs to another corral process');
-        return this.#options.answer(question, gone.signal);
+        return this.#options.answer(request, exited.signal);
       })
       .catch((error: unknown) => ({ problem: errorMessage(error) }));
-    socket.write(`${JSON.stringify(answer)}\n`);
+    socket.write(`${JSON.stringify(response)}\n`);
   }
 }

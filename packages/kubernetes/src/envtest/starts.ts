@@ -24,7 +24,7 @@ export type OwnFiles = {
   readonly etcd: string;
 };
 
-export type StartOptions = {
+export type LauncherOptions = {
   readonly programs: Programs;
   readonly files: OwnFiles;
   readonly etcdServers: readonly string[];
@@ -38,7 +38,7 @@ export type StartOptions = {
  * An etcd that envtest has started. Objects last as long as this etcd would keep them, including
  * across restarts of its API server.
  */
-type Etcd = {
+type EtcdInstance = {
   readonly urls: readonly string[];
   /** The key prefix for an API server that is not pooled. */
   readonly prefix: string;
@@ -50,16 +50,16 @@ type Etcd = {
 
 /** The key prefix shared by all API servers that are not pooled. */
 export const envtestPrefix = '/envtest-';
-const trustFlag = 'requestheader-client-ca-file';
+const clientCaFlag = 'requestheader-client-ca-file';
 
 export class Starts {
-  readonly #options: StartOptions;
-  readonly #etcds = new Set<Etcd>();
+  readonly #options: LauncherOptions;
+  readonly #etcds = new Set<EtcdInstance>();
   #etcdCount = 0;
   /** Undefined outside of a search. */
   #run: { readonly keepsServers: boolean; hasReusedServer: boolean } | undefined;
 
-  constructor(options: StartOptions) {
+  constructor(options: LauncherOptions) {
     this.#options = options;
   }
 
@@ -73,76 +73,76 @@ export class Starts {
     return this.#run?.hasReusedServer ?? false;
   }
 
-  async answer(question: Question, gone: AbortSignal): Promise<Answer> {
-    const { program, words } = question;
-    const { files, programs } = this.#options;
-    const command = program === 'etcd' ? [process.execPath, files.etcd] : [programs.apiServer];
-    if (words.some((word) => /^(-h|--help|--version)(=|$)/.test(word))) {
-      return { words: [...command, ...words] };
+  async answer(request: Question, exited: AbortSignal): Promise<Answer> {
+    const { program, words: args } = request;
+    const { files, programs: binaries } = this.#options;
+    const command = program === 'etcd' ? [process.execPath, files.etcd] : [binaries.apiServer];
+    if (args.some((arg) => /^(-h|--help|--version)(=|$)/.test(arg))) {
+      return { words: [...command, ...args] };
     }
     return program === 'etcd'
-      ? this.#startEtcd(command, words, gone)
-      : this.#startServer(question, gone);
+      ? this.#startEtcd(command, args, exited)
+      : this.#startServer(request, exited);
   }
 
   async #startEtcd(
     command: readonly string[],
-    words: readonly string[],
-    gone: AbortSignal,
+    args: readonly string[],
+    exited: AbortSignal,
   ): Promise<Answer> {
-    const urls = valueOf(words, 'listen-client-urls') ?? '';
+    const urls = valueOf(args, 'listen-client-urls') ?? '';
     const prefix = `${envtestPrefix}${this.#etcdCount++}/`;
-    const etcd = { urls: urls.split(','), prefix, standIns: [gone] };
+    const etcd = { urls: urls.split(','), prefix, standIns: [exited] };
     this.#etcds.add(etcd);
-    void this.#outlive(etcd);
+    void this.#releaseAfterExit(etcd);
     const [, host, port] = /^http:\/\/([\d.]+):([1-9]\d*)$/.exec(urls) ?? [];
-    if (this.#run?.keepsServers !== true || host === undefined || !words.every(isUsualForEtcd)) {
-      return { words: [...command, ...words] };
+    if (this.#run?.keepsServers !== true || host === undefined || !args.every(isStandardEtcdFlag)) {
+      return { words: [...command, ...args] };
     }
     const realPort = await freePort();
-    const listen = `--listen-client-urls=http://127.0.0.1:${realPort}`;
+    const listenFlag = `--listen-client-urls=http://127.0.0.1:${realPort}`;
     return {
-      words: [...command, ...without(words, ['listen-client-urls']), listen],
+      words: [...command, ...without(args, ['listen-client-urls']), listenFlag],
       onDemand: { host, port: Number(port), realPort },
     };
   }
 
   /** Returns the etcd's pooled server to the pool once all of its shims have exited. */
-  async #outlive(etcd: Etcd): Promise<void> {
-    for (const gone of etcd.standIns) if (!gone.aborted) await once(gone, 'abort');
+  async #releaseAfterExit(etcd: EtcdInstance): Promise<void> {
+    for (const exited of etcd.standIns) if (!exited.aborted) await once(exited, 'abort');
     this.#etcds.delete(etcd);
     const server = await etcd.kept;
     if (server !== undefined) this.#options.pool.release(server);
   }
 
-  async #startServer(question: Question, gone: AbortSignal): Promise<Answer> {
+  async #startServer(request: Question, exited: AbortSignal): Promise<Answer> {
     const { pool, log, etcdServers } = this.#options;
     const run = this.#run;
-    const [url = ''] = valueOf(question.words, 'etcd-servers')?.split(',') ?? [];
+    const [url = ''] = valueOf(request.words, 'etcd-servers')?.split(',') ?? [];
     const etcd = [...this.#etcds].findLast(({ urls }) => urls.includes(url));
-    if (etcd === undefined || valueOf(question.words, 'etcd-servers-overrides')) log.giveUp();
-    if (etcd === undefined) return this.#startNewServer(question, gone, {});
-    etcd.standIns.push(gone);
-    const recipe = run?.keepsServers === true ? recipeOf(question) : undefined;
-    etcd.kept ??= recipe ? pool.lease(recipe, question.cwd, gone) : Promise.resolve(undefined);
-    const kept = await etcd.kept;
+    if (etcd === undefined || valueOf(request.words, 'etcd-servers-overrides')) log.giveUp();
+    if (etcd === undefined) return this.#startNewServer(request, exited, {});
+    etcd.standIns.push(exited);
+    const spec = run?.keepsServers === true ? recipeOf(request) : undefined;
+    etcd.kept ??= spec ? pool.lease(spec, request.cwd, exited) : Promise.resolve(undefined);
+    const pooled = await etcd.kept;
     // The shim exited without getting a server, so let the next API server on this etcd try the
     // pool again.
-    if (gone.aborted && kept === undefined) delete etcd.kept;
-    gone.throwIfAborted();
-    if (run !== undefined && kept !== undefined) run.hasReusedServer = true;
-    const prefix = kept?.prefix ?? etcd.prefix;
+    if (exited.aborted && pooled === undefined) delete etcd.kept;
+    exited.throwIfAborted();
+    if (run !== undefined && pooled !== undefined) run.hasReusedServer = true;
+    const prefix = pooled?.prefix ?? etcd.prefix;
     await log.include(prefix);
-    if (kept !== undefined && kept.key === recipe?.key) {
-      await this.#openFront(question, gone, kept.port);
+    if (pooled !== undefined && pooled.key === spec?.key) {
+      await this.#openProxyPort(request, exited, pooled.port);
       return { isServed: true };
     }
     // A server with different flags is about to use the pooled server's objects, so that server
     // must not be reused.
-    kept?.spoil();
-    const hasMediaType = valueOf(question.words, 'storage-media-type') !== undefined;
+    pooled?.spoil();
+    const hasMediaType = valueOf(request.words, 'storage-media-type') !== undefined;
     // Replace envtest's etcd with the Corral cluster, so that cluster faults affect this API server.
-    return this.#startNewServer(question, gone, {
+    return this.#startNewServer(request, exited, {
       'etcd-servers': etcdServers.join(),
       'etcd-prefix': prefix.slice(0, -1),
       ...(run !== undefined && !hasMediaType && jsonStorage),
@@ -150,54 +150,60 @@ export class Starts {
   }
 
   async #startNewServer(
-    question: Question,
-    gone: AbortSignal,
-    storage: Readonly<Record<string, string>>,
+    request: Question,
+    exited: AbortSignal,
+    storageFlags: Readonly<Record<string, string>>,
   ): Promise<Answer> {
-    const { secrets, programs } = this.#options;
+    const { secrets, programs: binaries } = this.#options;
     const port = await freePort();
-    const trusted = fileOf(question, trustFlag);
-    await this.#openFront(question, gone, port);
-    const names = valueOf(question.words, 'requestheader-allowed-names') ?? '';
+    const testProxyCa = readFlagText(request, clientCaFlag);
+    await this.#openProxyPort(request, exited, port);
+    const allowedNames = valueOf(request.words, 'requestheader-allowed-names') ?? '';
     const flags = {
       ...secrets.servingFlags,
       'secure-port': String(port),
       // Tests of aggregated APIs have their own front proxy, which the server must still trust.
-      ...(trusted && { [trustFlag]: secrets.write(`ca-${port}.crt`, `${trusted}\n${secrets.ca}`) }),
-      ...(names !== '' && { 'requestheader-allowed-names': `${names},witness` }),
-      ...storage,
+      ...(testProxyCa && {
+        [clientCaFlag]: secrets.write(`ca-${port}.crt`, `${testProxyCa}\n${secrets.ca}`),
+      }),
+      ...(allowedNames !== '' && { 'requestheader-allowed-names': `${allowedNames},witness` }),
+      ...storageFlags,
     };
     // The header name lists are additive. For all other flags, Corral's value replaces envtest's.
     const replaced = Object.keys(flags).filter((name) => !name.endsWith('-headers'));
-    return { words: [programs.apiServer, ...without(question.words, replaced), ...wordsOf(flags)] };
+    return { words: [binaries.apiServer, ...without(request.words, replaced), ...wordsOf(flags)] };
   }
 
   /** Opens the fault proxy on envtest's port, in front of the real server at `port`. */
-  async #openFront(question: Question, gone: AbortSignal, port: number): Promise<void> {
-    const { secrets, witness } = this.#options;
-    const { words } = question;
-    const folder = valueOf(words, 'cert-dir') ?? '/var/run/kubernetes';
-    const front = await witness.standBefore({
+  async #openProxyPort(request: Question, exited: AbortSignal, port: number): Promise<void> {
+    const { secrets, witness: proxy } = this.#options;
+    const { words: args } = request;
+    const certDir = valueOf(args, 'cert-dir') ?? '/var/run/kubernetes';
+    const proxyPort = await proxy.standBefore({
       server: { port, ca: secrets.ca, front: secrets.front },
-      host: valueOf(words, 'bind-address') ?? '127.0.0.1',
-      port: Number(valueOf(words, 'secure-port') ?? 6443),
+      host: valueOf(args, 'bind-address') ?? '127.0.0.1',
+      port: Number(valueOf(args, 'secure-port') ?? 6443),
       certificate: {
-        cert: fileOf(question, 'tls-cert-file', join(folder, 'apiserver.crt')) ?? '',
-        key: fileOf(question, 'tls-private-key-file', join(folder, 'apiserver.key')) ?? '',
+        cert: readFlagText(request, 'tls-cert-file', join(certDir, 'apiserver.crt')) ?? '',
+        key: readFlagText(request, 'tls-private-key-file', join(certDir, 'apiserver.key')) ?? '',
       },
-      clientCa: fileOf(question, 'client-ca-file'),
+      clientCa: readFlagText(request, 'client-ca-file'),
     });
-    if (gone.aborted) front.close();
-    else gone.addEventListener('abort', () => front.close());
+    if (exited.aborted) proxyPort.close();
+    else exited.addEventListener('abort', () => proxyPort.close());
   }
 }
 
-function fileOf({ words, cwd }: Question, flag: string, usual?: string): string | undefined {
-  const file = valueOf(words, flag) ?? usual;
+function readFlagText(
+  { words: args, cwd }: Question,
+  flag: string,
+  defaultPath?: string,
+): string | undefined {
+  const file = valueOf(args, flag) ?? defaultPath;
   return file === undefined ? undefined : readFlagFile(flag, resolve(cwd, file)).toString();
 }
 
 /** An etcd with any other flag may have peers or additional ports, so it cannot be started on demand. */
-function isUsualForEtcd(word: string): boolean {
-  return /^--((listen|advertise)-(client|peer)-urls|data-dir|unsafe-no-fsync)=/.test(word);
+function isStandardEtcdFlag(arg: string): boolean {
+  return /^--((listen|advertise)-(client|peer)-urls|data-dir|unsafe-no-fsync)=/.test(arg);
 }

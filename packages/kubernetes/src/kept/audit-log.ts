@@ -13,7 +13,7 @@ export type Audited = {
   /** The path and the query. */
   readonly uri?: string;
 };
-type Line = {
+type AuditLine = {
   readonly verb: string;
   readonly requestURI: string;
   readonly objectRef?: Pick<Audited, 'resource' | 'name'>;
@@ -31,36 +31,36 @@ const policy = {
 };
 
 export class AuditLog {
-  readonly #policy: string;
-  readonly #log: string;
+  readonly #policyFile: string;
+  readonly #logFile: string;
 
-  constructor(folder: string) {
-    this.#policy = join(folder, 'audit-policy.json');
-    this.#log = join(folder, 'audit.log');
+  constructor(dir: string) {
+    this.#policyFile = join(dir, 'audit-policy.json');
+    this.#logFile = join(dir, 'audit.log');
   }
 
   /** Writes the policy file, and returns the flags that make a server write the log. */
   writeFlags(): Readonly<Record<string, string>> {
-    writeFileSync(this.#policy, JSON.stringify(policy));
-    writeFileSync(this.#log, '');
+    writeFileSync(this.#policyFile, JSON.stringify(policy));
+    writeFileSync(this.#logFile, '');
     return {
-      'audit-policy-file': this.#policy,
-      'audit-log-path': this.#log,
+      'audit-policy-file': this.#policyFile,
+      'audit-log-path': this.#logFile,
       // In megabytes. The limit is so high that the log is never rotated.
       'audit-log-maxsize': '100000',
     };
   }
 
   forget(): void {
-    truncateSync(this.#log);
+    truncateSync(this.#logFile);
   }
 
   /** Returns the requests since the last `clear`, in order. */
   async read(): Promise<readonly Audited[]> {
     // Skip the last line, which the server may still be writing.
-    const lines = (await readFile(this.#log, 'utf8')).split('\n').slice(0, -1);
+    const lines = (await readFile(this.#logFile, 'utf8')).split('\n').slice(0, -1);
     return lines.map((line) => {
-      const { verb, requestURI, objectRef } = JSON.parse(line) as Line;
+      const { verb, requestURI, objectRef } = JSON.parse(line) as AuditLine;
       return { verb, resource: objectRef?.resource, name: objectRef?.name, uri: requestURI };
     });
   }

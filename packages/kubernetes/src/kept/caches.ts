@@ -16,11 +16,11 @@ type Crd = {
 };
 
 /** Admission controllers cache lookups of these resources for 30 s, and that cache cannot be cleared. */
-const remembered = /^(limitranges|resourcequotas)$/;
+const cachedByAdmission = /^(limitranges|resourcequotas)$/;
 /** Admission controllers recompile these policies once a second. */
-const policies = /^(validating|mutating)admissionpolic/;
+const admissionPolicies = /^(validating|mutating)admissionpolic/;
 const policyRefreshMs = 1_200;
-const waitMs = 10_000;
+const removalTimeoutMs = 10_000;
 
 /** Waits until the watch caches and discovery reflect the restored objects. */
 export async function awaitCaches(
@@ -29,7 +29,9 @@ export async function awaitCaches(
   signal: AbortSignal,
 ): Promise<void> {
   const crds = restored.filter(({ key }) => key.startsWith(crdKeys));
-  await Promise.all(crds.map(({ value }) => awaitRemoval(api, JSON.parse(value) as Crd, signal)));
+  await Promise.all(
+    crds.map(({ value }) => waitForCrdRemoval(api, JSON.parse(value) as Crd, signal)),
+  );
   const kinds = new Map<string, { apiVersion: string; kind: string; revision: number }>();
   for (const { key, value, revision } of restored) {
     const object = key.startsWith(crdKeys) ? undefined : objectIn(value);
@@ -38,14 +40,14 @@ export async function awaitCaches(
   }
   await Promise.all(
     [...kinds.values()].map(async ({ apiVersion, kind, revision }) => {
-      const resource = (await resourcesOf(api, apiVersion)).find(
-        (one) => one.kind === kind && !one.name.includes('/'),
+      const resource = (await listResources(api, apiVersion)).find(
+        (candidate) => candidate.kind === kind && !candidate.name.includes('/'),
       );
       if (resource === undefined) return;
       // The watch cache serves this list as soon as it has reached the revision. The server's
       // informers watch that cache.
       const query = `resourceVersion=${revision}&fieldSelector=metadata.name=none`;
-      await api.askForText('GET', `${pathOf(apiVersion)}/${resource.name}?${query}`);
+      await api.askForText('GET', `${getApiPath(apiVersion)}/${resource.name}?${query}`);
     }),
   );
 }
@@ -62,19 +64,23 @@ export async function awaitAdmission(
     requests.some(
       ({ verb, resource = '' }) => /^(create|update|patch)$/.test(verb) && resources.test(resource),
     );
-  if (hasWritten(remembered))
+  if (hasWritten(cachedByAdmission))
     throw new Error('admission controllers may have cached a quota or a limit range');
-  if (hasWritten(policies)) await systemClock.sleep(policyRefreshMs, { signal });
+  if (hasWritten(admissionPolicies)) await systemClock.sleep(policyRefreshMs, { signal });
 }
 
 /**
  * Tests that define a kind again wait for it to appear in discovery, so the old definition must be
  * gone from there.
  */
-async function awaitRemoval(api: KubernetesApi, { spec }: Crd, signal: AbortSignal): Promise<void> {
+async function waitForCrdRemoval(
+  api: KubernetesApi,
+  { spec }: Crd,
+  signal: AbortSignal,
+): Promise<void> {
   const isGone = async (): Promise<true | undefined> => {
     for (const version of spec.versions.map(({ name }) => `${spec.group}/${name}`)) {
-      const resources = await resourcesOf(api, version);
+      const resources = await listResources(api, version);
       if (resources.some(({ name }) => name === spec.names.plural)) return undefined;
       if (resources.length > 0) continue;
       if ((await api.askForText('GET', '/apis')).includes(`"${version}"`)) return undefined;
@@ -84,20 +90,20 @@ async function awaitRemoval(api: KubernetesApi, { spec }: Crd, signal: AbortSign
   await poll(isGone, {
     clock: systemClock,
     what: 'the removal of a CRD',
-    timeoutMs: waitMs,
+    timeoutMs: removalTimeoutMs,
     signal,
   });
 }
 
-async function resourcesOf(api: KubernetesApi, apiVersion: string): Promise<readonly Resource[]> {
+async function listResources(api: KubernetesApi, apiVersion: string): Promise<readonly Resource[]> {
   try {
-    return (await api.ask<{ resources: Resource[] }>('GET', pathOf(apiVersion))).resources;
+    return (await api.ask<{ resources: Resource[] }>('GET', getApiPath(apiVersion))).resources;
   } catch (error) {
     if (error instanceof Refusal && error.status === 404) return [];
     throw error;
   }
 }
 
-function pathOf(apiVersion: string): string {
+function getApiPath(apiVersion: string): string {
   return `/${apiVersion.includes('/') ? 'apis' : 'api'}/${apiVersion}`;
 }

@@ -12,28 +12,30 @@ type Crd = {
   };
 };
 
-const [youngMs, backdatedMs] = [5_000, 60_000];
+const [recentMs, backdatedMs] = [5_000, 60_000];
 
 /** Runs until `signal` aborts. */
 export async function backdateCrds(
   store: Etcd3Client,
   prefix: string,
   {
-    isWanted,
+    isWanted: shouldBackdate,
     signal,
   }: { readonly isWanted: (name: string) => Promise<boolean>; readonly signal: AbortSignal },
 ): Promise<void> {
   for await (const { type, kv } of store.watch({ prefix: prefix + crdKeys }, { signal })) {
     if (type === 'delete') continue;
     const crd = JSON.parse(kv.value) as Crd;
-    const established = crd.status?.conditions?.find((one) => one.type === 'Established');
+    const established = crd.status?.conditions?.find(
+      (condition) => condition.type === 'Established',
+    );
     const now = systemClock.wallTime();
     if (
       established?.status !== 'True' ||
-      now - Date.parse(established.lastTransitionTime) > youngMs
+      now - Date.parse(established.lastTransitionTime) > recentMs
     )
       continue;
-    if (!(await isWanted(crd.metadata.name))) continue;
+    if (!(await shouldBackdate(crd.metadata.name))) continue;
     established.lastTransitionTime = new Date(now - backdatedMs).toISOString().replace(/\.\d+/, '');
     // If another write wins the race, its watch event triggers a new attempt.
     await store.txn({

@@ -3,7 +3,7 @@
 // creates as its first step.
 import type { Audited } from './audit-log.js';
 
-const crds = 'customresourcedefinitions';
+const crdResource = 'customresourcedefinitions';
 
 /**
  * Recognizes envtest's pattern: it waits for the default namespace, reads and writes each CRD in
@@ -12,10 +12,11 @@ const crds = 'customresourcedefinitions';
  */
 export function installedBy(requests: readonly Audited[]): ReadonlySet<string> {
   const { names, rest } = firstWritesOf(requests);
-  const polled = /^\/apis\/([^/?]+)\/[^/?]+(?:\?|$)/.exec(rest[0]?.uri ?? '')?.[1];
-  if (![...names].some((name) => name.slice(name.indexOf('.') + 1) === polled)) return new Set();
+  const polledGroup = /^\/apis\/([^/?]+)\/[^/?]+(?:\?|$)/.exec(rest[0]?.uri ?? '')?.[1];
+  if (![...names].some((name) => name.slice(name.indexOf('.') + 1) === polledGroup))
+    return new Set();
   for (const { verb, resource, name = '' } of rest) {
-    if (resource === crds && !/^(get|list|watch)$/.test(verb)) names.delete(name);
+    if (resource === crdResource && !/^(get|list|watch)$/.test(verb)) names.delete(name);
   }
   return names;
 }
@@ -29,17 +30,17 @@ export function firstWritesOf(requests: readonly Audited[]): {
   readonly rest: readonly Audited[];
 } {
   const names = new Set<string>();
-  let read: string | undefined;
+  let lastReadName: string | undefined;
   let end = 0;
   for (const [i, { verb, resource, name }] of requests.entries()) {
-    if (resource !== crds) {
+    if (resource !== crdResource) {
       const isWaiting = resource === undefined || (resource === 'namespaces' && verb === 'get');
       if (names.size > 0 || !isWaiting) break;
     } else if (verb === 'get') {
-      read = name;
-    } else if (read !== undefined && (verb === 'create' || verb === 'update')) {
-      names.add(read);
-      read = undefined;
+      lastReadName = name;
+    } else if (lastReadName !== undefined && (verb === 'create' || verb === 'update')) {
+      names.add(lastReadName);
+      lastReadName = undefined;
       end = i + 1;
     } else {
       break;

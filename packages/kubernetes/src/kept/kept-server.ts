@@ -44,7 +44,7 @@ export type KeptOptions = {
   readonly folder: string;
 };
 
-const [bootMs, resetMs] = [90_000, 10_000];
+const [bootTimeoutMs, resetTimeoutMs] = [90_000, 10_000];
 const bootObjects = [
   ...['default', 'kube-system', 'kube-public', 'kube-node-lease'].map(
     (name) => `namespaces/${name}`,
@@ -61,28 +61,28 @@ export class KeptServer {
   /** The working directory of the most recent lease. */
   cwd: string | undefined;
   readonly #options: KeptOptions;
-  readonly #recipe: Recipe;
-  readonly #folder: string;
+  readonly #spec: Recipe;
+  readonly #dir: string;
   readonly #audit: AuditLog;
-  readonly #ended = new AbortController();
+  readonly #stopped = new AbortController();
   #process: ChildProcess | undefined;
   #api: KubernetesApi | undefined;
   #baseline: Baseline | undefined;
   #keptCrds: ReadonlySet<string> = new Set();
-  #isSpoiled = false;
+  #isRetired = false;
 
-  constructor(options: KeptOptions, recipe: Recipe, number: number) {
+  constructor(options: KeptOptions, spec: Recipe, index: number) {
     this.#options = options;
-    this.#recipe = recipe;
-    this.key = recipe.key;
-    this.prefix = `/kept-${number}/`;
-    this.#folder = join(options.folder, `kept-${number}`);
-    this.#audit = new AuditLog(this.#folder);
+    this.#spec = spec;
+    this.key = spec.key;
+    this.prefix = `/kept-${index}/`;
+    this.#dir = join(options.folder, `kept-${index}`);
+    this.#audit = new AuditLog(this.#dir);
   }
 
   async boot(): Promise<void> {
     const { secrets, store } = this.#options;
-    const { signal } = this.#ended;
+    const { signal } = this.#stopped;
     this.port = await freePort();
     signal.throwIfAborted();
     this.#spawn();
@@ -94,13 +94,20 @@ export class KeptServer {
       for (const path of bootObjects) await api.askForText('GET', `/api/v1/${path}`);
       return true;
     };
-    const waiting = { clock: systemClock, what: 'a ready API server', timeoutMs: bootMs, signal };
-    await poll(() => isReady().catch(() => undefined), waiting);
+    const pollOptions = {
+      clock: systemClock,
+      what: 'a ready API server',
+      timeoutMs: bootTimeoutMs,
+      signal,
+    };
+    await poll(() => isReady().catch(() => undefined), pollOptions);
     this.#baseline = await Baseline.of(store, this.prefix);
     // Do not wait for envtest's discovery poll, because a CRD may be established before it.
-    const isWanted = async (name: string): Promise<boolean> =>
+    const shouldBackdate = async (name: string): Promise<boolean> =>
       firstWritesOf(await this.#audit.read()).names.has(name);
-    backdateCrds(store, this.prefix, { isWanted, signal }).catch(() => this.spoil());
+    backdateCrds(store, this.prefix, { isWanted: shouldBackdate, signal }).catch(() =>
+      this.spoil(),
+    );
   }
 
   /**
@@ -119,79 +126,79 @@ export class KeptServer {
     const requests = await this.#audit.read();
     if (requests.length > 0) this.#keptCrds = installedBy(requests);
     await this.#reset();
-    await awaitAdmission(requests, this.#ended.signal);
+    await awaitAdmission(requests, this.#stopped.signal);
   }
 
   /** Makes the current lease the server's last. */
   spoil(): void {
-    this.#isSpoiled = true;
+    this.#isRetired = true;
   }
 
   async stop(): Promise<void> {
     const process = this.#process;
-    const isRunning = process !== undefined && !this.#ended.signal.aborted;
-    this.#ended.abort();
+    const isRunning = process !== undefined && !this.#stopped.signal.aborted;
+    this.#stopped.abort();
     this.#api?.close();
     // SIGKILL is safe, because all state is in the store.
     if (isRunning && process.kill('SIGKILL')) await once(process, 'exit');
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#dir, { recursive: true, force: true });
   }
 
   #spawn(): void {
-    const { programs, secrets, etcdServers } = this.#options;
-    mkdirSync(this.#folder, { mode: 0o700 });
-    const theirs = this.#recipe.flags.map(({ name, value, content }, i) => {
+    const { programs: binaries, secrets, etcdServers } = this.#options;
+    mkdirSync(this.#dir, { mode: 0o700 });
+    const suiteArgs = this.#spec.flags.map(({ name, value, content }, i) => {
       if (content === undefined) return value === undefined ? `--${name}` : `--${name}=${value}`;
       // Copy the file, because envtest deletes its directories.
-      const copy = join(this.#folder, `${i}-${name}`);
+      const copy = join(this.#dir, `${i}-${name}`);
       writeFileSync(copy, content, { mode: 0o600 });
       return `--${name}=${copy}`;
     });
-    const ours = wordsOf({
+    const corralArgs = wordsOf({
       ...secrets.servingFlags,
       ...jsonStorage,
       ...this.#audit.writeFlags(),
       'secure-port': String(this.port),
-      'cert-dir': this.#folder,
+      'cert-dir': this.#dir,
       'etcd-servers': etcdServers.join(),
       'etcd-prefix': this.prefix.slice(0, -1),
     });
-    const log = openSync(join(this.#folder, 'kube-apiserver.log'), 'a');
-    const variables = Object.entries(this.#recipe.variables).map((pair) => pair.join('='));
+    const log = openSync(join(this.#dir, 'kube-apiserver.log'), 'a');
+    const variables = Object.entries(this.#spec.variables).map((variable) => variable.join('='));
     this.#process = startGuarded(
-      ['env', ...variables, programs.apiServer, ...theirs, ...ours],
+      ['env', ...variables, binaries.apiServer, ...suiteArgs, ...corralArgs],
       log,
     );
     closeSync(log);
-    for (const event of ['exit', 'error']) this.#process.once(event, () => this.#ended.abort());
+    for (const event of ['exit', 'error']) this.#process.once(event, () => this.#stopped.abort());
   }
 
   async #reset(): Promise<void> {
     const [api, baseline] = [this.#api, this.#baseline];
-    if (this.#isSpoiled || api === undefined || baseline === undefined) {
+    if (this.#isRetired || api === undefined || baseline === undefined) {
       throw new Error('the API server cannot be reused');
     }
-    const { signal } = this.#ended;
+    const { signal } = this.#stopped;
     const restore = async (): Promise<true> => {
       const restored = await baseline.settle(
         (round) => (round === 1 ? Promise.resolve() : systemClock.sleep(50)),
-        { stays: (key, value, isNew) => this.#stays(key, value, isNew) },
+        { stays: (key, value, isNew) => this.#shouldKeep(key, value, isNew) },
       );
       await awaitCaches(api, restored, signal);
       return true;
     };
-    await poll(restore, { clock: systemClock, what: 'a reset', timeoutMs: resetMs, signal });
+    await poll(restore, { clock: systemClock, what: 'a reset', timeoutMs: resetTimeoutMs, signal });
   }
 
-  #stays(key: string, value: string, isNew: boolean): boolean {
+  #shouldKeep(key: string, value: string, isNew: boolean): boolean {
     if (key.startsWith(crdKeys)) return this.#keptCrds.has(key.slice(crdKeys.length));
     const object = objectIn(value);
     if (object === undefined) return false;
     if (isAutoRegistered(object)) return true;
     // The server writes a few objects, and the status of a few others, only after it is ready.
-    const isLate = isNew
+    const mayBeLateWrite = isNew
       ? !key.startsWith('ipaddresses/')
       : /^(flowschemas|servicecidrs)\//.test(key);
-    return isLate && isWrittenByServer(object);
+    return mayBeLateWrite && isWrittenByServer(object);
   }
 }

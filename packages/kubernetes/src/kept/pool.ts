@@ -18,8 +18,8 @@ export class Pool {
   readonly #idle = new Map<KeptServer, Promise<void>>();
   readonly #stopping = new Set<Promise<unknown>>();
   /** For each spec key, how many new servers in a row have failed to start. */
-  readonly #failures = new Map<string, number>();
-  #count = 0;
+  readonly #failureCounts = new Map<string, number>();
+  #nextIndex = 0;
   #isClosed = false;
 
   constructor(options: KeptOptions & { readonly log: ChangeLog }) {
@@ -30,31 +30,31 @@ export class Pool {
    * Returns a server in its post-boot state, except for the CRDs installed by tests in `cwd`.
    * Returns undefined if no server starts, or if `signal` aborts. Never rejects.
    */
-  async lease(recipe: Recipe, cwd: string, gone: AbortSignal): Promise<KeptServer | undefined> {
-    const isGone = (): boolean => gone.aborted;
-    const failures = (): number => this.#failures.get(recipe.key) ?? 0;
-    while (!this.#isClosed && failures() < failuresMax && !isGone()) {
-      const fitting = [...this.#servers].filter(
-        (one) => this.#idle.has(one) && one.key === recipe.key,
+  async lease(spec: Recipe, cwd: string, signal: AbortSignal): Promise<KeptServer | undefined> {
+    const isAborted = (): boolean => signal.aborted;
+    const failureCount = (): number => this.#failureCounts.get(spec.key) ?? 0;
+    while (!this.#isClosed && failureCount() < failuresMax && !isAborted()) {
+      const matching = [...this.#servers].filter(
+        (candidate) => this.#idle.has(candidate) && candidate.key === spec.key,
       );
-      const idle = fitting.find((one) => one.cwd === cwd) ?? fitting[0];
-      const server = idle ?? new KeptServer(this.#options, recipe, this.#count++);
+      const idle = matching.find((candidate) => candidate.cwd === cwd) ?? matching[0];
+      const server = idle ?? new KeptServer(this.#options, spec, this.#nextIndex++);
       const ready = this.#idle.get(server) ?? server.boot();
       this.#idle.delete(server);
       this.#servers.add(server);
       try {
-        await Promise.race([ready, once(gone, 'abort')]);
-        if (isGone()) {
+        await Promise.race([ready, once(signal, 'abort')]);
+        if (isAborted()) {
           // Keep the booting server: envtest retries after its timeout, and a second boot would
           // only slow this one down.
           this.#makeIdle(server, ready);
           return undefined;
         }
         await server.prepareFor(cwd);
-        this.#failures.delete(recipe.key);
+        this.#failureCounts.delete(spec.key);
         return server;
       } catch {
-        if (idle === undefined) this.#failures.set(recipe.key, failures() + 1);
+        if (idle === undefined) this.#failureCounts.set(spec.key, failureCount() + 1);
         this.#stop(server);
       }
     }

@@ -17,7 +17,7 @@ export interface BreakableCluster extends CheckedCluster {
   readonly plan: { readonly nodes: readonly { readonly role: string }[] };
   readonly waitFor: Pick<Waits<ClusterView>, 'converged' | 'healthy'>;
   /** Resolves when no election is in progress, or after `withinMs`. */
-  settle(how: { readonly withinMs: number }): Promise<ClusterView>;
+  settle(options: { readonly withinMs: number }): Promise<ClusterView>;
   /** Resolves when the fault is active. It heals by itself after `forMs`. */
-  inject(fault: FaultSpec, how: { readonly forMs: number }): Promise<unknown>;
+  inject(fault: FaultSpec, options: { readonly forMs: number }): Promise<unknown>;
 }

@@ -17,28 +17,28 @@ import { ClusterError, errorMessage } from '@corral/kit';
 import { readLines } from './lines.js';
 import type { Judgement } from './verdict.js';
 
-const pageName = 'timeline.html';
-const historyName = 'history.ndjson';
+const reportFileName = 'timeline.html';
+const historyFileName = 'history.ndjson';
 
 /** The entire history is checked in memory. One line can contain two of etcd's largest values. */
 const historyLimits = { bytesMax: 2 * 1024 ** 3, lineBytesMax: 16 * 1024 ** 2 };
 
 /** The number of lines per write call. */
-const chunkLines = 5_000;
+const linesPerWrite = 5_000;
 
 /**
  * Throws `ClusterError` E_CONFIG if the directory is not empty or cannot be created. Call this
  * before the check starts.
  */
-export function checkEmpty(folder: string): void {
+export function checkEmpty(dir: string): void {
   let names: readonly string[];
   try {
-    const missing = topmostMissing(resolve(folder));
+    const missing = findTopmostMissingDir(resolve(dir));
     // Create the topmost directory without `recursive`, because Node's recursive mkdir never
     // returns under a directory such as /proc.
     if (missing !== undefined) mkdirSync(missing);
-    mkdirSync(folder, { recursive: true });
-    names = readdirSync(folder);
+    mkdirSync(dir, { recursive: true });
+    names = readdirSync(dir);
     if (missing !== undefined) rmSync(missing, { recursive: true });
   } catch (error) {
     throw new ClusterError(
@@ -53,20 +53,20 @@ export function checkEmpty(folder: string): void {
   if (names.length === 0) return;
   throw new ClusterError(
     'E_CONFIG',
-    `${folder} is not empty (it contains ${names[0] ?? ''}); the results need a directory of their own`,
+    `${dir} is not empty (it contains ${names[0] ?? ''}); the results need a directory of their own`,
     { remedies: ['choose a new or empty directory: --out DIR'] },
   );
 }
 
 /** Returns the topmost directory in the path that does not exist, or undefined if all of them exist. */
-function topmostMissing(folder: string): string | undefined {
-  if (existsSync(folder)) return undefined;
-  return topmostMissing(dirname(folder)) ?? folder;
+function findTopmostMissingDir(dir: string): string | undefined {
+  if (existsSync(dir)) return undefined;
+  return findTopmostMissingDir(dirname(dir)) ?? dir;
 }
 
 /** Writes all result files, and returns the path of the HTML report. */
 export function writeFolder(
-  folder: string,
+  dir: string,
   run: {
     readonly history: History;
     readonly judgement: Judgement;
@@ -75,36 +75,42 @@ export function writeFolder(
     readonly repeat: string;
   },
 ): string {
-  const { history, judgement, meta, repeat } = run;
-  mkdirSync(folder, { recursive: true });
-  writeLines(join(folder, historyName), writeHistory(history, { ...meta, repeat }));
+  const { history, judgement: result, meta, repeat: reproduceCommand } = run;
+  mkdirSync(dir, { recursive: true });
   writeLines(
-    join(folder, 'events.ndjson'),
-    history.marks.map((mark) => JSON.stringify(mark)),
+    join(dir, historyFileName),
+    writeHistory(history, { ...meta, repeat: reproduceCommand }),
   );
-  writeFileSync(join(folder, 'repro.sh'), `#!/bin/sh\n${repeat}\n`, { mode: 0o755 });
-  return writePage(folder, judgement, history);
+  writeLines(
+    join(dir, 'events.ndjson'),
+    history.marks.map((event) => JSON.stringify(event)),
+  );
+  writeFileSync(join(dir, 'repro.sh'), `#!/bin/sh\n${reproduceCommand}\n`, { mode: 0o755 });
+  return writePage(dir, result, history);
 }
 
 /** Writes the HTML report, and returns its path. */
-export function writePage(folder: string, judgement: Judgement, history: History): string {
-  const path = join(folder, pageName);
-  const { linearizable, watch, locks } = judgement;
-  const wrong = [watch, locks].flatMap((one) => (one?.kind === 'violation' ? [one.reason] : []));
-  writeFileSync(path, renderHistory(linearizable, history, wrong));
+export function writePage(dir: string, result: Judgement, history: History): string {
+  const path = join(dir, reportFileName);
+  const { linearizable, watch, locks } = result;
+  const violations = [watch, locks].flatMap((verdict) =>
+    verdict?.kind === 'violation' ? [verdict.reason] : [],
+  );
+  writeFileSync(path, renderHistory(linearizable, history, violations));
   return path;
 }
 
 /** Reads a saved history. Throws `ClusterError` E_CONFIG that names the file and the invalid line. */
-export async function readFolder(folder: string): Promise<HistoryFile> {
-  const path = join(folder, historyName);
+export async function readFolder(dir: string): Promise<HistoryFile> {
+  const path = join(dir, historyFileName);
   const reader = new HistoryReader();
   try {
     await readLines(path, historyLimits, (line) => reader.add(line));
     return reader.finish();
   } catch (error) {
-    const what = error instanceof HistoryFormatError ? 'is not a valid history' : 'cannot be read';
-    throw new ClusterError('E_CONFIG', `${path} ${what}: ${errorMessage(error)}`, {
+    const problem =
+      error instanceof HistoryFormatError ? 'is not a valid history' : 'cannot be read';
+    throw new ClusterError('E_CONFIG', `${path} ${problem}: ${errorMessage(error)}`, {
       cause: error,
       remedies: ['use the results directory of a check'],
     });
@@ -121,7 +127,7 @@ function writeLines(path: string, lines: Iterable<string>): void {
     };
     for (const line of lines) {
       chunk.push(line);
-      if (chunk.length >= chunkLines) flush();
+      if (chunk.length >= linesPerWrite) flush();
     }
     flush();
   } finally {

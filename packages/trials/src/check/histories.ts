@@ -5,17 +5,17 @@ import type { History, LockAttempt } from '@corral/checker';
  * Merges the histories of concurrent workloads, renumbering clients to keep them distinct. Cluster
  * events come from the first history, since all of them observed the same cluster.
  */
-export function joinHistories([first, ...others]: readonly [History, ...History[]]): History {
-  return others.reduce((all, one) => {
-    const highest = all.operations.reduce((most, { client }) => Math.max(most, client), 0);
-    const renumber = <T extends { readonly client: number }>(it: T): T => {
-      return { ...it, client: it.client + highest };
+export function joinHistories([first, ...rest]: readonly [History, ...History[]]): History {
+  return rest.reduce((merged, history) => {
+    const clientOffset = merged.operations.reduce((max, { client }) => Math.max(max, client), 0);
+    const renumber = <T extends { readonly client: number }>(record: T): T => {
+      return { ...record, client: record.client + clientOffset };
     };
-    const holds = [...(all.holds ?? []), ...(one.holds ?? []).map(renumber)];
-    const watchers = [...(all.watchers ?? []), ...(one.watchers ?? [])];
+    const holds = [...(merged.holds ?? []), ...(history.holds ?? []).map(renumber)];
+    const watchers = [...(merged.watchers ?? []), ...(history.watchers ?? [])];
     return {
-      operations: [...all.operations, ...one.operations.map(renumber)],
-      marks: all.marks,
+      operations: [...merged.operations, ...history.operations.map(renumber)],
+      marks: merged.marks,
       ...(holds.length === 0 ? {} : { holds }),
       ...(watchers.length === 0 ? {} : { watchers }),
     };
@@ -28,33 +28,35 @@ export function joinHistories([first, ...others]: readonly [History, ...History[
  */
 export function fromZero(history: History): History {
   const { operations, marks, holds } = history;
-  let zero = Infinity;
-  for (const { invokedAt } of operations) zero = Math.min(zero, invokedAt);
-  for (const { at } of marks) zero = Math.min(zero, at);
-  if (zero === Infinity) return history;
+  let origin = Infinity;
+  for (const { invokedAt } of operations) origin = Math.min(origin, invokedAt);
+  for (const { at } of marks) origin = Math.min(origin, at);
+  if (origin === Infinity) return history;
   return {
     ...history,
     operations: operations.map((operation) => ({
       ...operation,
-      invokedAt: operation.invokedAt - zero,
-      returnedAt: operation.returnedAt === undefined ? undefined : operation.returnedAt - zero,
+      invokedAt: operation.invokedAt - origin,
+      returnedAt: operation.returnedAt === undefined ? undefined : operation.returnedAt - origin,
     })),
-    marks: marks.map((mark) => ({
-      ...mark,
-      at: mark.at - zero,
-      ...(mark.until === undefined ? {} : { until: mark.until - zero }),
+    marks: marks.map((event) => ({
+      ...event,
+      at: event.at - origin,
+      ...(event.until === undefined ? {} : { until: event.until - origin }),
     })),
-    ...(holds === undefined ? {} : { holds: holds.map((hold) => shifted(hold, zero)) }),
+    ...(holds === undefined
+      ? {}
+      : { holds: holds.map((attempt) => shiftLockAttempt(attempt, origin)) }),
   };
 }
 
-function shifted(hold: LockAttempt, zero: number): LockAttempt {
-  const { renewedAt, leftAt, seenAt, goneAt } = hold;
+function shiftLockAttempt(attempt: LockAttempt, origin: number): LockAttempt {
+  const { renewedAt, leftAt, seenAt, goneAt } = attempt;
   return {
-    ...hold,
-    renewedAt: renewedAt - zero,
-    leftAt: leftAt - zero,
-    seenAt: seenAt - zero,
-    ...(goneAt === undefined ? {} : { goneAt: goneAt - zero }),
+    ...attempt,
+    renewedAt: renewedAt - origin,
+    leftAt: leftAt - origin,
+    seenAt: seenAt - origin,
+    ...(goneAt === undefined ? {} : { goneAt: goneAt - origin }),
   };
 }

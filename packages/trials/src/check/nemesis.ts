@@ -13,29 +13,29 @@ export type Play = {
   /** An endless sequence of further faults. If absent, no more faults are injected. */
   readonly later?: Iterable<Strike>;
   /** Returns the name under which a fault is counted and displayed. */
-  readonly nameOf: (strike: Strike) => string;
+  readonly nameOf: (fault: Strike) => string;
   /**
    * Injects a fault into a healthy cluster, heals it, and waits for recovery. Returns a description
    * of what happened. `end` is the check's deadline, and `hold` sleeps until its time is up or the
    * check is aborted.
    */
   readonly strike: (
-    strike: Strike,
-    means: { readonly end: number; readonly hold: (ms: number) => Promise<void> },
+    fault: Strike,
+    context: { readonly end: number; readonly hold: (ms: number) => Promise<void> },
   ) => Promise<string>;
 };
 
 /** Faults heal by themselves this long after their planned end, in case this process dies first. */
-const spareMs = 20_000;
+const autoHealMarginMs = 20_000;
 
 export class Nemesis {
   /** How often each fault has been injected, by name. */
   readonly counts: Record<string, number> = {};
-  readonly #play: Play;
+  readonly #plan: Play;
   readonly #options: Pick<CheckOptions, 'onProgress' | 'signal'>;
 
-  constructor(play: Play, options: Pick<CheckOptions, 'onProgress' | 'signal'>) {
-    this.#play = play;
+  constructor(plan: Play, options: Pick<CheckOptions, 'onProgress' | 'signal'>) {
+    this.#plan = plan;
     this.#options = options;
   }
 
@@ -43,38 +43,38 @@ export class Nemesis {
    * Injects faults until `deadline`, or until the signal aborts. Rejects if the cluster does not
    * recover from a fault.
    */
-  async rage(end: number): Promise<void> {
-    const { first, later } = this.#play;
-    for (const strike of first) {
-      await this.#pass(strike.restMs);
-      if (this.#isOver) return;
-      await this.#strike(strike, end);
+  async rage(deadline: number): Promise<void> {
+    const { first: initialFaults, later: laterFaults } = this.#plan;
+    for (const fault of initialFaults) {
+      await this.#sleep(fault.restMs);
+      if (this.#isAborted) return;
+      await this.#inject(fault, deadline);
     }
-    if (later === undefined) return this.#pass(end - systemClock.now());
-    for (const strike of later) {
-      const left = end - systemClock.now() - strike.restMs;
-      await this.#pass(left < holdMsMin ? end - systemClock.now() : strike.restMs);
-      if (left < holdMsMin || this.#isOver) return;
-      await this.#strike({ ...strike, holdMs: Math.min(strike.holdMs, left) }, end);
+    if (laterFaults === undefined) return this.#sleep(deadline - systemClock.now());
+    for (const fault of laterFaults) {
+      const remainingMs = deadline - systemClock.now() - fault.restMs;
+      await this.#sleep(remainingMs < holdMsMin ? deadline - systemClock.now() : fault.restMs);
+      if (remainingMs < holdMsMin || this.#isAborted) return;
+      await this.#inject({ ...fault, holdMs: Math.min(fault.holdMs, remainingMs) }, deadline);
     }
   }
 
-  get #isOver(): boolean {
+  get #isAborted(): boolean {
     return this.#options.signal?.aborted === true;
   }
 
-  async #strike(strike: Strike, end: number): Promise<void> {
-    const name = this.#play.nameOf(strike);
+  async #inject(fault: Strike, deadline: number): Promise<void> {
+    const name = this.#plan.nameOf(fault);
     const { onProgress = () => undefined } = this.#options;
-    const begun = systemClock.now();
+    const startedAt = systemClock.now();
     onProgress({ kind: 'step', name, state: 'started' });
     this.counts[name] = (this.counts[name] ?? 0) + 1;
-    const text = await this.#play.strike(strike, { end, hold: (ms) => this.#pass(ms) });
-    const ms = Math.round(systemClock.now() - begun);
+    const text = await this.#plan.strike(fault, { end: deadline, hold: (ms) => this.#sleep(ms) });
+    const ms = Math.round(systemClock.now() - startedAt);
     onProgress({ kind: 'step', name, state: 'done', ms, text });
   }
 
-  async #pass(ms: number): Promise<void> {
+  async #sleep(ms: number): Promise<void> {
     const { signal } = this.#options;
     if (ms > 0) await systemClock.sleep(ms, { signal }).catch(() => undefined);
   }
@@ -84,20 +84,22 @@ export class Nemesis {
 export function faultsOn(
   cluster: BreakableCluster,
   { faults: kinds, seed, timeMs }: Pick<CheckOptions, 'faults' | 'seed' | 'timeMs'>,
-  victimsMax: number,
+  targetsMax: number,
 ): Play {
   const prng = seededPrng(seed).fork('faults');
-  const central = cluster.plan.nodes.filter(({ role }) => role === 'central').length;
+  const centralCount = cluster.plan.nodes.filter(({ role }) => role === 'central').length;
   return {
     first: firstStrikes(kinds, timeMs),
-    ...(kinds.length === 0 ? {} : { later: drawStrikes(prng, { kinds, central, victimsMax }) }),
+    ...(kinds.length === 0
+      ? {}
+      : { later: drawStrikes(prng, { kinds, central: centralCount, victimsMax: targetsMax }) }),
     nameOf: ({ kind }) => kind,
-    strike: async (strike, { hold }) => {
-      const { victims, healthyAfterMs } = await strikeOnce(cluster, strike, {
-        inject: (spec) => cluster.inject(spec, { forMs: strike.holdMs + spareMs }),
+    strike: async (fault, { hold }) => {
+      const { victims: targets, healthyAfterMs } = await strikeOnce(cluster, fault, {
+        inject: (spec) => cluster.inject(spec, { forMs: fault.holdMs + autoHealMarginMs }),
         hold,
       });
-      return `${victims} · ${healthyText(healthyAfterMs)}`;
+      return `${targets} · ${healthyText(healthyAfterMs)}`;
     },
   };
 }

@@ -41,23 +41,23 @@ export function checkNumbers({
   faults = [],
 }: Pick<CheckOptions, 'timeMs' | 'rate' | 'clients'> &
   Partial<Pick<CheckOptions, 'faults'>>): void {
-  const refuse = (message: string): never => {
+  const fail = (message: string): never => {
     throw new ClusterError('E_CONFIG', message);
   };
-  if (!(timeMs >= timeMsMin)) refuse(`a check of ${timeMs} ms is too short: the minimum is 1 s`);
+  if (!(timeMs >= timeMsMin)) fail(`a check of ${timeMs} ms is too short: the minimum is 1 s`);
   if (rate !== undefined && !(rate > 0))
-    refuse(`a rate of ${rate} operations per second is invalid: it must be greater than 0`);
+    fail(`a rate of ${rate} operations per second is invalid: it must be greater than 0`);
   if (!(Number.isInteger(clients) && clients > 0 && clients <= 1_000)) {
-    refuse(`cannot run ${clients} clients: the number must be from 1 to 1000`);
+    fail(`cannot run ${clients} clients: the number must be from 1 to 1000`);
   }
-  const expected = ((rate ?? 0) * timeMs) / 1_000;
-  if (expected > operationsMax) {
-    refuse(
+  const expectedOperations = ((rate ?? 0) * timeMs) / 1_000;
+  if (expectedOperations > operationsMax) {
+    fail(
       `${rate ?? 0} operations per second for ${timeMs / 1_000} s exceed the limit of ${operationsMax} ` +
         'operations per check: use a shorter time or a lower rate',
     );
   }
-  const unknown = faults.find((kind) => !strikeKinds.includes(kind));
-  if (unknown === undefined) return;
-  refuse(`unknown fault "${unknown}"; expected one of: ${strikeKinds.join(' ')}`);
+  const unknownKind = faults.find((kind) => !strikeKinds.includes(kind));
+  if (unknownKind === undefined) return;
+  fail(`unknown fault "${unknownKind}"; expected one of: ${strikeKinds.join(' ')}`);
 }

@@ -15,7 +15,7 @@ import type { CheckOptions } from './options.js';
 import type { Workload } from '../workload/workload.js';
 
 /** The timeout for the final reads if the cluster has not recovered. It may still have a quorum. */
-const lastReadsMs = 10_000;
+const finalReadsTimeoutMs = 10_000;
 
 export type CheckRun = {
   /** The history, with times relative to its first request. */
@@ -39,71 +39,74 @@ export type CheckRun = {
 export async function runCheck(
   cluster: CheckedCluster,
   options: Omit<CheckOptions, 'faults'>,
-  play: Play,
+  plan: Play,
 ): Promise<CheckRun> {
   const { clients, api, onProgress = () => undefined } = options;
-  await using loads = new Loads(cluster, options);
-  await loads.each((load) => load.start());
-  const begun = systemClock.now();
-  const nemesis = new Nemesis(play, options);
-  let trouble: ClusterError | undefined;
-  const note = (error: unknown): void => void (trouble ??= asClusterError(error));
-  await nemesis.rage(begun + options.timeMs).catch(note);
-  await cluster.heal().catch(note);
-  const healed = systemClock.now();
+  await using group = new WorkloadGroup(cluster, options);
+  await group.each((workload) => workload.start());
+  const startedAt = systemClock.now();
+  const nemesis = new Nemesis(plan, options);
+  let failure: ClusterError | undefined;
+  const recordFailure = (error: unknown): void => void (failure ??= asClusterError(error));
+  await nemesis.rage(startedAt + options.timeMs).catch(recordFailure);
+  await cluster.heal().catch(recordFailure);
+  const healedAt = systemClock.now();
   // Keep the clients running briefly, because damage from the last fault only shows when the
   // cluster is used.
-  if (trouble === undefined) {
+  if (failure === undefined) {
     // After an error, no recovery step starts, so the fault's step stays last and is shown as failed.
     onProgress({ kind: 'step', name: 'recovery', state: 'started' });
-    await loads.each((load) => load.progress(clients, recoveryMs)).catch(note);
+    await group.each((workload) => workload.progress(clients, recoveryMs)).catch(recordFailure);
   }
   // A cluster that has already timed out does not get the full recovery time again.
-  const isLost = hasErrorCode(trouble, 'E_TIMEOUT');
-  await loads.each((load) => load.stop(isLost ? lastReadsMs : recoveryMs)).catch(note);
-  if (!isLost) await cluster.waitFor.converged({ within: recoveryMs, api }).catch(note);
-  const ms = Math.round(systemClock.now() - healed);
+  const hasTimedOut = hasErrorCode(failure, 'E_TIMEOUT');
+  await group
+    .each((workload) => workload.stop(hasTimedOut ? finalReadsTimeoutMs : recoveryMs))
+    .catch(recordFailure);
+  if (!hasTimedOut)
+    await cluster.waitFor.converged({ within: recoveryMs, api }).catch(recordFailure);
+  const ms = Math.round(systemClock.now() - healedAt);
   // A step that is never reported as done is shown as failed.
-  if (trouble === undefined) {
+  if (failure === undefined) {
     const text = 'all members have the same data';
     onProgress({ kind: 'step', name: 'recovery', state: 'done', ms, text });
   }
   return {
-    history: fromZero(loads.history),
-    directory: loads.first.directory,
+    history: fromZero(group.history),
+    directory: group.first.directory,
     faults: nemesis.counts,
-    tookMs: healed - begun,
-    equalAfterMs: trouble === undefined ? ms : undefined,
-    trouble,
+    tookMs: healedAt - startedAt,
+    equalAfterMs: failure === undefined ? ms : undefined,
+    trouble: failure,
   };
 }
 
-class Loads implements AsyncDisposable {
+class WorkloadGroup implements AsyncDisposable {
   readonly first: Workload;
   readonly #others: readonly Workload[];
 
   constructor(
     cluster: CheckedCluster,
-    { workload, clients, seed, rate, api }: Omit<CheckOptions, 'faults'>,
+    { workload: names, clients, seed, rate, api }: Omit<CheckOptions, 'faults'>,
   ) {
-    const [first = 'register', ...others] = [workload].flat() as readonly WorkloadName[];
-    const share = rate === undefined ? undefined : rate / (1 + others.length);
-    const make = (name: WorkloadName): Workload =>
-      cluster.workload({ ...workloads[name], clients, seed, rate: share, api });
-    this.first = make(first);
-    this.#others = others.map(make);
+    const [first = 'register', ...others] = [names].flat() as readonly WorkloadName[];
+    const ratePerWorkload = rate === undefined ? undefined : rate / (1 + others.length);
+    const create = (name: WorkloadName): Workload =>
+      cluster.workload({ ...workloads[name], clients, seed, rate: ratePerWorkload, api });
+    this.first = create(first);
+    this.#others = others.map(create);
   }
 
   get history(): History {
     return joinHistories([this.first.history, ...this.#others.map(({ history }) => history)]);
   }
 
-  async each(act: (load: Workload) => Promise<unknown>): Promise<void> {
-    await Promise.all([this.first, ...this.#others].map(act));
+  async each(action: (workload: Workload) => Promise<unknown>): Promise<void> {
+    await Promise.all([this.first, ...this.#others].map(action));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.each((load) => load.halt());
+    return this.each((workload) => workload.halt());
   }
 }
 

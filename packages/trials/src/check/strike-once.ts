@@ -18,24 +18,24 @@ export type Struck = {
 /** Rejects if the cluster does not recover. The injected fault may still be active in that case. */
 export async function strikeOnce(
   cluster: Pick<BreakableCluster, 'settle' | 'heal' | 'waitFor'>,
-  strike: Strike,
-  means: {
+  fault: Strike,
+  actions: {
     readonly inject: (spec: FaultSpec) => Promise<unknown>;
     readonly hold: (ms: number) => Promise<unknown>;
   },
 ): Promise<Struck> {
   const { nodes, leader } = await cluster.settle({ withinMs: recoveryMs });
-  const central = nodes.filter(({ role }) => role === 'central').map(({ name }) => name);
-  const ranked = central.sort((a, b) => Number(b === leader) - Number(a === leader));
-  const all = nodes.map(({ name }) => name);
-  for (const spec of specsOf(strike, ranked, all)) await means.inject(spec);
-  await means.hold(strike.holdMs);
-  const healed = systemClock.now();
+  const centralNames = nodes.filter(({ role }) => role === 'central').map(({ name }) => name);
+  const leaderFirst = centralNames.sort((a, b) => Number(b === leader) - Number(a === leader));
+  const allNames = nodes.map(({ name }) => name);
+  for (const spec of specsOf(fault, leaderFirst, allNames)) await actions.inject(spec);
+  await actions.hold(fault.holdMs);
+  const healedAt = systemClock.now();
   await cluster.heal();
   await cluster.waitFor.healthy({ within: recoveryMs });
-  const hit = strike.victims.map((place) => ranked[place] ?? '');
+  const targets = fault.victims.map((index) => leaderFirst[index] ?? '');
   return {
-    victims: hit.map((name) => (name === leader ? `${name} (leader)` : name)).join(' '),
-    healthyAfterMs: systemClock.now() - healed,
+    victims: targets.map((name) => (name === leader ? `${name} (leader)` : name)).join(' '),
+    healthyAfterMs: systemClock.now() - healedAt,
   };
 }

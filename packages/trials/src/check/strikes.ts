@@ -35,24 +35,24 @@ const holdMsMax = 4_000;
 const [restMsMin, restMsMax] = [300, 1_500];
 
 /** Long enough for an unresponsive leader to be replaced. */
-const firstHoldMs = 2_200;
+const initialHoldMs = 2_200;
 /** The time budget for an initial fault, including its rest period and recovery. Container nodes take longer. */
-const firstStrikeMs = 3_000;
+const initialFaultMs = 3_000;
 
 /**
  * Returns the faults that a check of `timeMs` starts with, and never skips: each of `kinds` in
  * order, against the leader. If time is short, only the first kinds are included, but at least one.
  */
 export function firstStrikes(kinds: readonly StrikeKind[], timeMs: number): readonly Strike[] {
-  const room = Math.max(1, Math.floor(timeMs / firstStrikeMs));
-  return kinds.slice(0, room).map((kind) => {
-    return { kind, victims: [0], restMs: restMsMin, holdMs: firstHoldMs, degree: 0.5 };
+  const count = Math.max(1, Math.floor(timeMs / initialFaultMs));
+  return kinds.slice(0, count).map((kind) => {
+    return { kind, victims: [0], restMs: restMsMin, holdMs: initialHoldMs, degree: 0.5 };
   });
 }
 
 /** Returns how long a check must be for `planInitialFaults` to include all of `kinds`. */
 export function timeForAllMs(kinds: readonly StrikeKind[]): number {
-  return kinds.length * firstStrikeMs;
+  return kinds.length * initialFaultMs;
 }
 
 /** Generates an endless sequence of faults, each on at most `victimsMax` of the `central` nodes. */
@@ -64,36 +64,42 @@ export function* drawStrikes(
     readonly victimsMax: number;
   },
 ): Generator<Strike, never> {
-  const { kinds, central, victimsMax } = options;
+  const { kinds, central: centralCount, victimsMax: targetsMax } = options;
   for (;;) {
     const kind = kinds[prng.below(kinds.length)] ?? 'kill';
-    const count = 1 + prng.below(victimsMax);
-    const left = Array.from({ length: central }, (_, i) => i);
+    const count = 1 + prng.below(targetsMax);
+    const candidates = Array.from({ length: centralCount }, (_, i) => i);
     // The leader matters most, so it is the first target half of the time.
-    const first = prng.next() < 0.5 ? 0 : 1 + prng.below(Math.max(1, central - 1));
-    const victims = left.splice(Math.min(first, central - 1), 1);
-    while (victims.length < count) victims.push(...left.splice(prng.below(left.length), 1));
+    const firstTarget = prng.next() < 0.5 ? 0 : 1 + prng.below(Math.max(1, centralCount - 1));
+    const targets = candidates.splice(Math.min(firstTarget, centralCount - 1), 1);
+    while (targets.length < count)
+      targets.push(...candidates.splice(prng.below(candidates.length), 1));
     const restMs = restMsMin + prng.below(restMsMax - restMsMin);
     const holdMs = holdMsMin + prng.below(holdMsMax - holdMsMin);
-    yield { kind, victims: victims.sort((a, b) => a - b), restMs, holdMs, degree: prng.next() };
+    yield { kind, victims: targets.sort((a, b) => a - b), restMs, holdMs, degree: prng.next() };
   }
 }
 
 /** Resolves a planned fault to concrete nodes. `centralNames` lists the leader first. */
 export function specsOf(
-  { kind, victims, degree }: Strike,
-  names: readonly string[],
-  all: readonly string[],
+  { kind, victims: targets, degree }: Strike,
+  centralNames: readonly string[],
+  allNames: readonly string[],
 ): readonly FaultSpec[] {
-  const hit = victims.flatMap((place) => names[place] ?? []);
-  const sides = sidesOf(hit, names, all);
-  const links = sides.flatMap(([some, others]) => linksBetween(some, others));
-  if (isNodeKind(kind)) return hit.map((node) => ({ kind, node }));
+  const targetNames = targets.flatMap((index) => centralNames[index] ?? []);
+  const partitions = splitNodes(targetNames, centralNames, allNames);
+  const links = partitions.flatMap(([group, others]) => linksBetween(group, others));
+  if (isNodeKind(kind)) return targetNames.map((node) => ({ kind, node }));
   switch (kind) {
     case 'partition':
       return [{ kind: 'cut', links }];
     case 'one-way':
-      return [{ kind: 'cut', links: sides.flatMap((side) => oneWay(side, degree < 0.5)) }];
+      return [
+        {
+          kind: 'cut',
+          links: partitions.flatMap((partition) => oneWayLinks(partition, degree < 0.5)),
+        },
+      ];
     case 'slow':
       return [{ kind, links, delayMs: 20 + Math.round(degree * 300), jitterMs: 20 }];
     case 'drop':
@@ -103,18 +109,19 @@ export function specsOf(
   }
 }
 
-type Side = readonly [victims: readonly string[], others: readonly string[]];
+type Partition = readonly [victims: readonly string[], others: readonly string[]];
 
-function sidesOf(
-  hit: readonly string[],
-  names: readonly string[],
-  all: readonly string[],
-): readonly Side[] {
-  if (hit.length < names.length) return [[hit, all.filter((name) => !hit.includes(name))]];
-  return hit.map((name, i) => [[name], hit.slice(i + 1)]);
+function splitNodes(
+  targetNames: readonly string[],
+  centralNames: readonly string[],
+  allNames: readonly string[],
+): readonly Partition[] {
+  if (targetNames.length < centralNames.length)
+    return [[targetNames, allNames.filter((name) => !targetNames.includes(name))]];
+  return targetNames.map((name, i) => [[name], targetNames.slice(i + 1)]);
 }
 
-function oneWay([victims, others]: Side, isUnheard: boolean): readonly LinkName[] {
-  const [from, to] = isUnheard ? [victims, others] : [others, victims];
+function oneWayLinks([targets, others]: Partition, cutsOutgoing: boolean): readonly LinkName[] {
+  const [from, to] = cutsOutgoing ? [targets, others] : [others, targets];
   return linksBetween(from, to, { oneWay: true });
 }

@@ -39,32 +39,34 @@ export type Judgement = {
 
 export function judge(history: History): Judgement {
   const linearizable = checkHistory(history);
-  const { lost, unread } = lookBack(history);
+  const { lost, unread } = checkDurability(history);
   const { watchers, holds } = history;
   const watch =
     watchers && checkWatch(watchers, acknowledgedChanges(history), { transactions: true });
   const locks = holds && checkLocks(history);
-  const isBad =
-    lost.length > 0 || [linearizable, watch, locks].some((one) => one?.kind === 'violation');
-  const count = (wanted: Operation['outcome']['kind']): number => {
+  const hasViolation =
+    lost.length > 0 ||
+    [linearizable, watch, locks].some((verdict) => verdict?.kind === 'violation');
+  const countOutcomes = (outcomeKind: Operation['outcome']['kind']): number => {
     let sum = 0;
     for (const { action, outcome } of history.operations) {
-      if (outcome.kind === wanted && (wanted === 'not-taken' || action.kind !== 'get')) sum += 1;
+      if (outcome.kind === outcomeKind && (outcomeKind === 'not-taken' || action.kind !== 'get'))
+        sum += 1;
     }
     return sum;
   };
-  const acknowledged = count('ok');
+  const acknowledged = countOutcomes('ok');
   const isProven = linearizable.kind === 'linearizable' && acknowledged > 0 && unread === 0;
   return {
-    verdict: isBad ? 'violation' : isProven ? 'passed' : 'undecided',
+    verdict: hasViolation ? 'violation' : isProven ? 'passed' : 'undecided',
     linearizable,
     ...(watch === undefined ? {} : { watch }),
     ...(locks === undefined ? {} : { locks }),
     lost,
     acknowledged,
     unread,
-    unknown: count('unknown'),
-    notTaken: count('not-taken'),
+    unknown: countOutcomes('unknown'),
+    notTaken: countOutcomes('not-taken'),
     gap: findWriteGaps(history, 1)[0],
   };
 }
@@ -102,37 +104,37 @@ export function describeUnread(unread: number): string {
 export function describeLost(lost: readonly Operation[]): string {
   const [first] = lost;
   const node = first?.outcome.kind === 'ok' ? first.outcome.node : undefined;
-  const what = `${first?.key ?? ''} = ${node?.value ?? ''}, index ${node?.modifiedIndex ?? 0}`;
-  if (lost.length === 1) return `an acknowledged write was lost: ${what}`;
-  return `${lost.length} acknowledged writes were lost; the first: ${what}`;
+  const details = `${first?.key ?? ''} = ${node?.value ?? ''}, index ${node?.modifiedIndex ?? 0}`;
+  if (lost.length === 1) return `an acknowledged write was lost: ${details}`;
+  return `${lost.length} acknowledged writes were lost; the first: ${details}`;
 }
 
 /** Compares the final read of each key with the acknowledged writes that preceded it. */
-function lookBack(history: History): Pick<Judgement, 'lost' | 'unread'> {
-  const last = lastLooks(history);
-  const final = new Map<string, KeyVersion>();
-  for (const [key, { outcome }] of last) {
-    if (outcome.kind === 'ok' && outcome.node !== undefined) final.set(key, outcome.node);
+function checkDurability(history: History): Pick<Judgement, 'lost' | 'unread'> {
+  const finalReads = findFinalReads(history);
+  const finalVersions = new Map<string, KeyVersion>();
+  for (const [key, { outcome }] of finalReads) {
+    if (outcome.kind === 'ok' && outcome.node !== undefined) finalVersions.set(key, outcome.node);
   }
-  const looked: Operation[] = [];
+  const verifiable: Operation[] = [];
   let unread = 0;
   for (const operation of history.operations) {
     const { key, action, returnedAt = Infinity, outcome } = operation;
-    const isBefore = returnedAt <= (last.get(key)?.invokedAt ?? -Infinity);
-    if (isBefore || outcome.kind === 'unknown') looked.push(operation);
+    const isBeforeFinalRead = returnedAt <= (finalReads.get(key)?.invokedAt ?? -Infinity);
+    if (isBeforeFinalRead || outcome.kind === 'unknown') verifiable.push(operation);
     else if (outcome.kind === 'ok' && action.kind !== 'get') unread += 1;
   }
-  return { lost: findLostWrites({ ...history, operations: looked }, final), unread };
+  return { lost: findLostWrites({ ...history, operations: verifiable }, finalVersions), unread };
 }
 
 /** Returns the last linearizable read of each key that got a response. */
-function lastLooks({ operations }: History): ReadonlyMap<string, Operation> {
-  const last = new Map<string, Operation>();
+function findFinalReads({ operations }: History): ReadonlyMap<string, Operation> {
+  const finalReads = new Map<string, Operation>();
   for (const operation of operations) {
     const { key, action, outcome, invokedAt } = operation;
     if (action.kind !== 'get' || !action.quorum) continue;
     if (outcome.kind !== 'ok' && outcome.kind !== 'refused') continue;
-    if (invokedAt >= (last.get(key)?.invokedAt ?? -Infinity)) last.set(key, operation);
+    if (invokedAt >= (finalReads.get(key)?.invokedAt ?? -Infinity)) finalReads.set(key, operation);
   }
-  return last;
+  return finalReads;
 }

@@ -26,65 +26,70 @@ function readSeed(text = ''): number {
   throw new ClusterError('E_CONFIG', `CORRAL_SEED=${text}: expected a non-negative integer`);
 }
 
-type Place = { readonly testPath?: string; readonly currentTestName?: string };
-type Answer = { readonly pass: boolean; readonly message: () => string };
+type MatcherContext = { readonly testPath?: string; readonly currentTestName?: string };
+type MatcherResult = { readonly pass: boolean; readonly message: () => string };
 
 /** Creates a matcher that fails, and saves the results, if `findProblem` returns a problem. */
-function expectation(
-  wanted: string,
-  find: (judgement: Judgement, history: History) => string | undefined,
-): (this: Place, received: History) => Answer {
+function createMatcher(
+  property: string,
+  findProblem: (result: Judgement, history: History) => string | undefined,
+): (this: MatcherContext, received: History) => MatcherResult {
   return function (received) {
     // Test runners do not check types, so validate the argument.
     if (!Array.isArray((received as Partial<History> | undefined)?.operations)) {
       throw new TypeError('this matcher expects a history, as returned by stop() of a workload');
     }
     const history = fromZero(received);
-    const judgement = judge(history);
-    const wrong = judgement.acknowledged === 0 ? reasonOf(judgement) : find(judgement, history);
-    if (wrong === undefined) {
-      return { pass: true, message: () => `expected a history that is not ${wanted}` };
+    const result = judge(history);
+    const problem = result.acknowledged === 0 ? reasonOf(result) : findProblem(result, history);
+    if (problem === undefined) {
+      return { pass: true, message: () => `expected a history that is not ${property}` };
     }
-    const message = `expected a history that is ${wanted}, but ${wrong}`;
-    return { pass: false, message: () => `${message}\n${keep(this, judgement, history)}` };
+    const message = `expected a history that is ${property}, but ${problem}`;
+    return { pass: false, message: () => `${message}\n${saveResults(this, result, history)}` };
   };
 }
 
 /** Saves the results, and returns the message lines that point to them. */
-function keep(place: Place, judgement: Judgement, history: History): string {
-  const { testPath = 'test', currentTestName = 'test' } = place;
+function saveResults(context: MatcherContext, result: Judgement, history: History): string {
+  const { testPath = 'test', currentTestName = 'test' } = context;
   const file = relative(process.cwd(), testPath);
-  const plain = (text: string): string => text.replace(/[^\w.]+/g, '-').slice(0, 80);
-  const folder = join('test-results', plain(file), plain(currentTestName));
+  const toFileName = (text: string): string => text.replace(/[^\w.]+/g, '-').slice(0, 80);
+  const dir = join('test-results', toFileName(file), toFileName(currentTestName));
   // Replace special characters, because vitest treats the name as a pattern and the shell must see
   // one argument.
   const name = currentTestName.replaceAll(' > ', ' ').replace(/[^\w\s,:;-]/g, '.');
-  const repeat = `CORRAL_SEED=${seed} npx vitest run ${file} -t '${name}'`;
-  rmSync(folder, { recursive: true, force: true });
-  const page = writeFolder(folder, { history, judgement, meta: { seed }, repeat });
-  return `  report     ${page}\n  reproduce  ${repeat}`;
+  const reproduceCommand = `CORRAL_SEED=${seed} npx vitest run ${file} -t '${name}'`;
+  rmSync(dir, { recursive: true, force: true });
+  const reportPath = writeFolder(dir, {
+    history,
+    judgement: result,
+    meta: { seed },
+    repeat: reproduceCommand,
+  });
+  return `  report     ${reportPath}\n  reproduce  ${reproduceCommand}`;
 }
 
 expect.extend({
-  toBeLinearizable: expectation('linearizable', (judgement) =>
-    judgement.linearizable.kind === 'linearizable' ? undefined : reasonOf(judgement),
+  toBeLinearizable: createMatcher('linearizable', (result) =>
+    result.linearizable.kind === 'linearizable' ? undefined : reasonOf(result),
   ),
-  toHaveLostNoAcknowledgedWrite: expectation('free of lost writes', ({ lost, unread }) => {
+  toHaveLostNoAcknowledgedWrite: createMatcher('free of lost writes', ({ lost, unread }) => {
     if (lost.length > 0) return describeLost(lost);
     return unread === 0
       ? undefined
       : `${describeUnread(unread)}; use the history that stop() returns`;
   }),
-  toHaveWriteGapBelow(received: History, limit: Duration): Answer {
-    const wanted = `free of write gaps of ${limit} or longer`;
-    const judged = expectation(wanted, ({ gap }) => {
+  toHaveWriteGapBelow(received: History, limit: Duration): MatcherResult {
+    const property = `free of write gaps of ${limit} or longer`;
+    const matcher = createMatcher(property, ({ gap }) => {
       if (gap === undefined || gap.milliseconds < toMilliseconds(limit)) return undefined;
       const during = gap.fault === undefined ? '' : `, during ${gap.fault.text}`;
       const { couldBeQuicker } = received as HistoryOfStore;
       const advice = quickerWay(toMilliseconds(limit), couldBeQuicker, lostMsMax);
       return `no write was acknowledged for ${Math.round(gap.milliseconds)} ms${during}${advice}`;
     });
-    return judged.call(this, received);
+    return matcher.call(this, received);
   },
 });
 

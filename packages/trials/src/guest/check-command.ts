@@ -8,60 +8,62 @@ import type { Remedy } from '@corral/kit';
 import type { CommandOptions } from './command.js';
 
 /** Matches a first word that is unquoted or entirely quoted. Anything more complex is left to the shell. */
-const firstWord = /^(?:([\w./+-]+)|'([^']+)'|"([^"$`\\]+)")(?=\s|$)/;
+const executablePattern = /^(?:([\w./+-]+)|'([^']+)'|"([^"$`\\]+)")(?=\s|$)/;
 
-type Trouble = { readonly why: string; readonly remedy: Remedy };
+type Problem = { readonly why: string; readonly remedy: Remedy };
 
 /** Throws `ClusterError` E_CONFIG if the command cannot be run. */
 export function checkCommand(options: Omit<CommandOptions, 'log'>): void {
   const command = options.command.trim();
-  const [, plain, single, double] = firstWord.exec(command) ?? [];
-  const word = plain ?? single ?? double;
-  if (word === undefined && command !== '') return;
-  const trouble = troubleOf(word ?? '', options);
-  if (trouble === undefined) return;
-  const { why, remedy } = (trouble === missing && withBlanks(command, options)) || trouble;
-  const message = `cannot run the nemesis command "${options.command}": ${why}`;
+  const [, unquoted, singleQuoted, doubleQuoted] = executablePattern.exec(command) ?? [];
+  const executable = unquoted ?? singleQuoted ?? doubleQuoted;
+  if (executable === undefined && command !== '') return;
+  const problem = findProblem(executable ?? '', options);
+  if (problem === undefined) return;
+  const { why: reason, remedy } =
+    (problem === notFound && findUnquotedPath(command, options)) || problem;
+  const message = `cannot run the nemesis command "${options.command}": ${reason}`;
   throw new ClusterError('E_CONFIG', message, { remedies: [remedy] });
 }
 
-const missing: Trouble = {
+const notFound: Problem = {
   why: 'no such command or file',
   remedy: 'use a command that a shell can run: --nemesis ./break.sh (after chmod +x break.sh)',
 };
 
-function troubleOf(
-  word: string,
-  { folder = '.', environment }: Omit<CommandOptions, 'log'>,
-): Trouble | undefined {
-  if (!word.includes('/')) {
-    const how = { env: environment, cwd: folder };
-    const isKnown = spawnSync('/bin/sh', ['-c', 'command -v "$0"', word], how).status === 0;
-    return word !== '' && isKnown ? undefined : missing;
+function findProblem(
+  executable: string,
+  { folder: cwd = '.', environment }: Omit<CommandOptions, 'log'>,
+): Problem | undefined {
+  if (!executable.includes('/')) {
+    const spawnOptions = { env: environment, cwd };
+    const isFound =
+      spawnSync('/bin/sh', ['-c', 'command -v "$0"', executable], spawnOptions).status === 0;
+    return executable !== '' && isFound ? undefined : notFound;
   }
-  const file = resolve(folder, word);
-  if (!isFile(file)) return missing;
+  const file = resolve(cwd, executable);
+  if (!isFile(file)) return notFound;
   try {
     accessSync(file, constants.X_OK);
   } catch {
-    return { why: `${word} is not executable`, remedy: `chmod +x ${shellQuote(word)}` };
+    return { why: `${executable} is not executable`, remedy: `chmod +x ${shellQuote(executable)}` };
   }
-  if (!/^#!.*\r(\n|$)/.test(beginningOf(file))) return undefined;
+  if (!/^#!.*\r(\n|$)/.test(readFileStart(file))) return undefined;
   return {
-    why: `the first line of ${word} ends with CR (Windows line endings), so its interpreter cannot be found`,
-    remedy: `sed -i 's/\\r$//' ${shellQuote(word)}`,
+    why: `the first line of ${executable} ends with CR (Windows line endings), so its interpreter cannot be found`,
+    remedy: `sed -i 's/\\r$//' ${shellQuote(executable)}`,
   };
 }
 
 /** Detects a path with spaces, which the shell would split into several words. */
-function withBlanks(
+function findUnquotedPath(
   command: string,
-  { folder = '.' }: Pick<CommandOptions, 'folder'>,
-): Trouble | undefined {
-  const ends = [...command.matchAll(/\s+|$/g)].map(({ index }) => index).slice(1);
-  const path = ends
+  { folder: cwd = '.' }: Pick<CommandOptions, 'folder'>,
+): Problem | undefined {
+  const wordEnds = [...command.matchAll(/\s+|$/g)].map(({ index }) => index).slice(1);
+  const path = wordEnds
     .map((end) => command.slice(0, end))
-    .find((start) => isFile(resolve(folder, start)));
+    .find((prefix) => isFile(resolve(cwd, prefix)));
   if (path === undefined) return undefined;
   const quoted = `${shellQuote(path.includes('/') ? path : `./${path}`)}${command.slice(path.length)}`;
   return {
@@ -75,14 +77,14 @@ function isFile(path: string): boolean {
 }
 
 /** Returns the first bytes of a file, or '' if it is executable but not readable. */
-function beginningOf(file: string): string {
+function readFileStart(file: string): string {
   const bytes = Buffer.alloc(256);
   try {
-    const opened = openSync(file, 'r');
+    const fd = openSync(file, 'r');
     try {
-      return bytes.toString('latin1', 0, readSync(opened, bytes));
+      return bytes.toString('latin1', 0, readSync(fd, bytes));
     } finally {
-      closeSync(opened);
+      closeSync(fd);
     }
   } catch {
     return '';

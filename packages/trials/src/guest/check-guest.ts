@@ -45,38 +45,38 @@ export type GuestRun = CheckRun & {
 export async function checkEndpoints(
   access: GuestAccess,
   options: GuestCheckOptions,
-  onBegin: (facts: GuestFacts) => void = () => undefined,
+  onStart: (info: GuestFacts) => void = () => undefined,
 ): Promise<GuestRun> {
   const { rate = guestRate, nemesis: command, ...rest } = options;
   checkNumbers({ ...rest, rate });
   if (command !== undefined) checkCommand(command);
   await using cluster = await GuestCluster.join(access);
-  const { facts, folder, waitFor } = cluster;
-  const workload = [options.workload ?? defaultWorkloads(facts.api)].flat();
-  onBegin({ ...facts, folder, workload, rate });
-  const world = {
+  const { facts: info, folder: keyPrefix, waitFor } = cluster;
+  const workload = [options.workload ?? defaultWorkloads(info.api)].flat();
+  onStart({ ...info, folder: keyPrefix, workload, rate });
+  const environment = {
     waitFor,
     look: () => cluster.look(),
-    members: facts.members,
-    note: (mark: TimelineEvent) => cluster.note(mark),
+    members: info.members,
+    note: (event: TimelineEvent) => cluster.note(event),
   };
-  const nemesis = command === undefined ? undefined : new OwnNemesis(command, world, options);
+  const nemesis = command === undefined ? undefined : new OwnNemesis(command, environment, options);
   cluster.heal = async () => nemesis?.heal();
-  let left: ClusterError | undefined;
+  let cleanupError: ClusterError | undefined;
   let run: CheckRun;
   try {
     run = await runCheck(
       cluster,
-      { ...rest, workload, rate, api: facts.api },
-      nemesis?.play ?? watching,
+      { ...rest, workload, rate, api: info.api },
+      nemesis?.play ?? noFaults,
     );
   } finally {
     await cluster.clean().catch((error: unknown) => {
       if (!(error instanceof ClusterError)) throw error;
-      left = error;
+      cleanupError = error;
     });
   }
-  return { ...run, left };
+  return { ...run, left: cleanupError };
 }
 
-const watching = { first: [], nameOf: () => '', strike: () => Promise.resolve('') };
+const noFaults = { first: [], nameOf: () => '', strike: () => Promise.resolve('') };

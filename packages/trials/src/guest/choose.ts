@@ -21,79 +21,92 @@ export type Choice = {
 };
 
 /** Uses `requestedApi` if given, otherwise v3 if all endpoints serve it. Throws `ClusterError` E_CONFIG. */
-export function choose(found: readonly Found[], wanted: ApiName | undefined): Choice {
-  const proxy = found.find(({ isProxy }) => isProxy);
+export function choose(endpoints: readonly Found[], requestedApi: ApiName | undefined): Choice {
+  const proxy = endpoints.find(({ isProxy }) => isProxy);
   if (proxy !== undefined) {
-    throw refused(`${proxy.url} is a proxy, not a member`, urlsOf(found));
+    throw createConfigError(`${proxy.url} is a proxy, not a member`, getAdvertisedUrls(endpoints));
   }
-  const api = chooseApi(found, wanted);
-  const served = found.map(({ url, apis }) => ({ url, ...(apis[api] as Served) }));
-  const [first, ...others] = served;
-  if (first === undefined) throw refused('no endpoints were given', []);
-  const other = others.find(({ clusterId }) => clusterId !== first.clusterId);
-  if (other !== undefined) {
-    const [one, two] = [first, other].map(({ url, clusterId }) => `${url} (cluster ${clusterId})`);
-    throw refused(`the endpoints belong to different clusters: ${one ?? ''}, ${two ?? ''}`, []);
+  const api = chooseApi(endpoints, requestedApi);
+  const identities = endpoints.map(({ url, apis }) => ({ url, ...(apis[api] as Served) }));
+  const [first, ...others] = identities;
+  if (first === undefined) throw createConfigError('no endpoints were given', []);
+  const foreign = others.find(({ clusterId }) => clusterId !== first.clusterId);
+  if (foreign !== undefined) {
+    const [firstLabel, secondLabel] = [first, foreign].map(
+      ({ url, clusterId }) => `${url} (cluster ${clusterId})`,
+    );
+    throw createConfigError(
+      `the endpoints belong to different clusters: ${firstLabel ?? ''}, ${secondLabel ?? ''}`,
+      [],
+    );
   }
-  for (const [i, { memberId, url }] of served.entries()) {
-    const same = served.slice(0, i).find((one) => one.memberId === memberId);
-    if (same === undefined) continue;
-    throw refused(`${same.url} and ${url} are the same member`, urlsOf(found));
+  for (const [i, { memberId, url }] of identities.entries()) {
+    const duplicate = identities.slice(0, i).find((earlier) => earlier.memberId === memberId);
+    if (duplicate === undefined) continue;
+    throw createConfigError(
+      `${duplicate.url} and ${url} are the same member`,
+      getAdvertisedUrls(endpoints),
+    );
   }
   const names = first.members.map(({ name }) => name);
-  const nameOf = (id: string, url: string): string => {
-    const name = first.members.find((one) => one.id === id)?.name ?? '';
-    const isClear = name !== '' && names.indexOf(name) === names.lastIndexOf(name);
-    return isClear ? name : new URL(url).host;
+  const getDisplayName = (id: string, url: string): string => {
+    const name = first.members.find((member) => member.id === id)?.name ?? '';
+    const isUnique = name !== '' && names.indexOf(name) === names.lastIndexOf(name);
+    return isUnique ? name : new URL(url).host;
   };
-  const isAsked = (id: string): boolean => served.some(({ memberId }) => memberId === id);
+  const hasEndpoint = (id: string): boolean => identities.some(({ memberId }) => memberId === id);
   return {
     api,
-    version: [...new Set(found.map(({ version }) => version))].join(', '),
+    version: [...new Set(endpoints.map(({ version }) => version))].join(', '),
     clusterId: first.clusterId,
-    members: served.map(({ url, memberId }) => ({
+    members: identities.map(({ url, memberId }) => ({
       url,
       id: memberId,
-      name: nameOf(memberId, url),
+      name: getDisplayName(memberId, url),
     })),
     unasked: first.members.flatMap(({ id, name }) =>
-      isAsked(id) ? [] : [name === '' ? id : name],
+      hasEndpoint(id) ? [] : [name === '' ? id : name],
     ),
   };
 }
 
-function chooseApi(found: readonly Found[], wanted: ApiName | undefined): ApiName {
+function chooseApi(endpoints: readonly Found[], requestedApi: ApiName | undefined): ApiName {
   // Fall back to v2 only if v3 is missing. A rejection by one member says nothing about the others.
-  const isMissing = found.some(({ apis }) => typeof apis.v3 === 'string' && isUnknown(apis.v3));
-  const api = wanted ?? (isMissing ? 'v2' : 'v3');
-  for (const { url, version, apis } of found) {
-    const why = apis[api];
-    if (typeof why !== 'string') continue;
-    if (typeof apis.v2 === 'string' && isMissing) {
+  const lacksV3 = endpoints.some(
+    ({ apis }) => typeof apis.v3 === 'string' && isNotFoundError(apis.v3),
+  );
+  const api = requestedApi ?? (lacksV3 ? 'v2' : 'v3');
+  for (const { url, version, apis } of endpoints) {
+    const reason = apis[api];
+    if (typeof reason !== 'string') continue;
+    if (typeof apis.v2 === 'string' && lacksV3) {
       const hint = 'is this the peer port?';
-      throw refused(`${url} (etcd ${version}) does not serve a client API: ${hint}`, []);
+      throw createConfigError(`${url} (etcd ${version}) does not serve a client API: ${hint}`, []);
     }
-    throw refused(`${url} (etcd ${version}) cannot be queried through the ${api} API: ${why}`, []);
+    throw createConfigError(
+      `${url} (etcd ${version}) cannot be queried through the ${api} API: ${reason}`,
+      [],
+    );
   }
   return api;
 }
 
 /** Whether the error message means that the server has no such path. */
-function isUnknown(said: string): boolean {
-  return /\b404\b|does not serve the v3 API/.test(said);
+function isNotFoundError(message: string): boolean {
+  return /\b404\b|does not serve the v3 API/.test(message);
 }
 
 /** Returns the client URLs that the members advertise. */
-function urlsOf(found: readonly Found[]): readonly string[] {
-  const served = found.flatMap(({ apis }) => [apis.v3, apis.v2]);
-  const { members = [] } = served.find((one) => typeof one !== 'string') ?? {};
+function getAdvertisedUrls(endpoints: readonly Found[]): readonly string[] {
+  const identities = endpoints.flatMap(({ apis }) => [apis.v3, apis.v2]);
+  const { members = [] } = identities.find((identity) => typeof identity !== 'string') ?? {};
   return members.flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
 }
 
-function refused(message: string, urls: readonly string[]): ClusterError {
-  const list =
+function createConfigError(message: string, urls: readonly string[]): ClusterError {
+  const remedies =
     urls.length === 0
       ? []
       : ([`use the members' client URLs: --endpoints ${urls.join(',')}`] as const);
-  return new ClusterError('E_CONFIG', message, { remedies: list });
+  return new ClusterError('E_CONFIG', message, { remedies });
 }

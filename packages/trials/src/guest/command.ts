@@ -31,14 +31,14 @@ export type Ended = {
 
 /** The time between SIGTERM and SIGKILL. */
 const graceMs = 3_000;
-const saidMax = 200;
+const outputLengthMax = 200;
 
 /**
  * Resolves when the command exits, or when `signal` has terminated it with its whole process group.
  * After a normal exit, its background processes keep running, and may keep writing to the log.
  */
 export async function runCommand(
-  { command, log, folder, environment }: CommandOptions,
+  { command, log, folder: cwd, environment }: CommandOptions,
   action: Action,
   signal: AbortSignal,
 ): Promise<Ended> {
@@ -47,55 +47,55 @@ export async function runCommand(
   const file = openSync(log, 'a+');
   try {
     writeSync(file, `# ${new Date(systemClock.wallTime()).toISOString()} ${line}\n`);
-    const from = fstatSync(file).size;
-    const exitCode = await run(line, { file, folder, environment, signal });
-    const bytes = Buffer.alloc(Math.min(64 * 1024, fstatSync(file).size - from));
-    const length = readSync(file, bytes, 0, bytes.length, from);
-    return { exitCode, said: inOneLine(bytes.toString('utf8', 0, length)) };
+    const outputStart = fstatSync(file).size;
+    const exitCode = await spawnShell(line, { file, folder: cwd, environment, signal });
+    const bytes = Buffer.alloc(Math.min(64 * 1024, fstatSync(file).size - outputStart));
+    const length = readSync(file, bytes, 0, bytes.length, outputStart);
+    return { exitCode, said: toSingleLine(bytes.toString('utf8', 0, length)) };
   } finally {
     closeSync(file);
   }
 }
 
-function run(
+function spawnShell(
   line: string,
-  how: Pick<CommandOptions, 'folder' | 'environment'> & {
+  options: Pick<CommandOptions, 'folder' | 'environment'> & {
     readonly file: number;
     readonly signal: AbortSignal;
   },
 ): Promise<number | undefined> {
-  const { file, folder, environment, signal } = how;
+  const { file, folder: cwd, environment, signal } = options;
   return new Promise((resolve, reject) => {
     // Use a separate process group, so that Ctrl-C reaches only Corral, which then heals the fault.
     const child = spawn('/bin/sh', ['-c', line], {
       detached: true,
       stdio: ['ignore', file, file],
       env: environment,
-      ...(folder === undefined ? {} : { cwd: folder }),
+      ...(cwd === undefined ? {} : { cwd }),
     });
-    let isOurs = false;
-    let force: { cancel(): void } | undefined;
-    const end = (): void => {
-      isOurs = true;
+    let isTerminated = false;
+    let killTimer: { cancel(): void } | undefined;
+    const terminate = (): void => {
+      isTerminated = true;
       signalGroup(child.pid, 'SIGTERM');
-      force = systemClock.setTimer(graceMs, () => signalGroup(child.pid, 'SIGKILL'));
+      killTimer = systemClock.setTimer(graceMs, () => signalGroup(child.pid, 'SIGKILL'));
     };
-    const onEnd = (): void => {
-      signal.removeEventListener('abort', end);
-      force?.cancel();
+    const cleanUp = (): void => {
+      signal.removeEventListener('abort', terminate);
+      killTimer?.cancel();
     };
     child.once('error', (error) => {
-      onEnd();
+      cleanUp();
       const message = `cannot run the nemesis command: ${errorMessage(error)}`;
       reject(new ClusterError('E_FAILED', message, { cause: error }));
     });
     child.once('exit', (code) => {
-      onEnd();
-      if (isOurs) signalGroup(child.pid, 'SIGKILL');
-      resolve(isOurs ? undefined : (code ?? 1));
+      cleanUp();
+      if (isTerminated) signalGroup(child.pid, 'SIGKILL');
+      resolve(isTerminated ? undefined : (code ?? 1));
     });
-    if (signal.aborted) end();
-    else signal.addEventListener('abort', end, { once: true });
+    if (signal.aborted) terminate();
+    else signal.addEventListener('abort', terminate, { once: true });
   });
 }
 
@@ -109,8 +109,8 @@ function signalGroup(pid: number | undefined, signal: NodeJS.Signals): void {
   }
 }
 
-function inOneLine(text: string): string {
+function toSingleLine(text: string): string {
   const lines = text.split(/\r?\n|\r/).map((line) => escapeControls(line.trim()));
-  const said = lines.filter((line) => line !== '').join(' · ');
-  return said.length > saidMax ? `${said.slice(0, saidMax)}…` : said;
+  const output = lines.filter((line) => line !== '').join(' · ');
+  return output.length > outputLengthMax ? `${output.slice(0, outputLengthMax)}…` : output;
 }

@@ -19,9 +19,9 @@ import { Observer } from './observer.js';
 import { survey } from './survey.js';
 
 /** How long to wait for a leader, in case an election is in progress when the check starts. */
-const leaderMs = 8_000;
-const answerMs = 5_000;
-const removalMs = 15_000;
+const leaderTimeoutMs = 8_000;
+const requestTimeoutMs = 5_000;
+const removalTimeoutMs = 15_000;
 
 export type GuestAccess = StoreAccess & {
   /** Each endpoint must lead to a different member. */
@@ -43,27 +43,27 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
   readonly #api: StoreApi;
   readonly #observer: Observer;
 
-  private constructor(facts: Choice, access: StoreAccess, prefix: string) {
-    this.facts = facts;
+  private constructor(info: Choice, access: StoreAccess, prefix: string) {
+    this.facts = info;
     this.folder = `${prefix}/corral-check-${randomBytes(4).toString('hex')}`;
     this.#access = access;
-    this.#api = storeApis[facts.api];
-    this.#observer = new Observer(facts.members, { api: facts.api, access });
-    const waits = new Waits(() => this.#observer.look());
+    this.#api = storeApis[info.api];
+    this.#observer = new Observer(info.members, { api: info.api, access });
+    const waiter = new Waits(() => this.#observer.look());
     this.waitFor = {
-      healthy: (options) => waits.healthy(options),
-      converged: (options) => this.#converged(waits, options),
+      healthy: (options) => waiter.healthy(options),
+      converged: (options) => this.#waitForConvergence(waiter, options),
     };
   }
 
   /** Connects without writing anything. Throws `ClusterError` if the cluster cannot be checked. */
   static async join(options: GuestAccess): Promise<GuestCluster> {
     const { endpoints, api, prefix = '', ...access } = options;
-    const facts = choose(await survey(endpoints, access), api);
-    const cluster = new GuestCluster(facts, access, prefix.replace(/\/+$/, ''));
+    const info = choose(await survey(endpoints, access), api);
+    const cluster = new GuestCluster(info, access, prefix.replace(/\/+$/, ''));
     try {
       await cluster.#checkLeader();
-      await cluster.#checkRights();
+      await cluster.#checkWritePermission();
       return cluster;
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
@@ -88,8 +88,8 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
     return this.#observer.look();
   }
 
-  note(mark: TimelineEvent): void {
-    this.#observer.add(mark);
+  note(event: TimelineEvent): void {
+    this.#observer.add(event);
   }
 
   /** Deletes all of the check's keys. Throws `ClusterError` if no member confirms the deletion. */
@@ -105,7 +105,7 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
       await poll(remove, {
         clock: systemClock,
         what: 'the keys to be deleted',
-        timeoutMs: removalMs,
+        timeoutMs: removalTimeoutMs,
       });
     } catch (error) {
       if (!(error instanceof PollTimeoutError)) throw error;
@@ -121,24 +121,24 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
   }
 
   #connect(urls = this.facts.members.map(({ url }) => url)): StoreClient {
-    return this.#api.connect({ ...this.#access, endpoints: urls, timeoutMs: answerMs });
+    return this.#api.connect({ ...this.#access, endpoints: urls, timeoutMs: requestTimeoutMs });
   }
 
   /** Verifies that all members follow one leader. */
   async #checkLeader(): Promise<void> {
     await this.#observer.look();
-    const { unsteady } = this.#observer;
-    if (unsteady !== undefined) {
-      const message = `several members respond at ${unsteady.url}: list each member in --endpoints instead of a load balancer`;
+    const { unsteady: loadBalanced } = this.#observer;
+    if (loadBalanced !== undefined) {
+      const message = `several members respond at ${loadBalanced.url}: list each member in --endpoints instead of a load balancer`;
       throw new ClusterError('E_CONFIG', message);
     }
-    await this.waitFor.healthy({ within: leaderMs }).catch(async (error: unknown) => {
+    await this.waitFor.healthy({ within: leaderTimeoutMs }).catch(async (error: unknown) => {
       const { state } = await this.#observer.look();
       const code = state === 'no-quorum' ? 'E_NO_QUORUM' : 'E_FAILED';
-      const what = state === 'no-quorum' ? 'has no leader' : 'is not healthy';
+      const problem = state === 'no-quorum' ? 'has no leader' : 'is not healthy';
       throw new ClusterError(
         code,
-        `cannot start the check because the cluster ${what}: ${errorMessage(error)}`,
+        `cannot start the check because the cluster ${problem}: ${errorMessage(error)}`,
         { cause: error },
       );
     });
@@ -148,7 +148,7 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
    * Sends an update for a key that does not exist. It needs the same permission and quorum as a
    * real write, but changes nothing.
    */
-  async #checkRights(): Promise<void> {
+  async #checkWritePermission(): Promise<void> {
     const client = this.#connect();
     const { outcome, failure = '' } = await client.perform(`${this.folder}/try`, {
       kind: 'update',
@@ -156,8 +156,8 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
     });
     client.close();
     if (outcome.kind === 'refused') return;
-    const isRight = /user|permission|auth|credential/i.test(failure);
-    if (outcome.kind === 'unknown' || !isRight) {
+    const isPermissionError = /user|permission|auth|credential/i.test(failure);
+    if (outcome.kind === 'unknown' || !isPermissionError) {
       throw new ClusterError('E_NO_QUORUM', `the cluster does not accept writes: ${failure}`);
     }
     throw new ClusterError('E_CONFIG', `not permitted to write under ${this.folder}: ${failure}`, {
@@ -169,32 +169,35 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
   }
 
   /** Compares only the keys under `keyPrefix`, because other clients may be writing all the time. */
-  async #converged(waits: Waits<ClusterView>, options: WaitOptions = {}): Promise<ClusterView> {
+  async #waitForConvergence(
+    waiter: Waits<ClusterView>,
+    options: WaitOptions = {},
+  ): Promise<ClusterView> {
     const reader = this.#connect();
-    const members = new Map(this.facts.members.map(({ url }) => [url, this.#connect([url])]));
+    const memberClients = new Map(this.facts.members.map(({ url }) => [url, this.#connect([url])]));
     let difference: ClusterError | undefined;
     const compare = async (view: ClusterView): Promise<ClusterView | undefined> => {
-      const { index } = await reader.list(this.folder, answerMs);
+      const { index } = await reader.list(this.folder, requestTimeoutMs);
       const content = async (url: string): Promise<Content | undefined> => {
-        const own = await members
+        const memberContent = await memberClients
           .get(url)
           ?.content(this.folder)
           .catch(() => undefined);
         // Cap the index, because later changes come from other clients.
-        return own && { ...own, index: Math.min(own.index, index) };
+        return memberContent && { ...memberContent, index: Math.min(memberContent.index, index) };
       };
-      const compared = await compareStores(view, { content });
-      difference = typeof compared === 'string' ? undefined : compared;
-      return compared === undefined ? view : undefined;
+      const comparison = await compareStores(view, { content });
+      difference = typeof comparison === 'string' ? undefined : comparison;
+      return comparison === undefined ? view : undefined;
     };
-    const look = (view: ClusterView): Promise<ClusterView | undefined> =>
+    const tryCompare = (view: ClusterView): Promise<ClusterView | undefined> =>
       compare(view).catch(() => undefined);
     try {
-      return await waits.until('all members to converge', look, options);
+      return await waiter.until('all members to converge', tryCompare, options);
     } catch (error) {
       throw difference ?? error;
     } finally {
-      for (const client of [reader, ...members.values()]) client.close();
+      for (const client of [reader, ...memberClients.values()]) client.close();
     }
   }
 }

@@ -10,9 +10,9 @@ import { openProbe } from './probe.js';
 import type { Probe, Seen } from './probe.js';
 
 /** The pause between polls, which limits the load on the members. */
-const pauseMs = 200;
+const pollIntervalMs = 200;
 
-type Watched = {
+type MemberState = {
   readonly member: GuestMember;
   readonly probe: Probe;
   /** The latest status, or undefined while the member does not respond. */
@@ -23,125 +23,131 @@ type Watched = {
 };
 
 export class Observer {
-  readonly #watched: readonly Watched[];
-  readonly #marks: TimelineEvent[] = [];
-  readonly #end = new AbortController();
-  readonly #looking: Promise<unknown>;
-  #waiting: (() => void)[] = [];
-  #leader: Seen | undefined;
+  readonly #members: readonly MemberState[];
+  readonly #events: TimelineEvent[] = [];
+  readonly #stopped = new AbortController();
+  readonly #pollLoops: Promise<unknown>;
+  #waiters: (() => void)[] = [];
+  #lastLeaderStatus: Seen | undefined;
 
   constructor(
     members: readonly GuestMember[],
-    how: { readonly api: ApiName; readonly access: StoreAccess },
+    options: { readonly api: ApiName; readonly access: StoreAccess },
   ) {
-    this.#watched = members.map((member) => {
-      const probe = openProbe(how.api, member.url, how.access);
+    this.#members = members.map((member) => {
+      const probe = openProbe(options.api, member.url, options.access);
       return { member, probe, seen: undefined, looks: 0, silence: undefined };
     });
-    this.#looking = Promise.all(this.#watched.map((one) => this.#watch(one)));
+    this.#pollLoops = Promise.all(this.#members.map((state) => this.#poll(state)));
   }
 
   /** All events, sorted by start time. */
   get marks(): readonly TimelineEvent[] {
-    return this.#marks.toSorted((a, b) => a.at - b.at);
+    return this.#events.toSorted((a, b) => a.at - b.at);
   }
 
-  add(mark: TimelineEvent): void {
-    this.#marks.push(mark);
+  add(event: TimelineEvent): void {
+    this.#events.push(event);
   }
 
   /** An endpoint at which a different member responds than before, as happens behind a load balancer. */
   get unsteady(): GuestMember | undefined {
-    return this.#watched.find(
-      ({ member, seen }) => seen !== undefined && seen.memberId !== member.id,
+    return this.#members.find(
+      ({ member, seen: status }) => status !== undefined && status.memberId !== member.id,
     )?.member;
   }
 
   /** Returns the cluster's status, based on polls that start after this call. */
   async look(): Promise<ClusterView> {
     // Wait for two polls, because the one in flight may have received its response before this call.
-    const wanted = this.#watched.map(({ looks }) => looks + 2);
+    const requiredCounts = this.#members.map(({ looks: pollCount }) => pollCount + 2);
     while (
-      this.#watched.some(({ looks }, i) => looks < (wanted[i] ?? 0)) &&
-      !this.#end.signal.aborted
+      this.#members.some(({ looks: pollCount }, i) => pollCount < (requiredCounts[i] ?? 0)) &&
+      !this.#stopped.signal.aborted
     ) {
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+      await new Promise<void>((resolve) => this.#waiters.push(resolve));
     }
-    return viewOf(this.#watched);
+    return toClusterView(this.#members);
   }
 
   async end(): Promise<void> {
-    this.#end.abort();
-    await this.#looking;
-    for (const { probe } of this.#watched) probe.close();
+    this.#stopped.abort();
+    await this.#pollLoops;
+    for (const { probe } of this.#members) probe.close();
   }
 
-  async #watch(one: Watched): Promise<void> {
-    const { signal } = this.#end;
+  async #poll(state: MemberState): Promise<void> {
+    const { signal } = this.#stopped;
     while (!signal.aborted) {
-      const begun = systemClock.now();
-      const seen = await one.probe.look().catch(() => undefined);
-      this.#note(one, seen, begun);
-      one.seen = seen;
-      one.looks += 1;
+      const startedAt = systemClock.now();
+      const status = await state.probe.look().catch(() => undefined);
+      this.#recordEvents(state, status, startedAt);
+      state.seen = status;
+      state.looks += 1;
       this.#wake();
-      await systemClock.sleep(pauseMs, { signal }).catch(() => undefined);
+      await systemClock.sleep(pollIntervalMs, { signal }).catch(() => undefined);
     }
     this.#wake();
   }
 
   #wake(): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const resolve of waiting) resolve();
+    const waiters = this.#waiters;
+    this.#waiters = [];
+    for (const resolve of waiters) resolve();
   }
 
-  #note(one: Watched, seen: Seen | undefined, begun: number): void {
-    if (seen === undefined) {
-      if (one.silence !== undefined) return;
+  #recordEvents(state: MemberState, status: Seen | undefined, startedAt: number): void {
+    if (status === undefined) {
+      if (state.silence !== undefined) return;
       // During an injected fault, an unresponsive member is part of that fault and not a separate one.
-      const isPart = this.#marks.some(({ kind, until }) => kind === 'fault' && until === undefined);
-      const kind = isPart ? 'note' : 'fault';
-      one.silence = { at: begun, kind, text: `${one.member.name} is not responding` };
-      this.#marks.push(one.silence);
+      const isDuringFault = this.#events.some(
+        ({ kind, until }) => kind === 'fault' && until === undefined,
+      );
+      const kind = isDuringFault ? 'note' : 'fault';
+      state.silence = { at: startedAt, kind, text: `${state.member.name} is not responding` };
+      this.#events.push(state.silence);
       return;
     }
-    if (one.silence !== undefined) one.silence.until = begun;
-    one.silence = undefined;
-    const { leaderId, term } = seen;
+    if (state.silence !== undefined) state.silence.until = startedAt;
+    state.silence = undefined;
+    const { leaderId, term } = status;
     if (leaderId === undefined) return;
-    const last = this.#leader;
+    const previous = this.#lastLeaderStatus;
     if (
-      last !== undefined &&
-      (term < last.term || (term === last.term && leaderId === last.leaderId))
+      previous !== undefined &&
+      (term < previous.term || (term === previous.term && leaderId === previous.leaderId))
     )
       return;
-    this.#leader = seen;
-    if (last === undefined) return;
-    const name = this.#watched.find(({ member }) => member.id === leaderId)?.member.name;
+    this.#lastLeaderStatus = status;
+    if (previous === undefined) return;
+    const name = this.#members.find(({ member }) => member.id === leaderId)?.member.name;
     const text = `${name ?? leaderId} became leader, term ${term}`;
-    this.#marks.push({ at: systemClock.now(), kind: 'election', text });
+    this.#events.push({ at: systemClock.now(), kind: 'election', text });
   }
 }
 
-function viewOf(watched: readonly Watched[]): ClusterView {
-  const leaders = new Set(watched.map(({ seen }) => seen?.leaderId));
+function toClusterView(states: readonly MemberState[]): ClusterView {
+  const leaders = new Set(states.map(({ seen: status }) => status?.leaderId));
   const [leaderId] = [...leaders].filter((id) => id !== undefined);
-  const isWhole = leaders.size === 1 && leaderId !== undefined;
-  const leader = watched.find(({ member }) => member.id === leaderId)?.member.name;
+  const isHealthy = leaders.size === 1 && leaderId !== undefined;
+  const leader = states.find(({ member }) => member.id === leaderId)?.member.name;
   return {
-    state: isWhole ? 'healthy' : leaderId === undefined ? 'no-quorum' : 'degraded',
+    state: isHealthy ? 'healthy' : leaderId === undefined ? 'no-quorum' : 'degraded',
     // The leader may be a member that is not among the endpoints.
     leader: leader ?? leaderId ?? null,
-    nodes: watched.map(({ member: { name, url, id }, seen }): NodeView => {
+    nodes: states.map(({ member: { name, url, id }, seen: status }): NodeView => {
       const role =
-        seen?.leaderId === id ? 'leader' : seen?.leaderId === undefined ? 'candidate' : 'follower';
+        status?.leaderId === id
+          ? 'leader'
+          : status?.leaderId === undefined
+            ? 'candidate'
+            : 'follower';
       return {
         name,
         role: 'central',
-        state: seen === undefined ? `(${url}) is not responding` : 'up',
+        state: status === undefined ? `(${url}) is not responding` : 'up',
         clientUrls: [url],
-        raft: seen === undefined ? null : { role, term: seen.term, applied: seen.applied },
+        raft: status === undefined ? null : { role, term: status.term, applied: status.applied },
         faults: [],
       };
     }),

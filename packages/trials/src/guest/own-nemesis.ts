@@ -15,54 +15,54 @@ import { runCommand } from './command.js';
 import type { Action, CommandOptions, Ended } from './command.js';
 
 /** The minimum time that `start` gets to run, however short the check is. */
-const startMsMin = 1_000;
+const startTimeoutMsMin = 1_000;
 
-export type NemesisWorld = {
+export type NemesisEnvironment = {
   readonly waitFor: Pick<Waits<ClusterView>, 'healthy'>;
   readonly look: () => Promise<ClusterView>;
   /** In the order in which the user listed them. */
   readonly members: readonly GuestMember[];
-  readonly note: (mark: TimelineEvent) => void;
+  readonly note: (event: TimelineEvent) => void;
 };
 
 /** A fault that `start` may have injected. */
-type Broken = {
+type ActiveFault = {
   readonly variables: Readonly<Record<string, string>>;
   readonly mark: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] };
 };
 
 export class OwnNemesis {
   readonly #command: CommandOptions;
-  readonly #world: NemesisWorld;
+  readonly #cluster: NemesisEnvironment;
   readonly #options: Pick<CheckOptions, 'seed' | 'timeMs' | 'signal'>;
-  #strikes = 0;
-  #broken: Broken | undefined;
+  #faultCount = 0;
+  #activeFault: ActiveFault | undefined;
 
   constructor(
     command: CommandOptions,
-    world: NemesisWorld,
+    cluster: NemesisEnvironment,
     options: Pick<CheckOptions, 'seed' | 'timeMs' | 'signal'>,
   ) {
     this.#command = command;
-    this.#world = world;
+    this.#cluster = cluster;
     this.#options = options;
   }
 
   get play(): Play {
     const { seed, timeMs } = this.#options;
     const prng = seededPrng(seed).fork('faults');
-    const central = this.#world.members.length;
+    const centralCount = this.#cluster.members.length;
     return {
       first: firstStrikes(['kill'], timeMs),
-      later: drawStrikes(prng, { kinds: ['kill'], central, victimsMax: 1 }),
+      later: drawStrikes(prng, { kinds: ['kill'], central: centralCount, victimsMax: 1 }),
       nameOf: () => 'nemesis',
-      strike: async ({ victims: [place = 0], holdMs }, { end, hold }) => {
-        const { said, isLate } = await this.#start(place, end);
-        if (!isLate) await hold(holdMs);
-        const healed = systemClock.now();
+      strike: async ({ victims: [targetIndex = 0], holdMs }, { end: deadline, hold }) => {
+        const { said: output, isLate: timedOut } = await this.#start(targetIndex, deadline);
+        if (!timedOut) await hold(holdMs);
+        const healedAt = systemClock.now();
         await this.heal();
-        await this.#whole();
-        return `${said} · ${healthyText(systemClock.now() - healed)}`;
+        await this.#waitUntilHealthy();
+        return `${output} · ${healthyText(systemClock.now() - healedAt)}`;
       },
     };
   }
@@ -72,14 +72,14 @@ export class OwnNemesis {
    * fault may still be active.
    */
   async heal(): Promise<void> {
-    const broken = this.#broken;
-    if (broken === undefined) return;
-    const ended = await this.#run('stop', broken.variables, AbortSignal.timeout(recoveryMs));
-    this.#check('stop', ended);
-    this.#broken = undefined;
-    broken.mark.until = systemClock.now();
-    if (ended.said !== '') {
-      this.#world.note({ at: broken.mark.until, kind: 'note', text: ended.said });
+    const fault = this.#activeFault;
+    if (fault === undefined) return;
+    const result = await this.#run('stop', fault.variables, AbortSignal.timeout(recoveryMs));
+    this.#assertSucceeded('stop', result);
+    this.#activeFault = undefined;
+    fault.mark.until = systemClock.now();
+    if (result.said !== '') {
+      this.#cluster.note({ at: fault.mark.until, kind: 'note', text: result.said });
     }
   }
 
@@ -88,83 +88,85 @@ export class OwnNemesis {
    * time is up, and `timedOut` is set.
    */
   async #start(
-    place: number,
-    end: number,
+    targetIndex: number,
+    deadline: number,
   ): Promise<{ readonly said: string; readonly isLate: boolean }> {
     const { signal, seed } = this.#options;
-    const { nodes, leader } = await this.#whole();
+    const { nodes, leader } = await this.#waitUntilHealthy();
     const urls = nodes.map(({ clientUrls: [url = ''] }) => url);
-    const leading = nodes.find(({ name }) => name === leader)?.clientUrls[0];
-    const ranked = urls.toSorted((a, b) => Number(b === leading) - Number(a === leading));
-    this.#strikes += 1;
+    const leaderUrl = nodes.find(({ name }) => name === leader)?.clientUrls[0];
+    const leaderFirst = urls.toSorted((a, b) => Number(b === leaderUrl) - Number(a === leaderUrl));
+    this.#faultCount += 1;
     const variables = {
-      NEMESIS_STRIKE: String(this.#strikes),
+      NEMESIS_STRIKE: String(this.#faultCount),
       NEMESIS_SEED: String(seed),
       NEMESIS_ENDPOINTS: urls.join(','),
-      NEMESIS_LEADER: leading ?? '',
-      NEMESIS_TARGET: ranked[place] ?? '',
+      NEMESIS_LEADER: leaderUrl ?? '',
+      NEMESIS_TARGET: leaderFirst[targetIndex] ?? '',
     };
-    const begun = systemClock.now();
-    const mark: Broken['mark'] = {
-      at: begun,
+    const startedAt = systemClock.now();
+    const event: ActiveFault['mark'] = {
+      at: startedAt,
       kind: 'fault',
       text: `${this.#command.command} start`,
     };
-    this.#world.note(mark);
-    this.#broken = { variables, mark };
-    const late = AbortSignal.timeout(Math.ceil(Math.max(startMsMin, end - begun)));
-    const limit = signal === undefined ? late : AbortSignal.any([signal, late]);
-    const ended = await this.#run('start', variables, limit);
-    if (ended.said !== '') mark.text = ended.said;
-    const isLate = ended.exitCode === undefined;
-    if (isLate) mark.text += ' (start was still running and was terminated)';
-    else this.#check('start', ended);
-    return { said: mark.text, isLate };
+    this.#cluster.note(event);
+    this.#activeFault = { variables, mark: event };
+    const timeout = AbortSignal.timeout(
+      Math.ceil(Math.max(startTimeoutMsMin, deadline - startedAt)),
+    );
+    const stopSignal = signal === undefined ? timeout : AbortSignal.any([signal, timeout]);
+    const result = await this.#run('start', variables, stopSignal);
+    if (result.said !== '') event.text = result.said;
+    const timedOut = result.exitCode === undefined;
+    if (timedOut) event.text += ' (start was still running and was terminated)';
+    else this.#assertSucceeded('start', result);
+    return { said: event.text, isLate: timedOut };
   }
 
   /** On a timeout, rejects with an error that names the members that did not come back. */
-  async #whole(): Promise<ClusterView> {
+  async #waitUntilHealthy(): Promise<ClusterView> {
     try {
-      return await this.#world.waitFor.healthy({ within: recoveryMs });
+      return await this.#cluster.waitFor.healthy({ within: recoveryMs });
     } catch (cause) {
       if (!hasErrorCode(cause, 'E_TIMEOUT')) throw cause;
-      const { nodes } = await this.#world.look();
+      const { nodes } = await this.#cluster.look();
       const missing = nodes
         .filter(({ raft }) => raft === null)
         .map(({ name, clientUrls: [url = ''] }) => `${name} (${url})`);
-      const what =
+      const problem =
         missing.length === 0
           ? 'the members did not agree on a leader'
           : `${missing.join(', ')} did not come back`;
-      const message = `${what} within ${recoveryMs / 1_000} s${this.#pointer}`;
+      const message = `${problem} within ${recoveryMs / 1_000} s${this.#logHint}`;
       throw new ClusterError('E_TIMEOUT', message, { cause });
     }
   }
 
   /** A hint for error messages that points to the command's log. Empty until the command has run. */
-  get #pointer(): string {
-    if (this.#strikes === 0) return '';
-    const { command, log, folder = '.' } = this.#command;
-    const near = relative(resolve(folder), log);
-    return `; the output of "${command}" is in ${near.startsWith('..') ? log : near}`;
+  get #logHint(): string {
+    if (this.#faultCount === 0) return '';
+    const { command, log, folder: cwd = '.' } = this.#command;
+    const relativePath = relative(resolve(cwd), log);
+    return `; the output of "${command}" is in ${relativePath.startsWith('..') ? log : relativePath}`;
   }
 
-  #run(action: Action, variables: Broken['variables'], signal: AbortSignal): Promise<Ended> {
+  #run(action: Action, variables: ActiveFault['variables'], signal: AbortSignal): Promise<Ended> {
     const environment = { ...this.#command.environment, ...variables };
     return runCommand({ ...this.#command, environment }, action, signal);
   }
 
-  #check(action: Action, { exitCode, said }: Ended): void {
+  #assertSucceeded(action: Action, { exitCode, said: output }: Ended): void {
     if (exitCode === 0) return;
-    const how =
+    const outcome =
       exitCode === undefined
         ? `did not exit within ${recoveryMs / 1_000} s`
         : `exited with ${exitCode}`;
-    const left = action === 'stop' ? '; the fault may still be active' : '';
-    const words = said === '' ? '' : `: ${said}`;
+    const warning = action === 'stop' ? '; the fault may still be active' : '';
+    const details = output === '' ? '' : `: ${output}`;
     throw new ClusterError(
       'E_FAILED',
-      `"${this.#command.command} ${action}" ${how}${words}${left}${this.#pointer}`,
+      `"${this.#command.command} ${action}" ${outcome}${details}${warning}${this.#logHint}`,
     );
   }
 }

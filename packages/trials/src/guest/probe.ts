@@ -4,7 +4,7 @@ import { Etcd3Client } from '@corral/etcd-client/v3';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
 
-const answerMs = 2_000;
+const requestTimeoutMs = 2_000;
 
 /** The status that one member reports. IDs are hexadecimal. */
 export type Seen = {
@@ -37,7 +37,12 @@ class V3Probe implements Probe {
   readonly #client: Etcd3Client;
 
   constructor(url: string, access: StoreAccess) {
-    this.#client = new Etcd3Client({ ...access, endpoints: [url], timeoutMs: answerMs, rounds: 1 });
+    this.#client = new Etcd3Client({
+      ...access,
+      endpoints: [url],
+      timeoutMs: requestTimeoutMs,
+      rounds: 1,
+    });
   }
 
   async look(): Promise<Seen> {
@@ -46,8 +51,8 @@ class V3Probe implements Probe {
       {},
     );
     return {
-      memberId: hex(header?.memberId),
-      leaderId: leader === 0n ? undefined : hex(leader),
+      memberId: toHex(header?.memberId),
+      leaderId: leader === 0n ? undefined : toHex(leader),
       term: raftTerm,
       // Older etcd versions do not report the applied index.
       applied: raftAppliedIndex === 0 ? raftIndex : raftAppliedIndex,
@@ -58,8 +63,8 @@ class V3Probe implements Probe {
     // A non-linearizable list works without quorum, but may be stale.
     const { header, members } = await this.#client.call('memberList', { linearizable: false });
     return {
-      id: hex(header?.clusterId),
-      members: members.map(({ id, name, clientUrls }) => ({ id: hex(id), name, clientUrls })),
+      id: toHex(header?.clusterId),
+      members: members.map(({ id, name, clientUrls }) => ({ id: toHex(id), name, clientUrls })),
     };
   }
 
@@ -70,11 +75,11 @@ class V3Probe implements Probe {
 
 class V2Probe implements Probe {
   readonly #url: string;
-  readonly #connections: HttpTransport;
+  readonly #transport: HttpTransport;
 
   constructor(url: string, access: StoreAccess) {
     this.#url = url;
-    this.#connections = new HttpTransport(access);
+    this.#transport = new HttpTransport(access);
   }
 
   async look(): Promise<Seen> {
@@ -88,28 +93,28 @@ class V2Probe implements Probe {
 
   async cluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }> {
     const { json, headers } = await this.#get('/v2/members');
-    const { members } = json as { readonly members?: readonly MemberAnswer[] };
+    const { members } = json as { readonly members?: readonly MemberResponse[] };
     if (!Array.isArray(members)) throw new Error('/v2/members contains no member list');
     return {
       id: String(headers['x-etcd-cluster-id'] ?? ''),
-      members: (members as readonly MemberAnswer[]).map(({ id, name = '', clientURLs = [] }) => {
+      members: (members as readonly MemberResponse[]).map(({ id, name = '', clientURLs = [] }) => {
         return { id, name, clientUrls: clientURLs };
       }),
     };
   }
 
   close(): void {
-    this.#connections.close();
+    this.#transport.close();
   }
 
   async #get(path: string): Promise<{
     readonly json: Readonly<Record<string, unknown>>;
     readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   }> {
-    const request = { method: 'GET', path, timeoutMs: answerMs } as const;
-    const asked = await this.#connections.exchange(this.#url, request);
-    if (!asked.ok) throw asked.failure.error;
-    const { status, body, headers } = asked.answer;
+    const request = { method: 'GET', path, timeoutMs: requestTimeoutMs } as const;
+    const result = await this.#transport.exchange(this.#url, request);
+    if (!result.ok) throw result.failure.error;
+    const { status, body, headers } = result.answer;
     if (status !== 200) throw new Error(`${path}: ${status} ${body.trim().slice(0, 200)}`);
     return { json: JSON.parse(body) as Record<string, unknown>, headers };
   }
@@ -123,12 +128,12 @@ type RaftVariables = {
   readonly applied: number;
 };
 
-type MemberAnswer = {
+type MemberResponse = {
   readonly id: string;
   readonly name?: string;
   readonly clientURLs?: readonly string[];
 };
 
-function hex(id = 0n): string {
+function toHex(id = 0n): string {
   return id.toString(16);
 }

@@ -7,7 +7,7 @@ import type { ApiName } from '../store/store-apis.js';
 import { openProbe } from './probe.js';
 import type { Member } from './probe.js';
 
-const answerMs = 3_000;
+const requestTimeoutMs = 3_000;
 
 /** An endpoint's identity as one of its APIs reports it. IDs are hexadecimal. */
 export type Served = {
@@ -29,45 +29,50 @@ export async function survey(
   urls: readonly string[],
   access: StoreAccess,
 ): Promise<readonly Found[]> {
-  const found = await Promise.all(urls.map((url) => lookAt(url, access)));
-  const whys = new Set(found.filter((one) => typeof one === 'string'));
-  if (whys.size === 0) return found.filter((one) => typeof one !== 'string');
-  const silent = [...whys].map(
-    (why) => `${urls.filter((_, i) => found[i] === why).join(' ')}: ${why}`,
+  const results = await Promise.all(urls.map((url) => inspectEndpoint(url, access)));
+  const reasons = new Set(results.filter((result) => typeof result === 'string'));
+  if (reasons.size === 0) return results.filter((result) => typeof result !== 'string');
+  const failures = [...reasons].map(
+    (reason) => `${urls.filter((_, i) => results[i] === reason).join(' ')}: ${reason}`,
   );
-  throw new ClusterError('E_FAILED', silent.join('; '), {
+  throw new ClusterError('E_FAILED', failures.join('; '), {
     remedies: ['correct --endpoints, or omit members that are down'],
   });
 }
 
 /** Returns the reason as a string if no etcd responds. */
-async function lookAt(url: string, access: StoreAccess): Promise<Found | string> {
-  const connections = new HttpTransport({ ...access, dialTimeoutMs: answerMs });
+async function inspectEndpoint(url: string, access: StoreAccess): Promise<Found | string> {
+  const transport = new HttpTransport({ ...access, dialTimeoutMs: requestTimeoutMs });
   try {
-    const asked = await get(connections, url, '/version');
-    if (asked instanceof Error) return explainSilence(url, asked.message);
-    const version = /"etcdserver" *: *"([^"]+)"/.exec(asked.body)?.[1];
-    if (version === undefined) return explainSilence(url, `${asked.status} ${asked.body.trim()}`);
-    const proxy = await get(connections, url, '/v2/config/local/proxy');
+    const response = await get(transport, url, '/version');
+    if (response instanceof Error) return explainSilence(url, response.message);
+    const version = /"etcdserver" *: *"([^"]+)"/.exec(response.body)?.[1];
+    if (version === undefined)
+      return explainSilence(url, `${response.status} ${response.body.trim()}`);
+    const proxy = await get(transport, url, '/v2/config/local/proxy');
     const isProxy = !(proxy instanceof Error) && proxy.status === 200;
-    const [v2, v3] = await Promise.all([serves('v2', url, access), serves('v3', url, access)]);
-    const why = typeof v2 === 'string' ? await explainMissingV2(connections, url) : undefined;
-    return { url, version, isProxy, apis: { v2: why ?? v2, v3 } };
+    const [v2, v3] = await Promise.all([identify('v2', url, access), identify('v3', url, access)]);
+    const reason = typeof v2 === 'string' ? await explainMissingV2(transport, url) : undefined;
+    return { url, version, isProxy, apis: { v2: reason ?? v2, v3 } };
   } finally {
-    connections.close();
+    transport.close();
   }
 }
 
 async function get(
-  connections: HttpTransport,
+  transport: HttpTransport,
   url: string,
   path: string,
 ): Promise<HttpResponse | Error> {
-  const asked = await connections.exchange(url, { method: 'GET', path, timeoutMs: answerMs });
-  return asked.ok ? asked.answer : asked.failure.error;
+  const response = await transport.exchange(url, {
+    method: 'GET',
+    path,
+    timeoutMs: requestTimeoutMs,
+  });
+  return response.ok ? response.answer : response.failure.error;
 }
 
-async function serves(api: ApiName, url: string, access: StoreAccess): Promise<Served | string> {
+async function identify(api: ApiName, url: string, access: StoreAccess): Promise<Served | string> {
   const probe = openProbe(api, url, access);
   try {
     const { id: clusterId, members } = await probe.cluster();
@@ -80,7 +85,7 @@ async function serves(api: ApiName, url: string, access: StoreAccess): Promise<S
   }
 }
 
-const cures: readonly (readonly [RegExp, string])[] = [
+const hints: readonly (readonly [RegExp, string])[] = [
   [/HTTP request to an HTTPS server/i, 'the server uses TLS: use https://'],
   [
     /wrong version number|packet length too long|before secure TLS/i,
@@ -106,19 +111,20 @@ const cures: readonly (readonly [RegExp, string])[] = [
  * Explains why an endpoint is unusable, with advice if the error message suggests a fix. Returns
  * one sentence without a final period.
  */
-export function explainSilence(url: string, said: string): string {
+export function explainSilence(url: string, message: string): string {
   const { port, protocol } = new URL(url);
-  const cure = cures.find(([words]) => words.test(said))?.[1];
-  if (cure !== undefined) return cure;
-  if (/ECONNREFUSED/.test(said)) {
+  const advice = hints.find(([pattern]) => pattern.test(message))?.[1];
+  if (advice !== undefined) return advice;
+  if (/ECONNREFUSED/.test(message)) {
     const hint =
       port === ''
-        ? `; without a port, ${protocol}// uses port ${defaults[protocol] ?? ''}, but etcd usually listens on 2379`
+        ? `; without a port, ${protocol}// uses port ${defaultPorts[protocol] ?? ''}, but etcd usually listens on 2379`
         : '';
     return `connection refused${hint}`;
   }
-  if (/^\d{3} /.test(said)) return `not an etcd server: the response was "${said.slice(0, 80)}"`;
-  return said;
+  if (/^\d{3} /.test(message))
+    return `not an etcd server: the response was "${message.slice(0, 80)}"`;
+  return message;
 }
 
-const defaults: Readonly<Record<string, string>> = { 'http:': '80', 'https:': '443' };
+const defaultPorts: Readonly<Record<string, string>> = { 'http:': '80', 'https:': '443' };

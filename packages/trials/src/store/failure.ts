@@ -7,10 +7,10 @@ import type { Performed } from './store-api.js';
  * `isNotTaken` means that the request changes nothing, or that the cluster rejected it. Any other
  * request that was sent may have taken effect.
  */
-export function failureOf(error: unknown, isUntaken: boolean): Performed {
-  const asked = error instanceof CodedError ? error.details['endpoint'] : undefined;
-  const endpoint = typeof asked === 'string' ? asked : undefined;
+export function failureOf(error: unknown, isNotTaken: boolean): Performed {
+  const errorEndpoint = error instanceof CodedError ? error.details['endpoint'] : undefined;
+  const endpoint = typeof errorEndpoint === 'string' ? errorEndpoint : undefined;
   const isUnsent = error instanceof ClientError && error.code === 'E_NO_ENDPOINT';
-  const kind = isUntaken || isUnsent ? 'not-taken' : 'unknown';
+  const kind = isNotTaken || isUnsent ? 'not-taken' : 'unknown';
   return { outcome: { kind }, endpoint, failure: errorMessage(error) };
 }

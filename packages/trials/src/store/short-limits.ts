@@ -12,10 +12,10 @@ export const lostMsMax = 5_000 + electionMsMax;
  */
 export function quickerWay(
   limitMs: number,
-  couldBeQuicker = false,
+  supportsQuickFailover = false,
   neededMs = electionMsMax,
 ): string {
-  if (!couldBeQuicker || limitMs >= neededMs) return '';
+  if (!supportsQuickFailover || limitMs >= neededMs) return '';
   return (
     `. As with etcd, electing a new leader takes up to ${electionMsMax / 1_000} s, and a write that was sent to ` +
     `the failed leader times out after ${lostMsMax / 1_000} s. To avoid most of this wait, set failover: 'quick' ` +

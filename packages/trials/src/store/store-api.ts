@@ -44,20 +44,18 @@ export interface StoreClient {
    * Creates a key that is ordered after all others in the directory. Never rejects. `key` is
    * undefined if no response revealed it.
    */
-  enqueue(folder: string, value: string): Promise<Performed & { readonly key: string | undefined }>;
+  enqueue(dir: string, value: string): Promise<Performed & { readonly key: string | undefined }>;
   /** Returns the oldest key in the directory. Returns undefined if there is none, or if no member responds. */
-  first(
-    folder: string,
-  ): Promise<{ readonly key: string; readonly modifiedIndex: number } | undefined>;
+  first(dir: string): Promise<{ readonly key: string; readonly modifiedIndex: number } | undefined>;
   /** A linearizable listing. Rejects if no member responds. */
-  list(folder: string, timeoutMs: number): Promise<Listing>;
+  list(dir: string, timeoutMs: number): Promise<Listing>;
   /**
    * Hashes everything under the directory, from the responding member's local data. Rejects if no
    * member responds.
    */
-  content(folder: string): Promise<Content>;
+  content(dir: string): Promise<Content>;
   /** Deletes the directory recursively. Rejects if no member confirms the deletion. */
-  remove(folder: string): Promise<void>;
+  remove(dir: string): Promise<void>;
   addEndpoints(urls: readonly string[]): void;
   close(): void;
 }

@@ -6,16 +6,16 @@ import { V2Client } from './v2-client.js';
 import { hashOf } from './v2-tree.js';
 import { V3Client } from './v3-client.js';
 
-const contentMs = 10_000;
+const contentTimeoutMs = 10_000;
 
 export const storeApis = {
   v2: {
     connect: (options) => new V2Client(options),
-    content: (url) => contentBy(new EtcdClient(askedOnce(url)), contentOfV2),
+    content: (url) => tryReadContent(new EtcdClient(singleAttemptOptions(url)), readV2Content),
   },
   v3: {
     connect: (options) => new V3Client(options),
-    content: (url) => contentBy(new Etcd3Client(askedOnce(url)), contentOfV3),
+    content: (url) => tryReadContent(new Etcd3Client(singleAttemptOptions(url)), readV3Content),
   },
 } as const satisfies Record<string, StoreApi>;
 
@@ -23,17 +23,17 @@ export type ApiName = keyof typeof storeApis;
 
 export const apiNames = Object.keys(storeApis) as readonly ApiName[];
 
-function askedOnce(url: string) {
-  return { endpoints: [url], timeoutMs: contentMs, rounds: 1 };
+function singleAttemptOptions(url: string) {
+  return { endpoints: [url], timeoutMs: contentTimeoutMs, rounds: 1 };
 }
 
 /** Returns undefined if the read fails. Always closes the client. */
-async function contentBy<Client extends { close(): void }>(
+async function tryReadContent<Client extends { close(): void }>(
   client: Client,
-  contentOf: (client: Client) => Promise<Content>,
+  read: (client: Client) => Promise<Content>,
 ): Promise<Content | undefined> {
   try {
-    return await contentOf(client);
+    return await read(client);
   } catch {
     return undefined;
   } finally {
@@ -41,13 +41,13 @@ async function contentBy<Client extends { close(): void }>(
   }
 }
 
-async function contentOfV2({ keys }: EtcdClient): Promise<Content> {
+async function readV2Content({ keys }: EtcdClient): Promise<Content> {
   const { node, etcdIndex } = await keys.get('', { recursive: true, sorted: true });
   return { hash: hashOf(node, String(etcdIndex)), index: etcdIndex };
 }
 
 /** Uses the hash that etcd itself compares, which covers all keys up to the revision in the response. */
-async function contentOfV3(client: Etcd3Client): Promise<Content> {
+async function readV3Content(client: Etcd3Client): Promise<Content> {
   const { hash, compactRevision, header } = await client.call('hashKv', {});
   const index = header?.revision ?? 0;
   return { hash: `${hash.toString(16).padStart(8, '0')} ${compactRevision} ${index}`, index };

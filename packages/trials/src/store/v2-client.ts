@@ -8,7 +8,7 @@ import { failureOf } from './failure.js';
 import type { Content, Listing, Performed, StoreClient, StoreClientOptions } from './store-api.js';
 import { hashOf } from './v2-tree.js';
 
-const tree = { recursive: true, sorted: true } as const;
+const recursiveOptions = { recursive: true, sorted: true } as const;
 
 export class V2Client implements StoreClient {
   readonly #client: EtcdClient;
@@ -19,37 +19,39 @@ export class V2Client implements StoreClient {
   }
 
   perform(key: string, action: Action): Promise<Performed> {
-    return resultOf(action, () => send(this.#client, key, action));
+    return toResult(action, () => send(this.#client, key, action));
   }
 
   async enqueue(
-    folder: string,
+    dir: string,
     value: string,
   ): Promise<Performed & { readonly key: string | undefined }> {
     let key: string | undefined;
-    const performed = await resultOf({ kind: 'create', value }, async () => {
-      const response = await this.#client.keys.createInOrder(folder, value);
+    const result = await toResult({ kind: 'create', value }, async () => {
+      const response = await this.#client.keys.createInOrder(dir, value);
       ({ key } = response.node);
       return response;
     });
-    return { ...performed, key };
+    return { ...result, key };
   }
 
   async first(
-    folder: string,
+    dir: string,
   ): Promise<{ readonly key: string; readonly modifiedIndex: number } | undefined> {
     try {
-      const { node } = await this.#client.keys.get(folder, { quorum: true, sorted: true });
+      const { node } = await this.#client.keys.get(dir, { quorum: true, sorted: true });
       return node.nodes[0];
     } catch {
       return undefined;
     }
   }
 
-  async list(folder: string, timeoutMs: number): Promise<Listing> {
+  async list(dir: string, timeoutMs: number): Promise<Listing> {
     try {
-      const { node, etcdIndex } = await this.#client.keys.get(folder, { quorum: true, timeoutMs });
-      const keys = node.nodes.filter(({ dir }) => !dir).map((one) => [one.key, versionOf(one)]);
+      const { node, etcdIndex } = await this.#client.keys.get(dir, { quorum: true, timeoutMs });
+      const keys = node.nodes
+        .filter(({ dir }) => !dir)
+        .map((child) => [child.key, toKeyVersion(child)]);
       return { keys: new Map(keys as [string, KeyVersion][]), index: etcdIndex };
     } catch (error) {
       if (!isEtcdError(error, 100)) throw error;
@@ -57,9 +59,9 @@ export class V2Client implements StoreClient {
     }
   }
 
-  async content(folder: string): Promise<Content> {
+  async content(dir: string): Promise<Content> {
     try {
-      const { node, etcdIndex } = await this.#client.keys.get(folder, tree);
+      const { node, etcdIndex } = await this.#client.keys.get(dir, recursiveOptions);
       return { hash: hashOf(node), index: etcdIndex };
     } catch (error) {
       if (!isEtcdError(error, 100)) throw error;
@@ -67,9 +69,9 @@ export class V2Client implements StoreClient {
     }
   }
 
-  async remove(folder: string): Promise<void> {
+  async remove(dir: string): Promise<void> {
     try {
-      await this.#client.keys.delete(folder, { recursive: true });
+      await this.#client.keys.delete(dir, { recursive: true });
     } catch (error) {
       if (!isEtcdError(error, 100)) throw error;
     }
@@ -88,20 +90,23 @@ export class V2Client implements StoreClient {
  * Calls `sendRequest`, which performs `action`, and returns the outcome that this proves. Never
  * rejects. The client may try several endpoints during the call.
  */
-async function resultOf(action: Action, ask: () => Promise<KeyResponse>): Promise<Performed> {
+async function toResult(
+  action: Action,
+  sendRequest: () => Promise<KeyResponse>,
+): Promise<Performed> {
   try {
-    const response = await ask();
-    const removes = action.kind === 'delete' || action.kind === 'compareAndDelete';
-    const node = removes ? undefined : versionOf(response.node);
-    const previous = response.prevNode === undefined ? undefined : versionOf(response.prevNode);
+    const response = await sendRequest();
+    const isDelete = action.kind === 'delete' || action.kind === 'compareAndDelete';
+    const node = isDelete ? undefined : toKeyVersion(response.node);
+    const previous = response.prevNode === undefined ? undefined : toKeyVersion(response.prevNode);
     const { etcdIndex: index, endpoint } = response;
     return { outcome: { kind: 'ok', node, previous, index }, endpoint };
   } catch (error) {
-    return failed(error, action.kind === 'get');
+    return classifyError(error, action.kind === 'get');
   }
 }
 
-function versionOf({ value = '', modifiedIndex, createdIndex }: EtcdNode): KeyVersion {
+function toKeyVersion({ value = '', modifiedIndex, createdIndex }: EtcdNode): KeyVersion {
   return { value, modifiedIndex, createdIndex };
 }
 
@@ -131,15 +136,15 @@ function send({ keys }: EtcdClient, key: string, action: Action): Promise<KeyRes
 }
 
 /** The error codes that reveal the state of a key (etcd 2.3 documentation, errorcode.md). */
-const reasons = new Map([
+const reasonsByErrorCode = new Map([
   [100, 'not-found'],
   [101, 'compare-failed'],
   [105, 'exists'],
 ] as const);
 
-function failed(error: unknown, isRead: boolean): Performed {
+function classifyError(error: unknown, isRead: boolean): Performed {
   if (!(error instanceof EtcdApiError)) return failureOf(error, isRead);
-  const reason = reasons.get(error.errorCode as 100);
+  const reason = reasonsByErrorCode.get(error.errorCode as 100);
   const failure = failureOf(error, isRead || error.status < 500);
   if (reason === undefined) return failure;
   return { ...failure, outcome: { kind: 'refused', reason, index: error.index } };

@@ -22,40 +22,37 @@ export class V3Client implements StoreClient {
       if (this.#writesPairs && action.kind === 'set') return await this.#setPair(key, action.value);
       return await send(this.etcd3, key, action);
     } catch (error) {
-      const isUntaken = action.kind === 'get' || error instanceof Etcd3ApiError;
-      return failureOf(error, isUntaken);
+      const isNotTaken = action.kind === 'get' || error instanceof Etcd3ApiError;
+      return failureOf(error, isNotTaken);
     }
   }
 
   /** The name can be random, because the queue is ordered by create revision. */
-  async enqueue(folder: string, value: string): Promise<Performed & { readonly key: string }> {
-    const key = `${folder}/${randomUUID()}`;
+  async enqueue(dir: string, value: string): Promise<Performed & { readonly key: string }> {
+    const key = `${dir}/${randomUUID()}`;
     return { key, ...(await this.perform(key, { kind: 'create', value })) };
   }
 
   async first(
-    folder: string,
+    dir: string,
   ): Promise<{ readonly key: string; readonly modifiedIndex: number } | undefined> {
     try {
-      const oldest = { sortBy: 'createRevision', limit: 1 } as const;
-      const { kvs } = await this.etcd3.list({ prefix: `${folder}/` }, oldest);
+      const oldestFirst = { sortBy: 'createRevision', limit: 1 } as const;
+      const { kvs } = await this.etcd3.list({ prefix: `${dir}/` }, oldestFirst);
       return kvs[0] && { key: kvs[0].key, modifiedIndex: kvs[0].modRevision };
     } catch {
       return undefined;
     }
   }
 
-  async list(folder: string, timeoutMs: number): Promise<Listing> {
-    const { kvs, revision } = await this.etcd3.list({ prefix: `${folder}/` }, { timeoutMs });
-    const own = kvs.filter(({ key }) => !key.slice(folder.length + 1).includes('/'));
-    return { keys: new Map(own.map((kv) => [kv.key, versionOf(kv)])), index: revision };
+  async list(dir: string, timeoutMs: number): Promise<Listing> {
+    const { kvs, revision } = await this.etcd3.list({ prefix: `${dir}/` }, { timeoutMs });
+    const directChildren = kvs.filter(({ key }) => !key.slice(dir.length + 1).includes('/'));
+    return { keys: new Map(directChildren.map((kv) => [kv.key, versionOf(kv)])), index: revision };
   }
 
-  async content(folder: string): Promise<Content> {
-    const { kvs, revision } = await this.etcd3.list(
-      { prefix: `${folder}/` },
-      { serializable: true },
-    );
+  async content(dir: string): Promise<Content> {
+    const { kvs, revision } = await this.etcd3.list({ prefix: `${dir}/` }, { serializable: true });
     const hash = createHash('sha256');
     for (const { key, value, modRevision, createRevision, version } of kvs) {
       hash.update(JSON.stringify([key, value, modRevision, createRevision, version]));
@@ -63,19 +60,19 @@ export class V3Client implements StoreClient {
     return { hash: hash.digest('hex'), index: revision };
   }
 
-  async remove(folder: string): Promise<void> {
-    await this.etcd3.delete({ prefix: `${folder}/` });
+  async remove(dir: string): Promise<void> {
+    await this.etcd3.delete({ prefix: `${dir}/` });
   }
 
   /** The second key is nested under the first, so that listings of the directory omit it. */
   async #setPair(key: string, value: string): Promise<Performed> {
-    const answer = await this.etcd3.txn({
+    const response = await this.etcd3.txn({
       then: [
         { put: key, value, previous: true },
         { put: `${key}/pair`, value },
       ],
     });
-    return done(answer, written(value, answer.revision), answer.results[0]?.kvs[0]);
+    return done(response, written(value, response.revision), response.results[0]?.kvs[0]);
   }
 
   addEndpoints(urls: readonly string[]): void {
@@ -90,31 +87,31 @@ export class V3Client implements StoreClient {
 async function send(client: Etcd3Client, key: string, action: Action): Promise<Performed> {
   switch (action.kind) {
     case 'get': {
-      const answer = await client.list(key, { serializable: !action.quorum });
-      return done(answer, answer.kvs[0] ?? 'not-found');
+      const response = await client.list(key, { serializable: !action.quorum });
+      return done(response, response.kvs[0] ?? 'not-found');
     }
     case 'set': {
-      const answer = await client.put(key, action.value, { previous: true });
-      return done(answer, written(action.value, answer.revision), answer.previous);
+      const response = await client.put(key, action.value, { previous: true });
+      return done(response, written(action.value, response.revision), response.previous);
     }
     case 'delete': {
-      const answer = await client.delete(key, { previous: true });
-      const [previous] = answer.previous;
-      return done(answer, previous === undefined ? 'not-found' : undefined, previous);
+      const response = await client.delete(key, { previous: true });
+      const [previous] = response.previous;
+      return done(response, previous === undefined ? 'not-found' : undefined, previous);
     }
     case 'create':
-      return when(client, key, action, [{ key, createRevision: 0 }]);
+      return sendConditional(client, key, action, [{ key, createRevision: 0 }]);
     case 'update':
-      return when(client, key, action, [{ key, is: '>', createRevision: 0 }]);
+      return sendConditional(client, key, action, [{ key, is: '>', createRevision: 0 }]);
     case 'compareAndSwap':
     case 'compareAndDelete':
-      return when(client, key, action, conditionsOf(key, action.previous));
+      return sendConditional(client, key, action, buildConditions(key, action.previous));
     default:
       return action satisfies never;
   }
 }
 
-async function when(
+async function sendConditional(
   client: Etcd3Client,
   key: string,
   action: Extract<Action, { kind: 'create' | 'update' | 'compareAndSwap' | 'compareAndDelete' }>,
@@ -123,18 +120,25 @@ async function when(
   const value = action.kind === 'compareAndDelete' ? undefined : action.value;
   const change: Operation =
     value === undefined ? { delete: key, previous: true } : { put: key, value, previous: true };
-  const answer = await client.txn({ if: conditions, then: [change], else: [{ get: key }] });
-  const found = answer.results[0]?.kvs[0];
-  if (answer.succeeded) {
-    return done(answer, value === undefined ? undefined : written(value, answer.revision), found);
+  const response = await client.txn({ if: conditions, then: [change], else: [{ get: key }] });
+  const existing = response.results[0]?.kvs[0];
+  if (response.succeeded) {
+    return done(
+      response,
+      value === undefined ? undefined : written(value, response.revision),
+      existing,
+    );
   }
-  if (action.kind === 'create') return done(answer, 'exists');
-  return done(answer, found === undefined ? 'not-found' : 'compare-failed');
+  if (action.kind === 'create') return done(response, 'exists');
+  return done(response, existing === undefined ? 'not-found' : 'compare-failed');
 }
 
-type Previous = Extract<Action, { kind: 'compareAndSwap' }>['previous'];
+type ExpectedVersion = Extract<Action, { kind: 'compareAndSwap' }>['previous'];
 
-function conditionsOf(key: string, { value, modifiedIndex }: Previous): readonly Condition[] {
+function buildConditions(
+  key: string,
+  { value, modifiedIndex }: ExpectedVersion,
+): readonly Condition[] {
   return [
     ...(value === undefined ? [] : [{ key, value }]),
     ...(modifiedIndex === undefined ? [] : [{ key, modRevision: modifiedIndex }]),

@@ -35,8 +35,8 @@ export async function holderOf(
   etcd3: Etcd3Client,
   lock: string,
 ): Promise<{ readonly createRevision: number | undefined; readonly revision: number }> {
-  const oldest = { sortBy: 'createRevision', limit: 1 } as const;
-  const { kvs, revision } = await etcd3.list({ prefix: `${lock}/` }, oldest);
+  const oldestFirst = { sortBy: 'createRevision', limit: 1 } as const;
+  const { kvs, revision } = await etcd3.list({ prefix: `${lock}/` }, oldestFirst);
   return { createRevision: kvs[0]?.createRevision, revision };
 }
 
@@ -59,7 +59,7 @@ export async function isThere(
   return { isThere: kvs[0]?.createRevision === createRevision, revision };
 }
 
-export type Guarded = Performed & {
+export type GuardedWriteResult = Performed & {
   /** Whether the lock key existed. Undefined if the request failed. */
   readonly isThere: boolean | undefined;
   readonly revision: number;
@@ -71,19 +71,19 @@ export async function writeGuarded(
   { key: guard, createRevision }: Place,
   key: string,
   value: string,
-): Promise<Guarded> {
+): Promise<GuardedWriteResult> {
   try {
-    const answer = await etcd3.txn({
+    const response = await etcd3.txn({
       if: [{ key: guard, createRevision }],
       then: [{ put: key, value, previous: true }],
       else: [{ get: key }],
     });
-    const { succeeded, revision } = answer;
-    const found = answer.results[0]?.kvs[0];
-    const performed = succeeded
-      ? done(answer, written(value, revision), found)
-      : done(answer, found ?? 'not-found');
-    return { ...performed, isThere: succeeded, revision };
+    const { succeeded, revision } = response;
+    const existing = response.results[0]?.kvs[0];
+    const result = succeeded
+      ? done(response, written(value, revision), existing)
+      : done(response, existing ?? 'not-found');
+    return { ...result, isThere: succeeded, revision };
   } catch (error) {
     const failure = failureOf(error, error instanceof Etcd3ApiError);
     return { ...failure, isThere: undefined, revision: 0 };

@@ -4,27 +4,27 @@ import type { Outcome, KeyVersion } from '@corral/checker';
 import type { KeyValue } from '@corral/etcd-client/v3';
 import type { Performed } from './store-api.js';
 
-type Refusal = Extract<Outcome, { kind: 'refused' }>['reason'];
-type Found = Pick<KeyValue, 'value' | 'modRevision'>;
+type RejectionReason = Extract<Outcome, { kind: 'refused' }>['reason'];
+type VersionedValue = Pick<KeyValue, 'value' | 'modRevision'>;
 
 /** `after` is the key's state after the action, or the reason why the action did not take place. */
 export function done(
   { revision: index, endpoint }: { readonly revision: number; readonly endpoint: string },
-  left: Found | Refusal | undefined,
-  before?: Found,
+  after: VersionedValue | RejectionReason | undefined,
+  before?: VersionedValue,
 ): Performed {
-  if (typeof left === 'string') {
-    return { outcome: { kind: 'refused', reason: left, index }, endpoint };
+  if (typeof after === 'string') {
+    return { outcome: { kind: 'refused', reason: after, index }, endpoint };
   }
-  const node = left && versionOf(left);
+  const node = after && versionOf(after);
   const previous = before && versionOf(before);
   return { outcome: { kind: 'ok', node, previous, index }, endpoint };
 }
 
-export function written(value: string, modRevision: number): Found {
+export function written(value: string, modRevision: number): VersionedValue {
   return { value, modRevision };
 }
 
-export function versionOf({ value, modRevision }: Found): KeyVersion {
+export function versionOf({ value, modRevision }: VersionedValue): KeyVersion {
   return { value, modifiedIndex: modRevision, createdIndex: 0 };
 }

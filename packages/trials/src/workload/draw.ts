@@ -4,13 +4,22 @@ import type { Action, KeyVersion } from '@corral/checker';
 import type { Prng } from '@corral/kit';
 import { ClusterError } from '@corral/kit';
 
-const kinds = ['set', 'create', 'update', 'cas', 'delete', 'cad', 'get', 'localGet'] as const;
+const operationKinds = [
+  'set',
+  'create',
+  'update',
+  'cas',
+  'delete',
+  'cad',
+  'get',
+  'localGet',
+] as const;
 
 /**
  * `cas` is compare-and-swap and `cad` is compare-and-delete. Both compare by value or by index at
  * random. `get` is linearizable, whereas `localGet` is served from any member's local data.
  */
-export type WorkKind = (typeof kinds)[number];
+export type WorkKind = (typeof operationKinds)[number];
 
 /** The relative weight of each operation. */
 export type Mix = Readonly<Partial<Record<WorkKind, number>>>;
@@ -21,7 +30,7 @@ export type KeyCount = number | 'fresh';
 export type Task = { readonly key: string; readonly action: Action };
 
 /** Limits the size of a directory, because each one is listed in a single request when the workload ends. */
-const folderKeysMax = 1_000;
+const keysPerDirMax = 1_000;
 
 export type Place = { readonly folder: string; readonly key: string };
 
@@ -29,36 +38,37 @@ export type Place = { readonly folder: string; readonly key: string };
 export class KeySpace {
   readonly count: KeyCount;
   readonly #directory: string;
-  #used: number;
+  #usedCount: number;
 
   constructor(directory: string, count: KeyCount) {
     this.#directory = directory;
     this.count = count;
-    this.#used = count === 'fresh' ? 0 : count;
+    this.#usedCount = count === 'fresh' ? 0 : count;
   }
 
   /** The number of keys that operations may have touched. */
   get used(): number {
-    return this.#used;
+    return this.#usedCount;
   }
 
   fresh(): string {
-    this.#used += 1;
-    return this.key(this.#used - 1);
+    this.#usedCount += 1;
+    return this.key(this.#usedCount - 1);
   }
 
   key(i: number): string {
-    return `${this.#folder(i)}/k${i}`;
+    return `${this.#getDir(i)}/k${i}`;
   }
 
   /** Yields every key that operations may have touched, grouped by directory. */
   *all(): Generator<Place> {
-    for (let i = 0; i < this.#used; i += 1) yield { folder: this.#folder(i), key: this.key(i) };
+    for (let i = 0; i < this.#usedCount; i += 1)
+      yield { folder: this.#getDir(i), key: this.key(i) };
   }
 
-  #folder(i: number): string {
+  #getDir(i: number): string {
     if (this.count !== 'fresh') return this.#directory;
-    return `${this.#directory}/${Math.floor(i / folderKeysMax)}`;
+    return `${this.#directory}/${Math.floor(i / keysPerDirMax)}`;
   }
 }
 
@@ -66,9 +76,9 @@ export class KeySpace {
 export class Draws {
   readonly #keys: KeySpace;
   readonly #prng: Prng;
-  readonly #table: readonly { readonly kind: WorkKind; readonly below: number }[];
-  readonly #latest: (key: string) => KeyVersion | undefined;
-  readonly #value: () => string;
+  readonly #cumulativeWeights: readonly { readonly kind: WorkKind; readonly below: number }[];
+  readonly #getLatest: (key: string) => KeyVersion | undefined;
+  readonly #nextValue: () => string;
 
   constructor(options: {
     readonly keys: KeySpace;
@@ -81,10 +91,10 @@ export class Draws {
   }) {
     this.#keys = options.keys;
     this.#prng = options.prng;
-    this.#latest = options.latest;
-    this.#value = options.value;
+    this.#getLatest = options.latest;
+    this.#nextValue = options.value;
     let sum = 0;
-    this.#table = kinds.flatMap((kind) => {
+    this.#cumulativeWeights = operationKinds.flatMap((kind) => {
       const weight = options.mix[kind] ?? 0;
       sum += weight;
       return weight > 0 ? [{ kind, below: sum }] : [];
@@ -92,25 +102,28 @@ export class Draws {
   }
 
   next(): Task {
-    const total = this.#table.at(-1)?.below ?? 0;
-    const at = this.#prng.next() * total;
-    const kind = this.#table.find(({ below }) => at < below)?.kind ?? 'get';
-    const chance = this.#prng.next();
-    if (this.#keys.count !== 'fresh') return this.#on(this.#keys.key(this.#index(chance)), kind);
+    const total = this.#cumulativeWeights.at(-1)?.below ?? 0;
+    const sample = this.#prng.next() * total;
+    const kind =
+      this.#cumulativeWeights.find(({ below: upperBound }) => sample < upperBound)?.kind ?? 'get';
+    const keySample = this.#prng.next();
+    if (this.#keys.count !== 'fresh')
+      return this.#createTask(this.#keys.key(this.#pickIndex(keySample)), kind);
     const isRead = kind === 'get' || kind === 'localGet';
-    if (isRead && this.#keys.used > 0) return this.#on(this.#keys.key(this.#index(chance)), kind);
-    return this.#on(this.#keys.fresh(), isRead ? 'create' : kind);
+    if (isRead && this.#keys.used > 0)
+      return this.#createTask(this.#keys.key(this.#pickIndex(keySample)), kind);
+    return this.#createTask(this.#keys.fresh(), isRead ? 'create' : kind);
   }
 
-  #index(chance: number): number {
-    return Math.floor(chance * this.#keys.used);
+  #pickIndex(keySample: number): number {
+    return Math.floor(keySample * this.#keys.used);
   }
 
-  #on(key: string, kind: WorkKind): Task {
-    return { key, action: this.#action(key, kind) };
+  #createTask(key: string, kind: WorkKind): Task {
+    return { key, action: this.#createAction(key, kind) };
   }
 
-  #action(key: string, kind: WorkKind): Action {
+  #createAction(key: string, kind: WorkKind): Action {
     switch (kind) {
       case 'get':
       case 'localGet':
@@ -118,21 +131,21 @@ export class Draws {
       case 'set':
       case 'create':
       case 'update':
-        return { kind, value: this.#value() };
+        return { kind, value: this.#nextValue() };
       case 'delete':
         return { kind };
       case 'cas':
       case 'cad': {
         const byIndex = this.#prng.next() < 0.5;
-        const latest = this.#latest(key);
+        const latest = this.#getLatest(key);
         // With no version to compare against, `cas` becomes a create and `cad` an unconditional delete.
         if (latest === undefined) {
-          return kind === 'cad' ? { kind: 'delete' } : { kind: 'create', value: this.#value() };
+          return kind === 'cad' ? { kind: 'delete' } : { kind: 'create', value: this.#nextValue() };
         }
         const { value, modifiedIndex } = latest;
         const previous = byIndex ? { modifiedIndex } : { value };
         if (kind === 'cad') return { kind: 'compareAndDelete', previous };
-        return { kind: 'compareAndSwap', value: this.#value(), previous };
+        return { kind: 'compareAndSwap', value: this.#nextValue(), previous };
       }
       default:
         return kind satisfies never;
@@ -143,11 +156,11 @@ export class Draws {
 /** Throws `ClusterError` E_CONFIG if no operations can be generated from the mix. */
 export function checkMix(mix: Mix, keys: KeyCount): void {
   const weights = Object.entries(mix);
-  const wrong = weights.find(([kind]) => !kinds.includes(kind as WorkKind));
-  if (wrong !== undefined) {
+  const unknownEntry = weights.find(([kind]) => !operationKinds.includes(kind as WorkKind));
+  if (unknownEntry !== undefined) {
     throw new ClusterError(
       'E_CONFIG',
-      `unknown operation "${wrong[0]}" in the workload's mix; expected one of: ${kinds.join(' ')}`,
+      `unknown operation "${unknownEntry[0]}" in the workload's mix; expected one of: ${operationKinds.join(' ')}`,
     );
   }
   if (!weights.some(([, weight]) => weight > 0) || weights.some(([, weight]) => weight < 0)) {
@@ -156,13 +169,13 @@ export function checkMix(mix: Mix, keys: KeyCount): void {
       "a workload's mix needs at least one weight above 0, and no negative weights",
     );
   }
-  const repeats = weights.find(([kind, weight]) => weight > 0 && !freshKinds.has(kind));
-  if (keys !== 'fresh' || repeats === undefined) return;
+  const disallowedEntry = weights.find(([kind, weight]) => weight > 0 && !freshKeyKinds.has(kind));
+  if (keys !== 'fresh' || disallowedEntry === undefined) return;
   throw new ClusterError(
     'E_CONFIG',
-    `fresh keys are written only once, so the mix cannot contain "${repeats[0]}"; ` +
+    `fresh keys are written only once, so the mix cannot contain "${disallowedEntry[0]}"; ` +
       'use set, create, get or localGet',
   );
 }
 
-const freshKinds = new Set<string>(['set', 'create', 'get', 'localGet']);
+const freshKeyKinds = new Set<string>(['set', 'create', 'get', 'localGet']);

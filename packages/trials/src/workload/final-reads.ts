@@ -6,38 +6,38 @@ import { systemClock } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';
 import type { Place } from './draw.js';
 
-const listingMs = 10_000;
+const listTimeoutMs = 10_000;
 
 /** Reads all keys in `locations`, which must be grouped by directory. Rejects if no member responds. */
 export async function readAll(
   client: StoreClient,
-  reader: number,
-  places: Iterable<Place>,
+  clientNumber: number,
+  locations: Iterable<Place>,
 ): Promise<readonly Operation[]> {
   const operations: Operation[] = [];
   let listing: Listing | undefined;
-  const record = (key: string, seen: Listing): void => {
-    const { invokedAt, returnedAt, index } = seen;
-    const found = seen.nodes.get(key);
-    seen.nodes.delete(key);
+  const record = (key: string, snapshot: Listing): void => {
+    const { invokedAt, returnedAt, index } = snapshot;
+    const version = snapshot.nodes.get(key);
+    snapshot.nodes.delete(key);
     const outcome: Operation['outcome'] =
-      found === undefined
+      version === undefined
         ? { kind: 'refused', reason: 'not-found', index }
-        : { kind: 'ok', node: found, previous: undefined, index };
+        : { kind: 'ok', node: version, previous: undefined, index };
     const action = { kind: 'get', quorum: true } as const;
-    operations.push({ client: reader, key, action, invokedAt, returnedAt, outcome });
+    operations.push({ client: clientNumber, key, action, invokedAt, returnedAt, outcome });
   };
-  const finish = (seen: Listing | undefined): void => {
-    for (const key of [...(seen?.nodes.keys() ?? [])]) record(key, seen as Listing);
+  const recordRemaining = (snapshot: Listing | undefined): void => {
+    for (const key of [...(snapshot?.nodes.keys() ?? [])]) record(key, snapshot as Listing);
   };
-  for (const { folder, key } of places) {
-    if (listing?.folder !== folder) {
-      finish(listing);
-      listing = await list(client, folder);
+  for (const { folder: dir, key } of locations) {
+    if (listing?.folder !== dir) {
+      recordRemaining(listing);
+      listing = await list(client, dir);
     }
     record(key, listing);
   }
-  finish(listing);
+  recordRemaining(listing);
   return operations;
 }
 
@@ -49,8 +49,8 @@ type Listing = {
   readonly returnedAt: number;
 };
 
-async function list(client: StoreClient, folder: string): Promise<Listing> {
+async function list(client: StoreClient, dir: string): Promise<Listing> {
   const invokedAt = systemClock.now();
-  const { keys, index } = await client.list(folder, listingMs);
-  return { folder, nodes: new Map(keys), index, invokedAt, returnedAt: systemClock.now() };
+  const { keys, index } = await client.list(dir, listTimeoutMs);
+  return { folder: dir, nodes: new Map(keys), index, invokedAt, returnedAt: systemClock.now() };
 }

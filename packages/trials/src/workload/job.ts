@@ -16,7 +16,7 @@ export type Turn = Performed & {
 /** The work of one client. */
 export interface Worker {
   /** Performs the next operation. `clientNumber` is the client's current number in the history. Never rejects. */
-  turn(client: StoreClient, number: number): Promise<Turn>;
+  turn(client: StoreClient, clientNumber: number): Promise<Turn>;
   /** Cleans up after the last operation. Never rejects. */
   end?(client: StoreClient): Promise<void>;
 }
@@ -41,19 +41,19 @@ export async function take(client: StoreClient, key: string, action: Action): Pr
 
 /** A job whose clients share a few keys, or write each key once. */
 export class KeysJob implements Job {
-  readonly #draws: (prng: Prng) => Draws;
-  readonly #places: () => Iterable<Place>;
+  readonly #createGenerator: (prng: Prng) => Draws;
+  readonly #listKeys: () => Iterable<Place>;
 
-  constructor(draws: (prng: Prng) => Draws, places: () => Iterable<Place>) {
-    this.#draws = draws;
-    this.#places = places;
+  constructor(createGenerator: (prng: Prng) => Draws, listKeys: () => Iterable<Place>) {
+    this.#createGenerator = createGenerator;
+    this.#listKeys = listKeys;
   }
 
   begin(prng: Prng): Worker {
-    const draws = this.#draws(prng);
+    const generator = this.#createGenerator(prng);
     return {
       turn: (client) => {
-        const { key, action } = draws.next();
+        const { key, action } = generator.next();
         return take(client, key, action);
       },
     };
@@ -64,6 +64,6 @@ export class KeysJob implements Job {
   }
 
   places(): Iterable<Place> {
-    return this.#places();
+    return this.#listKeys();
   }
 }

@@ -20,24 +20,24 @@ const writesMax = 5;
 /** The maximum number of guarded writes after a client's lock key is gone. The store must reject them. */
 const lateWritesMax = 2;
 /** The longest time after which a client stops renewing its lease. */
-const stopsAfterMs = 16_000;
+const renewalPeriodMsMax = 16_000;
 
 export class LockJob implements Job {
   readonly #directory: string;
-  readonly #value: () => string;
-  readonly #stays: Stay[] = [];
+  readonly #nextValue: () => string;
+  readonly #attempts: Stay[] = [];
 
-  constructor(directory: string, value: () => string) {
+  constructor(directory: string, nextValue: () => string) {
     this.#directory = directory;
-    this.#value = value;
+    this.#nextValue = nextValue;
   }
 
   get holds(): readonly LockAttempt[] {
-    return this.#stays.map(({ record }) => record);
+    return this.#attempts.map(({ record }) => record);
   }
 
   begin(prng: Prng): Worker {
-    return new LockClient(this.#directory, this.#value, this.#stays, prng);
+    return new LockClient(this.#directory, this.#nextValue, this.#attempts, prng);
   }
 
   settle<T>(operations: T): T {
@@ -45,8 +45,8 @@ export class LockJob implements Job {
   }
 
   *places(): Iterable<KeyPlace> {
-    const folder = this.#directory;
-    for (let i = 0; i < lockCount; i += 1) yield { folder, key: guardedKey(folder, i) };
+    const dir = this.#directory;
+    for (let i = 0; i < lockCount; i += 1) yield { folder: dir, key: guardedKey(dir, i) };
   }
 
   /**
@@ -55,19 +55,19 @@ export class LockJob implements Job {
    */
   async drain({ etcd3 }: StoreClient, withinMs: number): Promise<void> {
     if (etcd3 === undefined) return;
-    const look = async (): Promise<true | undefined> => {
-      for (const stay of this.#stays) {
-        if (stay.isGone) continue;
-        const askedAt = systemClock.now();
-        const answer = await isThere(etcd3, stay.place).catch(() => undefined);
-        if (answer === undefined) return undefined;
-        if (answer.isThere) stay.seen(askedAt);
-        else stay.gone(answer.revision, systemClock.now());
+    const checkExpired = async (): Promise<true | undefined> => {
+      for (const attempt of this.#attempts) {
+        if (attempt.isGone) continue;
+        const sentAt = systemClock.now();
+        const response = await isThere(etcd3, attempt.place).catch(() => undefined);
+        if (response === undefined) return undefined;
+        if (response.isThere) attempt.seen(sentAt);
+        else attempt.gone(response.revision, systemClock.now());
       }
-      return this.#stays.every(({ isGone }) => isGone) || undefined;
+      return this.#attempts.every(({ isGone }) => isGone) || undefined;
     };
-    const limits = { clock: systemClock, what: 'all leases to expire', timeoutMs: withinMs };
-    await poll(look, limits).catch(() => undefined);
+    const pollOptions = { clock: systemClock, what: 'all leases to expire', timeoutMs: withinMs };
+    await poll(checkExpired, pollOptions).catch(() => undefined);
   }
 }
 
@@ -77,44 +77,44 @@ function guardedKey(directory: string, lock: number): string {
 
 class LockClient implements Worker {
   readonly #directory: string;
-  readonly #value: () => string;
-  readonly #stays: Stay[];
+  readonly #nextValue: () => string;
+  readonly #attempts: Stay[];
   readonly #prng: Prng;
   /** The index of the lock that the client is waiting for, holds, or held last. */
-  #lock = 0;
+  #lockIndex = 0;
   #session: Session | undefined;
-  #stay: Stay | undefined;
+  #attempt: Stay | undefined;
   #writesLeft = 0;
-  #lateWrites = 0;
-  #stopsAt: number;
+  #lateWritesLeft = 0;
+  #stopRenewingAt: number;
 
   /** The client appends its lock attempts to `attempts`. */
-  constructor(directory: string, value: () => string, stays: Stay[], prng: Prng) {
+  constructor(directory: string, nextValue: () => string, attempts: Stay[], prng: Prng) {
     this.#directory = directory;
-    this.#value = value;
-    this.#stays = stays;
+    this.#nextValue = nextValue;
+    this.#attempts = attempts;
     this.#prng = prng;
-    this.#stopsAt = this.#nextStop();
+    this.#stopRenewingAt = this.#pickStopTime();
   }
 
   /** Writes the guarded key or, while the client is waiting for the lock, reads it. */
-  async turn(client: StoreClient, number: number): Promise<Turn> {
+  async turn(client: StoreClient, clientNumber: number): Promise<Turn> {
     const { etcd3 } = client;
     if (etcd3 === undefined) throw new ClusterError('E_CONFIG', 'locks need the v3 API');
     // Ignore errors here: if the store does not respond, the read below records that.
-    const stay = await this.#holding(etcd3, number).catch(() => undefined);
-    if (stay === undefined) {
-      const key = guardedKey(this.#directory, this.#lock);
+    const attempt = await this.#advance(etcd3, clientNumber).catch(() => undefined);
+    if (attempt === undefined) {
+      const key = guardedKey(this.#directory, this.#lockIndex);
       return take(client, key, { kind: 'get', quorum: true });
     }
-    return this.#write(etcd3, stay);
+    return this.#write(etcd3, attempt);
   }
 
   /** Revokes the client's lease. A lease that the client has stopped renewing is left to expire. */
   async end({ etcd3 }: StoreClient): Promise<void> {
     const session = this.#session;
     if (session === undefined || session.isOver) return session?.end();
-    if (this.#stay !== undefined) this.#stay.isGivenBack = true;
+    if (this.#attempt !== undefined) this.#attempt.isGivenBack = true;
     await session.end();
     await etcd3?.call('leaseRevoke', { id: session.id }).catch(() => undefined);
   }
@@ -123,92 +123,95 @@ class LockClient implements Worker {
    * Takes the next step of the lock protocol. Returns the attempt that guards the next write, or
    * undefined while the client is waiting.
    */
-  async #holding(etcd3: Etcd3Client, number: number): Promise<Stay | undefined> {
-    const former = this.#stay;
-    if (former?.isGone === true && this.#lateWrites > 0) {
-      this.#lateWrites -= 1;
-      return former;
+  async #advance(etcd3: Etcd3Client, clientNumber: number): Promise<Stay | undefined> {
+    const current = this.#attempt;
+    if (current?.isGone === true && this.#lateWritesLeft > 0) {
+      this.#lateWritesLeft -= 1;
+      return current;
     }
-    const isDone = former?.isHeld === true && this.#writesLeft <= 0 && !former.session.isOver;
-    if (former !== undefined && !former.isGone && isDone) return this.#leave(etcd3, former);
-    const stay = former === undefined || former.isGone ? await this.#enter(etcd3, number) : former;
-    return stay === undefined || stay.isHeld || (await this.#look(etcd3, stay)) ? stay : undefined;
+    const isDone = current?.isHeld === true && this.#writesLeft <= 0 && !current.session.isOver;
+    if (current !== undefined && !current.isGone && isDone) return this.#unlock(etcd3, current);
+    const attempt =
+      current === undefined || current.isGone ? await this.#enqueue(etcd3, clientNumber) : current;
+    return attempt === undefined || attempt.isHeld || (await this.#checkAcquired(etcd3, attempt))
+      ? attempt
+      : undefined;
   }
 
-  async #enter(etcd3: Etcd3Client, number: number): Promise<Stay | undefined> {
-    this.#stay = undefined;
+  async #enqueue(etcd3: Etcd3Client, clientNumber: number): Promise<Stay | undefined> {
+    this.#attempt = undefined;
     if (this.#session?.isOver !== false) this.#session = await Session.grant(etcd3, ttlSeconds);
     const session = this.#session;
-    this.#lock = this.#prng.below(lockCount);
-    const askedAt = systemClock.now();
+    this.#lockIndex = this.#prng.below(lockCount);
+    const sentAt = systemClock.now();
     try {
-      const place = await enter(etcd3, `${this.#directory}/locks/${this.#lock}`, session.id);
-      if (place !== undefined) this.#stay = new Stay(number, place, session, askedAt);
+      const lockKey = await enter(etcd3, `${this.#directory}/locks/${this.#lockIndex}`, session.id);
+      if (lockKey !== undefined) this.#attempt = new Stay(clientNumber, lockKey, session, sentAt);
     } finally {
       // The key may have been created, so let the lease expire, which deletes it.
-      if (this.#stay === undefined) session.stop();
-      else this.#stays.push(this.#stay);
+      if (this.#attempt === undefined) session.stop();
+      else this.#attempts.push(this.#attempt);
     }
-    return this.#stay;
+    return this.#attempt;
   }
 
   /** Returns whether the client holds the lock now. */
-  async #look(etcd3: Etcd3Client, stay: Stay): Promise<boolean> {
-    const askedAt = systemClock.now();
-    const mine = stay.place.createRevision;
-    const { createRevision = Infinity, revision } = await holderOf(etcd3, stay.place.lock);
-    if (createRevision > mine) this.#gone(stay, revision);
-    if (createRevision !== mine) return false;
-    stay.seen(askedAt);
-    stay.held(revision);
+  async #checkAcquired(etcd3: Etcd3Client, attempt: Stay): Promise<boolean> {
+    const sentAt = systemClock.now();
+    const ownRevision = attempt.place.createRevision;
+    const { createRevision = Infinity, revision } = await holderOf(etcd3, attempt.place.lock);
+    if (createRevision > ownRevision) this.#onKeyGone(attempt, revision);
+    if (createRevision !== ownRevision) return false;
+    attempt.seen(sentAt);
+    attempt.held(revision);
     this.#writesLeft = 1 + this.#prng.below(writesMax);
-    if (askedAt >= this.#stopsAt) {
-      stay.session.stop();
-      this.#stopsAt = this.#nextStop();
+    if (sentAt >= this.#stopRenewingAt) {
+      attempt.session.stop();
+      this.#stopRenewingAt = this.#pickStopTime();
     }
     return true;
   }
 
-  async #write(etcd3: Etcd3Client, stay: Stay): Promise<Turn> {
-    const key = guardedKey(this.#directory, this.#lock);
-    const value = this.#value();
+  async #write(etcd3: Etcd3Client, attempt: Stay): Promise<Turn> {
+    const key = guardedKey(this.#directory, this.#lockIndex);
+    const value = this.#nextValue();
     const invokedAt = systemClock.now();
-    const written = await writeGuarded(etcd3, stay.place, key, value);
-    const { isThere: isAccepted, revision, ...performed } = written;
+    const writeResult = await writeGuarded(etcd3, attempt.place, key, value);
+    const { isThere: isAccepted, revision, ...result } = writeResult;
     this.#writesLeft -= 1;
     if (isAccepted === true) {
-      stay.seen(invokedAt);
-      stay.wrote(revision);
+      attempt.seen(invokedAt);
+      attempt.wrote(revision);
     }
-    if (isAccepted === false) this.#gone(stay, revision);
+    if (isAccepted === false) this.#onKeyGone(attempt, revision);
     const action =
       isAccepted === false
         ? ({ kind: 'get', quorum: true } as const)
         : ({ kind: 'set', value } as const);
-    return { key, action, invokedAt, ...performed };
+    return { key, action, invokedAt, ...result };
   }
 
-  async #leave(etcd3: Etcd3Client, stay: Stay): Promise<undefined> {
+  async #unlock(etcd3: Etcd3Client, attempt: Stay): Promise<undefined> {
     try {
-      const { wasThere, revision } = await leave(etcd3, stay.place);
-      stay.isGivenBack = wasThere;
-      this.#gone(stay, revision);
+      const { wasThere: wasDeleted, revision } = await leave(etcd3, attempt.place);
+      attempt.isGivenBack = wasDeleted;
+      this.#onKeyGone(attempt, revision);
     } catch {
       // The delete may still take effect. Let the lease expire, so that the key is gone either way.
-      stay.isGivenBack = true;
-      stay.session.stop();
-      this.#stay = undefined;
+      attempt.isGivenBack = true;
+      attempt.session.stop();
+      this.#attempt = undefined;
     }
   }
 
-  #gone(stay: Stay, revision: number): void {
-    if (stay.isGone) return;
-    stay.gone(revision, systemClock.now());
-    if (!stay.isGivenBack) stay.session.stop();
-    this.#lateWrites = this.#prng.below(lateWritesMax + 1);
+  #onKeyGone(attempt: Stay, revision: number): void {
+    if (attempt.isGone) return;
+    attempt.gone(revision, systemClock.now());
+    if (!attempt.isGivenBack) attempt.session.stop();
+    this.#lateWritesLeft = this.#prng.below(lateWritesMax + 1);
   }
 
-  #nextStop(): number {
-    return systemClock.now() + stopsAfterMs * this.#prng.next();
+  #pickStopTime(): number {
+    return systemClock.now() + renewalPeriodMsMax * this.#prng.next();
   }
 }

@@ -13,9 +13,9 @@ import { QueueJob } from './queue.js';
 
 /** Throws `ClusterError` E_CONFIG if the workload needs features that the v2 API lacks. */
 export function checkApi({ keys, watchers = 0 }: WorkloadOptions, api: ApiName): void {
-  const what = keys === 'lock' ? 'lease-based locks need' : 'watchers need';
+  const feature = keys === 'lock' ? 'lease-based locks need' : 'watchers need';
   if (api === 'v3' || (keys !== 'lock' && watchers === 0)) return;
-  throw new ClusterError('E_CONFIG', `${what} the v3 API, but this workload uses ${api}`, {
+  throw new ClusterError('E_CONFIG', `${feature} the v3 API, but this workload uses ${api}`, {
     remedies: ["use the v3 API: --api v3, or api: 'v3' in a test"],
   });
 }
@@ -26,21 +26,22 @@ export function makeJob(
   directory: string,
   latest: (key: string) => KeyVersion | undefined,
 ): Job {
-  let values = 0;
+  let valueCount = 0;
   const value = (): string => {
-    values += 1;
-    return `v${values}`;
+    valueCount += 1;
+    return `v${valueCount}`;
   };
   if (keys === 'queue' || keys === 'lock') {
     if (mix !== undefined)
       throw new ClusterError('E_CONFIG', `a ${keys} workload does not accept a mix`);
     return keys === 'queue' ? new QueueJob(directory, value) : new LockJob(directory, value);
   }
-  const chosen = mix ?? defaultMix(keys);
-  checkMix(chosen, keys);
-  const space = new KeySpace(directory, keys);
-  const draws = (prng: Prng): Draws => new Draws({ keys: space, mix: chosen, prng, latest, value });
-  return new KeysJob(draws, () => space.all());
+  const effectiveMix = mix ?? defaultMix(keys);
+  checkMix(effectiveMix, keys);
+  const keySpace = new KeySpace(directory, keys);
+  const createGenerator = (prng: Prng): Draws =>
+    new Draws({ keys: keySpace, mix: effectiveMix, prng, latest, value });
+  return new KeysJob(createGenerator, () => keySpace.all());
 }
 
 function defaultMix(keys: KeyCount): Mix {

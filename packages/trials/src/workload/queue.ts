@@ -10,60 +10,61 @@ import type { Job, Turn, Worker } from './job.js';
 import { take } from './job.js';
 
 /** Starts the placeholder key of an enqueue whose real key is unknown. No real key starts with it. */
-const nowhere = '?';
+const unknownKeyMark = '?';
 
 export class QueueJob implements Job {
   readonly #directory: string;
-  readonly #value: () => string;
+  readonly #nextValue: () => string;
 
-  constructor(directory: string, value: () => string) {
+  constructor(directory: string, nextValue: () => string) {
     this.#directory = directory;
-    this.#value = value;
+    this.#nextValue = nextValue;
   }
 
   begin(prng: Prng): Worker {
-    const turn = async (client: StoreClient): Promise<Turn> => {
-      const puts = prng.next() < 0.5;
-      const first = puts ? undefined : await client.first(this.#directory);
-      if (first === undefined) return this.#put(client);
+    const performNext = async (client: StoreClient): Promise<Turn> => {
+      const shouldEnqueue = prng.next() < 0.5;
+      const first = shouldEnqueue ? undefined : await client.first(this.#directory);
+      if (first === undefined) return this.#enqueue(client);
       const { key, modifiedIndex } = first;
       return take(client, key, { kind: 'compareAndDelete', previous: { modifiedIndex } });
     };
-    return { turn };
+    return { turn: performNext };
   }
 
   /** Assigns each enqueue that got no response to the key under which its value was observed, if any. */
   settle(operations: readonly Operation[]): readonly Operation[] {
-    const isLost = ({ key }: Operation): boolean => key.startsWith(`${this.#directory}/${nowhere}`);
-    if (!operations.some(isLost)) return operations;
-    const seen = new Map<string, string>();
+    const hasUnknownKey = ({ key }: Operation): boolean =>
+      key.startsWith(`${this.#directory}/${unknownKeyMark}`);
+    if (!operations.some(hasUnknownKey)) return operations;
+    const keyByValue = new Map<string, string>();
     for (const { key, action, outcome } of operations) {
       if (outcome.kind !== 'ok' || action.kind === 'create') continue;
       for (const version of [outcome.node, outcome.previous]) {
-        if (version !== undefined && !seen.has(version.value)) seen.set(version.value, key);
+        if (version !== undefined && !keyByValue.has(version.value))
+          keyByValue.set(version.value, key);
       }
     }
     return operations.map((operation) => {
       const { action, key } = operation;
-      if (!isLost(operation) || action.kind !== 'create') return operation;
-      return { ...operation, key: seen.get(action.value) ?? key };
+      if (!hasUnknownKey(operation) || action.kind !== 'create') return operation;
+      return { ...operation, key: keyByValue.get(action.value) ?? key };
     });
   }
 
   *places(operations: readonly Operation[]): Iterable<Place> {
-    const folder = this.#directory;
+    const dir = this.#directory;
     const keys = new Set(operations.map(({ key }) => key));
-    for (const key of keys) if (!key.startsWith(`${folder}/${nowhere}`)) yield { folder, key };
+    for (const key of keys)
+      if (!key.startsWith(`${dir}/${unknownKeyMark}`)) yield { folder: dir, key };
   }
 
-  async #put(client: StoreClient): Promise<Turn> {
-    const value = this.#value();
+  async #enqueue(client: StoreClient): Promise<Turn> {
+    const value = this.#nextValue();
     const action = { kind: 'create', value } as const;
     const invokedAt = systemClock.now();
-    const { key = `${this.#directory}/${nowhere}${value}`, ...result } = await client.enqueue(
-      this.#directory,
-      value,
-    );
+    const { key = `${this.#directory}/${unknownKeyMark}${value}`, ...result } =
+      await client.enqueue(this.#directory, value);
     return { key, action, invokedAt, ...result };
   }
 }

@@ -19,9 +19,9 @@ export type Counts = {
 export class Recorder {
   #operations: Operation[] = [];
   readonly #latest = new Map<string, KeyVersion>();
-  readonly #waiting = new Set<{ readonly at: number; readonly reached: () => void }>();
+  readonly #waiters = new Set<{ readonly at: number; readonly reached: () => void }>();
   readonly #failures: string[] = [];
-  readonly #remembers: boolean;
+  readonly #tracksLatest: boolean;
   #lastClient = 0;
   #acknowledged = 0;
   #notTaken = 0;
@@ -29,7 +29,7 @@ export class Recorder {
 
   /** Set `tracksLatest` to false for keys that are written only once. `latest` then returns nothing. */
   constructor(options: { readonly remembers: boolean }) {
-    this.#remembers = options.remembers;
+    this.#tracksLatest = options.remembers;
   }
 
   get operations(): readonly Operation[] {
@@ -61,7 +61,7 @@ export class Recorder {
   }
 
   add(operation: Operation, failure?: string): void {
-    this.#operations.push(this.#shared(operation));
+    this.#operations.push(this.#deduplicate(operation));
     const { kind } = operation.outcome;
     if (kind === 'not-taken') this.#notTaken += 1;
     if (kind === 'unknown') this.#unknown += 1;
@@ -71,49 +71,49 @@ export class Recorder {
     }
     if (kind !== 'ok' || operation.action.kind === 'get') return;
     this.#acknowledged += 1;
-    for (const waiter of this.#waiting) {
+    for (const waiter of this.#waiters) {
       if (this.#acknowledged < waiter.at) continue;
-      this.#waiting.delete(waiter);
+      this.#waiters.delete(waiter);
       waiter.reached();
     }
   }
 
   /** Replaces the recorded operations with the result of `transform`. */
-  revise(change: (operations: readonly Operation[]) => readonly Operation[]): void {
-    const revised = change(this.#operations);
+  revise(transform: (operations: readonly Operation[]) => readonly Operation[]): void {
+    const revised = transform(this.#operations);
     if (revised !== this.#operations) this.#operations = [...revised];
   }
 
   /** `reached` resolves when `count` more writes have been acknowledged. `cancel` stops waiting. */
   progress(count: number): { readonly reached: Promise<void>; readonly cancel: () => void } {
-    const at = this.#acknowledged + count;
+    const target = this.#acknowledged + count;
     let cancel = (): void => undefined;
     const reached = new Promise<void>((resolve) => {
-      const waiter = { at, reached: resolve };
-      cancel = () => void this.#waiting.delete(waiter);
+      const waiter = { at: target, reached: resolve };
+      cancel = () => void this.#waiters.delete(waiter);
       if (count <= 0) resolve();
-      else this.#waiting.add(waiter);
+      else this.#waiters.add(waiter);
     });
     return { reached, cancel };
   }
 
-  #shared(operation: Operation): Operation {
+  #deduplicate(operation: Operation): Operation {
     const { key, outcome } = operation;
-    if (outcome.kind !== 'ok' || !this.#remembers) return operation;
-    const known = this.#latest.get(key);
+    if (outcome.kind !== 'ok' || !this.#tracksLatest) return operation;
+    const latest = this.#latest.get(key);
     const share = (version: KeyVersion | undefined): KeyVersion | undefined =>
-      isSame(version, known) ? known : version;
+      isSameVersion(version, latest) ? latest : version;
     const node = share(outcome.node);
     const previous = share(outcome.previous);
     if (node !== undefined) {
-      if (node.modifiedIndex > (known?.modifiedIndex ?? 0)) this.#latest.set(key, node);
+      if (node.modifiedIndex > (latest?.modifiedIndex ?? 0)) this.#latest.set(key, node);
     } else this.#latest.delete(key);
     return { ...operation, outcome: { ...outcome, node, previous } };
   }
 }
 
 /** Compares all three fields, so that if two members report different values for one index, both are recorded. */
-function isSame(a: KeyVersion | undefined, b: KeyVersion | undefined): boolean {
+function isSameVersion(a: KeyVersion | undefined, b: KeyVersion | undefined): boolean {
   return (
     a?.modifiedIndex === b?.modifiedIndex &&
     a?.createdIndex === b?.createdIndex &&

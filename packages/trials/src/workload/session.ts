@@ -12,52 +12,52 @@ export class Session {
   leftAt: number;
   /** When the cluster reported that the lease had expired. */
   lostAt: number | undefined;
-  readonly #end = new AbortController();
-  readonly #renewing: Promise<void>;
+  readonly #stopped = new AbortController();
+  readonly #renewalLoop: Promise<void>;
 
-  private constructor(etcd3: Etcd3Client, id: bigint, ttl: number, askedAt: number) {
+  private constructor(etcd3: Etcd3Client, id: bigint, ttl: number, sentAt: number) {
     this.id = id;
     this.ttl = ttl;
-    this.renewedAt = askedAt;
+    this.renewedAt = sentAt;
     this.leftAt = systemClock.now();
-    this.#renewing = this.#renew(etcd3);
+    this.#renewalLoop = this.#renew(etcd3);
   }
 
   static async grant(etcd3: Etcd3Client, ttlSeconds: number): Promise<Session> {
-    const askedAt = systemClock.now();
+    const sentAt = systemClock.now();
     const { id, ttl } = await etcd3.call('leaseGrant', { ttl: ttlSeconds });
-    return new Session(etcd3, id, ttl * 1_000, askedAt);
+    return new Session(etcd3, id, ttl * 1_000, sentAt);
   }
 
   get isOver(): boolean {
-    return this.#end.signal.aborted || this.lostAt !== undefined;
+    return this.#stopped.signal.aborted || this.lostAt !== undefined;
   }
 
   /** Stops renewing. A renewal that is in flight may still succeed. */
   stop(): void {
-    this.#end.abort();
+    this.#stopped.abort();
   }
 
   /** Stops renewing, and resolves when the last renewal attempt has finished. */
   end(): Promise<void> {
     this.stop();
-    return this.#renewing;
+    return this.#renewalLoop;
   }
 
   async #renew(etcd3: Etcd3Client): Promise<void> {
-    const { signal } = this.#end;
+    const { signal } = this.#stopped;
     while (!this.isOver) {
       await systemClock.sleep(this.ttl / 3, { signal }).catch(() => undefined);
       if (signal.aborted) return;
-      const askedAt = systemClock.now();
+      const sentAt = systemClock.now();
       // Ignore errors: a cluster without a leader renews nothing, but the next attempt may still be
       // in time.
-      const answer = await etcd3
+      const response = await etcd3
         .call('leaseKeepAlive', { id: this.id }, { timeoutMs: this.ttl / 2 })
         .catch(() => undefined);
       this.leftAt = systemClock.now();
-      if (answer === undefined) continue;
-      if (answer.ttl > 0) this.renewedAt = askedAt;
+      if (response === undefined) continue;
+      if (response.ttl > 0) this.renewedAt = sentAt;
       else this.lostAt = this.leftAt;
     }
   }

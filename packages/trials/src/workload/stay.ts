@@ -18,11 +18,11 @@ export class Stay {
    * The session's renewal times when the key was gone. They are copied, because the session may
    * continue with other keys.
    */
-  #renewals: Pick<LockAttempt, 'renewedAt' | 'leftAt'> | undefined;
+  #finalRenewal: Pick<LockAttempt, 'renewedAt' | 'leftAt'> | undefined;
 
-  constructor(client: number, place: Place, session: Session, seenAt: number) {
+  constructor(client: number, lockKey: Place, session: Session, seenAt: number) {
     this.#client = client;
-    this.place = place;
+    this.place = lockKey;
     this.session = session;
     this.#seenAt = seenAt;
   }
@@ -36,8 +36,8 @@ export class Stay {
   }
 
   /** Records that the key still existed after `sentAt`, according to a response. */
-  seen(askedAt: number): void {
-    this.#seenAt = Math.max(this.#seenAt, askedAt);
+  seen(sentAt: number): void {
+    this.#seenAt = Math.max(this.#seenAt, sentAt);
   }
 
   held(revision: number): void {
@@ -49,18 +49,18 @@ export class Stay {
   }
 
   /** Records that the client learned at `reportedAt` that the key is gone at `revision`. */
-  gone(revision: number, at: number): void {
+  gone(revision: number, reportedAt: number): void {
     if (this.isGone) return;
-    const { lostAt = at, renewedAt, leftAt } = this.session;
+    const { lostAt = reportedAt, renewedAt, leftAt } = this.session;
     this.#goneFrom = revision;
     if (!this.isGivenBack) this.#goneAt = lostAt;
-    this.#renewals = { renewedAt, leftAt };
+    this.#finalRenewal = { renewedAt, leftAt };
   }
 
   get record(): LockAttempt {
-    const { renewedAt, leftAt } = this.#renewals ?? this.session;
+    const { renewedAt, leftAt } = this.#finalRenewal ?? this.session;
     const { lock, createRevision } = this.place;
-    const facts = {
+    const optionalFields = {
       heldFrom: this.#heldFrom,
       lastWrite: this.#lastWrite,
       goneFrom: this.#goneFrom,
@@ -74,7 +74,9 @@ export class Stay {
       renewedAt,
       leftAt,
       seenAt: this.#seenAt,
-      ...Object.fromEntries(Object.entries(facts).filter(([, value]) => value !== undefined)),
+      ...Object.fromEntries(
+        Object.entries(optionalFields).filter(([, value]) => value !== undefined),
+      ),
     };
   }
 }

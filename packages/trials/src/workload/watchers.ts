@@ -9,12 +9,12 @@ import type { Prng } from '@corral/kit';
 import type { StoreApi } from '../store/store-api.js';
 
 /** The longest time that a watcher stays with one member. */
-const stayMs = 3_000;
-const againMs = 50;
+const switchIntervalMsMax = 3_000;
+const retryDelayMs = 50;
 /** The gRPC status code for a compacted revision. */
-const outOfRange = 11;
+const outOfRangeCode = 11;
 
-export type WatchersOptions = {
+export type WatcherGroupOptions = {
   readonly api: StoreApi;
   readonly directory: string;
   readonly endpoints: () => readonly string[];
@@ -22,21 +22,21 @@ export type WatchersOptions = {
 };
 
 export class Watchers {
-  readonly #options: WatchersOptions;
-  readonly #from: number;
-  readonly #listeners: Listener[];
+  readonly #options: WatcherGroupOptions;
+  readonly #fromRevision: number;
+  readonly #watchers: ResumingWatcher[];
 
   /** Starts `count` watchers at `fromRevision`. */
-  constructor(count: number, from: number, options: WatchersOptions) {
+  constructor(count: number, fromRevision: number, options: WatcherGroupOptions) {
     this.#options = options;
-    this.#from = from;
+    this.#fromRevision = fromRevision;
     const names = Array.from({ length: count }, (_, i) => `${i + 1}`);
-    this.#listeners = names.map((name, i) => new Listener(name, i, from, options));
-    for (const listener of this.#listeners) listener.begin();
+    this.#watchers = names.map((name, i) => new ResumingWatcher(name, i, fromRevision, options));
+    for (const watcher of this.#watchers) watcher.begin();
   }
 
   get records(): readonly Watcher[] {
-    return this.#listeners.map(({ record }) => record);
+    return this.#watchers.map(({ record }) => record);
   }
 
   /**
@@ -45,43 +45,53 @@ export class Watchers {
    * watcher saw live.
    */
   async finish(revision: number, withinMs: number): Promise<void> {
-    const again = new Listener('of the whole history', 0, this.#from, this.#options);
-    this.#listeners.push(again);
-    for (const listener of this.#listeners) listener.begin();
+    const replayWatcher = new ResumingWatcher(
+      'of the whole history',
+      0,
+      this.#fromRevision,
+      this.#options,
+    );
+    this.#watchers.push(replayWatcher);
+    for (const watcher of this.#watchers) watcher.begin();
     const isDone = (): true | undefined =>
-      this.#listeners.every(({ last }) => last >= revision) || undefined;
-    const limits = { clock: systemClock, what: 'the last change', timeoutMs: withinMs };
-    await poll(isDone, limits).catch(() => undefined);
+      this.#watchers.every(({ last: lastRevision }) => lastRevision >= revision) || undefined;
+    const pollOptions = { clock: systemClock, what: 'the last change', timeoutMs: withinMs };
+    await poll(isDone, pollOptions).catch(() => undefined);
     await this.end();
-    for (const listener of this.#listeners) listener.until = revision;
+    for (const watcher of this.#watchers) watcher.until = revision;
   }
 
   async end(): Promise<void> {
-    await Promise.all(this.#listeners.map((listener) => listener.end()));
+    await Promise.all(this.#watchers.map((watcher) => watcher.end()));
   }
 }
 
-class Listener {
+class ResumingWatcher {
   readonly #name: string;
-  readonly #from: number;
-  readonly #options: WatchersOptions;
+  readonly #fromRevision: number;
+  readonly #options: WatcherGroupOptions;
   readonly #prng: Prng;
   readonly #changes: Change[] = [];
   readonly #cleared: IndexCleared[] = [];
-  readonly #place: number;
-  #end = new AbortController();
-  #listening: Promise<void> | undefined;
+  readonly #firstEndpoint: number;
+  #stopped = new AbortController();
+  #watchLoop: Promise<void> | undefined;
   /** The watcher has seen every change up to this revision. */
   last: number;
   until: number | undefined;
 
-  constructor(name: string, place: number, from: number, options: WatchersOptions) {
+  constructor(
+    name: string,
+    firstEndpoint: number,
+    fromRevision: number,
+    options: WatcherGroupOptions,
+  ) {
     this.#name = name;
-    this.#from = from;
+    this.#fromRevision = fromRevision;
     this.#options = options;
     this.#prng = options.prng.fork(name);
-    this.last = from - 1;
-    this.#place = place;
+    this.last = fromRevision - 1;
+    this.#firstEndpoint = firstEndpoint;
   }
 
   get record(): Watcher {
@@ -90,7 +100,7 @@ class Listener {
       key: this.#options.directory,
       recursive: true,
       changes: this.#changes,
-      from: this.#from,
+      from: this.#fromRevision,
       ...(this.until === undefined ? {} : { until: this.until }),
       ...(this.#cleared.length === 0 ? {} : { cleared: this.#cleared }),
     };
@@ -98,22 +108,22 @@ class Listener {
 
   /** Starts watching, or resumes where the watcher stopped. Does nothing if it is already running. */
   begin(): void {
-    if (this.#listening !== undefined) return;
-    this.#end = new AbortController();
-    this.#listening = this.#listen(this.#end.signal);
+    if (this.#watchLoop !== undefined) return;
+    this.#stopped = new AbortController();
+    this.#watchLoop = this.#run(this.#stopped.signal);
   }
 
   async end(): Promise<void> {
-    this.#end.abort();
-    await this.#listening;
-    this.#listening = undefined;
+    this.#stopped.abort();
+    await this.#watchLoop;
+    this.#watchLoop = undefined;
   }
 
-  async #listen(signal: AbortSignal): Promise<void> {
-    for (let turn = this.#place; !signal.aborted; turn += 1) {
-      const known = this.#options.endpoints();
-      const at = turn % known.length;
-      const endpoints = [...known.slice(at), ...known.slice(0, at)];
+  async #run(signal: AbortSignal): Promise<void> {
+    for (let round = this.#firstEndpoint; !signal.aborted; round += 1) {
+      const allEndpoints = this.#options.endpoints();
+      const offset = round % allEndpoints.length;
+      const endpoints = [...allEndpoints.slice(offset), ...allEndpoints.slice(0, offset)];
       const client = this.#options.api.connect({ endpoints });
       if (client.etcd3 === undefined) {
         client.close();
@@ -122,9 +132,9 @@ class Listener {
       try {
         await this.#watch(client.etcd3);
       } catch (error) {
-        const isCompacted = error instanceof Etcd3ApiError && error.status === outOfRange;
-        if (isCompacted) await this.#skip(client.etcd3).catch(() => undefined);
-        await systemClock.sleep(againMs, { signal }).catch(() => undefined);
+        const isCompacted = error instanceof Etcd3ApiError && error.status === outOfRangeCode;
+        if (isCompacted) await this.#skipCompacted(client.etcd3).catch(() => undefined);
+        await systemClock.sleep(retryDelayMs, { signal }).catch(() => undefined);
       } finally {
         client.close();
       }
@@ -133,10 +143,10 @@ class Listener {
 
   /** Watches until it is time to switch members. All changes of one revision are consumed together. */
   async #watch(etcd3: Etcd3Client): Promise<void> {
-    const over = new AbortController();
-    const signal = AbortSignal.any([this.#end.signal, over.signal]);
-    const leave = systemClock.sleep(stayMs * this.#prng.next(), { signal }).then(
-      () => over.abort(),
+    const switchMember = new AbortController();
+    const signal = AbortSignal.any([this.#stopped.signal, switchMember.signal]);
+    const switchTimer = systemClock.sleep(switchIntervalMsMax * this.#prng.next(), { signal }).then(
+      () => switchMember.abort(),
       () => undefined,
     );
     const range = { prefix: `${this.#options.directory}/` };
@@ -148,13 +158,13 @@ class Listener {
         this.last = index;
       }
     } finally {
-      over.abort();
-      await leave;
+      switchMember.abort();
+      await switchTimer;
     }
   }
 
   /** Resumes after a compaction, like a client that has listed the keys again. */
-  async #skip(etcd3: Etcd3Client): Promise<void> {
+  async #skipCompacted(etcd3: Etcd3Client): Promise<void> {
     const range = { prefix: `${this.#options.directory}/` };
     const isKept = await etcd3.list(range, { revision: this.last + 1, limit: 1 }).then(
       () => true,

@@ -28,10 +28,10 @@ import type { Counts } from './recorder.js';
 import { Watchers } from './watchers.js';
 
 /** The timeout for reading the revision at which the watchers start. */
-const readMs = 10_000;
+const readTimeoutMs = 10_000;
 
 /** The backoff after a failed request. */
-const pauseMs = { firstMs: 5, maxMs: 50 };
+const retryBackoff = { firstMs: 5, maxMs: 50 };
 
 /** How far a delayed client may lag behind its schedule. It does not make up for longer delays. */
 const catchUpMs = 50;
@@ -40,28 +40,28 @@ export class Workload {
   /** The store directory that holds this workload's keys, and nothing else. */
   readonly directory: string;
   readonly #options: WorkloadOptions;
-  readonly #world: WorkloadWorld;
+  readonly #environment: WorkloadWorld;
   readonly #api: StoreApi;
   readonly #job: Job;
   readonly #recorder: Recorder;
   readonly #clients: StoreClient[] = [];
-  readonly #end = new AbortController();
+  readonly #halted = new AbortController();
   readonly #prng: Prng;
-  #names: ReadonlyMap<string, string> = new Map();
+  #nodeNamesByUrl: ReadonlyMap<string, string> = new Map();
   #watchers: Watchers | undefined;
   #running: Promise<unknown> | undefined;
-  #begunAt = 0;
-  #isRead = false;
+  #startedAt = 0;
+  #hasFinalReads = false;
 
-  constructor(options: WorkloadOptions, world: WorkloadWorld) {
+  constructor(options: WorkloadOptions, environment: WorkloadWorld) {
     const { keys = 6, directory = '/corral-check' } = options;
     // Every waiting client listens to this signal, so lift the listener limit.
-    setMaxListeners(0, this.#end.signal);
+    setMaxListeners(0, this.#halted.signal);
     this.#options = options;
-    this.#world = world;
-    const api = options.api ?? world.api ?? 'v2';
+    this.#environment = environment;
+    const api = options.api ?? environment.api ?? 'v2';
     checkApi(options, api);
-    this.#api = reachedBy(storeApis[api], world.access);
+    this.#api = withAccess(storeApis[api], environment.access);
     this.#prng = options.seed === undefined ? randomPrng() : seededPrng(options.seed);
     this.directory = `${directory}/${randomBytes(4).toString('hex')}`;
     this.#recorder = new Recorder({ remembers: typeof keys === 'number' });
@@ -78,20 +78,20 @@ export class Workload {
   }
 
   get isHalted(): boolean {
-    return this.#end.signal.aborted;
+    return this.#halted.signal.aborted;
   }
 
   /** The history so far. It grows while the clients are running. */
   get history(): HistoryOfStore {
-    const marks = this.#world.marks?.() ?? [];
-    const { holds } = this.#job;
+    const events = this.#environment.marks?.() ?? [];
+    const { holds: lockAttempts } = this.#job;
     const watchers = this.#watchers?.records;
     return {
       operations: this.#recorder.operations,
-      marks: marks.filter(({ at, until = at }) => until >= this.#begunAt),
-      ...(holds === undefined ? {} : { holds }),
+      marks: events.filter(({ at, until = at }) => until >= this.#startedAt),
+      ...(lockAttempts === undefined ? {} : { holds: lockAttempts }),
       ...(watchers === undefined ? {} : { watchers }),
-      ...(this.#world.couldBeQuicker === true ? { couldBeQuicker: true } : {}),
+      ...(this.#environment.couldBeQuicker === true ? { couldBeQuicker: true } : {}),
     };
   }
 
@@ -99,19 +99,19 @@ export class Workload {
   async start(): Promise<void> {
     if (this.#running !== undefined)
       throw new ClusterError('E_USAGE', 'this workload has already been started');
-    const addresses = await this.#world.stores();
-    this.#names = new Map(addresses.map(({ name, url }) => [url, name]));
-    this.#begunAt = systemClock.now();
+    const addresses = await this.#environment.stores();
+    this.#nodeNamesByUrl = new Map(addresses.map(({ name, url }) => [url, name]));
+    this.#startedAt = systemClock.now();
     const { clients = 4, through } = this.#options;
     const urls = addresses.map(({ url }) => url);
-    await this.#watch();
-    const work = Array.from({ length: clients }, (_, i) => {
-      const at = i % urls.length;
-      const turned = [...urls.slice(at), ...urls.slice(0, at)];
-      const endpoints = through === undefined ? turned : turned.slice(0, 1);
-      return this.#work(i, endpoints, this.#job.begin(this.#prng.fork(`client ${i}`)));
+    await this.#startWatchers();
+    const clientLoops = Array.from({ length: clients }, (_, i) => {
+      const offset = i % urls.length;
+      const rotated = [...urls.slice(offset), ...urls.slice(0, offset)];
+      const endpoints = through === undefined ? rotated : rotated.slice(0, 1);
+      return this.#runClient(i, endpoints, this.#job.begin(this.#prng.fork(`client ${i}`)));
     });
-    this.#running = Promise.all(work);
+    this.#running = Promise.all(clientLoops);
     await this.progress(1);
   }
 
@@ -120,22 +120,22 @@ export class Workload {
    * after `withinMs`.
    */
   async progress(count: number, withinMs = 10_000): Promise<void> {
-    const before = this.counts.acknowledged;
+    const acknowledgedBefore = this.counts.acknowledged;
     const { reached, cancel } = this.#recorder.progress(count);
-    const end = new AbortController();
-    const late = systemClock.sleep(withinMs, { signal: end.signal }).then(
+    const timer = new AbortController();
+    const timeout = systemClock.sleep(withinMs, { signal: timer.signal }).then(
       () => true,
       () => false,
     );
-    const isLate = await Promise.race([reached.then(() => false), late]);
+    const timedOut = await Promise.race([reached.then(() => false), timeout]);
     cancel();
-    end.abort();
-    if (!isLate) return;
+    timer.abort();
+    if (!timedOut) return;
     throw new ClusterError(
       'E_TIMEOUT',
-      `only ${this.counts.acknowledged - before} of ${count} writes were acknowledged within ` +
+      `only ${this.counts.acknowledged - acknowledgedBefore} of ${count} writes were acknowledged within ` +
         `${withinMs} ms; last error: ${this.failures.at(-1) ?? 'none'}` +
-        quickerWay(withinMs, this.#world.couldBeQuicker, lostMsMax),
+        quickerWay(withinMs, this.#environment.couldBeQuicker, lostMsMax),
     );
   }
 
@@ -144,9 +144,9 @@ export class Workload {
    * left are not removed.
    */
   async learn(): Promise<void> {
-    const addresses = await this.#world.stores();
-    this.#names = new Map([
-      ...this.#names,
+    const addresses = await this.#environment.stores();
+    this.#nodeNamesByUrl = new Map([
+      ...this.#nodeNamesByUrl,
       ...addresses.map(({ name, url }) => [url, name] as const),
     ]);
     if (this.#options.through !== undefined) return;
@@ -158,7 +158,7 @@ export class Workload {
    * not read their writes back.
    */
   async halt(): Promise<void> {
-    this.#end.abort();
+    this.#halted.abort();
     await this.#running;
     await this.#watchers?.end();
   }
@@ -170,27 +170,30 @@ export class Workload {
    */
   async stop(withinMs = 15_000): Promise<HistoryOfStore> {
     await this.halt();
-    await this.#world.catchUp?.();
-    if (this.#isRead) return this.history;
-    const endpoints = [...this.#names.keys()];
+    await this.#environment.catchUp?.();
+    if (this.#hasFinalReads) return this.history;
+    const endpoints = [...this.#nodeNamesByUrl.keys()];
     // The reads below are retried, and `cause` keeps the last error for the timeout message.
     const reader = this.#api.connect({ endpoints });
     let cause: unknown;
-    const note = (error: unknown): undefined => void (cause = error);
-    const limits = { clock: systemClock, what: 'the final reads', timeoutMs: withinMs };
+    const recordError = (error: unknown): undefined => void (cause = error);
+    const pollOptions = { clock: systemClock, what: 'the final reads', timeoutMs: withinMs };
     try {
-      const last = await poll(() => this.#markEnd(reader), limits);
-      const read = await poll(() => this.#readAll(reader).catch(note), limits);
-      for (const operation of read) this.#recorder.add(operation);
+      const endRevision = await poll(() => this.#writeEndMarker(reader), pollOptions);
+      const finalReads = await poll(
+        () => this.#readFinalValues(reader).catch(recordError),
+        pollOptions,
+      );
+      for (const operation of finalReads) this.#recorder.add(operation);
       this.#recorder.revise((operations) => this.#job.settle(operations));
       await this.#job.drain?.(reader, withinMs);
-      await this.#watchers?.finish(last, withinMs);
-      this.#isRead = true;
+      await this.#watchers?.finish(endRevision, withinMs);
+      this.#hasFinalReads = true;
     } catch {
       throw new ClusterError(
         'E_TIMEOUT',
         `could not read back the workload's keys within ${withinMs} ms: ${errorMessage(cause)}` +
-          quickerWay(withinMs, this.#world.couldBeQuicker, lostMsMax),
+          quickerWay(withinMs, this.#environment.couldBeQuicker, lostMsMax),
         { cause, remedies: ['heal the cluster first'] },
       );
     } finally {
@@ -204,14 +207,14 @@ export class Workload {
   }
 
   /** Starts the watchers just after the current revision. */
-  async #watch(): Promise<void> {
+  async #startWatchers(): Promise<void> {
     const { watchers: count = 0 } = this.#options;
     if (count === 0) return;
-    const endpoints = (): readonly string[] => [...this.#names.keys()];
+    const endpoints = (): readonly string[] => [...this.#nodeNamesByUrl.keys()];
     const { directory } = this;
     const reader = this.#api.connect({ endpoints: endpoints() });
     try {
-      const { index } = await reader.list(directory, readMs);
+      const { index } = await reader.list(directory, readTimeoutMs);
       const options = { api: this.#api, directory, endpoints, prng: this.#prng.fork('watchers') };
       this.#watchers = new Watchers(count, index + 1, options);
     } finally {
@@ -223,69 +226,78 @@ export class Workload {
    * Makes a final write that the watchers must catch up to, and returns its revision. Returns 0 if
    * there are no watchers, and undefined if the write fails.
    */
-  async #markEnd(writer: StoreClient): Promise<number | undefined> {
+  async #writeEndMarker(writer: StoreClient): Promise<number | undefined> {
     if (this.#watchers === undefined) return 0;
-    const [{ folder } = { folder: this.directory }] = this.#job.places(this.#recorder.operations);
-    const number = this.#recorder.newClient();
-    const turn = await take(writer, `${folder}/end`, { kind: 'set', value: `end-${number}` });
-    this.#record(number, turn);
-    return turn.outcome.kind === 'ok' ? turn.outcome.node?.modifiedIndex : undefined;
+    const [{ folder: dir } = { folder: this.directory }] = this.#job.places(
+      this.#recorder.operations,
+    );
+    const clientNumber = this.#recorder.newClient();
+    const completed = await take(writer, `${dir}/end`, {
+      kind: 'set',
+      value: `end-${clientNumber}`,
+    });
+    this.#record(clientNumber, completed);
+    return completed.outcome.kind === 'ok' ? completed.outcome.node?.modifiedIndex : undefined;
   }
 
-  #readAll(reader: StoreClient): Promise<readonly Operation[]> {
-    const places = this.#job.places(this.#recorder.operations);
-    return readAll(reader, this.#recorder.newClient(), places);
+  #readFinalValues(reader: StoreClient): Promise<readonly Operation[]> {
+    const locations = this.#job.places(this.#recorder.operations);
+    return readAll(reader, this.#recorder.newClient(), locations);
   }
 
-  async #work(i: number, endpoints: readonly string[], worker: Worker): Promise<void> {
+  async #runClient(i: number, endpoints: readonly string[], worker: Worker): Promise<void> {
     const { clients = 4, rate, timeoutMs = 3_000 } = this.#options;
     // A reconnect starts a new client, because a restarted member may return older data than it did
     // before.
-    const link = { isNew: false };
-    const onConnect = (): void => void (link.isNew = true);
+    const connection = { isNew: false };
+    const onConnect = (): void => void (connection.isNew = true);
     const writesPairs = this.#watchers !== undefined;
     const client = this.#api.connect({ endpoints, timeoutMs, onConnect, writesPairs });
     this.#clients.push(client);
     const periodMs = rate === undefined ? 0 : (1_000 * clients) / rate;
-    const pauses = backoff(pauseMs);
-    let number = this.#recorder.newClient();
-    let due = systemClock.now() + (periodMs * i) / clients;
-    while (await this.#isTime(due)) {
-      const turn = await worker.turn(client, number);
+    const retryDelays = backoff(retryBackoff);
+    let clientNumber = this.#recorder.newClient();
+    let dueAt = systemClock.now() + (periodMs * i) / clients;
+    while (await this.#sleepUntil(dueAt)) {
+      const completed = await worker.turn(client, clientNumber);
       const now = systemClock.now();
-      const { kind } = turn.outcome;
-      if (link.isNew) number = this.#recorder.newClient();
-      link.isNew = false;
-      this.#record(number, { ...turn, endpoint: turn.endpoint ?? endpoints[0] }, now);
-      const isBad = kind === 'unknown' || kind === 'not-taken';
-      if (kind === 'unknown') number = this.#recorder.newClient();
-      if (!isBad) pauses.reset();
-      due = Math.max(due + periodMs, isBad ? now + pauses.next() : now - catchUpMs);
+      const { kind } = completed.outcome;
+      if (connection.isNew) clientNumber = this.#recorder.newClient();
+      connection.isNew = false;
+      this.#record(
+        clientNumber,
+        { ...completed, endpoint: completed.endpoint ?? endpoints[0] },
+        now,
+      );
+      const hasFailed = kind === 'unknown' || kind === 'not-taken';
+      if (kind === 'unknown') clientNumber = this.#recorder.newClient();
+      if (!hasFailed) retryDelays.reset();
+      dueAt = Math.max(dueAt + periodMs, hasFailed ? now + retryDelays.next() : now - catchUpMs);
     }
     await worker.end?.(client);
     client.close();
   }
 
-  #record(client: number, turn: Turn, now = systemClock.now()): void {
-    const { key, action, invokedAt, outcome, failure, endpoint = '' } = turn;
-    const node = this.#names.get(endpoint);
-    const where = node === undefined ? {} : { node };
+  #record(client: number, completed: Turn, now = systemClock.now()): void {
+    const { key, action, invokedAt, outcome, failure, endpoint = '' } = completed;
+    const node = this.#nodeNamesByUrl.get(endpoint);
+    const nodeField = node === undefined ? {} : { node };
     const returnedAt = outcome.kind === 'unknown' ? undefined : now;
-    const operation = { client, ...where, key, action, invokedAt, returnedAt, outcome };
+    const operation = { client, ...nodeField, key, action, invokedAt, returnedAt, outcome };
     this.#recorder.add(operation, failure);
   }
 
   /** Waits until `dueAt`. Returns false if the workload has been halted. */
-  async #isTime(due: number): Promise<boolean> {
-    const { signal } = this.#end;
-    const earlyMs = due - systemClock.now();
-    if (earlyMs > 0) await systemClock.sleep(earlyMs, { signal }).catch(() => undefined);
+  async #sleepUntil(dueAt: number): Promise<boolean> {
+    const { signal } = this.#halted;
+    const waitMs = dueAt - systemClock.now();
+    if (waitMs > 0) await systemClock.sleep(waitMs, { signal }).catch(() => undefined);
     return !signal.aborted;
   }
 }
 
 /** Wraps an API so that all of its clients use the given certificates and credentials. */
-function reachedBy(api: StoreApi, access: StoreAccess = {}): StoreApi {
+function withAccess(api: StoreApi, access: StoreAccess = {}): StoreApi {
   return {
     connect: (options) => api.connect({ ...access, ...options }),
     content: (url) => api.content(url),

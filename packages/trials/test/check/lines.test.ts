@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { readFolder } from '../../src/check/folder.js';
 import { readLines } from '../../src/check/lines.js';
 
-function directoryWith(history: string): { readonly directory: string; readonly file: string } {
+function createResultsDir(history: string): { readonly directory: string; readonly file: string } {
   const directory = mkdtempSync(join(tmpdir(), 'corral-lines-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const file = join(directory, 'history.ndjson');
@@ -16,7 +16,7 @@ function directoryWith(history: string): { readonly directory: string; readonly 
 
 describe('readResults', () => {
   it('rejects a file above the limit before it parses a line', async () => {
-    const { directory, file } = directoryWith('not JSON\n');
+    const { directory, file } = createResultsDir('not JSON\n');
     truncateSync(file, 2 * 1024 ** 3 + 1);
 
     await expect(readFolder(directory)).rejects.toMatchObject({
@@ -26,7 +26,7 @@ describe('readResults', () => {
   });
 
   it('rejects a line above the limit', async () => {
-    const { directory, file } = directoryWith('\n');
+    const { directory, file } = createResultsDir('\n');
     truncateSync(file, 16 * 1024 ** 2 + 2);
 
     await expect(readFolder(directory)).rejects.toMatchObject({
@@ -36,7 +36,7 @@ describe('readResults', () => {
   });
 
   it('accepts Windows line endings', async () => {
-    const { directory } = directoryWith('{"kind":"meta","format":"corral-history/1"}\r\n\r\n');
+    const { directory } = createResultsDir('{"kind":"meta","format":"corral-history/1"}\r\n\r\n');
 
     expect((await readFolder(directory)).history.operations).toEqual([]);
   });
@@ -49,7 +49,7 @@ describe('readLines', () => {
     const limits = { bytesMax: Buffer.byteLength(text), lineBytesMax: 150_000 };
     const lines: string[] = [];
 
-    await readLines(directoryWith(text).file, limits, (line) => lines.push(line));
+    await readLines(createResultsDir(text).file, limits, (line) => lines.push(line));
 
     expect(lines).toEqual(expected);
   });

@@ -25,17 +25,17 @@ it.each([
     heal: () => Promise.resolve(),
     waitFor: { converged: () => Promise.reject(new Error(String(waits.push('converged')))) },
   } satisfies CheckedCluster;
-  const trouble = new ClusterError(code, 'b did not come back');
-  const play = {
+  const error = new ClusterError(code, 'b did not come back');
+  const plan = {
     first: [{ kind: 'kill', victims: [0], restMs: 0, holdMs: 0, degree: 0 }],
     nameOf: () => 'nemesis',
-    strike: () => Promise.reject(trouble),
+    strike: () => Promise.reject(error),
   } as const;
   const onProgress = (step: Step): void => void steps.push(`${step.name} ${step.state}`);
   const options = { workload: 'register', timeMs: 1, seed: 1, clients: 1, onProgress } as const;
-  const run = await runCheck(cluster, options, play);
+  const run = await runCheck(cluster, options, plan);
 
-  expect(run.trouble).toBe(trouble);
+  expect(run.trouble).toBe(error);
   expect(waits).toEqual(expected);
   // A step that is never reported as done is shown as failed.
   expect(steps).toEqual(['nemesis started']);

@@ -11,40 +11,51 @@ import {
 } from '../../src/check/strikes.js';
 import type { Strike } from '../../src/check/strikes.js';
 
-function draw(seed: number, count: number, central = 5, victimsMax = 2): readonly Strike[] {
-  const strikes = drawStrikes(seededPrng(seed), { kinds: strikeKinds, central, victimsMax });
-  return Array.from({ length: count }, () => strikes.next().value);
+function generate(
+  seed: number,
+  count: number,
+  centralCount = 5,
+  targetsMax = 2,
+): readonly Strike[] {
+  const faults = drawStrikes(seededPrng(seed), {
+    kinds: strikeKinds,
+    central: centralCount,
+    victimsMax: targetsMax,
+  });
+  return Array.from({ length: count }, () => faults.next().value);
 }
 
-const strike: Strike = { kind: 'kill', victims: [0], restMs: 1, holdMs: 1, degree: 0.2 };
+const baseFault: Strike = { kind: 'kill', victims: [0], restMs: 1, holdMs: 1, degree: 0.2 };
 
 describe('generateRandomFaults', () => {
   it('generates the same faults for the same seed only', () => {
-    expect(draw(1, 50)).toEqual(draw(1, 50));
-    expect(draw(1, 50)).not.toEqual(draw(2, 50));
+    expect(generate(1, 50)).toEqual(generate(1, 50));
+    expect(generate(1, 50)).not.toEqual(generate(2, 50));
   });
 
   it('covers every node and fault kind, and targets the leader most often', () => {
-    const all = draw(3, 400);
+    const faults = generate(3, 400);
 
-    const hits = [0, 1, 2, 3, 4].map(
-      (place) => all.filter(({ victims }) => victims.includes(place)).length,
+    const targetCounts = [0, 1, 2, 3, 4].map(
+      (index) => faults.filter(({ victims: targets }) => targets.includes(index)).length,
     );
-    expect(Math.min(...hits)).toBeGreaterThan(40);
-    expect(hits[0]).toBe(Math.max(...hits));
-    expect(new Set(all.map(({ victims }) => victims.length))).toEqual(new Set([1, 2]));
-    expect(new Set(all.map(({ kind }) => kind))).toEqual(new Set(strikeKinds));
+    expect(Math.min(...targetCounts)).toBeGreaterThan(40);
+    expect(targetCounts[0]).toBe(Math.max(...targetCounts));
+    expect(new Set(faults.map(({ victims: targets }) => targets.length))).toEqual(new Set([1, 2]));
+    expect(new Set(faults.map(({ kind }) => kind))).toEqual(new Set(strikeKinds));
   });
 
   it('can target a single node or all nodes', () => {
-    expect(new Set(draw(4, 20, 1, 1).flatMap(({ victims }) => victims))).toEqual(new Set([0]));
-    expect(draw(4, 50, 3, 3).some(({ victims }) => victims.length === 3)).toBe(true);
+    expect(new Set(generate(4, 20, 1, 1).flatMap(({ victims: targets }) => targets))).toEqual(
+      new Set([0]),
+    );
+    expect(generate(4, 50, 3, 3).some(({ victims: targets }) => targets.length === 3)).toBe(true);
   });
 
   it.each(linkKinds)('affects every link for %s if all nodes are targets', (kind) => {
     const names = ['n2', 'n1', 'n3'];
 
-    const [spec] = specsOf({ ...strike, kind, victims: [0, 1, 2] }, names, [...names, 'w1']);
+    const [spec] = specsOf({ ...baseFault, kind, victims: [0, 1, 2] }, names, [...names, 'w1']);
 
     const links = spec !== undefined && 'links' in spec ? spec.links : [];
     const pairs = new Set(links.map(({ from, to }) => [from, to].sort().join()));
@@ -53,19 +64,19 @@ describe('generateRandomFaults', () => {
 
   it('resolves targets to the nodes that currently have those roles', () => {
     const names = ['n2', 'n1', 'n3'];
-    const all = ['n1', 'n2', 'n3', 'w1'];
+    const allNames = ['n1', 'n2', 'n3', 'w1'];
 
-    expect(specsOf({ ...strike, victims: [0, 2] }, names, all)).toEqual([
+    expect(specsOf({ ...baseFault, victims: [0, 2] }, names, allNames)).toEqual([
       { kind: 'kill', node: 'n2' },
       { kind: 'kill', node: 'n3' },
     ]);
-    expect(specsOf({ ...strike, kind: 'one-way' }, names, all)).toEqual([
+    expect(specsOf({ ...baseFault, kind: 'one-way' }, names, allNames)).toEqual([
       { kind: 'cut', links: ['n1', 'n3', 'w1'].map((to) => ({ from: 'n2', to })) },
     ]);
-    expect(specsOf({ ...strike, kind: 'reset', victims: [1] }, names, names)).toMatchObject([
+    expect(specsOf({ ...baseFault, kind: 'reset', victims: [1] }, names, names)).toMatchObject([
       { kind: 'reset', links: { length: 4 } },
     ]);
-    expect(specsOf({ ...strike, kind: 'slow' }, names, all)).toMatchObject([
+    expect(specsOf({ ...baseFault, kind: 'slow' }, names, allNames)).toMatchObject([
       { kind: 'slow', delayMs: 80 },
     ]);
   });
@@ -73,18 +84,18 @@ describe('generateRandomFaults', () => {
 
 describe('planInitialFaults', () => {
   const kinds = ['kill', 'partition', 'pause'] as const;
-  const kindsIn = (timeMs: number): readonly string[] =>
+  const initialKinds = (timeMs: number): readonly string[] =>
     firstStrikes(kinds, timeMs).map(({ kind }) => kind);
 
   it('injects each kind once against the leader within ten seconds', () => {
-    const strikes = firstStrikes(kinds, 10_000);
+    const faults = firstStrikes(kinds, 10_000);
 
-    expect(strikes.map(({ kind, victims }) => [kind, ...victims])).toEqual([
+    expect(faults.map(({ kind, victims: targets }) => [kind, ...targets])).toEqual([
       ['kill', 0],
       ['partition', 0],
       ['pause', 0],
     ]);
-    const tookMs = strikes.reduce((sum, { restMs, holdMs }) => sum + restMs + holdMs, 0);
+    const tookMs = faults.reduce((sum, { restMs, holdMs }) => sum + restMs + holdMs, 0);
     expect(tookMs).toBeLessThan(8_000);
   });
 
@@ -93,9 +104,9 @@ describe('planInitialFaults', () => {
   });
 
   it("includes only as many kinds as fit in the check's duration", () => {
-    expect(kindsIn(1_000)).toEqual(['kill']);
-    expect(kindsIn(timeForAllMs(kinds) - 1)).toEqual(['kill', 'partition']);
-    expect(kindsIn(timeForAllMs(kinds))).toEqual(kinds);
+    expect(initialKinds(1_000)).toEqual(['kill']);
+    expect(initialKinds(timeForAllMs(kinds) - 1)).toEqual(['kill', 'partition']);
+    expect(initialKinds(timeForAllMs(kinds))).toEqual(kinds);
     expect(firstStrikes([], 10_000)).toEqual([]);
   });
 });

@@ -17,18 +17,18 @@ describe('expect matchers', () => {
 
   test('fails a history that proves nothing', async () => {
     onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
-    const nothing = { operations: [], marks: [] };
+    const emptyHistory = { operations: [], marks: [] };
     const { operations, marks } = await historyOf('well');
     const unread = { operations: operations.filter(({ action }) => action.kind !== 'get'), marks };
 
-    for (const expected of [
-      () => expect(nothing).toBeLinearizable(),
-      () => expect(nothing).toHaveLostNoAcknowledgedWrite(),
-      () => expect(nothing).toHaveWriteGapBelow('1s'),
+    for (const assertion of [
+      () => expect(emptyHistory).toBeLinearizable(),
+      () => expect(emptyHistory).toHaveLostNoAcknowledgedWrite(),
+      () => expect(emptyHistory).toHaveWriteGapBelow('1s'),
     ]) {
-      expect(messageOf(expected)).toContain('no write was acknowledged');
+      expect(getErrorMessage(assertion)).toContain('no write was acknowledged');
     }
-    expect(messageOf(() => expect(unread).toHaveLostNoAcknowledgedWrite())).toMatch(
+    expect(getErrorMessage(() => expect(unread).toHaveLostNoAcknowledgedWrite())).toMatch(
       /\d+ acknowledged writes could not be verified.*; use the history that stop\(\) returns\n/,
     );
   });
@@ -36,20 +36,20 @@ describe('expect matchers', () => {
   test("reports the problem, the report's path and how to reproduce it", async ({ seed }) => {
     onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
     const history = await historyOf('forgetful');
-    const message = messageOf(() => expect(history).toBeLinearizable());
+    const message = getErrorMessage(() => expect(history).toBeLinearizable());
 
-    const [, page = ''] = /\n {2}report {5}(\S+)\n/.exec(message) ?? [];
+    const [, reportPath = ''] = /\n {2}report {5}(\S+)\n/.exec(message) ?? [];
     expect(message).toMatch(/^expected a history that is linearizable, but \/corral-check\/\S+: /);
     expect(message).toMatch(
       new RegExp(
         `\\n  reproduce  CORRAL_SEED=${seed} npx vitest run \\S*vitest.slow.test.ts -t 'expect`,
       ),
     );
-    expect(readFileSync(page, 'utf8')).toContain('Not linearizable');
-    expect(messageOf(() => expect(history).toHaveLostNoAcknowledgedWrite())).toMatch(
+    expect(readFileSync(reportPath, 'utf8')).toContain('Not linearizable');
+    expect(getErrorMessage(() => expect(history).toHaveLostNoAcknowledgedWrite())).toMatch(
       /free of lost writes, but .*acknowledged writes? (was|were) lost.*: \/corral-check\/\S+ = v\d+, index/,
     );
-    expect(messageOf(() => expect(history).toHaveWriteGapBelow(0))).toMatch(
+    expect(getErrorMessage(() => expect(history).toHaveWriteGapBelow(0))).toMatch(
       /but no write was acknowledged for \d+ ms\n/,
     );
   });
@@ -58,13 +58,13 @@ describe('expect matchers', () => {
     onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
     const history = { ...(await historyOf('well')), couldBeQuicker: true };
 
-    expect(messageOf(() => expect(history).toHaveWriteGapBelow(0))).toMatch(
+    expect(getErrorMessage(() => expect(history).toHaveWriteGapBelow(0))).toMatch(
       /no write was acknowledged for \d+ ms\. As with etcd, .* failover: 'quick' in the cluster spec/,
     );
   });
 });
 
-function messageOf(run: () => void): string {
+function getErrorMessage(run: () => void): string {
   try {
     run();
   } catch (error) {

@@ -7,17 +7,17 @@ import { ClusterError } from '@corral/kit';
 import { afterAll, expect, it } from 'vitest';
 import { checkCommand } from '../../src/guest/check-command.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'corral-command-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), 'corral-command-'));
+afterAll(() => rmSync(dir, { recursive: true }));
 const script = '#!/bin/sh\necho "$1"\n';
-writeFileSync(join(folder, 'break.sh'), script, { mode: 0o755 });
-writeFileSync(join(folder, 'my break.sh'), script, { mode: 0o755 });
-writeFileSync(join(folder, 'plain.sh'), script, { mode: 0o644 });
-writeFileSync(join(folder, 'windows.sh'), script.replaceAll('\n', '\r\n'), { mode: 0o755 });
+writeFileSync(join(dir, 'break.sh'), script, { mode: 0o755 });
+writeFileSync(join(dir, 'my break.sh'), script, { mode: 0o755 });
+writeFileSync(join(dir, 'plain.sh'), script, { mode: 0o644 });
+writeFileSync(join(dir, 'windows.sh'), script.replaceAll('\n', '\r\n'), { mode: 0o755 });
 
-function refusalOf(command: string): string | undefined {
+function getRejection(command: string): string | undefined {
   try {
-    checkCommand({ command, folder, environment: { PATH: process.env['PATH'] } });
+    checkCommand({ command, folder: dir, environment: { PATH: process.env['PATH'] } });
     return undefined;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
@@ -36,7 +36,7 @@ it.each([
   'echo',
   'WHERE=here ./plain.sh',
 ])('accepts %s', (command) => {
-  expect(refusalOf(command)).toBeUndefined();
+  expect(getRejection(command)).toBeUndefined();
 });
 
 it.each([
@@ -49,5 +49,5 @@ it.each([
   ['./plain.sh', './plain.sh is not executable | chmod +x ./plain.sh'],
   ['./windows.sh', "so its interpreter cannot be found | sed -i 's/\\r$//'"],
 ])('rejects %j', (command, reason) => {
-  expect(refusalOf(command)).toContain(reason);
+  expect(getRejection(command)).toContain(reason);
 });

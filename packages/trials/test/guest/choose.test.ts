@@ -9,12 +9,17 @@ import type { Found, Served } from '../../src/guest/survey.js';
 const members = ['a', 'b', 'c'].map((id) => {
   return { id, name: `n-${id}`, clientUrls: [`http://${id}:2379`] };
 });
-const served = (memberId: string, clusterId = 'one'): Served => ({ clusterId, memberId, members });
-const found = (id: string, more: Partial<Found> = {}): Found => {
-  const apis = { v2: served(id), v3: served(id) };
-  return { url: `http://${id}:2379`, version: '3.4.23', isProxy: false, apis, ...more };
+const createIdentity = (memberId: string, clusterId = 'one'): Served => ({
+  clusterId,
+  memberId,
+  members,
+});
+const createEndpoint = (id: string, overrides: Partial<Found> = {}): Found => {
+  const apis = { v2: createIdentity(id), v3: createIdentity(id) };
+  return { url: `http://${id}:2379`, version: '3.4.23', isProxy: false, apis, ...overrides };
 };
-const without = (id: string, v3: string): Found => found(id, { apis: { v2: served(id), v3 } });
+const createEndpointWithV3Error = (id: string, v3: string): Found =>
+  createEndpoint(id, { apis: { v2: createIdentity(id), v3 } });
 
 describe('endpoints', () => {
   it('parses endpoints like etcdctl', () => {
@@ -47,37 +52,45 @@ describe('endpoints', () => {
     ['http://a:1', 'connect ECONNREFUSED 10.0.0.1:1', /^connection refused$/],
     ['https://a:1', 'self-signed certificate in certificate chain', /--cacert$/],
     ['http://a:1', '200 <html>', /^not an etcd server: the response was "200 <html>"$/],
-  ])('explains the error from %s: "%s"', (url, said, expected) => {
-    expect(explainSilence(url, said)).toMatch(expected);
+  ])('explains the error from %s: "%s"', (url, message, expected) => {
+    expect(explainSilence(url, message)).toMatch(expected);
   });
 });
 
 describe('resolveCluster', () => {
   it('chooses v3 if all members serve it, and lists members without an endpoint', () => {
-    expect(choose([found('b'), found('a')], undefined)).toMatchObject({
+    expect(choose([createEndpoint('b'), createEndpoint('a')], undefined)).toMatchObject({
       api: 'v3',
       members: [{ name: 'n-b' }, { name: 'n-a' }],
       unasked: ['n-c'],
     });
-    expect(choose([found('a')], 'v2').api).toBe('v2');
+    expect(choose([createEndpoint('a')], 'v2').api).toBe('v2');
   });
 
   it('falls back to v2 if v3 is missing, but not if it rejects the request', () => {
-    expect(choose([found('a'), without('b', '404: 404 page not found')], undefined).api).toBe('v2');
-    const refused = [without('a', 'etcdserver: authentication failed')];
-    expect(() => choose(refused, undefined)).toThrow('authentication failed');
+    expect(
+      choose(
+        [createEndpoint('a'), createEndpointWithV3Error('b', '404: 404 page not found')],
+        undefined,
+      ).api,
+    ).toBe('v2');
+    const unauthorized = [createEndpointWithV3Error('a', 'etcdserver: authentication failed')];
+    expect(() => choose(unauthorized, undefined)).toThrow('authentication failed');
   });
 
   it.each([
-    [[found('a', { isProxy: true })], 'http://a:2379 is a proxy'],
-    [[found('a'), { ...found('a'), url: 'http://x' }], 'are the same member'],
+    [[createEndpoint('a', { isProxy: true })], 'http://a:2379 is a proxy'],
+    [[createEndpoint('a'), { ...createEndpoint('a'), url: 'http://x' }], 'are the same member'],
     [
-      [found('a'), found('b', { apis: { v2: '', v3: served('b', 'two') } })],
+      [
+        createEndpoint('a'),
+        createEndpoint('b', { apis: { v2: '', v3: createIdentity('b', 'two') } }),
+      ],
       'different clusters: http://a:2379 (cluster one), http://b:2379 (cluster two)',
     ],
-    [[found('a', { apis: { v2: 'none', v3: '404' } })], 'does not serve a client API'],
-  ])('rejects endpoints that do not form one cluster (case %#)', (all, message) => {
-    expect(() => choose(all, undefined)).toThrow(ClusterError);
-    expect(() => choose(all, undefined)).toThrow(message);
+    [[createEndpoint('a', { apis: { v2: 'none', v3: '404' } })], 'does not serve a client API'],
+  ])('rejects endpoints that do not form one cluster (case %#)', (endpoints, message) => {
+    expect(() => choose(endpoints, undefined)).toThrow(ClusterError);
+    expect(() => choose(endpoints, undefined)).toThrow(message);
   });
 });

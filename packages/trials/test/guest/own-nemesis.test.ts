@@ -24,64 +24,78 @@ const view: ClusterView = {
  * Injects one fault with `command`. The cluster is always healthy, unless `lostMember` names a
  * member that does not come back.
  */
-async function strikeBy(command: string, lost?: string) {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-nemesis-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const log = join(folder, 'nemesis.log');
-  const marks: TimelineEvent[] = [];
-  const late = new ClusterError('E_TIMEOUT', 'waited');
-  const isWhole = (): boolean => lost === undefined || marks.length === 0;
-  const nodes = view.nodes.map((node) => (node.name === lost ? { ...node, raft: null } : node));
-  const world = {
-    waitFor: { healthy: () => (isWhole() ? Promise.resolve(view) : Promise.reject(late)) },
+async function injectWith(command: string, lostMember?: string) {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-nemesis-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const log = join(dir, 'nemesis.log');
+  const events: TimelineEvent[] = [];
+  const timeoutError = new ClusterError('E_TIMEOUT', 'waited');
+  const isHealthy = (): boolean => lostMember === undefined || events.length === 0;
+  const nodes = view.nodes.map((node) =>
+    node.name === lostMember ? { ...node, raft: null } : node,
+  );
+  const cluster = {
+    waitFor: {
+      healthy: () => (isHealthy() ? Promise.resolve(view) : Promise.reject(timeoutError)),
+    },
     look: () => Promise.resolve({ ...view, nodes }),
     members,
-    note: (mark: TimelineEvent) => void marks.push(mark),
+    note: (event: TimelineEvent) => void events.push(event),
   };
   const options = { seed: 7, timeMs: 1 };
   const environment = { PATH: process.env['PATH'] };
-  const own = new OwnNemesis({ command, log, folder, environment }, world, options);
-  const [first] = own.play.first;
-  const play = { ...own.play, first: [{ ...first!, restMs: 0, holdMs: 1 }] };
-  const error = await new Nemesis(play, {}).rage(systemClock.now()).then(
+  const commandNemesis = new OwnNemesis(
+    { command, log, folder: dir, environment },
+    cluster,
+    options,
+  );
+  const [first] = commandNemesis.play.first;
+  const plan = { ...commandNemesis.play, first: [{ ...first!, restMs: 0, holdMs: 1 }] };
+  const error = await new Nemesis(plan, {}).rage(systemClock.now()).then(
     () => undefined,
     (thrown: unknown) => thrown,
   );
-  await own.heal();
-  const said = readFileSync(log, 'utf8').replace(/^# \S+ /gm, '# ');
-  return { error, marks, said };
+  await commandNemesis.heal();
+  const output = readFileSync(log, 'utf8').replace(/^# \S+ /gm, '# ');
+  return { error, marks: events, said: output };
 }
 
 describe('CommandNemesis', () => {
   it('runs start and stop with the same leader in their environment', async () => {
-    const { error, marks, said } = await strikeBy(
+    const {
+      error,
+      marks: events,
+      said: output,
+    } = await injectWith(
       'f() { echo "$1 $NEMESIS_STRIKE $NEMESIS_SEED $NEMESIS_LEADER $NEMESIS_TARGET $NEMESIS_ENDPOINTS"; }; f',
     );
 
-    const facts = '1 7 http://b:2379 http://b:2379 http://a:2379,http://b:2379';
+    const variables = '1 7 http://b:2379 http://b:2379 http://a:2379,http://b:2379';
     expect(error).toBeUndefined();
-    expect(said.split('\n').filter((line) => !line.startsWith('#'))).toEqual([
-      `start ${facts}`,
-      `stop ${facts}`,
+    expect(output.split('\n').filter((line) => !line.startsWith('#'))).toEqual([
+      `start ${variables}`,
+      `stop ${variables}`,
       '',
     ]);
-    expect(marks).toMatchObject([
-      { kind: 'fault', text: `start ${facts}`, until: expect.any(Number) as number },
-      { kind: 'note', text: `stop ${facts}` },
+    expect(events).toMatchObject([
+      { kind: 'fault', text: `start ${variables}`, until: expect.any(Number) as number },
+      { kind: 'note', text: `stop ${variables}` },
     ]);
   });
 
   it('fails the check if start fails, and still runs stop', async () => {
-    const { error, said } = await strikeBy('f() { echo "no $1"; [ "$1" = stop ] || exit 3; }; f');
+    const { error, said: output } = await injectWith(
+      'f() { echo "no $1"; [ "$1" = stop ] || exit 3; }; f',
+    );
 
     expect(String(error)).toMatch(
       /start" exited with 3: no start; the output of .* is in nemesis.log$/,
     );
-    expect(said).toMatch(/\nno start\n# .* stop\nno stop\n$/);
+    expect(output).toMatch(/\nno start\n# .* stop\nno stop\n$/);
   });
 
   it('names the member that did not come back, and points to the log', async () => {
-    const { error } = await strikeBy('echo', 'a');
+    const { error } = await injectWith('echo', 'a');
 
     expect(error).toMatchObject({
       code: 'E_TIMEOUT',
@@ -91,11 +105,11 @@ describe('CommandNemesis', () => {
   });
 
   it('terminates a hanging start with its children, and runs stop', async () => {
-    const hangs = 'f() { [ "$1" = stop ] || { sleep 77 & echo "$!"; wait; }; }; f';
-    const { error, marks } = await strikeBy(hangs);
+    const hangingCommand = 'f() { [ "$1" = stop ] || { sleep 77 & echo "$!"; wait; }; }; f';
+    const { error, marks: events } = await injectWith(hangingCommand);
 
     expect(error).toBeUndefined();
-    expect(marks[0]?.text).toMatch(/^\d+ \(start was still running and was terminated\)$/);
-    await expect.poll(() => isAlive(parseInt(marks[0]?.text ?? '', 10))).toBe(false);
+    expect(events[0]?.text).toMatch(/^\d+ \(start was still running and was terminated\)$/);
+    await expect.poll(() => isAlive(parseInt(events[0]?.text ?? '', 10))).toBe(false);
   });
 });

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { onTestFinished } from 'vitest';
 import type { Mood } from './fake-store.js';
 
-type Held = {
+type StoredKey = {
   readonly value: string;
   readonly create: number;
   readonly mod: number;
@@ -39,7 +39,7 @@ type Message = {
 };
 
 export class FakeGateway {
-  readonly keys = new Map<string, Held>();
+  readonly keys = new Map<string, StoredKey>();
   /** Accepts guarded writes from any client, whether or not it holds the lock. */
   isUnfenced = false;
   /** Expires leases after a quarter of their TTL. */
@@ -72,7 +72,7 @@ export class FakeGateway {
     for await (const chunk of request) body += String(chunk);
     const message = JSON.parse(body) as Message;
     const operation = /[^/]*$/.exec(request.url ?? '')?.[0] ?? '';
-    this.#endLeases();
+    this.#expireLeases();
     if (operation === 'watch') {
       this.#watch(message, response);
       return;
@@ -84,21 +84,21 @@ export class FakeGateway {
     const isWrite = operation !== 'range';
     if (isWrite && this.mood === 'mute-before') return void request.socket.destroy();
     if (isWrite && this.mood === 'leaderless') return void response.writeHead(503).end('{}');
-    if (this.#namesEndedLease(message)) {
+    if (this.#usesExpiredLease(message)) {
       const error = 'etcdserver: requested lease not found';
       return void response.writeHead(404).end(JSON.stringify({ error, code: 5, message: error }));
     }
-    const before = new Map(this.keys);
-    const answer = this.#do(operation, message);
+    const snapshot = new Map(this.keys);
+    const result = this.#execute(operation, message);
     if (isWrite && this.mood === 'mute-after') return void request.socket.destroy();
     if (isWrite && this.mood === 'forgetful') {
       this.keys.clear();
-      for (const [key, held] of before) this.keys.set(key, held);
+      for (const [key, stored] of snapshot) this.keys.set(key, stored);
     }
-    response.end(JSON.stringify({ ...answer, header: { revision: String(this.revision) } }));
+    response.end(JSON.stringify({ ...result, header: { revision: String(this.revision) } }));
   }
 
-  #do(operation: string, message: Message): object {
+  #execute(operation: string, message: Message): object {
     switch (operation) {
       case 'range':
         return { kvs: this.#range(message) };
@@ -116,33 +116,36 @@ export class FakeGateway {
         return this.#renew({ ...message, ID });
       }
       case 'revoke':
-        this.#end(message.ID ?? '');
+        this.#revoke(message.ID ?? '');
         return {};
       default: {
-        const { succeeded, steps } = this.#branchOf(message);
+        const { succeeded, steps } = this.#selectBranch(message);
         const { revision } = this;
-        const responses = steps.map(([name, inner]) => {
+        const responses = steps.map(([name, request]) => {
           // All changes of a transaction share one revision.
-          const made = this.revision;
+          const highestRevision = this.revision;
           this.revision = revision;
-          const done = this.#do(name.replace('request_', '').replace('_', ''), inner);
-          this.revision = Math.max(this.revision, made);
-          return { [name.replace('request', 'response')]: done };
+          const stepResponse = this.#execute(
+            name.replace('request_', '').replace('_', ''),
+            request,
+          );
+          this.revision = Math.max(this.revision, highestRevision);
+          return { [name.replace('request', 'response')]: stepResponse };
         });
         return succeeded ? { succeeded, responses } : { responses };
       }
     }
   }
 
-  #branchOf({ compare = [], success = [], failure = [] }: Message) {
-    const succeeded = compare.every((one) => this.#holds(one));
+  #selectBranch({ compare = [], success = [], failure = [] }: Message) {
+    const succeeded = compare.every((condition) => this.#evaluate(condition));
     return { succeeded, steps: (succeeded ? success : failure).flatMap(Object.entries<Message>) };
   }
 
   /** Such a request must be rejected, or its key would never expire. */
-  #namesEndedLease(message: Message): boolean {
-    const all = [message, ...this.#branchOf(message).steps.map(([, inner]) => inner)];
-    return all.some(({ lease }) => lease !== undefined && !this.#leases.has(lease));
+  #usesExpiredLease(message: Message): boolean {
+    const requests = [message, ...this.#selectBranch(message).steps.map(([, request]) => request)];
+    return requests.some(({ lease }) => lease !== undefined && !this.#leases.has(lease));
   }
 
   #renew({ ID = '' }: Message): object {
@@ -152,11 +155,11 @@ export class FakeGateway {
     return { ID, TTL: String(lease.ttlMs / 1_000) };
   }
 
-  #endLeases(): void {
-    for (const [id, { endsAt }] of this.#leases) if (endsAt <= Date.now()) this.#end(id);
+  #expireLeases(): void {
+    for (const [id, { endsAt }] of this.#leases) if (endsAt <= Date.now()) this.#revoke(id);
   }
 
-  #end(id: string): void {
+  #revoke(id: string): void {
     this.#leases.delete(id);
     for (const [key, { lease }] of [...this.keys]) if (lease === id) this.#delete(key);
   }
@@ -164,13 +167,13 @@ export class FakeGateway {
   #delete(key: string): boolean {
     if (!this.keys.delete(key)) return false;
     this.revision += 1;
-    this.#happened({ type: 'DELETE', kv: { key, mod_revision: String(this.revision) } });
+    this.#emit({ type: 'DELETE', kv: { key, mod_revision: String(this.revision) } });
     return true;
   }
 
-  #happened(event: object): void {
+  #emit(event: object): void {
     this.#events.push({ revision: this.revision, event });
-    for (const tell of this.#watchers) tell();
+    for (const notify of this.#watchers) notify();
   }
 
   #watch(
@@ -182,15 +185,15 @@ export class FakeGateway {
     let next = this.#events.findIndex(({ revision }) => revision >= Number(start_revision));
     if (next < 0) next = this.#events.length;
     if (this.isDeaf) next += 1;
-    const tell = (): void => {
+    const notify = (): void => {
       for (; next < this.#events.length; next += 1) {
         const result = { header, events: [this.#events[next]?.event] };
         response.write(`${JSON.stringify({ result })}\n`);
       }
     };
-    this.#watchers.add(tell);
-    response.on('close', () => this.#watchers.delete(tell));
-    tell();
+    this.#watchers.add(notify);
+    response.on('close', () => this.#watchers.delete(notify));
+    notify();
   }
 
   #put({ key, value = '', lease = '' }: Message): object {
@@ -199,17 +202,17 @@ export class FakeGateway {
     const create = this.keys.get(key)?.create ?? this.revision;
     this.keys.set(key, { value, create, mod: this.revision, lease });
     const version = { create_revision: String(create), mod_revision: String(this.revision) };
-    this.#happened({ kv: { key, value, ...version } });
+    this.#emit({ kv: { key, value, ...version } });
     return { prev_kv };
   }
 
   /** Returns keys in creation order, which is what the queue workload requests. */
   #range({ key, range_end: end, limit = 'Infinity' }: Message): readonly object[] {
-    const text = (name: string): string => Buffer.from(name, 'base64').toString();
-    const isMeant = (name: string): boolean =>
-      end === undefined ? name === key : text(name) >= text(key) && text(name) < text(end);
+    const decode = (name: string): string => Buffer.from(name, 'base64').toString();
+    const matches = (name: string): boolean =>
+      end === undefined ? name === key : decode(name) >= decode(key) && decode(name) < decode(end);
     return [...this.keys]
-      .filter(([name]) => isMeant(name))
+      .filter(([name]) => matches(name))
       .sort(([, a], [, b]) => a.create - b.create)
       .slice(0, Number(limit))
       .map(([name, { value, create, mod }]) => {
@@ -217,14 +220,15 @@ export class FakeGateway {
       });
   }
 
-  #holds({ key, target, result, ...wanted }: Compare): boolean {
-    const held = this.keys.get(key);
-    if (this.isUnfenced && target === 'CREATE' && wanted.create_revision !== undefined) return true;
-    if (target === 'VALUE') return held !== undefined && held.value === wanted.value;
-    const [is, asked] =
+  #evaluate({ key, target, result, ...expected }: Compare): boolean {
+    const stored = this.keys.get(key);
+    if (this.isUnfenced && target === 'CREATE' && expected.create_revision !== undefined)
+      return true;
+    if (target === 'VALUE') return stored !== undefined && stored.value === expected.value;
+    const [actual, operand] =
       target === 'MOD'
-        ? [held?.mod ?? 0, wanted.mod_revision ?? 0]
-        : [held?.create ?? 0, wanted.create_revision ?? 0];
-    return result === 'GREATER' ? is > Number(asked) : is === Number(asked);
+        ? [stored?.mod ?? 0, expected.mod_revision ?? 0]
+        : [stored?.create ?? 0, expected.create_revision ?? 0];
+    return result === 'GREATER' ? actual > Number(operand) : actual === Number(operand);
   }
 }

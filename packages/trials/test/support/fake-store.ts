@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { onTestFinished } from 'vitest';
 
-type Held = {
+type StoredKey = {
   readonly value: string;
   readonly modifiedIndex: number;
   readonly createdIndex: number;
@@ -21,21 +21,21 @@ export type Mood = 'well' | 'mute-after' | 'mute-before' | 'leaderless' | 'forge
 type Reply = { readonly status: number; readonly body: unknown };
 
 export class FakeStore {
-  readonly keys = new Map<string, Held>();
+  readonly keys = new Map<string, StoredKey>();
   index = 0;
   mood: Mood = 'well';
   url = '';
   /** The highest number of concurrent requests so far. */
   busiest = 0;
   close: () => void = () => undefined;
-  #open = 0;
+  #inFlight = 0;
 
   static async start(): Promise<FakeStore> {
     const store = new FakeStore();
     const server = createServer((request, response) => {
-      store.#open += 1;
-      store.busiest = Math.max(store.busiest, store.#open);
-      response.on('close', () => (store.#open -= 1));
+      store.#inFlight += 1;
+      store.busiest = Math.max(store.busiest, store.#inFlight);
+      response.on('close', () => (store.#inFlight -= 1));
       void store.#serve(request, response);
     });
     server.listen({ host: '127.0.0.1', port: 0 });
@@ -56,59 +56,69 @@ export class FakeStore {
     const key = url.pathname.replace(/^\/v2\/keys/, '');
     const value = new URLSearchParams(body).get('value') ?? '';
     const isWrite = request.method !== 'GET';
-    const { mood } = this;
-    if (isWrite && mood === 'mute-before') return void request.socket.destroy();
-    if (isWrite && mood === 'leaderless') {
-      const refusal = { errorCode: 300, message: 'Raft Internal Error', cause: noLeader, index: 0 };
-      return void response.writeHead(500).end(JSON.stringify(refusal));
+    const { mood: mode } = this;
+    if (isWrite && mode === 'mute-before') return void request.socket.destroy();
+    if (isWrite && mode === 'leaderless') {
+      const errorBody = {
+        errorCode: 300,
+        message: 'Raft Internal Error',
+        cause: noLeader,
+        index: 0,
+      };
+      return void response.writeHead(500).end(JSON.stringify(errorBody));
     }
-    const before = this.keys.get(key);
+    const previousValue = this.keys.get(key);
     const reply = isWrite
       ? this.#write(request.method ?? '', key, value, url.searchParams)
       : this.#read(key);
-    if (isWrite && mood === 'mute-after') return void request.socket.destroy();
+    if (isWrite && mode === 'mute-after') return void request.socket.destroy();
     // Undo the write, but still acknowledge it.
-    if (isWrite && mood === 'forgetful') {
-      if (before === undefined) this.keys.delete(key);
-      else this.keys.set(key, before);
+    if (isWrite && mode === 'forgetful') {
+      if (previousValue === undefined) this.keys.delete(key);
+      else this.keys.set(key, previousValue);
     }
     response.writeHead(reply.status, { 'X-Etcd-Index': this.index });
     response.end(JSON.stringify(reply.body));
   }
 
   #read(key: string): Reply {
-    const held = this.keys.get(key);
-    if (held !== undefined) return { status: 200, body: { action: 'get', node: { key, ...held } } };
-    const below = [...this.keys].filter(([name]) => name.startsWith(`${key}/`));
-    if (below.length === 0) return this.#refuse(404, 100, key);
-    const nodes = below.map(([name, node]) => ({ key: name, ...node }));
+    const stored = this.keys.get(key);
+    if (stored !== undefined)
+      return { status: 200, body: { action: 'get', node: { key, ...stored } } };
+    const children = [...this.keys].filter(([name]) => name.startsWith(`${key}/`));
+    if (children.length === 0) return this.#reject(404, 100, key);
+    const nodes = children.map(([name, node]) => ({ key: name, ...node }));
     return { status: 200, body: { action: 'get', node: { key, dir: true, nodes } } };
   }
 
   #write(method: string, key: string, value: string, query: URLSearchParams): Reply {
-    const held = this.keys.get(key);
+    const stored = this.keys.get(key);
     const exists = query.get('prevExist');
-    if (exists === 'false' && held !== undefined) return this.#refuse(412, 105, key);
-    const needed = method === 'DELETE' || exists === 'true';
+    if (exists === 'false' && stored !== undefined) return this.#reject(412, 105, key);
+    const mustExist = method === 'DELETE' || exists === 'true';
     const previous = { value: query.get('prevValue'), index: query.get('prevIndex') };
     const compares = previous.value !== null || previous.index !== null;
-    if ((needed || compares) && held === undefined) return this.#refuse(404, 100, key);
+    if ((mustExist || compares) && stored === undefined) return this.#reject(404, 100, key);
     const differs =
-      (previous.value !== null && previous.value !== held?.value) ||
-      (previous.index !== null && Number(previous.index) !== held?.modifiedIndex);
-    if (differs) return this.#refuse(412, 101, key);
+      (previous.value !== null && previous.value !== stored?.value) ||
+      (previous.index !== null && Number(previous.index) !== stored?.modifiedIndex);
+    if (differs) return this.#reject(412, 101, key);
     this.index += 1;
     const modifiedIndex = this.index;
-    const keepsLife = (exists === 'true' || compares) && held !== undefined;
-    const node = { value, modifiedIndex, createdIndex: keepsLife ? held.createdIndex : this.index };
+    const keepsCreatedIndex = (exists === 'true' || compares) && stored !== undefined;
+    const node = {
+      value,
+      modifiedIndex,
+      createdIndex: keepsCreatedIndex ? stored.createdIndex : this.index,
+    };
     if (method === 'DELETE') this.keys.delete(key);
     else this.keys.set(key, node);
-    const prevNode = held === undefined ? undefined : { key, ...held };
+    const prevNode = stored === undefined ? undefined : { key, ...stored };
     const body = { action: method.toLowerCase(), node: { key, ...node }, prevNode };
-    return { status: held === undefined ? 201 : 200, body };
+    return { status: stored === undefined ? 201 : 200, body };
   }
 
-  #refuse(status: number, errorCode: number, cause: string): Reply {
+  #reject(status: number, errorCode: number, cause: string): Reply {
     return { status, body: { errorCode, message: 'refused', cause, index: this.index } };
   }
 }

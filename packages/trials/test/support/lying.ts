@@ -7,14 +7,14 @@ import { FakeStore } from './fake-store.js';
 /** Generous, so that writes complete even on a busy host. */
 export const patienceMs = 50_000;
 
-export async function historyOf(mood: 'well' | 'forgetful'): Promise<History> {
+export async function historyOf(mode: 'well' | 'forgetful'): Promise<History> {
   const store = await FakeStore.start();
   const stores = () => Promise.resolve([{ name: 'n1', url: store.url }]);
-  const load = new Workload({ seed: 7, keys: 'fresh', mix: { create: 1 } }, { stores });
-  await load.start();
-  store.mood = mood;
-  await load.progress(1, patienceMs);
+  const workload = new Workload({ seed: 7, keys: 'fresh', mix: { create: 1 } }, { stores });
+  await workload.start();
+  store.mood = mode;
+  await workload.progress(1, patienceMs);
   store.mood = 'well';
-  await load.progress(20, patienceMs);
-  return load.stop();
+  await workload.progress(20, patienceMs);
+  return workload.stop();
 }

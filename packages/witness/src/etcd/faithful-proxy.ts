@@ -19,11 +19,16 @@ export class FaithfulProxy {
     readonly clock: Clock;
     readonly tls?: Tls | undefined;
   }): Promise<FaithfulProxy> {
-    const side = new FaithfulProxy();
+    const proxy = new FaithfulProxy();
     const { clock, tls } = options;
-    const onPair = (pair: Pair): void => side.#join(pair);
-    side.#proxy = await MemberProxy.open({ clock, tls, onPair, member: addressOf(options.member) });
-    return side;
+    const onConnection = (connection: Pair): void => proxy.#forward(connection);
+    proxy.#proxy = await MemberProxy.open({
+      clock,
+      tls,
+      onPair: onConnection,
+      member: addressOf(options.member),
+    });
+    return proxy;
   }
 
   get url(): string {
@@ -43,19 +48,19 @@ export class FaithfulProxy {
   release(): void {
     const held = this.#held ?? [];
     this.#held = undefined;
-    for (const [pair, bytes] of held) pair.send(pair.member, bytes);
+    for (const [connection, bytes] of held) connection.send(connection.member, bytes);
   }
 
   async close(): Promise<void> {
     await this.#proxy?.close();
   }
 
-  #join(pair: Pair): void {
+  #forward(connection: Pair): void {
     this.connections += 1;
-    pair.client.on('data', (bytes: Buffer) => {
-      if (this.#held === undefined) pair.send(pair.member, bytes);
-      else this.#held.push([pair, bytes]);
+    connection.client.on('data', (bytes: Buffer) => {
+      if (this.#held === undefined) connection.send(connection.member, bytes);
+      else this.#held.push([connection, bytes]);
     });
-    pair.member.on('data', (bytes: Buffer) => pair.send(pair.client, bytes));
+    connection.member.on('data', (bytes: Buffer) => connection.send(connection.client, bytes));
   }
 }

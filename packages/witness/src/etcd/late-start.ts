@@ -5,8 +5,8 @@ import { outageMs } from '../run/run.js';
 
 export class LateStart {
   readonly #clock: Clock;
-  readonly #begun: number;
-  readonly #shut: (isShut: boolean) => void;
+  readonly #runStartedAt: number;
+  readonly #setPortsClosed: (isClosed: boolean) => void;
   #timer: Timer | undefined;
   /**
    * When the outage started, in milliseconds since the start of the run. Undefined until the first
@@ -16,10 +16,10 @@ export class LateStart {
   isOn = false;
 
   /** `setPortsClosed` closes or reopens all of the proxy's ports. */
-  constructor(clock: Clock, shut: (isShut: boolean) => void) {
+  constructor(clock: Clock, setPortsClosed: (isClosed: boolean) => void) {
     this.#clock = clock;
-    this.#begun = clock.now();
-    this.#shut = shut;
+    this.#runStartedAt = clock.now();
+    this.#setPortsClosed = setPortsClosed;
   }
 
   /**
@@ -28,9 +28,9 @@ export class LateStart {
    */
   admits(): boolean {
     if (this.from === undefined) {
-      this.from = this.#clock.now() - this.#begun;
+      this.from = this.#clock.now() - this.#runStartedAt;
       this.isOn = true;
-      this.#shut(true);
+      this.#setPortsClosed(true);
       this.#timer = this.#clock.setTimer(outageMs, () => this.end());
     }
     return !this.isOn;
@@ -40,6 +40,6 @@ export class LateStart {
     this.#timer?.cancel();
     if (!this.isOn) return;
     this.isOn = false;
-    this.#shut(false);
+    this.#setPortsClosed(false);
   }
 }

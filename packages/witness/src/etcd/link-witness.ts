@@ -12,7 +12,7 @@ import { EtcdRun } from './run/run.js';
 import { Store } from './run/store.js';
 import type { KillLeader } from './run/store.js';
 
-export type LinkWitnessOptions = {
+export type InlineFaultProxyOptions = {
   readonly clock: Clock;
   /** Returns the current client URLs of all members. */
   readonly members: () => readonly string[];
@@ -21,9 +21,9 @@ export type LinkWitnessOptions = {
 
 export class LinkWitness {
   readonly #run: EtcdRun;
-  readonly #disguise = new Disguise();
+  readonly #urlRewriter = new Disguise();
 
-  constructor({ clock, members, killLeader }: LinkWitnessOptions) {
+  constructor({ clock, members, killLeader }: InlineFaultProxyOptions) {
     this.#run = new EtcdRun(clock, new Store(members, killLeader), { isNoted: false });
   }
 
@@ -40,22 +40,22 @@ export class LinkWitness {
     const [outer, inner] = LocalEnd.pair();
     // The cast is safe: `InMemorySocket` has every socket method that `ProxiedConnection` calls.
     const client = inner as unknown as Socket;
-    const pair = new Pair({ client, member, wire: client }, url, () => Promise.resolve(true));
-    client.once('data', (first: Buffer) => {
-      if (speaksHttp(first)) beginLink(pair, this.#run, this.#disguise);
-      else passUntouched(pair);
-      client.emit('data', first);
+    const connection = new Pair({ client, member, wire: client }, url, () => Promise.resolve(true));
+    client.once('data', (firstChunk: Buffer) => {
+      if (looksLikeHttp(firstChunk)) beginLink(connection, this.#run, this.#urlRewriter);
+      else forwardUnchanged(connection);
+      client.emit('data', firstChunk);
     });
     return outer;
   }
 }
 
 /** A connection of any HTTP version starts with an uppercase letter, whereas TLS starts with byte 22. */
-function speaksHttp([first = 0]: Buffer): boolean {
-  return first >= 65 && first <= 90;
+function looksLikeHttp([firstByte = 0]: Buffer): boolean {
+  return firstByte >= 65 && firstByte <= 90;
 }
 
-function passUntouched(pair: Pair): void {
-  pair.client.on('data', (bytes: Buffer) => pair.send(pair.member, bytes));
-  pair.member.on('data', (bytes: Buffer) => pair.send(pair.client, bytes));
+function forwardUnchanged(connection: Pair): void {
+  connection.client.on('data', (bytes: Buffer) => connection.send(connection.member, bytes));
+  connection.member.on('data', (bytes: Buffer) => connection.send(connection.client, bytes));
 }

@@ -1,19 +1,19 @@
 // An in-process connection. Its two ends behave like sockets, but bypass the kernel.
 import { Duplex } from 'node:stream';
 
-type Done = (error?: Error | null) => void;
+type Callback = (error?: Error | null) => void;
 
 export class LocalEnd extends Duplex {
-  #other: LocalEnd = this;
+  #peer: LocalEnd = this;
   /** The callback of the last write, kept until the peer is ready for more data (backpressure). */
-  #unread: Done | undefined;
+  #pendingWrite: Callback | undefined;
   #isReset = false;
 
   static pair(): readonly [LocalEnd, LocalEnd] {
-    const [one, other] = [new LocalEnd(), new LocalEnd()];
-    one.#other = other;
-    other.#other = one;
-    return [one, other];
+    const [first, second] = [new LocalEnd(), new LocalEnd()];
+    first.#peer = second;
+    second.#peer = first;
+    return [first, second];
   }
 
   /** Destroys the socket so that the peer gets ECONNRESET instead of a normal end of stream. */
@@ -23,37 +23,37 @@ export class LocalEnd extends Duplex {
   }
 
   override _read(): void {
-    this.#other.#goOn();
+    this.#peer.#completeWrite();
   }
 
-  override _write(bytes: Buffer, _encoding: BufferEncoding, done: Done): void {
-    if (this.#other.destroyed) done(resetError());
-    else if (this.#other.push(bytes)) done();
-    else this.#unread = done;
+  override _write(bytes: Buffer, _encoding: BufferEncoding, callback: Callback): void {
+    if (this.#peer.destroyed) callback(createResetError());
+    else if (this.#peer.push(bytes)) callback();
+    else this.#pendingWrite = callback;
   }
 
-  override _final(done: Done): void {
-    this.#other.push(null);
-    done();
+  override _final(callback: Callback): void {
+    this.#peer.push(null);
+    callback();
   }
 
-  override _destroy(error: Error | null, done: Done): void {
-    const other = this.#other;
-    if (this.#isReset) other.destroy(resetError());
+  override _destroy(error: Error | null, callback: Callback): void {
+    const peer = this.#peer;
+    if (this.#isReset) peer.destroy(createResetError());
     else {
-      other.#goOn(resetError());
-      if (!other.destroyed) other.push(null);
+      peer.#completeWrite(createResetError());
+      if (!peer.destroyed) peer.push(null);
     }
-    done(error);
+    callback(error);
   }
 
-  #goOn(error?: Error): void {
-    const done = this.#unread;
-    this.#unread = undefined;
-    done?.(error);
+  #completeWrite(error?: Error): void {
+    const callback = this.#pendingWrite;
+    this.#pendingWrite = undefined;
+    callback?.(error);
   }
 }
 
-function resetError(): Error {
+function createResetError(): Error {
   return Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' });
 }

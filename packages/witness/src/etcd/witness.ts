@@ -18,7 +18,7 @@ import type { RunOptions } from '../run/run.js';
 import { Store } from './run/store.js';
 import type { KillLeader } from './run/store.js';
 
-export type WitnessOptions = {
+export type FaultProxyOptions = {
   readonly members: readonly string[];
   readonly clock: Clock;
   /** Kills the leader for the `leader-killed` fault, which cannot be injected without this callback. */
@@ -30,37 +30,37 @@ export type WitnessOptions = {
 export class Witness {
   readonly #clock: Clock;
   readonly #members: readonly string[];
-  readonly #store: Store;
+  readonly #storeAdmin: Store;
   readonly #proxies: MemberProxy[] = [];
   readonly #listeners = new Set<Listener>();
   /** Connections to etcd servers that the application started itself. */
-  readonly #ownPairs = new Set<Pair>();
-  #disguise: Disguise;
+  readonly #appServerConnections = new Set<Pair>();
+  #urlRewriter: Disguise;
   #run: EtcdRun;
-  #late: LateStart | undefined;
-  #connections = 0;
+  #outage: LateStart | undefined;
+  #connectionCount = 0;
 
-  private constructor({ clock, members, killLeader = cannotKill }: WitnessOptions) {
+  private constructor({ clock, members, killLeader = rejectKillLeader }: FaultProxyOptions) {
     this.#clock = clock;
     this.#members = members;
-    this.#store = new Store(() => members, killLeader);
-    this.#disguise = new Disguise(members, []);
-    this.#run = new EtcdRun(clock, this.#store);
+    this.#storeAdmin = new Store(() => members, killLeader);
+    this.#urlRewriter = new Disguise(members, []);
+    this.#run = new EtcdRun(clock, this.#storeAdmin);
   }
 
   /**
    * Opens a proxy on a free loopback port for each client URL in `members`. Resolves once all ports
    * are listening.
    */
-  static async open(options: WitnessOptions): Promise<Witness> {
-    const witness = new Witness(options);
+  static async open(options: FaultProxyOptions): Promise<Witness> {
+    const proxy = new Witness(options);
     try {
-      await witness.#listen(options.members.map(addressOf), options.tls);
+      await proxy.#listen(options.members.map(addressOf), options.tls);
     } catch (error) {
-      await witness.close();
+      await proxy.close();
       throw error;
     }
-    return witness;
+    return proxy;
   }
 
   /** The proxy's URLs, in the same order as `members`. */
@@ -78,8 +78,8 @@ export class Witness {
    * Undefined until an outage starts, which for `late-start` is at the first connection attempt.
    */
   get outage(): { readonly from: number } | undefined {
-    const from = this.#late?.from;
-    return from === undefined ? undefined : { from };
+    const startedAtMs = this.#outage?.from;
+    return startedAtMs === undefined ? undefined : { from: startedAtMs };
   }
 
   /**
@@ -87,7 +87,7 @@ export class Witness {
    * health checks.
    */
   get connections(): number {
-    return this.#connections;
+    return this.#connectionCount;
   }
 
   /**
@@ -96,11 +96,11 @@ export class Witness {
    */
   serve(listener: Listener, members = this.#members): void {
     const proxies = members.flatMap((url) => this.#proxies[this.#members.indexOf(url)] ?? []);
-    this.#add(listener);
-    listener.serve((wire) => {
+    this.#addListener(listener);
+    listener.serve((rawSocket) => {
       const proxy = proxies.find(({ isMemberUp }) => isMemberUp);
-      if (proxy === undefined) turnAway(wire);
-      else proxy.accept(wire);
+      if (proxy === undefined) turnAway(rawSocket);
+      else proxy.accept(rawSocket);
     });
   }
 
@@ -111,24 +111,26 @@ export class Witness {
    */
   standBefore(server: string, listener: Listener): () => void {
     const { host, port } = addressOf(server);
-    this.#store.ownServers.add(server);
-    listener.serve((wire) => {
-      if (!this.#admits()) {
-        turnAway(wire);
+    this.#storeAdmin.ownServers.add(server);
+    listener.serve((rawSocket) => {
+      if (!this.#admitConnection()) {
+        turnAway(rawSocket);
         return;
       }
       const member = connect({ host, port, allowHalfOpen: true, noDelay: true });
-      const pair = new Pair({ client: wire, member, wire }, server, () => Promise.resolve(true));
-      this.#ownPairs.add(pair);
-      wire.once('close', () => this.#ownPairs.delete(pair));
+      const connection = new Pair({ client: rawSocket, member, wire: rawSocket }, server, () =>
+        Promise.resolve(true),
+      );
+      this.#appServerConnections.add(connection);
+      rawSocket.once('close', () => this.#appServerConnections.delete(connection));
       // This server already advertises the listener's URLs, so there is nothing to rewrite.
-      this.#link(pair, new Disguise());
-      wire.resume();
+      this.#startRelay(connection, new Disguise());
+      rawSocket.resume();
     });
-    this.#add(listener);
+    this.#addListener(listener);
     return () => {
       this.#listeners.delete(listener);
-      this.#store.ownServers.delete(server);
+      this.#storeAdmin.ownServers.delete(server);
     };
   }
 
@@ -136,21 +138,23 @@ export class Witness {
    * Starts a new run: closes the previous run's connections and clears the recorded requests. The
    * fault in `options.failure` is injected once.
    */
-  begin(run: RunOptions = {}): void {
-    this.#late?.end();
-    this.#run = new EtcdRun(this.#clock, this.#store, run);
-    this.#connections = 0;
-    const isLate = run.failure?.kind === 'late-start';
-    this.#late = isLate ? new LateStart(this.#clock, (isShut) => this.#shut(isShut)) : undefined;
+  begin(options: RunOptions = {}): void {
+    this.#outage?.end();
+    this.#run = new EtcdRun(this.#clock, this.#storeAdmin, options);
+    this.#connectionCount = 0;
+    const isLateStart = options.failure?.kind === 'late-start';
+    this.#outage = isLateStart
+      ? new LateStart(this.#clock, (isClosed) => this.#setPortsClosed(isClosed))
+      : undefined;
     this.#run.restart.onBegin(() => {
-      this.#late?.end();
+      this.#outage?.end();
       // The `unavailable` fault closes the ports like `late-start`, but without waiting for a
       // connection.
-      this.#late = new LateStart(this.#clock, (isShut) => this.#shut(isShut));
-      this.#late.admits();
+      this.#outage = new LateStart(this.#clock, (isClosed) => this.#setPortsClosed(isClosed));
+      this.#outage.admits();
     });
     for (const proxy of this.#proxies) proxy.clear();
-    for (const pair of this.#ownPairs) pair.destroy();
+    for (const connection of this.#appServerConnections) connection.destroy();
   }
 
   /**
@@ -158,8 +162,8 @@ export class Witness {
    * listening again.
    */
   async end(): Promise<void> {
-    if (this.#late?.isOn !== true) return;
-    this.#late.end();
+    if (this.#outage?.isOn !== true) return;
+    this.#outage.end();
     await this.ready();
   }
 
@@ -180,9 +184,9 @@ export class Witness {
   }
 
   async close(): Promise<void> {
-    this.#late?.end();
+    this.#outage?.end();
     for (const listener of this.#listeners) listener.serve(undefined);
-    for (const pair of this.#ownPairs) pair.destroy();
+    for (const connection of this.#appServerConnections) connection.destroy();
     await Promise.all(this.#proxies.map((proxy) => proxy.close()));
   }
 
@@ -190,27 +194,27 @@ export class Witness {
     return this.close();
   }
 
-  #link(pair: Pair, disguise: Disguise): void {
-    for (const socket of [pair.client, pair.member]) {
-      socket.prependListener('data', () => (this.#store.current = pair.url));
+  #startRelay(connection: Pair, urlRewriter: Disguise): void {
+    for (const socket of [connection.client, connection.member]) {
+      socket.prependListener('data', () => (this.#storeAdmin.current = connection.url));
     }
-    beginLink(pair, this.#run, disguise);
+    beginLink(connection, this.#run, urlRewriter);
   }
 
-  #add(listener: Listener): void {
+  #addListener(listener: Listener): void {
     this.#listeners.add(listener);
-    if (this.#late?.isOn === true) listener.shut();
+    if (this.#outage?.isOn === true) listener.shut();
   }
 
-  #admits(): boolean {
-    this.#connections += 1;
-    return this.#late?.admits() ?? true;
+  #admitConnection(): boolean {
+    this.#connectionCount += 1;
+    return this.#outage?.admits() ?? true;
   }
 
-  #shut(isShut: boolean): void {
-    for (const proxy of this.#proxies) proxy.shut(isShut);
+  #setPortsClosed(isClosed: boolean): void {
+    for (const proxy of this.#proxies) proxy.shut(isClosed);
     for (const listener of this.#listeners) {
-      if (isShut) listener.shut();
+      if (isClosed) listener.shut();
       // If another process has taken the port, the listener's owner finds out before the next run.
       else listener.reopen().catch(() => undefined);
     }
@@ -218,17 +222,24 @@ export class Witness {
 
   async #listen(addresses: readonly Address[], tls: Tls | undefined): Promise<void> {
     for (const member of addresses) {
-      const onPair = (pair: Pair): void => this.#link(pair, this.#disguise);
-      const admits = (): boolean => this.#admits();
+      const onConnection = (connection: Pair): void =>
+        this.#startRelay(connection, this.#urlRewriter);
+      const admitConnection = (): boolean => this.#admitConnection();
       this.#proxies.push(
-        await MemberProxy.open({ clock: this.#clock, member, onPair, admits, tls }),
+        await MemberProxy.open({
+          clock: this.#clock,
+          member,
+          onPair: onConnection,
+          admits: admitConnection,
+          tls,
+        }),
       );
     }
-    this.#disguise = new Disguise(this.#members, this.urls);
+    this.#urlRewriter = new Disguise(this.#members, this.urls);
   }
 }
 
-function cannotKill(): Promise<void> {
+function rejectKillLeader(): Promise<void> {
   return Promise.reject(
     new Error('the fault-injection proxy cannot kill the leader: it was opened without killLeader'),
   );

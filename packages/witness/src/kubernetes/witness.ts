@@ -12,7 +12,7 @@ export type OpenFront = { readonly url: string; close(): void };
 
 export class KubernetesWitness {
   readonly #clock: Clock;
-  readonly #fronts = new Set<Front>();
+  readonly #ports = new Set<Front>();
   #run: KubernetesRun;
   #isReached = false;
 
@@ -26,19 +26,19 @@ export class KubernetesWitness {
    * the same run.
    */
   async standBefore(options: FrontOptions): Promise<OpenFront> {
-    const front = new Front(
+    const port = new Front(
       options,
       this.#clock,
       () => this.#run,
       () => (this.#isReached = true),
     );
-    await front.listen();
-    this.#fronts.add(front);
+    await port.listen();
+    this.#ports.add(port);
     const close = (): void => {
-      this.#fronts.delete(front);
-      front.close();
+      this.#ports.delete(port);
+      port.close();
     };
-    return { url: front.url, close };
+    return { url: port.url, close };
   }
 
   /**
@@ -69,11 +69,11 @@ export class KubernetesWitness {
    * fault in `options.failure` is injected once. Resolves when no write from the previous run is in
    * flight.
    */
-  async begin(run: KubernetesRunOptions = {}): Promise<void> {
-    this.#run = new KubernetesRun(this.#clock, run);
+  async begin(options: KubernetesRunOptions = {}): Promise<void> {
+    this.#run = new KubernetesRun(this.#clock, options);
     this.#isReached = false;
-    for (const front of this.#fronts) front.clear();
-    await Promise.all([...this.#fronts].flatMap((front) => [front.drained(), front.listen()]));
+    for (const port of this.#ports) port.clear();
+    await Promise.all([...this.#ports].flatMap((port) => [port.drained(), port.listen()]));
   }
 
   /**
@@ -85,7 +85,7 @@ export class KubernetesWitness {
   }
 
   close(): void {
-    for (const front of this.#fronts) front.close();
-    this.#fronts.clear();
+    for (const port of this.#ports) port.close();
+    this.#ports.clear();
   }
 }

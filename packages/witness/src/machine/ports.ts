@@ -6,17 +6,17 @@ import { blockPortsMax, reservePortBlock } from '@corral/kit';
 /** Below the ports that clusters pick long before they bind them (20000 and up), and below the ephemeral range. */
 const firstPort = 10_000;
 
-let given = 0;
-let block: Promise<number> | undefined;
+let allocatedCount = 0;
+let reservedBlock: Promise<number> | undefined;
 
 export async function nextPort(): Promise<number> {
-  const first = await (block ??= reservePortBlock(firstPort, process.pid));
-  return first + (given++ % blockPortsMax);
+  const first = await (reservedBlock ??= reservePortBlock(firstPort, process.pid));
+  return first + (allocatedCount++ % blockPortsMax);
 }
 
 /** Returns the next port of the reserved block that is not in use. */
 export async function freePort(): Promise<number> {
-  for (let tried = 1; ; tried += 1) {
+  for (let attempt = 1; ; attempt += 1) {
     const port = await nextPort();
     const server = createServer();
     try {
@@ -24,7 +24,7 @@ export async function freePort(): Promise<number> {
       await once(server.close(), 'close');
       return port;
     } catch (error) {
-      if (tried === blockPortsMax) throw error;
+      if (attempt === blockPortsMax) throw error;
     }
   }
 }

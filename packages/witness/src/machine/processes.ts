@@ -9,23 +9,23 @@ export type Ports = { readonly client: number; readonly ours: number };
 
 /** Returns the client's process, followed by its ancestors. Empty if the operating system does not reveal them. */
 export function processesBehind(ports: Ports): readonly Process[] {
-  const socket = socketAt(ports);
-  const pid = socket === undefined ? undefined : ownerOf(socket);
-  const found: Process[] = [];
+  const socket = findSocketLink(ports);
+  const pid = socket === undefined ? undefined : findSocketOwner(socket);
+  const chain: Process[] = [];
   for (let next = pid; next !== undefined && next > 0; next = parentOf(next)) {
-    const words = readable(() => readFileSync(`/proc/${next}/cmdline`, 'utf8').split('\0'));
-    if (words !== undefined) found.push({ pid: next, words: words.slice(0, -1) });
+    const args = readable(() => readFileSync(`/proc/${next}/cmdline`, 'utf8').split('\0'));
+    if (args !== undefined) chain.push({ pid: next, words: args.slice(0, -1) });
   }
-  return found;
+  return chain;
 }
 
 /** Returns the client socket's link target in /proc/PID/fd, such as `socket:[4711]`. */
-function socketAt({ client, ours }: Ports): string | undefined {
-  const [local, remote] = [client, ours].map((port) => {
+function findSocketLink({ client, ours: proxy }: Ports): string | undefined {
+  const [local, remote] = [client, proxy].map((port) => {
     return `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   }) as [string, string];
-  for (const { from, to, link } of sockets()) {
-    if (from.endsWith(local) && to.endsWith(remote)) return link;
+  for (const { from: localAddress, to: remoteAddress, link } of listSockets()) {
+    if (localAddress.endsWith(local) && remoteAddress.endsWith(remote)) return link;
   }
   return undefined;
 }
@@ -33,51 +33,67 @@ function socketAt({ client, ours }: Ports): string | undefined {
 /** Returns the ports that a process listens on, except for those in the ephemeral range. */
 export function fixedPortsOf(pid: number): readonly number[] {
   const range = readable(() => readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'latin1'));
-  const [least = 32_768, most = 60_999] = range?.trim().split(/\s+/).map(Number) ?? [];
-  const own = new Set(linksOf(pid));
-  return [...sockets()]
-    .filter(({ isListening, link }) => isListening && own.has(link))
-    .map(({ from }) => parseInt(from.slice(from.lastIndexOf(':') + 1), 16))
-    .filter((port) => port < least || port > most);
+  const [ephemeralMin = 32_768, ephemeralMax = 60_999] =
+    range?.trim().split(/\s+/).map(Number) ?? [];
+  const processLinks = new Set(readDescriptorLinks(pid));
+  return [...listSockets()]
+    .filter(({ isListening, link }) => isListening && processLinks.has(link))
+    .map(({ from: localAddress }) =>
+      parseInt(localAddress.slice(localAddress.lastIndexOf(':') + 1), 16),
+    )
+    .filter((port) => port < ephemeralMin || port > ephemeralMax);
 }
 
 /** Lists the TCP sockets in /proc/net. Addresses are hexadecimal. */
-function* sockets(): Generator<{ from: string; to: string; link: string; isListening: boolean }> {
+function* listSockets(): Generator<{
+  from: string;
+  to: string;
+  link: string;
+  isListening: boolean;
+}> {
   // Java clients use IPv6 sockets even for IPv4 connections.
   for (const file of ['/proc/net/tcp', '/proc/net/tcp6']) {
     const [, ...lines] = readable(() => readFileSync(file, 'latin1').split('\n')) ?? [];
     for (const line of lines) {
-      const [, from = '', to = '', state, , , , , , inode = '0'] = line.trim().split(/\s+/);
-      if (inode !== '0') yield { from, to, link: `socket:[${inode}]`, isListening: state === '0A' };
+      const [, localAddress = '', remoteAddress = '', state, , , , , , inode = '0'] = line
+        .trim()
+        .split(/\s+/);
+      if (inode !== '0')
+        yield {
+          from: localAddress,
+          to: remoteAddress,
+          link: `socket:[${inode}]`,
+          isListening: state === '0A',
+        };
     }
   }
 }
 
-function linksOf(pid: number): readonly (string | undefined)[] {
+function readDescriptorLinks(pid: number): readonly (string | undefined)[] {
   const descriptors = readable(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
-  return descriptors.map((one) => readable(() => readlinkSync(`/proc/${pid}/fd/${one}`)));
+  return descriptors.map((fd) => readable(() => readlinkSync(`/proc/${pid}/fd/${fd}`)));
 }
 
-function ownerOf(socket: string): number | undefined {
+function findSocketOwner(socket: string): number | undefined {
   const pids = readable(() => readdirSync('/proc')) ?? [];
   // Search the highest PIDs first, because the command's processes are the newest.
-  const newest = pids
+  const newestFirst = pids
     .map(Number)
     .filter(Number.isInteger)
     .toSorted((a, b) => b - a);
-  return newest.find((pid) => linksOf(pid).includes(socket));
+  return newestFirst.find((pid) => readDescriptorLinks(pid).includes(socket));
 }
 
 export function parentOf(pid: number): number | undefined {
-  return statOf(pid, 1);
+  return readStatField(pid, 1);
 }
 
 /** Returns the PID of the process's session leader. */
 export function sessionOf(pid: number): number | undefined {
-  return statOf(pid, 3);
+  return readStatField(pid, 3);
 }
 
-function statOf(pid: number, field: number): number | undefined {
+function readStatField(pid: number, field: number): number | undefined {
   const stat = readable(() => readFileSync(`/proc/${pid}/stat`, 'latin1'));
   // The fields follow the command name, which is in parentheses and may contain any character.
   return stat === undefined

@@ -7,8 +7,13 @@ export function oneKey(key: string): KeyRange {
   return { from: key, to: `${key}\0` };
 }
 
-export function haveCommonKeys(some: readonly KeyRange[], others: readonly KeyRange[]): boolean {
-  const isBefore = (one: KeyRange, other: KeyRange): boolean =>
-    one.to !== undefined && one.to <= other.from;
-  return some.some((one) => others.some((other) => !isBefore(one, other) && !isBefore(other, one)));
+export function haveCommonKeys(
+  ranges: readonly KeyRange[],
+  otherRanges: readonly KeyRange[],
+): boolean {
+  const isBefore = (range: KeyRange, other: KeyRange): boolean =>
+    range.to !== undefined && range.to <= other.from;
+  return ranges.some((range) =>
+    otherRanges.some((other) => !isBefore(range, other) && !isBefore(other, range)),
+  );
 }

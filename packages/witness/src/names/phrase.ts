@@ -7,14 +7,14 @@ export type Parts = readonly string[];
 export class Phrase {
   readonly parts: string[] = [''];
 
-  say(words: string): this {
-    this.parts.push(`${this.parts.pop() ?? ''}${words}`);
+  say(text: string): this {
+    this.parts.push(`${this.parts.pop() ?? ''}${text}`);
     return this;
   }
 
   /** Appends a key, given as in messages with one character per byte. */
   key(bytes: string): this {
-    this.parts.push(textOf(bytes), '');
+    this.parts.push(formatKey(bytes), '');
     return this;
   }
 }
@@ -23,14 +23,14 @@ export function keysOf(parts: Parts): Parts {
   return parts.filter((_, index) => index % 2 === 1);
 }
 
-export function withKeys(parts: Parts, change: (key: string) => string): Parts {
-  return parts.map((part, index) => (index % 2 === 0 ? part : change(part)));
+export function withKeys(parts: Parts, transform: (key: string) => string): Parts {
+  return parts.map((part, index) => (index % 2 === 0 ? part : transform(part)));
 }
 
-function textOf(bytes: string): string {
+function formatKey(bytes: string): string {
   const text = Buffer.from(bytes, 'latin1').toString();
-  const readable = text.includes('\ufffd') ? bytes : text;
-  return readable.replace(/[\0-\x1f\x7f-\x9f]/g, (character) => {
+  const printable = text.includes('\ufffd') ? bytes : text;
+  return printable.replace(/[\0-\x1f\x7f-\x9f]/g, (character) => {
     return `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
   });
 }

@@ -1,15 +1,15 @@
 // Decides how long the `overtaken` fault holds a request.
 
 /** The delay is kept short, so that it does not trigger the application's own timeouts. */
-const moreMs = 300;
-const mostMs = 3_000;
+const marginMs = 300;
+const delayMsMax = 3_000;
 
 /** Whether a request can be held until a competing request that came `distanceMs` later. */
 export function isWithinReach(distanceMs: number): boolean {
-  return distanceMs < mostMs;
+  return distanceMs < delayMsMax;
 }
 
 /** Returns how long to hold a request whose competing request came `distanceMs` later in a baseline run. */
 export function overtakenWithin(distanceMs: number): number {
-  return Math.min(Math.round(distanceMs) + moreMs, mostMs);
+  return Math.min(Math.round(distanceMs) + marginMs, delayMsMax);
 }

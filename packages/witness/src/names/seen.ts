@@ -2,7 +2,7 @@
 import type { KeyRange } from './key-ranges.js';
 import type { Parts } from './phrase.js';
 
-const ofAll = [
+const commonKinds = [
   'answer-lost',
   'refused',
   'watch-ended',
@@ -14,7 +14,7 @@ const ofAll = [
 /** The fault kinds that each protocol supports. */
 export const failureKinds = {
   etcd: [
-    ...ofAll,
+    ...commonKinds,
     'lease-expired',
     'renewal-lost',
     'watch-compacted',
@@ -23,7 +23,14 @@ export const failureKinds = {
     'unavailable',
     'late-start',
   ],
-  kubernetes: [...ofAll, 'throttled', 'conflict', 'stale-cache', 'watch-expired', 'restarted'],
+  kubernetes: [
+    ...commonKinds,
+    'throttled',
+    'conflict',
+    'stale-cache',
+    'watch-expired',
+    'restarted',
+  ],
 } as const;
 
 export type ProtocolName = keyof typeof failureKinds;

@@ -33,9 +33,9 @@ export class Names {
     if (paths === undefined) return parts;
     return withKeys(parts, (key) => {
       let path = '';
-      for (const [index, part] of key.split('/').entries()) {
-        const before = index === 0 ? '' : `${path}/`;
-        path = before + (paths.has(before + part) ? part : shapeOf(part, this.#words));
+      for (const [index, segment] of key.split('/').entries()) {
+        const prefix = index === 0 ? '' : `${path}/`;
+        path = prefix + (paths.has(prefix + segment) ? segment : maskSegment(segment, this.#words));
       }
       return path;
     });
@@ -45,80 +45,82 @@ export class Names {
 /** Builds a vocabulary of what all baseline runs have in common. Each run is an array of recorded requests. */
 export function learn(runs: readonly (readonly { readonly parts: Parts }[])[]): Vocabulary {
   const keys = runs.map((run) => {
-    const all = run.flatMap(({ parts }) => keysOf(parts));
-    return [...new Set(all)].map((key) => key.split('/'));
+    const runKeys = run.flatMap(({ parts }) => keysOf(parts));
+    return [...new Set(runKeys)].map((key) => key.split('/'));
   });
-  const words = inEach(
+  const words = intersect(
     keys.map((run) => {
-      const all = run.flat().flatMap((part) => part.match(word) ?? []);
-      return new Set(all.filter((one) => !digit.test(one)));
+      const runWords = run.flat().flatMap((segment) => segment.match(wordPattern) ?? []);
+      return new Set(runWords.filter((word) => !digitPattern.test(word)));
     }),
   );
   const paths: string[] = [];
-  findPaths(keys, '', new Set(words), paths);
+  collectCommonPaths(keys, '', new Set(words), paths);
   return { paths: paths.sort(), words: [...words].sort() };
 }
 
-type KeysOfRuns = readonly (readonly (readonly string[])[])[];
+type KeysByRun = readonly (readonly (readonly string[])[])[];
 
-const word = /\{lease\}|[\p{L}\p{N}]+/gu;
-const digit = /\p{N}/u;
+const wordPattern = /\{lease\}|[\p{L}\p{N}]+/gu;
+const digitPattern = /\p{N}/u;
 
 /**
  * Adds the key prefixes that all runs share to `paths`. The leading segments have been removed from
  * the keys, and are in `prefix`.
  */
-function findPaths(
-  runs: KeysOfRuns,
-  before: string,
+function collectCommonPaths(
+  runs: KeysByRun,
+  prefix: string,
   words: ReadonlySet<string>,
   paths: string[],
 ): void {
-  const parts = runs.map((keys) => new Set(keys.flatMap(([part]) => part ?? [])));
-  const isNumbered = (part: string): boolean => digit.test(part);
-  const numbered = parts.map((run) => [...run].filter(isNumbered).sort().join('/'));
+  const segmentsByRun = runs.map((keys) => new Set(keys.flatMap(([segment]) => segment ?? [])));
+  const isNumbered = (segment: string): boolean => digitPattern.test(segment);
+  const numbered = segmentsByRun.map((run) => [...run].filter(isNumbered).sort().join('/'));
   // Random numbers may coincide by chance, so numbered segments count only if all runs have exactly
   // the same ones.
-  const hasNumbers = numbered.every((run) => run === numbered[0]);
-  const common = inEach(parts).filter((part) => hasNumbers || !isNumbered(part));
-  const known = new Set(common);
-  const below = new Map<string, (readonly string[])[][]>();
+  const hasStableNumbers = numbered.every((run) => run === numbered[0]);
+  const common = intersect(segmentsByRun).filter(
+    (segment) => hasStableNumbers || !isNumbered(segment),
+  );
+  const commonSet = new Set(common);
+  const keysByPath = new Map<string, (readonly string[])[][]>();
   for (const [run, keys] of runs.entries()) {
-    for (const [part, ...rest] of keys) {
-      if (part === undefined) continue;
-      const path = before + (known.has(part) ? part : shapeOf(part, words));
-      const all = below.get(path) ?? runs.map(() => []);
-      below.set(path, all);
-      if (rest.length > 0) all[run]?.push(rest);
+    for (const [segment, ...rest] of keys) {
+      if (segment === undefined) continue;
+      const path = prefix + (commonSet.has(segment) ? segment : maskSegment(segment, words));
+      const childKeys = keysByPath.get(path) ?? runs.map(() => []);
+      keysByPath.set(path, childKeys);
+      if (rest.length > 0) childKeys[run]?.push(rest);
     }
   }
-  for (const part of common) paths.push(before + part);
-  for (const [path, keys] of below) {
-    if (keys.some((run) => run.length > 0)) findPaths(keys, `${path}/`, words, paths);
+  for (const segment of common) paths.push(prefix + segment);
+  for (const [path, keys] of keysByPath) {
+    if (keys.some((run) => run.length > 0)) collectCommonPaths(keys, `${path}/`, words, paths);
   }
 }
 
 /** Masks a key segment that varies between runs, keeping the words that occur in every run. */
-function shapeOf(part: string, words: ReadonlySet<string>): string {
-  return part
-    .replace(word, (one) => (one === '{lease}' || words.has(one) ? one : '*'))
+function maskSegment(segment: string, words: ReadonlySet<string>): string {
+  return segment
+    .replace(wordPattern, (word) => (word === '{lease}' || words.has(word) ? word : '*'))
     .replace(/\*(?:[^\p{L}\p{N}{}*]+\*)+/gu, '*');
 }
 
-function inEach(runs: readonly ReadonlySet<string>[]): readonly string[] {
+function intersect(runs: readonly ReadonlySet<string>[]): readonly string[] {
   const [first = new Set<string>(), ...others] = runs;
-  return [...first].filter((one) => others.every((run) => run.has(one)));
+  return [...first].filter((value) => others.every((run) => run.has(value)));
 }
 
 /** Returns a run's requests with the names and counts that they would have had with this vocabulary. */
 export function namedBy(vocabulary: Vocabulary, run: readonly Seen[]): readonly Seen[] {
-  const names = new Names(vocabulary);
+  const namer = new Names(vocabulary);
   const counts = new Map<string, number>();
-  return run.map((seen) => {
-    const name = names.nameOf(seen.parts);
-    const counted = seen.isSpared === true ? `\0${name}` : name;
-    const count = (counts.get(counted) ?? 0) + 1;
-    counts.set(counted, count);
-    return { ...seen, name, count };
+  return run.map((request) => {
+    const name = namer.nameOf(request.parts);
+    const countKey = request.isSpared === true ? `\0${name}` : name;
+    const count = (counts.get(countKey) ?? 0) + 1;
+    counts.set(countKey, count);
+    return { ...request, name, count };
   });
 }

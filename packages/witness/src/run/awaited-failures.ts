@@ -13,55 +13,57 @@ export interface NextFailure {
   cancel(): boolean;
 }
 
-type Awaited = Pick<Failure, 'name' | 'kind' | 'withinMs' | 'until'> & {
+type FaultTrigger = Pick<Failure, 'name' | 'kind' | 'withinMs' | 'until'> & {
   isMeant(name: string, count: number): boolean;
   /** The number of injections left. */
   times: number;
   /** Called once the fault has been injected, or has turned out to be impossible. */
-  readonly onEnd: (seen: Seen) => void;
+  readonly onEnd: (request: Seen) => void;
 };
 
 export class AwaitedFailures {
-  readonly #waiting = new Set<Awaited>();
+  readonly #triggers = new Set<FaultTrigger>();
 
-  constructor(failure?: Failure) {
-    if (failure === undefined) return;
-    const isMeant = (name: string, count: number): boolean =>
-      failure.name === name && failure.count <= count;
-    this.#waiting.add({ times: 1, ...failure, isMeant, onEnd: () => undefined });
+  constructor(fault?: Failure) {
+    if (fault === undefined) return;
+    const matches = (name: string, count: number): boolean =>
+      fault.name === name && fault.count <= count;
+    this.#triggers.add({ times: 1, ...fault, isMeant: matches, onEnd: () => undefined });
   }
 
   get isEmpty(): boolean {
-    return this.#waiting.size === 0;
+    return this.#triggers.size === 0;
   }
 
   /** Adds a fault for the `count`th request from now on that matches `name`, in which `*` matches any text. */
   next(name: string, kind: FailureKind, count: number): NextFailure {
-    const pattern = patternOf(name);
-    let left = count;
-    const isMeant = (other: string): boolean => pattern.test(other) && --left <= 0;
+    const pattern = globToRegExp(name);
+    let remaining = count;
+    const matches = (requestName: string): boolean => pattern.test(requestName) && --remaining <= 0;
     let cancel = (): boolean => false;
-    const came = new Promise<Seen>((resolve) => {
-      const awaited = { name, kind, isMeant, times: 1, onEnd: resolve };
-      this.#waiting.add(awaited);
-      cancel = () => this.#waiting.delete(awaited);
+    const triggered = new Promise<Seen>((resolve) => {
+      const trigger = { name, kind, isMeant: matches, times: 1, onEnd: resolve };
+      this.#triggers.add(trigger);
+      cancel = () => this.#triggers.delete(trigger);
     });
-    return { came, cancel };
+    return { came: triggered, cancel };
   }
 
   /** Returns the fault to inject into this request. If several match, the oldest wins. */
-  take(seen: Seen): Omit<Awaited, 'matches'> | undefined {
+  take(request: Seen): Omit<FaultTrigger, 'matches'> | undefined {
     // Every trigger must count the request. A matching trigger that is not chosen fires on its next
     // match.
-    const [first] = [...this.#waiting].filter((one) => one.isMeant(seen.name, seen.count));
+    const [first] = [...this.#triggers].filter((trigger) =>
+      trigger.isMeant(request.name, request.count),
+    );
     if (first === undefined) return undefined;
     first.times -= 1;
-    if (first.times === 0) this.#waiting.delete(first);
+    if (first.times === 0) this.#triggers.delete(first);
     return first;
   }
 }
 
-function patternOf(name: string): RegExp {
+function globToRegExp(name: string): RegExp {
   const parts = name.split('*').map((part) => part.replace(/[.+?^${}()|[\]\\]/g, '\\$&'));
   return new RegExp(`^${parts.join('.*')}$`, 's');
 }

@@ -39,22 +39,22 @@ export type ClientOptions = {
 };
 
 export class Clients {
-  readonly #tool: RegExp;
-  readonly #word: string | undefined;
-  readonly #looksForProcesses: boolean;
-  readonly #known = new Map<Connection, Client>();
+  readonly #cliToolPattern: RegExp;
+  readonly #killText: string | undefined;
+  readonly #looksUpProcesses: boolean;
+  readonly #clients = new Map<Connection, Client>();
   /** The open connections from each process to each member. Each slot stands for a different client. */
-  readonly #places = new Map<string, (Connection | undefined)[]>();
+  readonly #slots = new Map<string, (Connection | undefined)[]>();
   readonly #letters = new Map<string, string>();
 
   /**
    * `cliToolPattern` matches the tool that a shell script runs for each request. Such requests are
    * attributed to the script.
    */
-  constructor(tool: RegExp, { kill, isNamed = false }: ClientOptions) {
-    this.#tool = tool;
-    this.#word = kill;
-    this.#looksForProcesses = isNamed || kill !== undefined;
+  constructor(cliToolPattern: RegExp, { kill, isNamed = false }: ClientOptions) {
+    this.#cliToolPattern = cliToolPattern;
+    this.#killText = kill;
+    this.#looksUpProcesses = isNamed || kill !== undefined;
   }
 
   /**
@@ -62,38 +62,39 @@ export class Clients {
    * process's second connection to the same member belongs to another client.
    */
   of(connection: Connection): Client {
-    const known = this.#known.get(connection);
-    if (known !== undefined) return known;
-    const processes = this.#looksForProcesses ? processesBehind(connection.ports) : [];
+    const cached = this.#clients.get(connection);
+    if (cached !== undefined) return cached;
+    const processes = this.#looksUpProcesses ? processesBehind(connection.ports) : [];
     const owner = processes.find(
-      ({ words }) => !words.slice(0, 2).some((one) => this.#tool.test(one)),
+      ({ words: args }) => !args.slice(0, 2).some((arg) => this.#cliToolPattern.test(arg)),
     );
-    const place = this.#placeOf(connection, owner?.pid);
-    const letter = this.#letters.get(place) ?? letterOf(this.#letters.size);
-    this.#letters.set(place, letter);
-    const victims = this.#word === undefined ? undefined : victimsAmong(processes, this.#word);
+    const slot = this.#assignSlot(connection, owner?.pid);
+    const letter = this.#letters.get(slot) ?? letterOf(this.#letters.size);
+    this.#letters.set(slot, letter);
+    const killablePids =
+      this.#killText === undefined ? undefined : victimsAmong(processes, this.#killText);
     const client = {
       letter,
-      ...(owner && describe(owner, processes[processes.indexOf(owner) + 1])),
-      ...(victims && { victims }),
+      ...(owner && describeProcess(owner, processes[processes.indexOf(owner) + 1])),
+      ...(killablePids && { victims: killablePids }),
     };
-    this.#known.set(connection, client);
+    this.#clients.set(connection, client);
     return client;
   }
 
-  #placeOf(connection: Connection, pid = 0): string {
+  #assignSlot(connection: Connection, pid = 0): string {
     const key = `${pid} ${connection.url}`;
-    const places = this.#places.get(key) ?? [];
-    this.#places.set(key, places);
-    const free = places.indexOf(undefined);
-    const place = free === -1 ? places.length : free;
-    places[place] = connection;
-    connection.onGone(() => (places[place] = undefined));
-    return `${pid} ${place}`;
+    const slots = this.#slots.get(key) ?? [];
+    this.#slots.set(key, slots);
+    const freeSlot = slots.indexOf(undefined);
+    const slot = freeSlot === -1 ? slots.length : freeSlot;
+    slots[slot] = connection;
+    connection.onGone(() => (slots[slot] = undefined));
+    return `${pid} ${slot}`;
   }
 }
 
-function describe(owner: Process, parent: Process | undefined): Omit<Client, 'letter'> {
+function describeProcess(owner: Process, parent: Process | undefined): Omit<Client, 'letter'> {
   return {
     pid: owner.pid,
     process: owner.words.join(' '),

@@ -46,14 +46,14 @@ export class Entry implements Seen {
   declare isSpared?: boolean;
   wrote: readonly KeyRange[] = [];
 
-  constructor(seen: Omit<Seen, 'answer' | 'failure' | 'problem' | 'client'>, client?: Client) {
-    this.at = seen.at;
-    this.text = seen.text;
-    this.name = seen.name;
-    this.count = seen.count;
-    this.sort = seen.sort;
-    this.parts = seen.parts;
-    this.keys = seen.keys ?? [];
+  constructor(fields: Omit<Seen, 'answer' | 'failure' | 'problem' | 'client'>, client?: Client) {
+    this.at = fields.at;
+    this.text = fields.text;
+    this.name = fields.name;
+    this.count = fields.count;
+    this.sort = fields.sort;
+    this.parts = fields.parts;
+    this.keys = fields.keys ?? [];
     if (client === undefined) return;
     this.client = client.letter;
     if (client.process !== undefined) this.process = client.process;

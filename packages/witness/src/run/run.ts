@@ -18,7 +18,7 @@ import { WitnessError } from './witness-error.js';
 
 /** How long a simulated outage lasts, during which the server has no leader or is unreachable. */
 export const outageMs = 2_000;
-const overtakenWithinMs = 2_000;
+const defaultOvertakenWithinMs = 2_000;
 
 /** The fault to apply to a message instead of simply forwarding it. It takes effect once `ready` has resolved. */
 export type Verdict = {
@@ -41,33 +41,33 @@ export type RunOptions = {
 };
 
 export abstract class Run {
-  readonly #seen: Entry[] = [];
+  readonly #requests: Entry[] = [];
   #error: WitnessError | undefined;
-  readonly #isNoted: boolean;
+  readonly #isRecording: boolean;
   protected readonly clock: Clock;
-  readonly #begun: number;
-  readonly #names: Names;
+  readonly #startedAt: number;
+  readonly #namer: Names;
   readonly #counts = new Map<string, number>();
-  readonly #overtaking: Overtaking;
-  readonly #awaited: AwaitedFailures;
+  readonly #delayer: Overtaking;
+  readonly #pendingFaults: AwaitedFailures;
   readonly #clients: Clients | undefined;
-  readonly #deaths: Deaths;
+  readonly #processKiller: Deaths;
   /**
    * Faulted requests that are still waiting for their response, each with the callback that reports
    * its outcome.
    */
-  readonly #unanswered = new Map<Entry, () => void>();
+  readonly #awaitingResponse = new Map<Entry, () => void>();
 
   /** `cliToolPattern` matches the command-line tool that shell scripts use for this protocol. */
-  constructor(clock: Clock, tool: RegExp, run: RunOptions) {
+  constructor(clock: Clock, cliToolPattern: RegExp, options: RunOptions) {
     this.clock = clock;
-    this.#begun = clock.now();
-    this.#overtaking = new Overtaking(clock);
-    this.#names = new Names(run.vocabulary);
-    this.#awaited = new AwaitedFailures(run.failure);
-    this.#isNoted = run.isNoted ?? true;
-    this.#clients = run.clients && new Clients(tool, run.clients);
-    this.#deaths = new Deaths(this.#clients);
+    this.#startedAt = clock.now();
+    this.#delayer = new Overtaking(clock);
+    this.#namer = new Names(options.vocabulary);
+    this.#pendingFaults = new AwaitedFailures(options.failure);
+    this.#isRecording = options.isNoted ?? true;
+    this.#clients = options.clients && new Clients(cliToolPattern, options.clients);
+    this.#processKiller = new Deaths(this.#clients);
   }
 
   /**
@@ -76,127 +76,127 @@ export abstract class Run {
    */
   get seen(): readonly Entry[] {
     if (this.#error !== undefined) throw this.#error;
-    return this.#seen;
+    return this.#requests;
   }
 
   /** The time since the start of the run, as used in recorded requests. */
   protected get elapsedMs(): number {
-    return this.clock.now() - this.#begun;
+    return this.clock.now() - this.#startedAt;
   }
 
   /** Reports an exception in the proxy's own code that made a client's request fail. */
   broke(cause: unknown): void {
     const message = `the fault-injection proxy failed and dropped a connection: ${errorMessage(cause)}; this is a bug in Corral, please report it`;
     const error = new WitnessError('E_WITNESS_INTERNAL', message, { cause });
-    if (this.#isNoted) this.#error ??= error;
+    if (this.#isRecording) this.#error ??= error;
     else process.emitWarning(error);
   }
 
   /** Whether requests can pass uninspected, because nothing is being recorded and no fault is pending. */
   get isIdle(): boolean {
     return (
-      !this.#isNoted &&
-      this.#awaited.isEmpty &&
-      this.#overtaking.isEmpty &&
-      this.#unanswered.size === 0
+      !this.#isRecording &&
+      this.#pendingFaults.isEmpty &&
+      this.#delayer.isEmpty &&
+      this.#awaitingResponse.size === 0
     );
   }
 
   /** See `PendingFaults.add`. */
   failNext(name: string, kind: FailureKind, count: number): NextFailure {
-    return this.#awaited.next(name, kind, count);
+    return this.#pendingFaults.next(name, kind, count);
   }
 
   /** Records a request just before it is forwarded. Returns its entry, and the fault to apply, if any. */
   pass(request: Request): [entry: Entry, verdict?: Verdict] {
     const now = this.clock.now();
-    if (this.isIdle) return [unnoted(request)];
-    const entry = this.#entryOf(request, now);
+    if (this.isIdle) return [createPlaceholderEntry(request)];
+    const entry = this.#record(request, now);
     if (entry.isSpared === true) return [entry];
-    const awaited = this.#awaited.take(entry);
-    const verdict = this.#verdictOn(entry, request, awaited);
-    if (awaited !== undefined) this.#tellOf(entry, request.asker, awaited.onEnd, verdict);
-    return verdict === undefined ? [entry] : [entry, verdict];
+    const trigger = this.#pendingFaults.take(entry);
+    const action = this.#decideAction(entry, request, trigger);
+    if (trigger !== undefined) this.#reportOutcome(entry, request.asker, trigger.onEnd, action);
+    return action === undefined ? [entry] : [entry, action];
   }
 
   /**
    * Calls `onEnd` once the fault's outcome is known. If the request reaches the member, the outcome
    * includes its response.
    */
-  #tellOf(
+  #reportOutcome(
     entry: Entry,
     { connection }: Asker,
-    onEnd: (seen: Seen) => void,
+    onEnd: (request: Seen) => void,
     { kind, ready }: Partial<Verdict> = {},
   ): void {
-    const tell = (): void => {
+    const report = (): void => {
       if (ready === undefined) onEnd(entry);
       else void ready.then(() => onEnd(entry));
     };
-    const isAnswered =
+    const expectsResponse =
       (entry.sort === 'read' || entry.sort === 'write') &&
       (kind === 'answer-lost' || ready !== undefined);
-    if (!isAnswered && !this.isSettledLater(entry, kind)) {
-      tell();
+    if (!expectsResponse && !this.isSettledLater(entry, kind)) {
+      report();
       return;
     }
-    this.#unanswered.set(entry, tell);
+    this.#awaitingResponse.set(entry, report);
     connection.onGone(() => this.settled(entry));
   }
 
   /** Called when nothing more will happen to this request. */
   settled(entry: Entry): void {
-    this.#unanswered.get(entry)?.();
-    this.#unanswered.delete(entry);
+    this.#awaitingResponse.get(entry)?.();
+    this.#awaitingResponse.delete(entry);
   }
 
-  #entryOf(request: Request, now: number): Entry {
+  #record(request: Request, now: number): Entry {
     const {
-      phrase,
+      phrase: label,
       sort,
-      asker,
+      asker: source,
       keys = [],
-      parts = phrase.parts,
-      facts,
+      parts = label.parts,
+      facts: extraFields,
       isSpared = false,
     } = request;
-    const name = this.#names.nameOf(parts);
-    const counted = isSpared ? `\0${name}` : name;
-    const count = (this.#counts.get(counted) ?? 0) + 1;
-    const text = phrase.parts.join('');
-    const at = now - this.#begun;
-    const client = request.client ?? this.clientOf(asker.connection);
-    const entry = new Entry({ at, text, name, count, sort, parts, keys }, client);
-    Object.assign(entry, facts);
+    const name = this.#namer.nameOf(parts);
+    const countKey = isSpared ? `\0${name}` : name;
+    const count = (this.#counts.get(countKey) ?? 0) + 1;
+    const text = label.parts.join('');
+    const arrivedAt = now - this.#startedAt;
+    const client = request.client ?? this.clientOf(source.connection);
+    const entry = new Entry({ at: arrivedAt, text, name, count, sort, parts, keys }, client);
+    Object.assign(entry, extraFields);
     if (isSpared) entry.isSpared = true;
-    if (this.#isNoted) {
-      this.#counts.set(counted, count);
-      this.#seen.push(entry);
+    if (this.#isRecording) {
+      this.#counts.set(countKey, count);
+      this.#requests.push(entry);
     }
     return entry;
   }
 
-  #verdictOn(
+  #decideAction(
     entry: Entry,
     request: Request,
-    awaited: Pick<Failure, 'kind' | 'withinMs' | 'until'> | undefined,
+    trigger: Pick<Failure, 'kind' | 'withinMs' | 'until'> | undefined,
   ): Verdict | undefined {
-    const { asker } = request;
-    const kind = awaited?.kind ?? this.lasting(request);
+    const { asker: source } = request;
+    const kind = trigger?.kind ?? this.lasting(request);
     if (kind === undefined) return undefined;
-    const needed = this.needs(kind, entry, asker);
-    if (needed !== undefined) {
-      entry.problem = `${kind} needs ${needed}`;
+    const missing = this.needs(kind, entry, source);
+    if (missing !== undefined) {
+      entry.problem = `${kind} needs ${missing}`;
       return undefined;
     }
     if (kind === 'overtaken') {
-      return { kind, ready: this.#letOvertake(entry, asker, awaited) };
+      return { kind, ready: this.#delayUntilOvertaken(entry, source, trigger) };
     }
     if (kind === 'killed-before' || kind === 'killed-after') {
-      return this.#deaths.doom(kind, entry, asker.connection) ? { kind } : undefined;
+      return this.#processKiller.doom(kind, entry, source.connection) ? { kind } : undefined;
     }
     entry.failure = kind;
-    const ready = this.prepare(kind, entry, asker)?.catch((error: unknown) => {
+    const ready = this.prepare(kind, entry, source)?.catch((error: unknown) => {
       entry.problem = errorMessage(error);
       delete entry.failure;
     });
@@ -207,33 +207,36 @@ export abstract class Run {
    * Holds the request. The fault counts as injected only if a competing request arrives in time,
    * and before the application gives up.
    */
-  async #letOvertake(
+  async #delayUntilOvertaken(
     entry: Entry,
     { connection }: Asker,
-    { withinMs = overtakenWithinMs, until }: Pick<Failure, 'withinMs' | 'until'> = {},
+    { withinMs = defaultOvertakenWithinMs, until }: Pick<Failure, 'withinMs' | 'until'> = {},
   ): Promise<void> {
     connection.onGone(() => this.givenUp(entry));
-    const rivals = { keys: entry.keys, readersBesides: until === 'read' ? connection : undefined };
-    if (await this.#overtaking.wait(entry, rivals, withinMs)) entry.failure = 'overtaken';
+    const condition = {
+      keys: entry.keys,
+      readersBesides: until === 'read' ? connection : undefined,
+    };
+    if (await this.#delayer.wait(entry, condition, withinMs)) entry.failure = 'overtaken';
     else
       entry.problem = `no other request ${until ?? 'wrote'} these keys while this one was delayed`;
   }
 
   /** Called when the application stops waiting for the response. */
   givenUp(entry: Entry): void {
-    this.#overtaking.givenUp(entry);
+    this.#delayer.givenUp(entry);
   }
 
   /** Called after the server has served a read. */
   read({ keys }: Entry, { connection }: Asker): void {
-    this.#overtaking.read(keys, connection);
+    this.#delayer.read(keys, connection);
   }
 
   /** Called after the server has changed these keys. */
   written(entry: Entry | undefined, keys: readonly KeyRange[]): Verdict | undefined {
     if (entry !== undefined) entry.wrote = keys;
-    this.#overtaking.written(keys);
-    if (entry === undefined || !this.#deaths.taken(entry)) return undefined;
+    this.#delayer.written(keys);
+    if (entry === undefined || !this.#processKiller.taken(entry)) return undefined;
     return { kind: 'killed-after' };
   }
 
@@ -248,7 +251,7 @@ export abstract class Run {
    * Describes the precondition of the fault that this request lacks, if any. Such a request is
    * forwarded normally. This can happen because users combine faults and requests by hand.
    */
-  protected abstract needs(kind: FailureKind, entry: Entry, asker: Asker): string | undefined;
+  protected abstract needs(kind: FailureKind, entry: Entry, source: Asker): string | undefined;
 
   /**
    * Starts a fault. The request continues once the returned promise resolves. A rejection means
@@ -257,13 +260,13 @@ export abstract class Run {
   protected abstract prepare(
     kind: FailureKind,
     entry: Entry,
-    asker: Asker,
+    source: Asker,
   ): Promise<unknown> | undefined;
 
   /** Whether the fault's outcome is unknown until `onSettled` is called. */
   protected abstract isSettledLater(entry: Entry, kind: FailureKind | undefined): boolean;
 }
 
-function unnoted({ phrase: { parts }, sort }: Request): Entry {
+function createPlaceholderEntry({ phrase: { parts }, sort }: Request): Entry {
   return new Entry({ at: 0, text: '', name: '', count: 0, sort, parts });
 }

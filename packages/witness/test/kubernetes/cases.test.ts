@@ -9,16 +9,16 @@ import { keysOf, phraseOf, readRequest, sortOf } from '../../src/kubernetes/name
  * Builds the recorded requests of a run. Each line is `PROGRAM/AGENT METHOD PATH`. Programs whose
  * name ends in `.test` are test runners.
  */
-function run(text: string): readonly KubernetesSeen[] {
+function recordRun(text: string): readonly KubernetesSeen[] {
   const lines = text.trim().split('\n');
-  return lines.map((line, at) => {
+  return lines.map((line, index) => {
     const [name = '', method = '', path = ''] = line.trim().split(' ');
     const [program = '', agent = ''] = name.split(/\/(.*)/);
-    const asked = readRequest(method, `/api/v1/namespaces/default/${path}`)!;
-    const { verb, resource, subresource = '' } = asked;
-    const [{ parts }, sort, keys] = [phraseOf(asked), sortOf(asked), keysOf(asked)];
+    const apiRequest = readRequest(method, `/api/v1/namespaces/default/${path}`)!;
+    const { verb, resource, subresource = '' } = apiRequest;
+    const [{ parts }, sort, keys] = [phraseOf(apiRequest), sortOf(apiRequest), keysOf(apiRequest)];
     return {
-      at,
+      at: index,
       text: parts.join(''),
       name: parts.join(''),
       count: 1,
@@ -32,25 +32,25 @@ function run(text: string): readonly KubernetesSeen[] {
       verb,
       resource,
       class: `${verb} ${resource}/${subresource}`,
-      isOfOne: asked.name !== undefined,
+      isOfOne: apiRequest.name !== undefined,
       isConditional: verb === 'update',
     };
   });
 }
 
-function casesIn(...runs: readonly (readonly KubernetesSeen[])[]) {
+function selectFaultIds(...runs: readonly (readonly KubernetesSeen[])[]) {
   const { cases, similar, shared } = casesOf(
     runs,
     learn(runs),
     rolesOf(runs.flat(), { usesDirect: false }),
   );
-  const idsOf = (some: typeof cases): readonly string[] =>
-    some.map(({ name, count, kind }) => `${name}#${count}=${kind}`);
-  return { cases: idsOf(cases), similar: idsOf(similar), shared: [...shared] };
+  const toIds = (faults: typeof cases): readonly string[] =>
+    faults.map(({ name, count, kind }) => `${name}#${count}=${kind}`);
+  return { cases: toIds(cases), similar: toIds(similar), shared: [...shared] };
 }
 
 describe('inferRoles', () => {
-  const inTest = 'a.test/manager GET pods?watch=1\na.test/manager PUT pods/a';
+  const operatorInTestProcess = 'a.test/manager GET pods?watch=1\na.test/manager PUT pods/a';
 
   it.each<[string, string, Partial<Parameters<typeof rolesOf>[1]>, string[], string[]]>([
     [
@@ -69,7 +69,7 @@ describe('inferRoles', () => {
     ],
     [
       'tells the operator from the test in one process by user agent',
-      `${inTest}\na.test/own POST pods`,
+      `${operatorInTestProcess}\na.test/own POST pods`,
       {},
       ['a.test/manager'],
       [],
@@ -83,14 +83,14 @@ describe('inferRoles', () => {
     ],
     [
       'treats the client as shared if the test writes through no other',
-      `${inTest}\na.test/election PUT events/a`,
+      `${operatorInTestProcess}\na.test/election PUT events/a`,
       {},
       ['a.test/manager'],
       ['a.test/manager'],
     ],
     [
       'does not treat the client as shared if the test uses the direct port',
-      inTest,
+      operatorInTestProcess,
       { usesDirect: true },
       ['a.test/manager'],
       [],
@@ -104,7 +104,7 @@ describe('inferRoles', () => {
       [],
     ],
   ])('%s', (_, text, hints, operators, shared) => {
-    expect(rolesOf(run(text), { usesDirect: false, ...hints })).toMatchObject({
+    expect(rolesOf(recordRun(text), { usesDirect: false, ...hints })).toMatchObject({
       operators,
       shared,
     });
@@ -112,8 +112,8 @@ describe('inferRoles', () => {
 });
 
 it("selects the operator's first and last request of each class", () => {
-  const { cases, similar } = casesIn(
-    run(`
+  const { cases, similar } = selectFaultIds(
+    recordRun(`
       a.test/go PUT pods/a
       op/go GET pods?watch=1
       op/go PUT pods/a
@@ -142,19 +142,22 @@ it("selects the operator's first and last request of each class", () => {
 });
 
 it('selects only requests that occur in every run, and masks generated names', () => {
-  const runOf = (name: string, more = ''): readonly KubernetesSeen[] =>
-    run(`op/go GET secrets?watch=1\nop/go PUT pods/web-${name}${more}`);
+  const recordRunWithPod = (name: string, extraLines = ''): readonly KubernetesSeen[] =>
+    recordRun(`op/go GET secrets?watch=1\nop/go PUT pods/web-${name}${extraLines}`);
 
-  const { cases } = casesIn(runOf('x7k2'), runOf('bq9z', '\nop/go PUT pods/web-bq9z'));
+  const { cases } = selectFaultIds(
+    recordRunWithPod('x7k2'),
+    recordRunWithPod('bq9z', '\nop/go PUT pods/web-bq9z'),
+  );
 
-  expect(cases.filter((one) => one.endsWith('answer-lost'))).toEqual([
+  expect(cases.filter((id) => id.endsWith('answer-lost'))).toEqual([
     'update pod web-*#1=answer-lost',
   ]);
 });
 
 it("skips setup, polling and restarts if the test shares the operator's client", () => {
-  const { cases, shared } = casesIn(
-    run(`
+  const { cases, shared } = selectFaultIds(
+    recordRun(`
       a.test/go POST secrets
       a.test/go GET pods?watch=1
       a.test/go GET pods/a
@@ -166,8 +169,8 @@ it("skips setup, polling and restarts if the test shares the operator's client",
 });
 
 it("skips envtest's setup requests through the manager's client", () => {
-  const { cases, shared } = casesIn(
-    run(`
+  const { cases, shared } = selectFaultIds(
+    recordRun(`
       a.test/go POST secrets
       a.test/go GET secrets/a
       a.test/go GET pods?watch=1
@@ -181,15 +184,15 @@ it("skips envtest's setup requests through the manager's client", () => {
 
 it.each([undefined, 'op/'])(
   'recognizes an operator whose user agent varies between runs (name hint: %s)',
-  (word) => {
-    const roles = rolesOf(run('op/1 GET pods?watch=1\nsh/kubectl POST pods'), {
+  (nameFragment) => {
+    const roles = rolesOf(recordRun('op/1 GET pods?watch=1\nsh/kubectl POST pods'), {
       usesDirect: false,
-      word,
+      word: nameFragment,
     });
 
-    expect(run('op/2 PUT pods/a\nsh/kubectl POST pods').map((one) => isOfTest(roles, one))).toEqual(
-      [false, true],
-    );
+    expect(
+      recordRun('op/2 PUT pods/a\nsh/kubectl POST pods').map((request) => isOfTest(roles, request)),
+    ).toEqual([false, true]);
   },
 );
 
@@ -200,13 +203,13 @@ it("selects the operator's reads if senders are known, and defers its cleanup wr
     { sender: 'operator' },
     { sender: 'operator', phase: 'clean-up' },
   ] as const;
-  const seen = run(`
+  const requests = recordRun(`
     a.test/go GET pods?watch=1
     a.test/go PUT pods/a
     a.test/go GET pods/a
-    a.test/go PUT pods/b`).map((one, i) => ({ ...one, ...origins[i] }));
+    a.test/go PUT pods/b`).map((request, i) => ({ ...request, ...origins[i] }));
 
-  const { cases, similar, shared } = casesIn(seen);
+  const { cases, similar, shared } = selectFaultIds(requests);
 
   expect(cases).toContain('get pod a#1=refused');
   expect(cases.join()).not.toContain('update');

@@ -16,14 +16,14 @@ import { KubernetesWitness, freePort, rolesOf } from '../../src/kubernetes/index
 import type { KubernetesSeen } from '../../src/kubernetes/index.js';
 
 const hosts = ['127.0.0.1'];
-const ours = issueCertificates({ authorityName: 'ours', hosts, now: Date.now() });
-const ca = ours.authority;
+const certificates = issueCertificates({ authorityName: 'ours', hosts, now: Date.now() });
+const ca = certificates.authority;
 const pods = '/api/v1/namespaces/default/pods';
 const watchName = 'watch pods in default';
-const protobuf = { headers: { accept: 'application/vnd.kubernetes.protobuf' } };
+const protobufOptions = { headers: { accept: 'application/vnd.kubernetes.protobuf' } };
 const warnings = ['299 - "a, b"', '299 - "c"'];
 /** Events recorded from kube-apiserver 1.34 over WebSocket. */
-const recorded = {
+const recordedEvents = {
   added:
     'CgVBRERFRBKtAQqqAWs4cwAKDAoCdjESBlNlY3JldBKRAQqGAQoBYRIAGgdkZWZhdWx0IgAqJDM0NGI0NjEwLWU2NDUtNDcxMS05NTcwLTQwOWE4MTZhNGEwNzIDMjAwOABCCAiL17/ZBhAAigE8Cgd1bmtub3duEgZVcGRhdGUaAnYxIggIi9e/2QYQADIIRmllbGRzVjE6DwoNeyJmOnR5cGUiOnt9fUIAGgZPcGFxdWUaACIA',
   expired:
@@ -31,132 +31,145 @@ const recorded = {
 };
 
 let clock: ManualClock;
-let witness: KubernetesWitness;
+let proxy: KubernetesWitness;
 let url: string;
-let heard: IncomingMessage[];
-let sockets: WebSocket[];
+let serverRequests: IncomingMessage[];
+let serverSockets: WebSocket[];
 let server: ReturnType<typeof createServer>;
 
 beforeEach(async () => {
-  [heard, sockets] = [[], []];
+  [serverRequests, serverSockets] = [[], []];
   const upgrader = new WebSocketServer({
     noServer: true,
     perMessageDeflate: true,
     handleProtocols: (offered) => [...offered].at(-1)!,
   });
-  server = createServer(ours.server, (asked, response) => {
-    heard.push(asked);
+  server = createServer(certificates.server, (incoming, response) => {
+    serverRequests.push(incoming);
     response.writeHead(200, { Warning: warnings, 'X-Content-Type-Options': ['a', 'a'] }).end('{}');
   });
-  server.on('upgrade', (asked: IncomingMessage, socket: Duplex, head: Buffer) => {
-    heard.push(asked);
-    if (asked.url!.includes('forbidden')) {
-      const lines = warnings.map((one) => `Warning: ${one}\r\n`).join('');
+  server.on('upgrade', (incoming: IncomingMessage, socket: Duplex, head: Buffer) => {
+    serverRequests.push(incoming);
+    if (incoming.url!.includes('forbidden')) {
+      const lines = warnings.map((warning) => `Warning: ${warning}\r\n`).join('');
       socket.end(`HTTP/1.1 403 Forbidden\r\n${lines}Content-Length: 2\r\n\r\n{}`);
-    } else upgrader.handleUpgrade(asked, socket, head, (one) => sockets.push(one));
+    } else
+      upgrader.handleUpgrade(incoming, socket, head, (accepted) => serverSockets.push(accepted));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   clock = new ManualClock();
-  witness = new KubernetesWitness(clock);
+  proxy = new KubernetesWitness(clock);
   const { port } = server.address() as AddressInfo;
-  const front = await witness.standBefore({
-    server: { port, ca, front: ours.issueClient('witness') },
+  const proxyPort = await proxy.standBefore({
+    server: { port, ca, front: certificates.issueClient('witness') },
     host: '127.0.0.1',
     port: await freePort(),
-    certificate: ours.server,
+    certificate: certificates.server,
   });
-  url = front.url + pods;
-  await witness.begin();
+  url = proxyPort.url + pods;
+  await proxy.begin();
 });
 
 afterEach(() => {
-  witness.close();
+  proxy.close();
   server.close().closeAllConnections();
 });
 
-function begin(name: string, kind: FailureKind): Promise<void> {
-  return witness.begin({ failure: { name, count: 1, kind } });
+function startRun(name: string, kind: FailureKind): Promise<void> {
+  return proxy.begin({ failure: { name, count: 1, kind } });
 }
 
-function eventOf(name: string, resourceVersion: string, data = ''): string {
+function encodeEvent(name: string, resourceVersion: string, data = ''): string {
   const metadata = { name, namespace: 'default', resourceVersion };
   return `${JSON.stringify({ type: 'ADDED', object: { metadata, data } })}\n`;
 }
 
-async function open(rest = '?watch=true', options: ClientOptions = {}, protocols: string[] = []) {
-  const socket = new WebSocket(url + rest, protocols, { ca, ...options });
-  const got: (string | Buffer)[] = [];
-  socket.on('message', (data: Buffer, isBinary) => got.push(isBinary ? data : data.toString()));
+async function openWatch(
+  suffix = '?watch=true',
+  options: ClientOptions = {},
+  protocols: string[] = [],
+) {
+  const socket = new WebSocket(url + suffix, protocols, { ca, ...options });
+  const messages: (string | Buffer)[] = [];
+  socket.on('message', (data: Buffer, isBinary) =>
+    messages.push(isBinary ? data : data.toString()),
+  );
   const closed = new Promise<string>((resolve) => {
     socket.once('close', (code, reason) => resolve(`${code} ${reason.toString()}`.trim()));
   });
   await once(socket, 'open');
-  return { socket, got, closed };
+  return { socket, got: messages, closed };
 }
 
-async function refusalOf(rest: string, options: ClientOptions = {}): Promise<IncomingMessage> {
-  const socket = new WebSocket(url + rest, { ca, ...options });
+async function getRejection(suffix: string, options: ClientOptions = {}): Promise<IncomingMessage> {
+  const socket = new WebSocket(url + suffix, { ca, ...options });
   return ((await once(socket, 'unexpected-response')) as [unknown, IncomingMessage])[1];
 }
 
 describe('WebSocket watch', () => {
   it('records the watch and its events, and identifies its client as an operator', async () => {
-    const { got } = await open('?watch=true', { headers: { 'user-agent': 'fabric8' } });
-    const large = eventOf('b', '6', 'é'.repeat(1_000_000));
+    const { got: messages } = await openWatch('?watch=true', {
+      headers: { 'user-agent': 'fabric8' },
+    });
+    const large = encodeEvent('b', '6', 'é'.repeat(1_000_000));
 
-    sockets[0]!.send(eventOf('a', '5'));
-    sockets[0]!.send(large.slice(0, 20), { fin: false });
-    sockets[0]!.ping();
-    sockets[0]!.send(large.slice(20));
+    serverSockets[0]!.send(encodeEvent('a', '5'));
+    serverSockets[0]!.send(large.slice(0, 20), { fin: false });
+    serverSockets[0]!.ping();
+    serverSockets[0]!.send(large.slice(20));
 
-    await expect.poll(() => got.length).toBe(2);
-    expect(got[0] === eventOf('a', '5') && got[1] === large).toBe(true);
-    expect(witness.seen).toMatchObject([
+    await expect.poll(() => messages.length).toBe(2);
+    expect(messages[0] === encodeEvent('a', '5') && messages[1] === large).toBe(true);
+    expect(proxy.seen).toMatchObject([
       { text: watchName, answer: 'watching' },
       { text: `${watchName}: added a`, answer: 'delivered' },
       { text: `${watchName}: added b`, answer: 'delivered' },
     ]);
-    const { operators } = rolesOf(witness.seen as KubernetesSeen[], { usesDirect: false });
+    const { operators } = rolesOf(proxy.seen as KubernetesSeen[], { usesDirect: false });
     expect(operators).toEqual([expect.stringContaining('fabric8')]);
   });
 
   it('uses binary messages for protobuf, including an injected 410', async () => {
-    const added = Buffer.from(recorded.added, 'base64');
-    const { got } = await open('?watch=true', protobuf);
-    sockets[0]!.send(added);
-    await expect.poll(() => got).toEqual([added]);
-    expect(witness.seen[1]?.text).toBe(`${watchName}: added a`);
+    const added = Buffer.from(recordedEvents.added, 'base64');
+    const { got: messages } = await openWatch('?watch=true', protobufOptions);
+    serverSockets[0]!.send(added);
+    await expect.poll(() => messages).toEqual([added]);
+    expect(proxy.seen[1]?.text).toBe(`${watchName}: added a`);
 
     // A version of this length makes the error message as long as the recorded one.
     const version = '9'.repeat(24);
-    witness.failNext('*: added b', 'watch-expired');
-    sockets[0]!.send(eventOf('b', version));
-    await once(sockets[0]!, 'close');
-    const old = await open('?watch=true&resourceVersion=1', protobuf);
+    proxy.failNext('*: added b', 'watch-expired');
+    serverSockets[0]!.send(encodeEvent('b', version));
+    await once(serverSockets[0]!, 'close');
+    const expiredWatch = await openWatch('?watch=true&resourceVersion=1', protobufOptions);
 
-    expect(await old.closed).toBe('1000');
-    const expired = atob(recorded.expired).replace(
+    expect(await expiredWatch.closed).toBe('1000');
+    const expired = atob(recordedEvents.expired).replace(
       /The .+ old\./,
       `too old resource version: 1 (${version})`,
     );
-    expect(old.got).toEqual([Buffer.from(expired, 'latin1')]);
+    expect(expiredWatch.got).toEqual([Buffer.from(expired, 'latin1')]);
   });
 
   it('preserves the URL, origin and subprotocols, and disables compression', async () => {
     const token = `a.${Buffer.from('{"sub":"ann"}').toString('base64url')}.c`;
     const bearer = `base64url.bearer.authorization.k8s.io.${Buffer.from(token).toString('base64url')}`;
-    const rest = '?labelSelector=a%3Db&watch=true';
+    const suffix = '?labelSelector=a%3Db&watch=true';
 
-    const { socket } = await open(rest, { origin: 'https://a' }, [bearer, 'other']);
+    const { socket } = await openWatch(suffix, { origin: 'https://a' }, [bearer, 'other']);
     socket.ping('hello');
 
     expect(String(await once(socket, 'pong'))).toBe('hello');
-    expect([socket.protocol, socket.extensions, sockets[0]!.extensions]).toEqual(['other', '', '']);
-    expect(heard[0]).toMatchObject({
-      url: pods + rest,
+    expect([socket.protocol, socket.extensions, serverSockets[0]!.extensions]).toEqual([
+      'other',
+      '',
+      '',
+    ]);
+    expect(serverRequests[0]).toMatchObject({
+      url: pods + suffix,
       headers: { origin: 'https://a', 'sec-websocket-protocol': `${bearer},other` },
     });
-    expect(witness.seen).toMatchObject([{ caller: { name: 'a program as ann' } }]);
+    expect(proxy.seen).toMatchObject([{ caller: { name: 'a program as ann' } }]);
   });
 
   it.each([
@@ -164,35 +177,35 @@ describe('WebSocket watch', () => {
     ['1001 bye', (socket: WebSocket) => socket.close(1001, 'bye')],
     ['1005', (socket: WebSocket) => socket.close()],
     ['1006', (socket: WebSocket) => socket.terminate()],
-  ])('closes with %s when the server does', async (code, end) => {
-    const { got, closed } = await open();
-    sockets[0]!.send(eventOf('a', '5'));
-    await expect.poll(() => got.length).toBe(1);
+  ])('closes with %s when the server does', async (code, close) => {
+    const { got: messages, closed } = await openWatch();
+    serverSockets[0]!.send(encodeEvent('a', '5'));
+    await expect.poll(() => messages.length).toBe(1);
 
-    end(sockets[0]!);
+    close(serverSockets[0]!);
 
     expect(await closed).toBe(code);
-    expect(witness.seen).toHaveLength(2);
+    expect(proxy.seen).toHaveLength(2);
   });
 
   it("closes the server's socket when the client closes or a new run starts", async () => {
-    const [first, second] = [await open(), await open()];
+    const [first, second] = [await openWatch(), await openWatch()];
 
     first.socket.close(1000);
-    await once(sockets[0]!, 'close');
-    await Promise.all([witness.begin(), once(sockets[1]!, 'close')]);
+    await once(serverSockets[0]!, 'close');
+    await Promise.all([proxy.begin(), once(serverSockets[1]!, 'close')]);
 
     expect([await first.closed, await second.closed]).toEqual(['1000', '1006']);
   });
 
   it("forwards the server's rejection, and hangs up if the server is down", async () => {
-    const refusal = await refusalOf('?watch=true&forbidden');
-    expect([refusal.statusCode, await text(refusal)]).toEqual([403, '{}']);
+    const rejection = await getRejection('?watch=true&forbidden');
+    expect([rejection.statusCode, await text(rejection)]).toEqual([403, '{}']);
     server.close();
 
-    await expect(open()).rejects.toThrow('socket hang up');
+    await expect(openWatch()).rejects.toThrow('socket hang up');
 
-    expect(witness.seen.map(({ answer }) => answer)).toEqual(['403 Forbidden', undefined]);
+    expect(proxy.seen.map(({ answer }) => answer)).toEqual(['403 Forbidden', undefined]);
   });
 
   it.each([
@@ -201,24 +214,24 @@ describe('WebSocket watch', () => {
   ] as const)(
     'injects %s at the upgrade, and lets the retry succeed',
     async (kind, code, retryAfter) => {
-      await begin(watchName, kind);
+      await startRun(watchName, kind);
 
-      const refusal = await refusalOf('?watch=true');
+      const rejection = await getRejection('?watch=true');
 
-      expect([refusal.statusCode, refusal.headers['retry-after']]).toEqual([code, retryAfter]);
-      expect(JSON.parse(await text(refusal))).toMatchObject({ kind: 'Status', code });
-      expect(heard).toEqual([]);
-      await open();
+      expect([rejection.statusCode, rejection.headers['retry-after']]).toEqual([code, retryAfter]);
+      expect(JSON.parse(await text(rejection))).toMatchObject({ kind: 'Status', code });
+      expect(serverRequests).toEqual([]);
+      await openWatch();
     },
   );
 
   it('drops the upgrade response for answer-lost', async () => {
-    await begin(watchName, 'answer-lost');
+    await startRun(watchName, 'answer-lost');
 
-    await expect(open()).rejects.toThrow('socket hang up');
+    await expect(openWatch()).rejects.toThrow('socket hang up');
 
-    await expect.poll(() => sockets[0]?.readyState).toBe(WebSocket.CLOSED);
-    expect(witness.seen).toMatchObject([{ failure: 'answer-lost' }]);
+    await expect.poll(() => serverSockets[0]?.readyState).toBe(WebSocket.CLOSED);
+    expect(proxy.seen).toMatchObject([{ failure: 'answer-lost' }]);
   });
 
   it.each([
@@ -226,55 +239,55 @@ describe('WebSocket watch', () => {
     ['watch-expired', '1000'],
     ['restarted', '1006'],
   ] as const)('%s closes with %s instead of delivering the event', async (kind, code) => {
-    await begin(`${watchName}: added b`, kind);
-    const { got, closed } = await open();
-    sockets[0]!.send(eventOf('a', '5'));
-    await expect.poll(() => got.length).toBe(1);
+    await startRun(`${watchName}: added b`, kind);
+    const { got: messages, closed } = await openWatch();
+    serverSockets[0]!.send(encodeEvent('a', '5'));
+    await expect.poll(() => messages.length).toBe(1);
 
-    sockets[0]!.send(eventOf('b', '6'));
+    serverSockets[0]!.send(encodeEvent('b', '6'));
 
     expect(await closed).toBe(code);
-    expect(got).toEqual([eventOf('a', '5')]);
-    expect(witness.seen.at(-1)?.failure).toBe(kind);
+    expect(messages).toEqual([encodeEvent('a', '5')]);
+    expect(proxy.seen.at(-1)?.failure).toBe(kind);
   });
 
   it('sends a single 410 event when resuming from an expired version', async () => {
-    await begin(`${watchName}: added b`, 'watch-expired');
-    const first = await open();
-    sockets[0]!.send(eventOf('b', '6'));
+    await startRun(`${watchName}: added b`, 'watch-expired');
+    const first = await openWatch();
+    serverSockets[0]!.send(encodeEvent('b', '6'));
     await first.closed;
 
-    const { got, closed } = await open('?watch=true&resourceVersion=5');
+    const { got: messages, closed } = await openWatch('?watch=true&resourceVersion=5');
 
     expect(await closed).toBe('1000');
     const object = { code: 410, reason: 'Expired', message: 'too old resource version: 5 (6)' };
-    expect(got.map((one) => JSON.parse(one as string) as unknown)).toMatchObject([
+    expect(messages.map((message) => JSON.parse(message as string) as unknown)).toMatchObject([
       { type: 'ERROR', object },
     ]);
   });
 
   it('stale-cache delays events until 500 ms after the response to a write', async () => {
-    await begin('create pod in default', 'stale-cache');
-    const { socket } = await open();
+    await startRun('create pod in default', 'stale-cache');
+    const { socket } = await openWatch();
     await once(request(url, { method: 'POST', ca, agent: false }).end(), 'response');
 
-    sockets[0]!.send(eventOf('a', '5'));
-    sockets[0]!.ping();
-    await once(sockets[0]!, 'pong');
+    serverSockets[0]!.send(encodeEvent('a', '5'));
+    serverSockets[0]!.ping();
+    await once(serverSockets[0]!, 'pong');
     await Promise.all([once(socket, 'message'), clock.advance(500)]);
 
-    expect(witness.seen.at(-1)).toMatchObject({ text: `${watchName}: added a`, at: 500 });
+    expect(proxy.seen.at(-1)).toMatchObject({ text: `${watchName}: added a`, at: 500 });
   });
 
   it("injects no fault into the test's own watch", async () => {
-    await witness.begin({ spares: () => true });
-    witness.failNext('*', 'refused');
-    const { got } = await open();
+    await proxy.begin({ spares: () => true });
+    proxy.failNext('*', 'refused');
+    const { got: messages } = await openWatch();
 
-    sockets[0]!.send(eventOf('a', '5'));
+    serverSockets[0]!.send(encodeEvent('a', '5'));
 
-    await expect.poll(() => got).toEqual([eventOf('a', '5')]);
-    expect(witness.seen).toEqual([]);
+    await expect.poll(() => messages).toEqual([encodeEvent('a', '5')]);
+    expect(proxy.seen).toEqual([]);
   });
 
   it('lets the server reject a malformed handshake', async () => {
@@ -286,30 +299,30 @@ describe('WebSocket watch', () => {
       'sec-websocket-protocol': 'not a token',
     };
 
-    const sent = request(`${url}?watch=true`, { headers, ca }).end();
+    const outgoing = request(`${url}?watch=true`, { headers, ca }).end();
 
-    expect(await once(sent, 'response')).toMatchObject([{ statusCode: 400 }]);
-    expect(witness.seen).toEqual([]);
+    expect(await once(outgoing, 'response')).toMatchObject([{ statusCode: 400 }]);
+    expect(proxy.seen).toEqual([]);
   });
 
   it('rejects a certificate from an unknown CA with 401', async () => {
-    const refusal = await refusalOf('?watch=true', ours.issueClient('eve'));
+    const rejection = await getRejection('?watch=true', certificates.issueClient('eve'));
 
-    expect([refusal.statusCode, heard]).toEqual([401, []]);
+    expect([rejection.statusCode, serverRequests]).toEqual([401, []]);
   });
 });
 
 it.each(['exec?command=ls', 'attach', 'portforward', 'log?follow=true', 'proxy/a?watch=true'])(
   'tunnels the WebSocket of %s unchanged',
   async (subresource) => {
-    witness.failNext('*', 'refused');
-    const { socket } = await open(`/a/${subresource}`);
+    proxy.failNext('*', 'refused');
+    const { socket } = await openWatch(`/a/${subresource}`);
 
     socket.send('hello');
 
-    expect(String((await once(sockets[0]!, 'message'))[0])).toBe('hello');
+    expect(String((await once(serverSockets[0]!, 'message'))[0])).toBe('hello');
     expect(socket.extensions).toBe('permessage-deflate');
-    expect(witness.seen).toEqual([]);
+    expect(proxy.seen).toEqual([]);
   },
 );
 
@@ -317,15 +330,15 @@ describe('repeated headers', () => {
   const repeated = { 'impersonate-group': ['a', 'b, c'], 'impersonate-extra-scopes': ['x', 'y'] };
   // The types of `ws` do not allow arrays as header values.
   const options = { headers: repeated } as unknown as ClientOptions;
-  const valuesIn = (raw: readonly string[]): string[] =>
+  const getWarnings = (raw: readonly string[]): string[] =>
     raw.filter((_, i) => i % 2 === 1 && raw[i - 1]!.toLowerCase() === 'warning');
 
   it.each<[string, () => Promise<readonly string[]>]>([
     [
       'HTTP/1.1',
       async () => {
-        const sent = request(url, { headers: repeated, ca, agent: false }).end();
-        return ((await once(sent, 'response')) as [IncomingMessage])[0].rawHeaders;
+        const outgoing = request(url, { headers: repeated, ca, agent: false }).end();
+        return ((await once(outgoing, 'response')) as [IncomingMessage])[0].rawHeaders;
       },
     ],
     [
@@ -338,21 +351,21 @@ describe('repeated headers', () => {
     ],
     [
       'a watch over WebSocket',
-      async () => (await refusalOf('?watch=1&forbidden', options)).rawHeaders,
+      async () => (await getRejection('?watch=1&forbidden', options)).rawHeaders,
     ],
-    ['another upgrade', async () => (await refusalOf('/a/exec?forbidden', options)).rawHeaders],
-  ])('preserves them in both directions for %s', async (_, ask) => {
-    expect(valuesIn(await ask())).toEqual(warnings);
-    expect({ ...heard[0]!.headersDistinct }).toMatchObject(repeated);
+    ['another upgrade', async () => (await getRejection('/a/exec?forbidden', options)).rawHeaders],
+  ])('preserves them in both directions for %s', async (_, send) => {
+    expect(getWarnings(await send())).toEqual(warnings);
+    expect({ ...serverRequests[0]!.headersDistinct }).toMatchObject(repeated);
   });
 });
 
 it('reports whether any request has arrived in the current run', async () => {
-  expect(witness.isReached).toBe(false);
+  expect(proxy.isReached).toBe(false);
 
   await once(request(new URL('/version', url), { ca, agent: false }).end(), 'response');
-  expect(witness.isReached).toBe(true);
+  expect(proxy.isReached).toBe(true);
 
-  await witness.begin();
-  expect(witness.isReached).toBe(false);
+  await proxy.begin();
+  expect(proxy.isReached).toBe(false);
 });

@@ -16,52 +16,68 @@ import type { FailureKind } from '../../src/index.js';
 import { KubernetesWitness, freePort } from '../../src/kubernetes/index.js';
 
 const hosts = ['127.0.0.1'];
-const ours = issueCertificates({ authorityName: 'ours', hosts, now: Date.now() });
-const users = issueCertificates({ authorityName: 'users', hosts, now: Date.now() });
+const serverCertificates = issueCertificates({ authorityName: 'ours', hosts, now: Date.now() });
+const userCertificates = issueCertificates({ authorityName: 'users', hosts, now: Date.now() });
 const pods = '/api/v1/namespaces/default/pods';
 
-type Answer = {
+type TestResponse = {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Readable;
 };
 type Options = { readonly headers?: Record<string, string>; readonly as?: Certificate };
-type Ask = (method: string, url: string, options?: Options) => Promise<Answer>;
+type Send = (method: string, url: string, options?: Options) => Promise<TestResponse>;
 
-const byHttp1: Ask = async (method, url, { headers, as } = {}) => {
-  const sent = request(url, { method, headers, ca: users.authority, ...as, agent: false }).end();
-  const [body] = (await once(sent, 'response')) as [IncomingMessage];
+const sendHttp1: Send = async (method, url, { headers, as: certificate } = {}) => {
+  const outgoing = request(url, {
+    method,
+    headers,
+    ca: userCertificates.authority,
+    ...certificate,
+    agent: false,
+  }).end();
+  const [body] = (await once(outgoing, 'response')) as [IncomingMessage];
   return { status: body.statusCode!, headers: body.headers, body };
 };
 
-const byHttp2: Ask = async (method, url, { headers, as } = {}) => {
+const sendHttp2: Send = async (method, url, { headers, as: certificate } = {}) => {
   const { origin, pathname, search } = new URL(url);
-  const session = connect(origin, { ca: users.authority, ...as }).on('error', () => undefined);
+  const session = connect(origin, { ca: userCertificates.authority, ...certificate }).on(
+    'error',
+    () => undefined,
+  );
   const body = session.request({ ':method': method, ':path': pathname + search, ...headers }).end();
   const ended = once(body, 'close').then(() => Promise.reject(new Error('no response')));
-  const [head] = (await Promise.race([once(body, 'response'), ended])) as [IncomingHttpHeaders];
-  return { status: Number(head[':status']), headers: head, body };
+  const [responseHeaders] = (await Promise.race([once(body, 'response'), ended])) as [
+    IncomingHttpHeaders,
+  ];
+  return { status: Number(responseHeaders[':status']), headers: responseHeaders, body };
 };
 
 let clock: ManualClock;
-let witness: KubernetesWitness;
+let proxy: KubernetesWitness;
 let url: string;
-let direct: string;
+let directUrl: string;
 /** The requests that the mock server has received, each with its user. */
-let heard: string[];
+let serverRequests: string[];
 let watches: ServerResponse[];
 let server: ReturnType<typeof createServer>;
 
 beforeEach(async () => {
-  [heard, watches] = [[], []];
-  const tls = { ...ours.server, ca: ours.authority, requestCert: true, rejectUnauthorized: false };
+  [serverRequests, watches] = [[], []];
+  const tls = {
+    ...serverCertificates.server,
+    ca: serverCertificates.authority,
+    requestCert: true,
+    rejectUnauthorized: false,
+  };
   server = createServer(tls, ({ method, url: target = '', headers, socket }, response) => {
-    const by =
+    const user =
       socket instanceof TLSSocket && socket.authorized
         ? headers['x-remote-user']
         : headers.authorization;
-    heard.push(
-      `${method} ${target.replace(pods, 'pods')} by ${String(by ?? headers['x-remote-user'] ?? 'nobody')}`,
+    serverRequests.push(
+      `${method} ${target.replace(pods, 'pods')} by ${String(user ?? headers['x-remote-user'] ?? 'nobody')}`,
     );
     response.writeHead(200, { 'content-type': 'application/json' });
     if (target.includes('watch')) watches.push(response);
@@ -78,27 +94,32 @@ beforeEach(async () => {
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   clock = new ManualClock();
-  witness = new KubernetesWitness(clock);
+  proxy = new KubernetesWitness(clock);
   const { port } = server.address() as AddressInfo;
-  const common = {
-    server: { port, ca: ours.authority, front: ours.issueClient('witness') },
+  const portOptions = {
+    server: {
+      port,
+      ca: serverCertificates.authority,
+      front: serverCertificates.issueClient('witness'),
+    },
     host: '127.0.0.1',
-    certificate: users.server,
-    clientCa: users.authority,
+    certificate: userCertificates.server,
+    clientCa: userCertificates.authority,
   };
-  url = (await witness.standBefore({ ...common, port: await freePort() })).url + pods;
-  direct =
-    (await witness.standBefore({ ...common, port: await freePort(), isDirect: true })).url + pods;
+  url = (await proxy.standBefore({ ...portOptions, port: await freePort() })).url + pods;
+  directUrl =
+    (await proxy.standBefore({ ...portOptions, port: await freePort(), isDirect: true })).url +
+    pods;
 });
 
 afterEach(() => {
-  witness.close();
+  proxy.close();
   server.close().closeAllConnections();
 });
 
-function begin(name: string, kind: FailureKind): Promise<void> {
+function startRun(name: string, kind: FailureKind): Promise<void> {
   const spares = ({ caller }: { caller: { agent: string } }): boolean => caller.agent === 'test';
-  return witness.begin({ failure: { name, count: 1, kind }, spares });
+  return proxy.begin({ failure: { name, count: 1, kind }, spares });
 }
 
 function sendEvent(name: string, resourceVersion: string): void {
@@ -110,13 +131,13 @@ function sendEvent(name: string, resourceVersion: string): void {
 }
 
 describe.each([
-  ['HTTP/1.1', byHttp1],
-  ['HTTP/2', byHttp2],
-])('over %s', (_, ask) => {
+  ['HTTP/1.1', sendHttp1],
+  ['HTTP/2', sendHttp2],
+])('over %s', (_, send) => {
   it.each(['refused', 'throttled'] as const)('marks the %s error as injected', async (kind) => {
-    witness.failNext('*', kind);
+    proxy.failNext('*', kind);
 
-    const { body } = await ask('GET', url);
+    const { body } = await send('GET', url);
 
     expect(await text(body)).toMatch(/"message":"[^"]+ \(injected by corral\)"/);
   });
@@ -125,110 +146,118 @@ describe.each([
     const spares = (): boolean => {
       throw new Error('planted');
     };
-    await witness.begin({ spares });
+    await proxy.begin({ spares });
 
-    await expect(ask('GET', url)).rejects.toThrow();
+    await expect(send('GET', url)).rejects.toThrow();
 
-    expect(() => witness.seen).toThrow('proxy failed and dropped a connection: planted');
+    expect(() => proxy.seen).toThrow('proxy failed and dropped a connection: planted');
   });
 
   it('does not treat a stopped server or a dropped watch as an internal error', async () => {
-    await begin('watch pods in default', 'answer-lost');
+    await startRun('watch pods in default', 'answer-lost');
 
-    await expect(ask('GET', `${url}?watch=1`)).rejects.toThrow();
+    await expect(send('GET', `${url}?watch=1`)).rejects.toThrow();
     server.close().closeAllConnections();
-    await expect(ask('GET', url)).rejects.toThrow();
+    await expect(send('GET', url)).rejects.toThrow();
 
-    expect(witness.seen).toHaveLength(2);
+    expect(proxy.seen).toHaveLength(2);
   });
 
   it("forwards the user's identity, and ignores a forged user header", async () => {
     const forged = { 'x-remote-user': 'root' };
 
-    await ask('GET', url, { as: users.issueClient('ann'), headers: forged });
-    await ask('GET', url, { headers: { authorization: 'Bearer t' } });
-    await ask('GET', url, { headers: forged });
-    const stranger = await ask('GET', url, { as: ours.issueClient('eve') });
+    await send('GET', url, { as: userCertificates.issueClient('ann'), headers: forged });
+    await send('GET', url, { headers: { authorization: 'Bearer t' } });
+    await send('GET', url, { headers: forged });
+    const untrusted = await send('GET', url, { as: serverCertificates.issueClient('eve') });
 
-    expect(heard).toEqual(['GET pods by ann', 'GET pods by Bearer t', 'GET pods by nobody']);
-    expect(stranger.status).toBe(401);
+    expect(serverRequests).toEqual([
+      'GET pods by ann',
+      'GET pods by Bearer t',
+      'GET pods by nobody',
+    ]);
+    expect(untrusted.status).toBe(401);
   });
 
   it('answer-lost drops the response to a request that the server received', async () => {
-    await begin('create pod in default', 'answer-lost');
+    await startRun('create pod in default', 'answer-lost');
 
-    await expect(ask('POST', url)).rejects.toThrow();
+    await expect(send('POST', url)).rejects.toThrow();
 
-    expect(heard).toHaveLength(1);
-    expect(witness.seen).toMatchObject([{ answer: 'created', failure: 'answer-lost' }]);
-    expect((await ask('POST', url)).status).toBe(200);
+    expect(serverRequests).toHaveLength(1);
+    expect(proxy.seen).toMatchObject([{ answer: 'created', failure: 'answer-lost' }]);
+    expect((await send('POST', url)).status).toBe(200);
   });
 
   it.each([
     ['refused', 503, undefined],
     ['throttled', 429, '1'],
-  ] as const)('%s rejects a request without forwarding it', async (kind, code, retry) => {
-    await begin('create pod in default', kind);
+  ] as const)('%s rejects a request without forwarding it', async (kind, code, retryAfter) => {
+    await startRun('create pod in default', kind);
 
-    const { status, headers, body } = await ask('POST', url);
+    const { status, headers, body } = await send('POST', url);
 
-    expect([status, headers['retry-after']]).toEqual([code, retry]);
+    expect([status, headers['retry-after']]).toEqual([code, retryAfter]);
     expect(JSON.parse(await text(body))).toMatchObject({ kind: 'Status', code });
-    expect(heard).toEqual([]);
+    expect(serverRequests).toEqual([]);
   });
 
   it("neither fails nor counts the test's own requests", async () => {
-    await begin('create pod in default', 'refused');
+    await startRun('create pod in default', 'refused');
 
-    const ofTest = [
-      await ask('POST', direct),
-      await ask('POST', url, { headers: { 'user-agent': 'test' } }),
+    const testResponses = [
+      await send('POST', directUrl),
+      await send('POST', url, { headers: { 'user-agent': 'test' } }),
     ];
 
-    expect(ofTest.map(({ status }) => status)).toEqual([200, 200]);
-    expect((await ask('POST', url)).status).toBe(503);
+    expect(testResponses.map(({ status }) => status)).toEqual([200, 200]);
+    expect((await send('POST', url)).status).toBe(503);
   });
 
   it('conflict modifies the object just before an update', async () => {
-    await begin('update status of pod a', 'conflict');
+    await startRun('update status of pod a', 'conflict');
 
-    await ask('PUT', `${url}/a/status`);
+    await send('PUT', `${url}/a/status`);
 
-    expect(heard).toEqual(['PATCH pods/a by corral', 'PUT pods/a/status by nobody']);
+    expect(serverRequests).toEqual(['PATCH pods/a by corral', 'PUT pods/a/status by nobody']);
   });
 
   it('overtaken delays a write until the test has written the same object', async () => {
-    await begin('update pod a', 'overtaken');
+    await startRun('update pod a', 'overtaken');
 
-    const held = ask('PUT', `${url}/a`);
-    await expect.poll(() => witness.seen.length).toBe(1);
-    await ask('PATCH', `${direct}/b`);
-    await ask('PATCH', `${direct}/a`);
+    const held = send('PUT', `${url}/a`);
+    await expect.poll(() => proxy.seen.length).toBe(1);
+    await send('PATCH', `${directUrl}/b`);
+    await send('PATCH', `${directUrl}/a`);
     await held;
 
-    expect(heard.map((line) => line.split(' by')[0])).toEqual([
+    expect(serverRequests.map((line) => line.split(' by')[0])).toEqual([
       'PATCH pods/b',
       'PATCH pods/a',
       'PUT pods/a',
     ]);
-    expect(witness.seen[0]?.failure).toBe('overtaken');
+    expect(proxy.seen[0]?.failure).toBe('overtaken');
   });
 
   it('stale-cache delays events until 500 ms after the response to a write', async () => {
-    await begin('create pod in default', 'stale-cache');
-    const { body } = await ask('GET', `${url}?watch=1`);
+    await startRun('create pod in default', 'stale-cache');
+    const { body } = await send('GET', `${url}?watch=1`);
     const event = once(createInterface(body), 'line');
 
-    await ask('POST', url);
+    await send('POST', url);
     sendEvent('a', '5');
-    await ask('GET', `${url}/later`);
+    await send('GET', `${url}/later`);
     await clock.advance(499);
-    const before = witness.seen.map(({ text: said }) => said);
+    const requestsBeforeEvent = proxy.seen.map(({ text: label }) => label);
     await clock.advance(1);
     await event;
 
-    expect(before).toEqual(['watch pods in default', 'create pod in default', 'get pod later']);
-    expect(witness.seen.at(-1)).toMatchObject({ text: 'watch pods in default: added a', at: 500 });
+    expect(requestsBeforeEvent).toEqual([
+      'watch pods in default',
+      'create pod in default',
+      'get pod later',
+    ]);
+    expect(proxy.seen.at(-1)).toMatchObject({ text: 'watch pods in default: added a', at: 500 });
     body.destroy();
   });
 
@@ -236,84 +265,88 @@ describe.each([
     ['watch-ended', ['4', '5', '6']],
     ['watch-expired', ['4', '6']],
   ] as const)('%s lets only watches from versions %j reach the server', async (kind, versions) => {
-    await begin('watch pods in default: added b', kind);
-    const { body } = await ask('GET', `${url}?watch=1&resourceVersion=4`);
+    await startRun('watch pods in default: added b', kind);
+    const { body } = await send('GET', `${url}?watch=1&resourceVersion=4`);
 
     sendEvent('a', '5');
     sendEvent('b', '6');
-    const got = await text(body);
-    const old = await ask('GET', `${url}?watch=1&resourceVersion=5`);
+    const events = await text(body);
+    const expiredWatch = await send('GET', `${url}?watch=1&resourceVersion=5`);
     // Read immediately, because on Node 24 a closed HTTP/2 stream can no longer be read.
-    const refusal = kind === 'watch-expired' ? await text(old.body) : '';
-    const fresh = await ask('GET', `${url}?watch=1&resourceVersion=6`);
+    const rejection = kind === 'watch-expired' ? await text(expiredWatch.body) : '';
+    const newWatch = await send('GET', `${url}?watch=1&resourceVersion=6`);
 
-    expect(got.match(/"name":"\w"/g)).toEqual(['"name":"a"']);
-    expect(heard.map((line) => /Version=(\d)/.exec(line)?.[1])).toEqual(versions);
+    expect(events.match(/"name":"\w"/g)).toEqual(['"name":"a"']);
+    expect(serverRequests.map((line) => /Version=(\d)/.exec(line)?.[1])).toEqual(versions);
     if (kind === 'watch-expired') {
       const object = { code: 410, reason: 'Expired', message: 'too old resource version: 5 (6)' };
-      expect(JSON.parse(refusal)).toMatchObject({ type: 'ERROR', object });
+      expect(JSON.parse(rejection)).toMatchObject({ type: 'ERROR', object });
     }
-    for (const watch of [old, fresh]) watch.body.destroy();
+    for (const watch of [expiredWatch, newWatch]) watch.body.destroy();
   });
 
   it("starts the next run only after the previous run's writes have completed", async () => {
-    await witness.begin();
-    void ask('POST', `${url}?slowly=watch`).catch(() => undefined);
+    await proxy.begin();
+    void send('POST', `${url}?slowly=watch`).catch(() => undefined);
     await expect.poll(() => watches.length).toBe(1);
     const order: string[] = [];
 
-    const begun = witness.begin().then(() => order.push('begun'));
-    await ask('GET', direct);
+    const started = proxy.begin().then(() => order.push('begun'));
+    await send('GET', directUrl);
     order.push('responded');
     watches[0]!.end('{}');
-    await begun;
+    await started;
 
     expect(order).toEqual(['responded', 'started']);
   });
 
   it('restarted refuses connections for two seconds, except on the direct port', async () => {
-    await begin('create pod in default', 'restarted');
+    await startRun('create pod in default', 'restarted');
 
-    await expect(ask('POST', url)).rejects.toThrow();
-    await expect(ask('GET', url)).rejects.toThrow('ECONNREFUSED');
-    expect((await ask('GET', direct)).status).toBe(200);
+    await expect(send('POST', url)).rejects.toThrow();
+    await expect(send('GET', url)).rejects.toThrow('ECONNREFUSED');
+    expect((await send('GET', directUrl)).status).toBe(200);
     await clock.advance(2_000);
 
-    await expect.poll(async () => (await ask('POST', url)).status).toBe(200);
+    await expect.poll(async () => (await send('POST', url)).status).toBe(200);
   });
 
   it('restarted keeps the port open for a test that shares it', async () => {
-    const ofTest = { headers: { 'user-agent': 'test' } };
-    await begin('create pod in default', 'restarted');
-    await ask('GET', url, ofTest);
+    const asTest = { headers: { 'user-agent': 'test' } };
+    await startRun('create pod in default', 'restarted');
+    await send('GET', url, asTest);
 
-    await expect(ask('POST', url)).rejects.toThrow();
-    await expect(ask('GET', url)).rejects.toThrow();
+    await expect(send('POST', url)).rejects.toThrow();
+    await expect(send('GET', url)).rejects.toThrow();
 
-    expect((await ask('GET', url, ofTest)).status).toBe(200);
+    expect((await send('GET', url, asTest)).status).toBe(200);
   });
 });
 
 it('forwards a request and reports a problem if the fault does not apply', async () => {
-  const { came } = witness.failNext('list pods in *', 'conflict');
+  const { came: triggered } = proxy.failNext('list pods in *', 'conflict');
 
-  expect((await byHttp1('GET', url)).status).toBe(200);
-  expect(await came).toMatchObject({ problem: 'conflict needs a write to a named object' });
-  expect((await came).failure).toBeUndefined();
+  expect((await sendHttp1('GET', url)).status).toBe(200);
+  expect(await triggered).toMatchObject({ problem: 'conflict needs a write to a named object' });
+  expect((await triggered).failure).toBeUndefined();
 });
 
 it('does not inject stale-cache for a resource that no client caches', async () => {
-  const { came } = witness.failNext('create pod in *', 'stale-cache');
+  const { came: triggered } = proxy.failNext('create pod in *', 'stale-cache');
 
-  expect((await byHttp1('POST', url)).status).toBe(200);
-  expect((await came).problem).toBe('stale-cache needs a client that lists or watches pods');
-  expect((await came).failure).toBeUndefined();
+  expect((await sendHttp1('POST', url)).status).toBe(200);
+  expect((await triggered).problem).toBe('stale-cache needs a client that lists or watches pods');
+  expect((await triggered).failure).toBeUndefined();
 });
 
 it('tunnels a WebSocket and forwards its user', async () => {
   const headers = { connection: 'Upgrade', upgrade: 'websocket' };
-  const sent = request(url, { headers, ca: users.authority, ...users.issueClient('ann') }).end();
-  const [, socket] = (await once(sent, 'upgrade')) as [unknown, Duplex];
+  const outgoing = request(url, {
+    headers,
+    ca: userCertificates.authority,
+    ...userCertificates.issueClient('ann'),
+  }).end();
+  const [, socket] = (await once(outgoing, 'upgrade')) as [unknown, Duplex];
 
   socket.write('hello');
 
@@ -321,12 +354,12 @@ it('tunnels a WebSocket and forwards its user', async () => {
 });
 
 it('responds with 413 to a request body above 64 MiB, and does not forward it', async () => {
-  const sent = request(url, { method: 'POST', ca: users.authority, agent: false });
-  sent.on('error', () => undefined).write(Buffer.alloc(64 * 2 ** 20 + 1));
-  sent.end();
+  const outgoing = request(url, { method: 'POST', ca: userCertificates.authority, agent: false });
+  outgoing.on('error', () => undefined).write(Buffer.alloc(64 * 2 ** 20 + 1));
+  outgoing.end();
 
-  const [response] = (await once(sent, 'response')) as [IncomingMessage];
+  const [response] = (await once(outgoing, 'response')) as [IncomingMessage];
 
-  expect([response.statusCode, heard]).toEqual([413, []]);
+  expect([response.statusCode, serverRequests]).toEqual([413, []]);
   expect(await text(response)).toContain('larger than the limit of 64 MiB');
 });

@@ -42,54 +42,60 @@ describe('parseRequest', () => {
   );
 
   it('returns the object path for a subresource, and treats a dry run as a read', () => {
-    const asked = readRequest('PUT', `${apps}/shop/deployments/web/scale?dryRun=All`)!;
+    const apiRequest = readRequest('PUT', `${apps}/shop/deployments/web/scale?dryRun=All`)!;
 
-    expect([asked.path, sortOf(asked)]).toEqual([`${apps}/shop/deployments/web`, 'read']);
+    expect([apiRequest.path, sortOf(apiRequest)]).toEqual([`${apps}/shop/deployments/web`, 'read']);
   });
 });
 
 describe('readWatchEvents', () => {
-  const field = (number: number, ...parts: readonly (string | Buffer)[]): Buffer => {
+  const encodeField = (number: number, ...parts: readonly (string | Buffer)[]): Buffer => {
     const bytes = Buffer.concat(parts.map((part) => Buffer.from(part)));
     const { length } = bytes;
     const size = length < 128 ? [length] : [(length & 127) | 128, length >> 7];
     return Buffer.concat([Buffer.from([(number << 3) | 2, ...size]), bytes]);
   };
-  const inProtobuf = (name: string): Buffer => {
+  const encodeProtobuf = (name: string): Buffer => {
     const generation = Buffer.from([7 << 3, 200, 1]);
-    const metadata = field(1, field(1, name), generation, field(3, 'shop'), field(6, '12'));
-    const object = field(
+    const metadata = encodeField(
+      1,
+      encodeField(1, name),
+      generation,
+      encodeField(3, 'shop'),
+      encodeField(6, '12'),
+    );
+    const object = encodeField(
       1,
       'k8s\0',
-      field(1, field(1, 'v1')),
-      field(2, metadata, field(2, 'x'.repeat(200))),
+      encodeField(1, encodeField(1, 'v1')),
+      encodeField(2, metadata, encodeField(2, 'x'.repeat(200))),
     );
-    const event = Buffer.concat([field(1, 'ADDED'), field(2, object)]);
+    const event = Buffer.concat([encodeField(1, 'ADDED'), encodeField(2, object)]);
     return Buffer.concat([Buffer.from([0, 0, event.length >> 8, event.length & 255]), event]);
   };
-  const inJson = (name: string): Buffer => {
+  const encodeJson = (name: string): Buffer => {
     const object = { metadata: { name, namespace: 'shop', resourceVersion: '12' } };
     return Buffer.from(`${JSON.stringify({ type: 'ADDED', object })}\n`);
   };
-  const read = async (chunks: readonly Buffer[], type: string): Promise<object[]> => {
+  const readEvents = async (chunks: readonly Buffer[], type: string): Promise<object[]> => {
     const events = [];
     for await (const event of eventsIn(Readable.from(chunks), type)) events.push(event);
     return events;
   };
 
   it.each([
-    ['application/json', inJson],
-    ['application/vnd.kubernetes.protobuf;stream=watch', inProtobuf],
+    ['application/json', encodeJson],
+    ['application/vnd.kubernetes.protobuf;stream=watch', encodeProtobuf],
   ])('parses %s events regardless of chunk boundaries', async (type, encode) => {
-    const whole = Buffer.concat([encode('a'), encode('ü')]);
+    const body = Buffer.concat([encode('a'), encode('ü')]);
     const expected = ['a', 'ü'].map((name) => {
       return { type: 'ADDED', name, namespace: 'shop', resourceVersion: '12', bytes: encode(name) };
     });
 
-    expect(await read([whole], type)).toEqual(expected);
+    expect(await readEvents([body], type)).toEqual(expected);
     expect(
-      await read(
-        Array.from(whole, (byte) => Buffer.from([byte])),
+      await readEvents(
+        Array.from(body, (byte) => Buffer.from([byte])),
         type,
       ),
     ).toEqual(expected);
@@ -100,7 +106,7 @@ describe('readWatchEvents', () => {
     async (type) => {
       const bytes = Buffer.from('?\n');
 
-      expect(await read([bytes], type)).toEqual([{ bytes, type: '' }]);
+      expect(await readEvents([bytes], type)).toEqual([{ bytes, type: '' }]);
     },
   );
 });

@@ -15,16 +15,16 @@ const stacks = ['Get', 'Update', 'Delete'].map((method) => [
 ]);
 
 /** Starts a run whose operator has an open watch, and runs in the test's process. */
-async function begin(options: { pause?: Pause; failure?: Failure } = {}) {
+async function startRun(options: { pause?: Pause; failure?: Failure } = {}) {
   const clock = new ManualClock();
   const test: { phase: Phase; isSending: boolean } = { phase: 'body', isSending: false };
-  const look = () =>
+  const inspectTest = () =>
     Promise.resolve({
       phase: test.phase,
       stacks: test.isSending ? stacks : [],
     });
-  const run = new KubernetesRun(clock, { ...options, look });
-  const questionOf = (method: string, path: string): Question => ({
+  const run = new KubernetesRun(clock, { ...options, look: inspectTest });
+  const createCall = (method: string, path: string): Question => ({
     asked: readRequest(method, `/api/v1/namespaces/default/${path}`)!,
     connection: { url: '', ports: { client: 0, ours: 0 }, onGone: () => undefined },
     token: undefined,
@@ -37,39 +37,39 @@ async function begin(options: { pause?: Pause; failure?: Failure } = {}) {
   /** Sends a request, and returns how long it was held. */
   const send = async (sender: 'test' | 'operator', method: string, path: string) => {
     test.isSending = sender === 'test';
-    const question = questionOf(method, path);
-    const [from, state] = [clock.now(), { isAdmitted: false }];
-    void run.admit(question).then(() => (state.isAdmitted = true));
+    const call = createCall(method, path);
+    const [startedAt, state] = [clock.now(), { isAdmitted: false }];
+    void run.admit(call).then(() => (state.isAdmitted = true));
     await clock.advance(0);
     while (!state.isAdmitted) await clock.advance(stepMs);
-    const [entry] = run.ask(question);
+    const [entry] = run.ask(call);
     if (entry?.sort === 'watch') entry.answer = 'watching';
     else if (entry !== undefined) {
       if (entry.sort === 'write' && entry.failure !== 'refused') run.written(entry, entry.keys);
       run.givenUp(entry);
     }
-    return { heldMs: clock.now() - from, entry, question };
+    return { heldMs: clock.now() - startedAt, entry, question: call };
   };
   const watch = await send('operator', 'GET', 'pods?watch=1');
   return { run, test, send, watch };
 }
 
 it("holds the test's first cleanup write until the operator is quiet", async () => {
-  const { test, send } = await begin({
+  const { test, send } = await startRun({
     failure: { name: 'update pod a', count: 1, kind: 'refused' },
   });
 
-  const own = await send('test', 'PUT', 'pods/a');
-  const hit = await send('operator', 'PUT', 'pods/a');
+  const testWrite = await send('test', 'PUT', 'pods/a');
+  const operatorWrite = await send('operator', 'PUT', 'pods/a');
   test.phase = 'clean-up';
   const held = [await send('test', 'DELETE', 'pods/a'), await send('test', 'DELETE', 'pods/b')];
 
-  expect([own.entry?.failure, hit.entry?.failure]).toEqual([undefined, 'refused']);
-  expect([own, ...held].map(({ heldMs }) => heldMs)).toEqual([0, 300, 0]);
+  expect([testWrite.entry?.failure, operatorWrite.entry?.failure]).toEqual([undefined, 'refused']);
+  expect([testWrite, ...held].map(({ heldMs }) => heldMs)).toEqual([0, 300, 0]);
 });
 
 it("keeps a request's end time when its connection closes later", async () => {
-  const { run, test, send } = await begin();
+  const { run, test, send } = await startRun();
   const { entry } = await send('operator', 'PUT', 'pods/a');
   test.phase = 'clean-up';
   await send('test', 'DELETE', 'pods/a');
@@ -80,7 +80,7 @@ it("keeps a request's end time when its connection closes later", async () => {
 });
 
 it('does not wait for an operator that the test has stopped', async () => {
-  const { run, test, send, watch } = await begin();
+  const { run, test, send, watch } = await startRun();
 
   run.givenUp(watch.entry!);
   test.phase = 'clean-up';
@@ -89,12 +89,12 @@ it('does not wait for an operator that the test has stopped', async () => {
 });
 
 it('waits longer, up to a limit, for a watch that the fault ended', async () => {
-  const failure = {
+  const fault = {
     name: 'watch pods in default: added a',
     count: 1,
     kind: 'watch-ended',
   } as const;
-  const { run, test, send, watch } = await begin({ failure });
+  const { run, test, send, watch } = await startRun({ failure: fault });
 
   run.tell(watch.question, { type: 'ADDED', name: 'a', bytes: Buffer.alloc(0) });
   run.givenUp(watch.entry!);
@@ -104,8 +104,8 @@ it('waits longer, up to a limit, for a watch that the fault ended', async () => 
 });
 
 it('pauses once, at the first read after the last write and the fault', async () => {
-  const failure = { name: 'update pod b', count: 1, kind: 'refused' } as const;
-  const { send } = await begin({ failure, pause: { afterWrites: 2, quietMs: 1_000 } });
+  const fault = { name: 'update pod b', count: 1, kind: 'refused' } as const;
+  const { send } = await startRun({ failure: fault, pause: { afterWrites: 2, quietMs: 1_000 } });
   const read = async (): Promise<number> => (await send('test', 'GET', 'pods/a')).heldMs;
 
   await send('test', 'PUT', 'pods/a');

@@ -12,9 +12,9 @@ import { systemClock } from '@corral/kit';
 
 type RequestOf<Name extends RpcName> = Sparse<MessageOf<(typeof rpcs)[Name]['request']>>;
 type ResponseOf<Name extends RpcName> = MessageOf<(typeof rpcs)[Name]['response']>;
-type Types = { readonly request: MessageType<object>; readonly response: MessageType<object> };
+type RpcTypes = { readonly request: MessageType<object>; readonly response: MessageType<object> };
 
-export type Chat<Name extends RpcName> = {
+export type BidiCall<Name extends RpcName> = {
   send(request: RequestOf<Name>): void;
   /** The responses received so far. */
   readonly got: readonly ResponseOf<Name>[];
@@ -34,7 +34,7 @@ export class GrpcClient {
     const options = { 'grpc.use_local_subchannel_pool': 1 };
     this.#client = new Client(
       new URL(url).host,
-      tls === undefined ? credentials.createInsecure() : secured(tls),
+      tls === undefined ? credentials.createInsecure() : createTlsCredentials(tls),
       options,
     );
   }
@@ -44,26 +44,26 @@ export class GrpcClient {
     request: RequestOf<Name>,
     metadata = new Metadata(),
   ): Promise<ResponseOf<Name>> {
-    const { encode, decode } = codecOf(name);
+    const { encode, decode } = getCodec(name);
     return new Promise((resolve, reject) => {
-      const onAnswer = (error: ServiceError | null, answer?: object): void => {
-        if (error === null) resolve(answer as ResponseOf<Name>);
+      const onResponse = (error: ServiceError | null, response?: object): void => {
+        if (error === null) resolve(response as ResponseOf<Name>);
         else reject(error);
       };
       const options = { deadline: Date.now() + 20_000 };
       const { path } = rpcs[name];
-      this.#client.makeUnaryRequest(path, encode, decode, request, metadata, options, onAnswer);
+      this.#client.makeUnaryRequest(path, encode, decode, request, metadata, options, onResponse);
     });
   }
 
-  open<Name extends RpcName>(name: Name, metadata = new Metadata()): Chat<Name> {
-    const { encode, decode } = codecOf(name);
+  open<Name extends RpcName>(name: Name, metadata = new Metadata()): BidiCall<Name> {
+    const { encode, decode } = getCodec(name);
     const stream = this.#client.makeBidiStreamRequest(rpcs[name].path, encode, decode, metadata);
-    const got: ResponseOf<Name>[] = [];
-    stream.on('data', (message: object) => void got.push(message as ResponseOf<Name>));
+    const responses: ResponseOf<Name>[] = [];
+    stream.on('data', (message: object) => void responses.push(message as ResponseOf<Name>));
     stream.on('error', () => undefined);
     const ended = new Promise<StatusObject>((resolve) => stream.on('status', resolve));
-    return { send: (request) => void stream.write(request), got, ended, stream };
+    return { send: (request) => void stream.write(request), got: responses, ended, stream };
   }
 
   close(): void {
@@ -75,7 +75,7 @@ export class GrpcClient {
   }
 }
 
-function secured({
+function createTlsCredentials({
   ca,
   cert,
   key,
@@ -84,15 +84,17 @@ function secured({
   cert?: string;
   key?: string;
 }): ChannelCredentials {
-  const [one, other] = [key, cert].map((pem) => (pem === undefined ? null : Buffer.from(pem)));
-  return credentials.createSsl(Buffer.from(ca), one, other);
+  const [keyBytes, certBytes] = [key, cert].map((pem) =>
+    pem === undefined ? null : Buffer.from(pem),
+  );
+  return credentials.createSsl(Buffer.from(ca), keyBytes, certBytes);
 }
 
-function codecOf(name: RpcName): {
+function getCodec(name: RpcName): {
   encode: (message: object) => Buffer;
   decode: (bytes: Buffer) => object;
 } {
-  const { request, response } = rpcs[name] as unknown as Types;
+  const { request, response } = rpcs[name] as unknown as RpcTypes;
   return {
     encode: (message) => request.encode(message),
     decode: (bytes) => response.decode(bytes),

@@ -5,14 +5,14 @@ import { once } from 'node:events';
 import { systemClock } from '@corral/kit';
 import { Witness } from '@corral/witness';
 
-const [member = '', file = '', ...words] = process.argv.slice(2);
-const witness = await Witness.open({ members: [member], clock: systemClock });
-const failure = { name: 'Put a', count: 1, kind: 'killed-before' } as const;
-witness.begin({ failure, clients: { kill: 'program.sh' } });
-const env = { PATH: process.env['PATH'], URL: witness.urls[0] };
+const [member = '', file = '', ...args] = process.argv.slice(2);
+const proxy = await Witness.open({ members: [member], clock: systemClock });
+const fault = { name: 'Put a', count: 1, kind: 'killed-before' } as const;
+proxy.begin({ failure: fault, clients: { kill: 'program.sh' } });
+const env = { PATH: process.env['PATH'], URL: proxy.urls[0] };
 const [code] = (await once(
-  spawn(file, words, { env, detached: true, stdio: 'ignore' }),
+  spawn(file, args, { env, detached: true, stdio: 'ignore' }),
   'exit',
 )) as unknown[];
-console.log(JSON.stringify({ pid: process.pid, code, failure: witness.seen[0]?.failure ?? null }));
-await witness.close();
+console.log(JSON.stringify({ pid: process.pid, code, failure: proxy.seen[0]?.failure ?? null }));
+await proxy.close();

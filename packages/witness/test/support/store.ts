@@ -10,17 +10,17 @@ import { startEmbeddedStore } from '@corral/kv-raft';
 
 export type TestStore = { readonly url: string; stop(): Promise<void> };
 
-const realEtcd = '/usr/bin/etcd';
+const etcdPath = '/usr/bin/etcd';
 export const stores: readonly (readonly [name: string, start: () => Promise<TestStore>])[] = [
   ['Corral store', startOurs],
-  ...(isInstalled() ? [['etcd', startReal] as const] : []),
+  ...(isEtcdInstalled() ? [['etcd', startEtcd] as const] : []),
 ];
 
-function isInstalled(): boolean {
-  const isThere = existsSync(realEtcd);
-  if (!isThere)
-    console.log(`witness: skipping the comparison with etcd, because ${realEtcd} is missing`);
-  return isThere;
+function isEtcdInstalled(): boolean {
+  const exists = existsSync(etcdPath);
+  if (!exists)
+    console.log(`witness: skipping the comparison with etcd, because ${etcdPath} is missing`);
+  return exists;
 }
 
 export async function startOurs(): Promise<TestStore> {
@@ -40,27 +40,27 @@ export async function startOurs(): Promise<TestStore> {
     await store.close();
     rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 });
   };
-  await untilPublished(store.clientUrl);
+  await waitUntilPublished(store.clientUrl);
   return { url: store.clientUrl, stop };
 }
 
-async function startReal(): Promise<TestStore> {
+async function startEtcd(): Promise<TestStore> {
   const dataDir = mkdtempSync(join(tmpdir(), 'corral-witness-'));
   const [client = 0, peer = 0] = await freePorts(2);
   const [url, peerUrl] = [`http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`];
-  const words = ['--name', 'm1', '--data-dir', dataDir, '--enable-v2', '--unsafe-no-fsync'];
-  words.push('--listen-client-urls', url, '--advertise-client-urls', url);
-  words.push('--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl);
-  words.push('--initial-cluster', `m1=${peerUrl}`);
-  words.push('--heartbeat-interval', '10', '--election-timeout', '50');
-  const child = spawn(realEtcd, words, { stdio: 'ignore', env: { PATH: process.env['PATH'] } });
+  const args = ['--name', 'm1', '--data-dir', dataDir, '--enable-v2', '--unsafe-no-fsync'];
+  args.push('--listen-client-urls', url, '--advertise-client-urls', url);
+  args.push('--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl);
+  args.push('--initial-cluster', `m1=${peerUrl}`);
+  args.push('--heartbeat-interval', '10', '--election-timeout', '50');
+  const child = spawn(etcdPath, args, { stdio: 'ignore', env: { PATH: process.env['PATH'] } });
   const exited = once(child, 'exit');
   const stop = async (): Promise<void> => {
     child.kill('SIGKILL');
     await exited;
     rmSync(dataDir, { recursive: true, force: true });
   };
-  await untilPublished(url);
+  await waitUntilPublished(url);
   return { url, stop };
 }
 
@@ -68,10 +68,10 @@ async function startReal(): Promise<TestStore> {
  * Waits until the member list has the member's client URL. A member starts serving before it
  * publishes that URL, which may have port 0.
  */
-async function untilPublished(url: string): Promise<void> {
+async function waitUntilPublished(url: string): Promise<void> {
   const isUp = async (): Promise<true | undefined> => {
-    const answer = await rawFetch(`${url}/v2/members`).catch(() => undefined);
-    return answer?.body.includes('"clientURLs":["') === true ? true : undefined;
+    const response = await rawFetch(`${url}/v2/members`).catch(() => undefined);
+    return response?.body.includes('"clientURLs":["') === true ? true : undefined;
   };
   await poll(isUp, { clock: systemClock, what: `${url} to be published`, timeoutMs: 30_000 });
 }

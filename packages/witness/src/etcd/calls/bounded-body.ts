@@ -5,21 +5,21 @@
 export const inspectedBytesMax = 64 * 1024 * 1024;
 
 export class BoundedBody {
-  #pieces: Buffer[] = [];
-  #bytes = 0;
+  #chunks: Buffer[] = [];
+  #byteCount = 0;
 
-  push(piece: Buffer): void {
-    this.#bytes += piece.length;
-    if (this.#bytes <= inspectedBytesMax) this.#pieces.push(piece);
-    else this.#pieces = [];
+  push(chunk: Buffer): void {
+    this.#byteCount += chunk.length;
+    if (this.#byteCount <= inspectedBytesMax) this.#chunks.push(chunk);
+    else this.#chunks = [];
   }
 
   /** Returns the buffered message, or undefined if it exceeded the limit. The next chunk starts a new message. */
   take(): string | undefined {
     const text =
-      this.#bytes > inspectedBytesMax ? undefined : Buffer.concat(this.#pieces).toString();
-    this.#pieces = [];
-    this.#bytes = 0;
+      this.#byteCount > inspectedBytesMax ? undefined : Buffer.concat(this.#chunks).toString();
+    this.#chunks = [];
+    this.#byteCount = 0;
     return text;
   }
 }
@@ -29,20 +29,20 @@ export class BoundedBody {
  * not inspected.
  */
 export class BoundedStream<Message> {
-  #parse: ((piece: Buffer) => readonly Message[]) | undefined;
+  #parse: ((chunk: Buffer) => readonly Message[]) | undefined;
   /** Bytes received since the last complete message. */
-  #bytes = 0;
+  #byteCount = 0;
 
-  constructor(parse: (piece: Buffer) => readonly Message[]) {
+  constructor(parse: (chunk: Buffer) => readonly Message[]) {
     this.#parse = parse;
   }
 
-  read(piece: Buffer): readonly Message[] {
-    this.#bytes += piece.length;
+  read(chunk: Buffer): readonly Message[] {
+    this.#byteCount += chunk.length;
     // Dropping the parser also frees its buffered data.
-    if (this.#bytes > inspectedBytesMax) this.#parse = undefined;
-    const messages = this.#parse?.(piece) ?? [];
-    if (messages.length > 0) this.#bytes = 0;
+    if (this.#byteCount > inspectedBytesMax) this.#parse = undefined;
+    const messages = this.#parse?.(chunk) ?? [];
+    if (messages.length > 0) this.#byteCount = 0;
     return messages;
   }
 }

@@ -21,35 +21,41 @@ export interface Call {
   ended(code: number | undefined, message: string): void;
 }
 
-export function callOf(name: RpcName, run: EtcdRun, asker: Caller): Call {
-  if (name === 'watch') return new Watches(run, asker);
-  if (name === 'leaseKeepAlive') return new Renewals(run, asker);
-  return new OneRequest(name, run, asker);
+export function callOf(name: RpcName, run: EtcdRun, source: Caller): Call {
+  if (name === 'watch') return new Watches(run, source);
+  if (name === 'leaseKeepAlive') return new Renewals(run, source);
+  return new SingleRequestObserver(name, run, source);
 }
 
-class OneRequest implements Call {
+class SingleRequestObserver implements Call {
   readonly #name: RpcName;
   readonly #run: EtcdRun;
-  readonly #asker: Caller;
+  readonly #source: Caller;
   #request: object = {};
   #entry: Entry | undefined;
 
-  constructor(name: RpcName, run: EtcdRun, asker: Caller) {
+  constructor(name: RpcName, run: EtcdRun, source: Caller) {
     this.#name = name;
     this.#run = run;
-    this.#asker = asker;
+    this.#source = source;
   }
 
   request(message: object): Verdict | undefined {
     this.#request = message;
     if (this.#run.isIdle) return undefined;
     const sort = isRead(this.#name, message) ? 'read' : 'write';
-    const phrase = phraseOf(this.#name, message);
+    const label = phraseOf(this.#name, message);
     const keys = keysAskedFor(this.#name, message);
-    const need = this.#asker.wantsLeader ? 'hasleader' : needOf(this.#name, message);
-    const [entry, verdict] = this.#run.pass({ phrase, sort, asker: this.#asker, keys, need });
+    const leaderRequirement = this.#source.wantsLeader ? 'hasleader' : needOf(this.#name, message);
+    const [entry, action] = this.#run.pass({
+      phrase: label,
+      sort,
+      asker: this.#source,
+      keys,
+      need: leaderRequirement,
+    });
     this.#entry = entry;
-    return verdict;
+    return action;
   }
 
   response(message: object): Verdict | undefined {
@@ -59,10 +65,10 @@ class OneRequest implements Call {
     if (this.#run.isIdle) return undefined;
     const entry = this.#entry;
     if (entry !== undefined) entry.answer ??= answerOf(this.#name, this.#request, message);
-    if (entry?.sort === 'read') this.#run.read(entry, this.#asker);
-    const verdict = this.#run.applied(entry, changesOf(this.#name, this.#request, message));
+    if (entry?.sort === 'read') this.#run.read(entry, this.#source);
+    const action = this.#run.applied(entry, changesOf(this.#name, this.#request, message));
     if (entry !== undefined) this.#run.settled(entry);
-    return verdict;
+    return action;
   }
 
   ended(code: number | undefined, message: string): void {

@@ -2,7 +2,7 @@
 // the proxy.
 import type { Member, RpcName } from '@corral/etcd3';
 
-const withMembers: ReadonlySet<RpcName> = new Set<RpcName>([
+const rpcsWithMemberList: ReadonlySet<RpcName> = new Set<RpcName>([
   'memberList',
   'memberAdd',
   'memberRemove',
@@ -11,17 +11,19 @@ const withMembers: ReadonlySet<RpcName> = new Set<RpcName>([
 ]);
 
 export function tellsMembers(name: RpcName): boolean {
-  return withMembers.has(name);
+  return rpcsWithMemberList.has(name);
 }
 
 export class Disguise {
   /** True if there are no members to map, so clients see the URLs that the members advertise. */
   readonly isNone: boolean;
-  readonly #urls: ReadonlyMap<string, string>;
+  readonly #proxyUrlByOrigin: ReadonlyMap<string, string>;
 
-  constructor(members: readonly string[] = [], urls: readonly string[] = []) {
+  constructor(members: readonly string[] = [], proxyUrls: readonly string[] = []) {
     this.isNone = members.length === 0;
-    this.#urls = new Map(members.map((member, index) => [originOf(member), urls[index] ?? '']));
+    this.#proxyUrlByOrigin = new Map(
+      members.map((member, index) => [normalizeOrigin(member), proxyUrls[index] ?? '']),
+    );
   }
 
   /**
@@ -30,14 +32,16 @@ export class Disguise {
    */
   addresses(members: readonly (readonly string[])[]): readonly (readonly string[])[] {
     if (this.isNone) return members;
-    const known = members.map((urls) => {
-      return urls.flatMap((url) => this.#urls.get(originOf(url)) ?? []);
+    const mappedUrls = members.map((urls) => {
+      return urls.flatMap((url) => this.#proxyUrlByOrigin.get(normalizeOrigin(url)) ?? []);
     });
-    const free = [...this.#urls.values()].filter((url) => !known.flat().includes(url));
-    return known.map((urls, index) => {
+    const unusedUrls = [...this.#proxyUrlByOrigin.values()].filter(
+      (url) => !mappedUrls.flat().includes(url),
+    );
+    return mappedUrls.map((urls, index) => {
       // A member that has not started yet has no client URLs, and gets none.
       if (urls.length > 0 || members[index]?.length === 0) return [...new Set(urls)];
-      const [next] = free.splice(0, 1);
+      const [next] = unusedUrls.splice(0, 1);
       return next === undefined ? [] : [next];
     });
   }
@@ -48,7 +52,7 @@ export class Disguise {
   }
 }
 
-function originOf(url: string): string {
+function normalizeOrigin(url: string): string {
   const { hostname, port, protocol } = new URL(url);
   const host = hostname === 'localhost' ? '127.0.0.1' : hostname;
   return `${host}:${port === '' ? (protocol === 'https:' ? 443 : 80) : port}`;

@@ -19,18 +19,18 @@ export type RequestLine = Caller & { readonly method: string; readonly url: URL 
 
 /** Splits a stream of chunks into complete, non-empty lines. */
 export class Lines {
-  readonly #begun = new BoundedBody();
+  readonly #partialLine = new BoundedBody();
 
-  read(piece: Buffer, isLast: boolean): readonly string[] {
+  read(chunk: Buffer, isLast: boolean): readonly string[] {
     const lines: string[] = [];
-    let from = 0;
-    for (let end = piece.indexOf(10); end !== -1; end = piece.indexOf(10, from)) {
-      this.#begun.push(piece.subarray(from, end));
-      lines.push(this.#begun.take() ?? '');
-      from = end + 1;
+    let start = 0;
+    for (let end = chunk.indexOf(10); end !== -1; end = chunk.indexOf(10, start)) {
+      this.#partialLine.push(chunk.subarray(start, end));
+      lines.push(this.#partialLine.take() ?? '');
+      start = end + 1;
     }
-    if (from < piece.length) this.#begun.push(piece.subarray(from));
-    if (isLast) lines.push(this.#begun.take() ?? '');
+    if (start < chunk.length) this.#partialLine.push(chunk.subarray(start));
+    if (isLast) lines.push(this.#partialLine.take() ?? '');
     return lines.filter((line) => line.trim() !== '');
   }
 }

@@ -18,64 +18,64 @@ import { Lines } from './exchange.js';
 import type { Exchange, RequestLine } from './exchange.js';
 import { readable } from '../../machine/readable.js';
 
-type Type = MessageType<object>;
-type Failure = { readonly code?: number; readonly message?: string; readonly error?: string };
+type AnyMessageType = MessageType<object>;
+type ErrorBody = { readonly code?: number; readonly message?: string; readonly error?: string };
 
 export class GatewayExchange implements Exchange {
   readonly rewrite: ((body: string) => string) | undefined = undefined;
   readonly #call: Call;
-  readonly #request: Type;
-  readonly #response: Type;
+  readonly #requestType: AnyMessageType;
+  readonly #responseType: AnyMessageType;
   readonly #isStream: boolean;
   readonly #requests: BoundedStream<object>;
   readonly #lines = new Lines();
-  readonly #answer = new BoundedBody();
-  #bytes = 0;
+  readonly #responseBody = new BoundedBody();
+  #requestBytes = 0;
 
-  constructor(name: RpcName, line: RequestLine, run: EtcdRun, disguise: Disguise) {
+  constructor(name: RpcName, head: RequestLine, run: EtcdRun, urlRewriter: Disguise) {
     const { request, response, streams } = rpcs[name];
-    this.#call = callOf(name, run, line);
-    this.#request = request;
-    this.#requests = new BoundedStream(readJsonMessages(this.#request).push);
-    this.#response = response;
+    this.#call = callOf(name, run, head);
+    this.#requestType = request;
+    this.#requests = new BoundedStream(readJsonMessages(this.#requestType).push);
+    this.#responseType = response;
     this.#isStream = streams !== 'none';
-    if (disguise.isNone || !tellsMembers(name)) return;
-    this.rewrite = (body) => this.#withMembers(body, disguise);
+    if (urlRewriter.isNone || !tellsMembers(name)) return;
+    this.rewrite = (body) => this.#rewriteMemberList(body, urlRewriter);
   }
 
-  static of(line: RequestLine, run: EtcdRun, disguise: Disguise): GatewayExchange | undefined {
-    const name = rpcsByGatewayPath.get(line.url.pathname);
-    if (name === undefined || line.method !== 'POST') return undefined;
-    return new GatewayExchange(name, line, run, disguise);
+  static of(head: RequestLine, run: EtcdRun, urlRewriter: Disguise): GatewayExchange | undefined {
+    const name = rpcsByGatewayPath.get(head.url.pathname);
+    if (name === undefined || head.method !== 'POST') return undefined;
+    return new GatewayExchange(name, head, run, urlRewriter);
   }
 
   request(body: Buffer, isLast: boolean): Verdict | undefined {
-    let verdict: Verdict | undefined;
-    this.#bytes += body.length;
+    let action: Verdict | undefined;
+    this.#requestBytes += body.length;
     const messages = [...(readable(() => this.#requests.read(body)) ?? [])];
     // An empty body means a message whose fields all have their default values.
-    const isEmpty = isLast && this.#bytes === 0;
-    if (isEmpty) messages.push(readJson(this.#request, ''));
+    const isEmpty = isLast && this.#requestBytes === 0;
+    if (isEmpty) messages.push(readJson(this.#requestType, ''));
     for (const message of messages) {
-      verdict = this.#call.request(message) ?? verdict;
+      action = this.#call.request(message) ?? action;
     }
-    return verdict;
+    return action;
   }
 
   response(status: number, body: Buffer, isLast: boolean): Verdict | undefined {
-    if (this.#isStream && status === 200) return this.#results(body, isLast);
-    this.#answer.push(body);
+    if (this.#isStream && status === 200) return this.#readStreamResults(body, isLast);
+    this.#responseBody.push(body);
     if (!isLast) return undefined;
-    const text = this.#answer.take();
+    const text = this.#responseBody.take();
     if (text === undefined) {
       this.#call.ended(0, '');
       return undefined;
     }
     if (status === 200) {
-      const message = readable(() => readJson(this.#response, text));
+      const message = readable(() => readJson(this.#responseType, text));
       return message && this.#call.response(message);
     }
-    const { code = 2, message, error } = readable(() => JSON.parse(text) as Failure) ?? {};
+    const { code = 2, message, error } = readable(() => JSON.parse(text) as ErrorBody) ?? {};
     this.#call.ended(code, message ?? error ?? (text.trim() || `status ${status}`));
     return undefined;
   }
@@ -85,20 +85,20 @@ export class GatewayExchange implements Exchange {
   }
 
   /** Parses a streaming response, which has one result or error per line. */
-  #results(body: Buffer, isLast: boolean): Verdict | undefined {
-    let verdict: Verdict | undefined;
+  #readStreamResults(body: Buffer, isLast: boolean): Verdict | undefined {
+    let action: Verdict | undefined;
     for (const line of this.#lines.read(body, isLast)) {
-      const read = readable(() => readJsonResult(this.#response, line));
-      if (read === undefined) continue;
-      if ('result' in read) verdict = this.#call.response(read.result) ?? verdict;
-      else this.#call.ended(read.failure.code, read.failure.message);
+      const parsed = readable(() => readJsonResult(this.#responseType, line));
+      if (parsed === undefined) continue;
+      if ('result' in parsed) action = this.#call.response(parsed.result) ?? action;
+      else this.#call.ended(parsed.failure.code, parsed.failure.message);
     }
-    return verdict;
+    return action;
   }
 
-  #withMembers(body: string, disguise: Disguise): string {
-    const type = this.#response as MessageType<{ members: readonly Member[] }>;
+  #rewriteMemberList(body: string, urlRewriter: Disguise): string {
+    const type = this.#responseType as MessageType<{ members: readonly Member[] }>;
     const response = readJson(type, body);
-    return writeJson(type, { ...response, members: disguise.members(response.members) });
+    return writeJson(type, { ...response, members: urlRewriter.members(response.members) });
   }
 }

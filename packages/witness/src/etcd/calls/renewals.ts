@@ -10,27 +10,33 @@ import type { EtcdRun } from '../run/run.js';
 
 export class Renewals {
   readonly #run: EtcdRun;
-  readonly #asker: Caller;
-  readonly #open: Entry[] = [];
-  #isNew = true;
+  readonly #source: Caller;
+  readonly #pending: Entry[] = [];
+  #isFirstRequest = true;
 
-  constructor(run: EtcdRun, asker: Caller) {
+  constructor(run: EtcdRun, source: Caller) {
     this.#run = run;
-    this.#asker = asker;
+    this.#source = source;
   }
 
   request(message: object): Verdict | undefined {
-    const phrase = phraseOf('leaseKeepAlive', message);
-    const need = this.#isNew && this.#asker.wantsLeader ? 'hasleader' : 'leader';
-    this.#isNew = false;
-    const [entry, verdict] = this.#run.pass({ phrase, sort: 'renewal', asker: this.#asker, need });
-    this.#open.push(entry);
-    return verdict;
+    const label = phraseOf('leaseKeepAlive', message);
+    const leaderRequirement =
+      this.#isFirstRequest && this.#source.wantsLeader ? 'hasleader' : 'leader';
+    this.#isFirstRequest = false;
+    const [entry, action] = this.#run.pass({
+      phrase: label,
+      sort: 'renewal',
+      asker: this.#source,
+      need: leaderRequirement,
+    });
+    this.#pending.push(entry);
+    return action;
   }
 
   response(message: object): undefined {
     const { id, ttl } = message as ResponseOf<'leaseKeepAlive'>;
-    const entry = this.#open.shift();
+    const entry = this.#pending.shift();
     if (ttl > 0) this.#run.leases.renewed(id);
     else this.#run.leases.gone(id);
     if (entry !== undefined) entry.answer = ttl > 0 ? 'renewed' : 'lease is gone';
@@ -38,6 +44,6 @@ export class Renewals {
 
   ended(code: number | undefined, message: string): void {
     if (code === undefined || code === 0) return;
-    for (const entry of this.#open) entry.answer ??= refusalOf(message);
+    for (const entry of this.#pending) entry.answer ??= refusalOf(message);
   }
 }

@@ -13,7 +13,7 @@ import { Lines } from './exchange.js';
 import type { Exchange, RequestLine } from './exchange.js';
 import { readable } from '../../machine/readable.js';
 
-type Answer = {
+type V2Response = {
   readonly action?: string;
   readonly node?: { readonly key?: string };
   readonly errorCode?: number;
@@ -23,11 +23,11 @@ type Answer = {
 
 const keysPath = '/v2/keys';
 /** The v2 error codes for a failed precondition on a key's value, index or existence. */
-const unmet: ReadonlySet<number> = new Set([101, 105]);
+const conditionErrorCodes: ReadonlySet<number> = new Set([101, 105]);
 
 export class V2Exchange implements Exchange {
   readonly rewrite = undefined;
-  readonly #line: RequestLine;
+  readonly #head: RequestLine;
   readonly #run: EtcdRun;
   readonly #key: string;
   readonly #body = new BoundedBody();
@@ -35,14 +35,14 @@ export class V2Exchange implements Exchange {
   #entry: Entry | undefined;
   #isWatch = false;
 
-  constructor(line: RequestLine, run: EtcdRun) {
-    this.#line = line;
+  constructor(head: RequestLine, run: EtcdRun) {
+    this.#head = head;
     this.#run = run;
-    this.#key = bytesOfPath(line.url.pathname.slice(keysPath.length + 1));
+    this.#key = decodePath(head.url.pathname.slice(keysPath.length + 1));
   }
 
   request(body: Buffer, isLast: boolean): Verdict | undefined {
-    const { searchParams } = this.#line.url;
+    const { searchParams } = this.#head.url;
     // Watches are tracked even while the run is idle, because later events are named after their
     // watch request.
     if (this.#run.isIdle && searchParams.get('wait') !== 'true') return undefined;
@@ -50,91 +50,97 @@ export class V2Exchange implements Exchange {
     const text = isLast ? this.#body.take() : undefined;
     if (text === undefined) return undefined;
     const form = new URLSearchParams(text);
-    const words = new URLSearchParams([...searchParams, ...form]);
-    const { method } = this.#line;
-    this.#isWatch = method === 'GET' && words.get('wait') === 'true';
+    const params = new URLSearchParams([...searchParams, ...form]);
+    const { method } = this.#head;
+    this.#isWatch = method === 'GET' && params.get('wait') === 'true';
     const sort: Sort = this.#isWatch
       ? 'watch'
       : method === 'GET' || method === 'HEAD'
         ? 'read'
         : 'write';
-    const phrase = this.#phrase(this.#isWatch ? 'Watch' : method).say(conditionOf(words));
-    const isLocal = this.#isWatch || (sort === 'read' && words.get('quorum') !== 'true');
-    const [entry, verdict] = this.#run.pass({
-      phrase,
+    const label = this.#createLabel(this.#isWatch ? 'Watch' : method).say(
+      describeCondition(params),
+    );
+    const isLocal = this.#isWatch || (sort === 'read' && params.get('quorum') !== 'true');
+    const [entry, faultAction] = this.#run.pass({
+      phrase: label,
       sort,
       need: isLocal ? undefined : 'leader',
-      asker: this.#line,
+      asker: this.#head,
       isV2: true,
-      keys: [this.#range],
+      keys: [this.#keyRange],
     });
     this.#entry = entry;
-    return verdict;
+    return faultAction;
   }
 
   response(status: number, body: Buffer, isLast: boolean): Verdict | undefined {
     const entry = this.#entry;
     if (entry === undefined) return undefined;
     if (this.#isWatch && status === 200) entry.answer = 'watching';
-    let verdict: Verdict | undefined;
+    let faultAction: Verdict | undefined;
     for (const line of this.#lines.read(body, isLast)) {
-      const answer = parsed(line);
-      if (this.#isWatch && answer.action !== undefined) verdict = this.#event(answer) ?? verdict;
-      else entry.answer = answerOf(this.#line.method, answer);
+      const response = parseResponse(line);
+      if (this.#isWatch && response.action !== undefined)
+        faultAction = this.#onEvent(response) ?? faultAction;
+      else entry.answer = summarizeResponse(this.#head.method, response);
     }
     const isRead = entry.sort === 'read' && (status === 200 || status === 404);
-    if (isLast && isRead) this.#run.read(entry, this.#line);
+    if (isLast && isRead) this.#run.read(entry, this.#head);
     if (isLast && status < 300) {
       entry.answer ??= 'answered';
-      if (entry.sort === 'write') return this.#run.written(entry, [this.#range]);
+      if (entry.sort === 'write') return this.#run.written(entry, [this.#keyRange]);
     }
     if (isLast) this.#run.settled(entry);
-    return verdict;
+    return faultAction;
   }
 
-  #event({ action = '', node }: Answer): Verdict | undefined {
-    const phrase = this.#phrase('Watch').say(`: ${action} `);
-    phrase.key(bytesOfPath(node?.key?.slice(1) ?? ''));
-    const [entry, verdict] = this.#run.pass({
-      phrase,
+  #onEvent({ action = '', node }: V2Response): Verdict | undefined {
+    const label = this.#createLabel('Watch').say(`: ${action} `);
+    label.key(decodePath(node?.key?.slice(1) ?? ''));
+    const [entry, faultAction] = this.#run.pass({
+      phrase: label,
       sort: 'event',
-      asker: this.#line,
+      asker: this.#head,
       isV2: true,
     });
-    if (verdict === undefined) entry.answer = 'delivered';
-    return verdict;
+    if (faultAction === undefined) entry.answer = 'delivered';
+    return faultAction;
   }
 
   /** The key with `/v2/keys` as a prefix, because v2 and v3 have separate keyspaces. */
-  get #range(): KeyRange {
+  get #keyRange(): KeyRange {
     return oneKey(`${keysPath}/${this.#key}`);
   }
 
-  #phrase(verb: string): Phrase {
+  #createLabel(verb: string): Phrase {
     return new Phrase().say(`${verb} ${keysPath}/`).key(this.#key);
   }
 }
 
-function conditionOf(words: URLSearchParams): string {
+function describeCondition(params: URLSearchParams): string {
   const conditions: string[] = [];
-  if (words.has('prevExist')) {
-    conditions.push(words.get('prevExist') === 'true' ? 'exists' : 'does not exist');
+  if (params.has('prevExist')) {
+    conditions.push(params.get('prevExist') === 'true' ? 'exists' : 'does not exist');
   }
-  if (words.has('prevIndex')) conditions.push('is unchanged');
-  if (words.has('prevValue')) conditions.push('has the same value');
+  if (params.has('prevIndex')) conditions.push('is unchanged');
+  if (params.has('prevValue')) conditions.push('has the same value');
   return conditions.length === 0 ? '' : ` if it ${conditions.join(' and ')}`;
 }
 
-function answerOf(method: string, { errorCode, message = '', cause = '' }: Answer): string {
+function summarizeResponse(
+  method: string,
+  { errorCode, message = '', cause = '' }: V2Response,
+): string {
   if (errorCode === undefined) return method === 'GET' ? 'found' : 'taken';
   if (errorCode === 100) return 'no such key';
-  return unmet.has(errorCode) ? conditionUnmet : refusalOf(`${message} (${cause})`);
+  return conditionErrorCodes.has(errorCode) ? conditionUnmet : refusalOf(`${message} (${cause})`);
 }
 
-function bytesOfPath(path: string): string {
+function decodePath(path: string): string {
   return Buffer.from(readable(() => decodeURIComponent(path)) ?? path).toString('latin1');
 }
 
-function parsed(line: string): Answer {
-  return readable(() => JSON.parse(line) as Answer) ?? { errorCode: 0, message: line };
+function parseResponse(line: string): V2Response {
+  return readable(() => JSON.parse(line) as V2Response) ?? { errorCode: 0, message: line };
 }

@@ -2,17 +2,17 @@
 import type { Disguise } from './disguise.js';
 import type { Exchange } from './exchange.js';
 
-type Members = { readonly members: readonly { readonly clientURLs: readonly string[] }[] };
+type MembersResponse = { readonly members: readonly { readonly clientURLs: readonly string[] }[] };
 
 export class V2Members implements Exchange {
   readonly rewrite: ((body: string) => string) | undefined = undefined;
 
-  constructor(path: string, disguise: Disguise) {
-    if (disguise.isNone) return;
+  constructor(path: string, urlRewriter: Disguise) {
+    if (urlRewriter.isNone) return;
     this.rewrite =
       path === '/v2/machines'
-        ? (body) => machines(body, disguise)
-        : (body) => members(body, disguise);
+        ? (body) => rewriteMachines(body, urlRewriter)
+        : (body) => rewriteMembers(body, urlRewriter);
   }
 
   request(): undefined {
@@ -24,14 +24,14 @@ export class V2Members implements Exchange {
   }
 }
 
-function machines(body: string, disguise: Disguise): string {
+function rewriteMachines(body: string, urlRewriter: Disguise): string {
   const urls = body.split(',').map((url) => [url.trim()]);
-  return disguise.addresses(urls).flat().join(', ');
+  return urlRewriter.addresses(urls).flat().join(', ');
 }
 
-function members(body: string, disguise: Disguise): string {
-  const { members: all } = JSON.parse(body) as Members;
-  const addresses = disguise.addresses(all.map(({ clientURLs }) => clientURLs));
-  const changed = all.map((member, index) => ({ ...member, clientURLs: addresses[index] }));
-  return `${JSON.stringify({ members: changed })}\n`;
+function rewriteMembers(body: string, urlRewriter: Disguise): string {
+  const { members } = JSON.parse(body) as MembersResponse;
+  const addresses = urlRewriter.addresses(members.map(({ clientURLs }) => clientURLs));
+  const rewritten = members.map((member, index) => ({ ...member, clientURLs: addresses[index] }));
+  return `${JSON.stringify({ members: rewritten })}\n`;
 }

@@ -11,48 +11,49 @@ import type { Caller } from '../run/caller.js';
 import type { EtcdRun } from '../run/run.js';
 
 type Range = { readonly key: string; readonly rangeEnd: string };
-type Begun = { readonly range: Range; readonly entry: Entry };
+type Watch = { readonly range: Range; readonly entry: Entry };
 
 export class Watches {
   readonly #run: EtcdRun;
-  readonly #asker: Caller;
+  readonly #source: Caller;
   /** Watches that the server has not confirmed yet. It confirms them in request order. */
-  readonly #begun: Begun[] = [];
-  readonly #watches = new Map<number, Begun>();
-  #isNew = true;
+  readonly #pending: Watch[] = [];
+  readonly #watches = new Map<number, Watch>();
+  #isFirstRequest = true;
 
-  constructor(run: EtcdRun, asker: Caller) {
+  constructor(run: EtcdRun, source: Caller) {
     this.#run = run;
-    this.#asker = asker;
+    this.#source = source;
   }
 
   request(message: object): Verdict | undefined {
     const { createRequest } = message as RequestOf<'watch'>;
     if (createRequest === undefined) return undefined;
-    const phrase = watchPhrase(createRequest);
+    const label = createWatchLabel(createRequest);
     // Only a new stream needs a leader. etcd closes an open stream after three election timeouts
     // without a leader, which is longer than the fault lasts.
-    const need = this.#isNew && this.#asker.wantsLeader ? 'hasleader' : undefined;
-    this.#isNew = false;
-    const [entry, verdict] = this.#run.pass({
-      phrase,
-      need,
+    const leaderRequirement =
+      this.#isFirstRequest && this.#source.wantsLeader ? 'hasleader' : undefined;
+    this.#isFirstRequest = false;
+    const [entry, action] = this.#run.pass({
+      phrase: label,
+      need: leaderRequirement,
       sort: 'watch',
-      asker: this.#asker,
+      asker: this.#source,
       keys: [rangeOf(createRequest)],
     });
-    this.#begun.push({ range: createRequest, entry });
-    return verdict;
+    this.#pending.push({ range: createRequest, entry });
+    return action;
   }
 
   response(message: object): Verdict | undefined {
     const { created, canceled, watchId, events, compactRevision, cancelReason } =
       message as ResponseOf<'watch'>;
     if (created) {
-      const begun = this.#begun.shift();
-      if (begun !== undefined) {
-        this.#watches.set(watchId, begun);
-        begun.entry.answer = 'watching';
+      const createdWatch = this.#pending.shift();
+      if (createdWatch !== undefined) {
+        this.#watches.set(watchId, createdWatch);
+        createdWatch.entry.answer = 'watching';
       }
     }
     const watch = this.#watches.get(watchId);
@@ -64,25 +65,29 @@ export class Watches {
       this.#watches.delete(watchId);
     }
     if (watch === undefined) return undefined;
-    let verdict: Verdict | undefined;
+    let action: Verdict | undefined;
     for (const { type, kv } of events) {
-      const said = watchPhrase(watch.range).say(type === 1 ? ': delete ' : ': put ');
-      const phrase = said.key(kv?.key ?? '');
-      const [entry, found] = this.#run.pass({ phrase, sort: 'event', asker: this.#asker });
-      if (found?.kind === 'watch-compacted') {
-        verdict = this.#run.compact(entry, kv?.modRevision ?? 0, this.#asker.token);
-      } else verdict ??= found;
-      if (verdict === undefined) entry.answer = 'delivered';
+      const prefix = createWatchLabel(watch.range).say(type === 1 ? ': delete ' : ': put ');
+      const label = prefix.key(kv?.key ?? '');
+      const [entry, eventAction] = this.#run.pass({
+        phrase: label,
+        sort: 'event',
+        asker: this.#source,
+      });
+      if (eventAction?.kind === 'watch-compacted') {
+        action = this.#run.compact(entry, kv?.modRevision ?? 0, this.#source.token);
+      } else action ??= eventAction;
+      if (action === undefined) entry.answer = 'delivered';
     }
-    return verdict;
+    return action;
   }
 
   ended(code: number | undefined, message: string): void {
     if (code === undefined || code === 0) return;
-    for (const { entry } of this.#begun) entry.answer ??= refusalOf(message);
+    for (const { entry } of this.#pending) entry.answer ??= refusalOf(message);
   }
 }
 
-function watchPhrase(range: Range): Phrase {
+function createWatchLabel(range: Range): Phrase {
   return sayRange(new Phrase().say('Watch '), range);
 }

@@ -13,12 +13,12 @@ export function addressOf(member: string): Address {
       port: Number(url.port || 80),
     };
   }
-  const why =
+  const reason =
     url?.protocol === 'https:' ? 'TLS to members is not supported' : 'it is not an http URL';
   const remedy = 'use the client URL of a member, such as http://127.0.0.1:2379';
   throw new WitnessError(
     'E_WITNESS_MEMBER',
-    `the fault-injection proxy cannot forward to ${member}: ${why}; ${remedy}`,
+    `the fault-injection proxy cannot forward to ${member}: ${reason}; ${remedy}`,
     { details: { member } },
   );
 }

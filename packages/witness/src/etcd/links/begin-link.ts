@@ -6,26 +6,26 @@ import { Http2Link } from './http2-link.js';
 import type { Pair } from './pair.js';
 
 /** The start of the HTTP/2 client preface. No HTTP/1.1 method starts with these letters. */
-const beginning = 'PRI';
+const http2PrefaceStart = 'PRI';
 
-export function beginLink(pair: Pair, run: EtcdRun, disguise: Disguise): void {
-  const { client } = pair;
+export function beginLink(connection: Pair, run: EtcdRun, urlRewriter: Disguise): void {
+  const { client } = connection;
   if (run.restart.isUnderWay) {
-    pair.reset();
+    connection.reset();
     return;
   }
   let http2: Http2Link | undefined;
-  const stop = (): void => (http2 === undefined ? pair.destroy() : http2.stop());
+  const stop = (): void => (http2 === undefined ? connection.destroy() : http2.stop());
   client.once('close', run.restart.onBegin(stop));
-  let begun = Buffer.alloc(0);
+  let received = Buffer.alloc(0);
   const onData = (chunk: Buffer): void => {
-    begun = Buffer.concat([begun, chunk]);
-    const text = begun.toString('latin1', 0, beginning.length);
-    if (text.length < beginning.length && beginning.startsWith(text)) return;
+    received = Buffer.concat([received, chunk]);
+    const text = received.toString('latin1', 0, http2PrefaceStart.length);
+    if (text.length < http2PrefaceStart.length && http2PrefaceStart.startsWith(text)) return;
     client.off('data', onData);
-    if (text === beginning) http2 = new Http2Link(pair, run, disguise);
-    else new Http1Link(pair, run, disguise);
-    client.emit('data', begun);
+    if (text === http2PrefaceStart) http2 = new Http2Link(connection, run, urlRewriter);
+    else new Http1Link(connection, run, urlRewriter);
+    client.emit('data', received);
   };
   client.on('data', onData);
 }

@@ -11,16 +11,16 @@ import { unpacked } from '../calls/unpacked.js';
 export function disguised(
   name: RpcName,
   flags: number,
-  id: number,
+  streamId: number,
   data: Buffer,
-  disguise: Disguise,
+  urlRewriter: Disguise,
 ): Buffer | undefined {
   if (!tellsMembers(name)) return undefined;
   const [message] = new MessageSplitter(unpacked).read(data);
   if (message === undefined) return undefined;
   const type = rpcs[name].response as unknown as MessageType<{ members: readonly Member[] }>;
   const response = type.decode(message);
-  const members = disguise.members(response.members);
+  const members = urlRewriter.members(response.members);
   const payload = frameMessage(type.encode({ ...response, members }));
-  return buildFrame(frameType.data, flags & frameFlag.endStream, id, payload);
+  return buildFrame(frameType.data, flags & frameFlag.endStream, streamId, payload);
 }

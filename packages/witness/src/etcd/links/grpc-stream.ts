@@ -26,8 +26,8 @@ export class GrpcStream {
   /** Whether the client has finished sending. */
   isHalfClosed = false;
   readonly #call: Call;
-  readonly #sent = messageStream();
-  readonly #received = messageStream();
+  readonly #requests = createMessageStream();
+  readonly #responses = createMessageStream();
 
   constructor(id: number, name: RpcName, call: Call, contentType: string) {
     this.id = id;
@@ -37,13 +37,13 @@ export class GrpcStream {
   }
 
   request(data: Buffer): Verdict | undefined {
-    return judge(this.#sent.read(data), rpcs[this.name].request, (message) =>
+    return inspectMessages(this.#requests.read(data), rpcs[this.name].request, (message) =>
       this.#call.request(message),
     );
   }
 
   response(data: Buffer): Verdict | undefined {
-    return judge(this.#received.read(data), rpcs[this.name].response, (message) =>
+    return inspectMessages(this.#responses.read(data), rpcs[this.name].response, (message) =>
       this.#call.response(message),
     );
   }
@@ -53,20 +53,20 @@ export class GrpcStream {
   }
 }
 
-function messageStream(): BoundedStream<Buffer> {
-  const messages = new MessageSplitter(unpacked);
-  return new BoundedStream((piece) => messages.read(piece));
+function createMessageStream(): BoundedStream<Buffer> {
+  const splitter = new MessageSplitter(unpacked);
+  return new BoundedStream((chunk) => splitter.read(chunk));
 }
 
-function judge(
+function inspectMessages(
   messages: readonly Buffer[],
   type: { decode(bytes: Uint8Array): object },
-  ask: (message: object) => Verdict | undefined,
+  onMessage: (message: object) => Verdict | undefined,
 ): Verdict | undefined {
-  let verdict: Verdict | undefined;
+  let action: Verdict | undefined;
   for (const bytes of messages) {
     const message = readable(() => type.decode(bytes));
-    if (message !== undefined) verdict = ask(message) ?? verdict;
+    if (message !== undefined) action = onMessage(message) ?? action;
   }
-  return verdict;
+  return action;
 }

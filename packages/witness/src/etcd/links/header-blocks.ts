@@ -22,7 +22,7 @@ export type Block = {
   readonly frames: readonly Buffer[];
 };
 
-type Begun = {
+type PartialBlock = {
   readonly id: number;
   readonly endsStream: boolean;
   readonly frames: Buffer[];
@@ -32,8 +32,8 @@ type Begun = {
 
 export class HeaderBlocks {
   readonly #decoder = new HpackDecoder({ tableBytesMax, listBytesMax });
-  #begun: Begun | undefined;
-  #isOneMissing = false;
+  #partial: PartialBlock | undefined;
+  #mustReencode = false;
   /**
    * Whether the receiver has asked for a smaller HPACK table. It closes the connection unless the
    * next block announces the new size.
@@ -41,63 +41,65 @@ export class HeaderBlocks {
   isTableLowered = false;
 
   /** Adds a HEADERS or CONTINUATION frame and its header block fragment. Returns the block once it is complete. */
-  read(id: number, flags: number, frame: Buffer, part: Buffer): Block | undefined {
+  read(id: number, flags: number, frame: Buffer, fragment: Buffer): Block | undefined {
     const endsStream = (flags & frameFlag.endStream) !== 0;
-    const begun = (this.#begun ??= { id, endsStream, frames: [], parts: [], bytes: 0 });
-    begun.bytes += frame.length;
-    if (begun.bytes > listBytesMax) throw new TooLargeError(listBytesMax);
-    begun.frames.push(frame);
-    begun.parts.push(part);
+    const partial = (this.#partial ??= { id, endsStream, frames: [], parts: [], bytes: 0 });
+    partial.bytes += frame.length;
+    if (partial.bytes > listBytesMax) throw new TooLargeError(listBytesMax);
+    partial.frames.push(frame);
+    partial.parts.push(fragment);
     if ((flags & frameFlag.endHeaders) === 0) return undefined;
-    this.#begun = undefined;
-    const bytes = begun.parts.length === 1 ? part : Buffer.concat(begun.parts);
+    this.#partial = undefined;
+    const bytes = partial.parts.length === 1 ? fragment : Buffer.concat(partial.parts);
     const fields = this.#decoder.decode(bytes, 0, bytes.length);
-    return { id: begun.id, endsStream: begun.endsStream, frames: begun.frames, fields };
+    return { id: partial.id, endsStream: partial.endsStream, frames: partial.frames, fields };
   }
 
   /** Returns the frames that forward `block` right away. */
   pass(block: Block): readonly Buffer[] {
-    return this.#isOneMissing ? this.#written(block) : block.frames;
+    return this.#mustReencode ? this.#reencode(block) : block.frames;
   }
 
   /** Withholds `block`, and returns frames that are safe to send after later blocks, or not at all. */
   keepBack(block: Block): readonly Buffer[] {
-    this.#isOneMissing = true;
-    return this.#written(block);
+    this.#mustReencode = true;
+    return this.#reencode(block);
   }
 
   /** Returns the frames for a single-frame block that the proxy created, and sends on behalf of this side. */
   own(frame: Buffer): readonly Buffer[] {
     if (!this.isTableLowered) return [frame];
     // This block empties the receiver's table, so later blocks must not refer to that table.
-    this.#isOneMissing = true;
-    return withoutTable([frame]);
+    this.#mustReencode = true;
+    return prependTableReset([frame]);
   }
 
-  #written(block: Block): readonly Buffer[] {
-    return this.isTableLowered ? withoutTable(written(block)) : written(block);
+  #reencode(block: Block): readonly Buffer[] {
+    return this.isTableLowered
+      ? prependTableReset(encodeWithoutTable(block))
+      : encodeWithoutTable(block);
   }
 }
 
 /** Prefixes the block with an HPACK update that sets the table size to 0 (RFC 7541, 4.2 and 6.3). */
-function withoutTable([first, ...more]: readonly Buffer[]): readonly Buffer[] {
+function prependTableReset([first, ...rest]: readonly Buffer[]): readonly Buffer[] {
   if (first === undefined) return [];
   const [flags, id] = [first.readUInt8(4), first.readUInt32BE(5)];
-  const ends = (flag: number): number => flags & flag;
+  const keepFlag = (flag: number): number => flags & flag;
   return [
-    buildFrame(frameType.headers, ends(frameFlag.endStream), id, Buffer.from([0x20])),
+    buildFrame(frameType.headers, keepFlag(frameFlag.endStream), id, Buffer.from([0x20])),
     buildFrame(
       frameType.continuation,
-      ends(frameFlag.endHeaders),
+      keepFlag(frameFlag.endHeaders),
       id,
       first.subarray(frameHeadBytes),
     ),
-    ...more,
+    ...rest,
   ];
 }
 
 /** Encodes a block as frames that do not refer to the HPACK dynamic table. */
-function written({ id, endsStream, fields }: Block): readonly Buffer[] {
+function encodeWithoutTable({ id, endsStream, fields }: Block): readonly Buffer[] {
   const frames = headerFrames(fields.map(({ name, value }) => [name, value] as const));
   for (const frame of frames) writeStreamId(frame, 0, id);
   const [first] = frames;
@@ -105,6 +107,6 @@ function written({ id, endsStream, fields }: Block): readonly Buffer[] {
   return frames;
 }
 
-export function valueOf({ fields }: Block, wanted: string): string | undefined {
-  return fields.find(({ name }) => name === wanted)?.value;
+export function valueOf({ fields }: Block, headerName: string): string | undefined {
+  return fields.find(({ name }) => name === headerName)?.value;
 }

@@ -13,7 +13,7 @@ import type { Head, Piece } from './http1-reader.js';
 import type { Pair } from './pair.js';
 
 /** A request whose response is not complete yet. */
-type Open = {
+type PendingRequest = {
   readonly method: string;
   /** Undefined if the request is forwarded without inspection. */
   readonly exchange: Exchange | undefined;
@@ -27,114 +27,114 @@ type Open = {
 };
 
 export class Http1Link {
-  readonly #pair: Pair;
+  readonly #connection: Pair;
   readonly #run: EtcdRun;
-  readonly #disguise: Disguise;
+  readonly #urlRewriter: Disguise;
   /** Pending requests in arrival order, which is also the order of their responses. */
-  readonly #open: Open[] = [];
+  readonly #pending: PendingRequest[] = [];
   /** Data that the client sent while a fault was holding an earlier request. */
-  #waiting: Piece[] | undefined;
+  #queuedParts: Piece[] | undefined;
   /** Once true, nothing more is forwarded to the client. */
-  #isOver = false;
+  #isClosing = false;
   /** Whether the connection has switched to another protocol (status 101). */
   #isUpgraded = false;
 
-  constructor(pair: Pair, run: EtcdRun, disguise: Disguise) {
-    this.#pair = pair;
+  constructor(connection: Pair, run: EtcdRun, urlRewriter: Disguise) {
+    this.#connection = connection;
     this.#run = run;
-    this.#disguise = disguise;
+    this.#urlRewriter = urlRewriter;
     const requests = new Http1Reader(() => true, 0);
-    const answers = new Http1Reader((head) => this.#hasBody(head), Infinity);
-    const { client, member } = pair;
+    const responses = new Http1Reader((head) => this.#hasBody(head), Infinity);
+    const { client, member } = connection;
     client.on('data', (chunk: Buffer) => {
-      if (this.#isUpgraded) pair.send(member, chunk);
-      else this.#read(requests, chunk, (piece) => this.#clientSends(piece));
+      if (this.#isUpgraded) connection.send(member, chunk);
+      else this.#read(requests, chunk, (part) => this.#onClientPart(part));
     });
     member.on('data', (chunk: Buffer) => {
-      if (this.#isUpgraded) pair.send(client, chunk);
-      else this.#read(answers, chunk, (piece) => this.#memberSends(piece));
+      if (this.#isUpgraded) connection.send(client, chunk);
+      else this.#read(responses, chunk, (part) => this.#onMemberPart(part));
     });
   }
 
-  #read(reader: Http1Reader, chunk: Buffer, take: (piece: Piece) => void): void {
+  #read(reader: Http1Reader, chunk: Buffer, onPart: (part: Piece) => void): void {
     try {
-      for (const piece of reader.read(chunk)) {
-        if (!this.#step(() => take(piece))) return;
+      for (const part of reader.read(chunk)) {
+        if (!this.#runGuarded(() => onPart(part))) return;
         if (!this.#isUpgraded) continue;
-        this.#pair.send(this.#pair.client, piece.rest);
+        this.#connection.send(this.#connection.client, part.rest);
         return;
       }
     } catch {
       // The data is not valid HTTP. A member would close the connection too.
-      this.#pair.destroy();
+      this.#connection.destroy();
     }
   }
 
   /** Runs `handle`. If it throws, reports the error, destroys the connection and returns false. */
-  #step(handle: () => void): boolean {
+  #runGuarded(handle: () => void): boolean {
     try {
       handle();
       return true;
     } catch (error) {
       this.#run.broke(error);
-      this.#pair.destroy();
+      this.#connection.destroy();
       return false;
     }
   }
 
-  #clientSends(piece: Piece): void {
-    if (this.#waiting !== undefined) {
-      this.#waiting.push(piece);
+  #onClientPart(part: Piece): void {
+    if (this.#queuedParts !== undefined) {
+      this.#queuedParts.push(part);
       return;
     }
-    if (piece.head !== undefined) this.#open.push(this.#openFor(piece.head));
-    const current = this.#open.at(-1);
-    const verdict = current?.exchange?.request(piece.body, piece.isLast);
-    if (current === undefined || verdict === undefined) this.#pass(piece, current);
-    else this.#failRequest(piece, current, verdict);
+    if (part.head !== undefined) this.#pending.push(this.#createPendingRequest(part.head));
+    const current = this.#pending.at(-1);
+    const action = current?.exchange?.request(part.body, part.isLast);
+    if (current === undefined || action === undefined) this.#forward(part, current);
+    else this.#injectFault(part, current, action);
   }
 
-  #openFor({ first, headers }: Head): Open {
-    const [method = '', target = ''] = first.split(' ');
+  #createPendingRequest({ first: startLine, headers }: Head): PendingRequest {
+    const [method = '', target = ''] = startLine.split(' ');
     const url = URL.canParse(target, 'http://member')
       ? new URL(target, 'http://member')
       : undefined;
-    const line = url && {
+    const head = url && {
       method,
       url,
       token: headers.get('authorization'),
-      connection: this.#pair,
+      connection: this.#connection,
       isPooled: true,
       wantsLeader: headers.get('grpc-metadata-hasleader') === 'true',
     };
-    const exchange = line && exchangeOf(line, this.#run, this.#disguise);
+    const exchange = head && createExchange(head, this.#run, this.#urlRewriter);
     return { method, exchange, isSent: false, isLosing: false, status: 0, answer: [] };
   }
 
-  #pass(piece: Piece, open: Open | undefined): void {
-    if (open !== undefined) open.isSent = true;
-    this.#pair.send(this.#pair.member, piece.raw);
+  #forward(part: Piece, request: PendingRequest | undefined): void {
+    if (request !== undefined) request.isSent = true;
+    this.#connection.send(this.#connection.member, part.raw);
   }
 
   /** Injects a fault into the request that `part` completes. */
-  #failRequest(piece: Piece, open: Open, { kind, ready, error }: Verdict): void {
+  #injectFault(part: Piece, request: PendingRequest, { kind, ready, error }: Verdict): void {
     if (kind === 'answer-lost') {
-      open.isLosing = true;
-      this.#pass(piece, open);
+      request.isLosing = true;
+      this.#forward(part, request);
     } else if (ready !== undefined) {
-      this.#waiting = [];
-      const goOn = (): void => {
-        const waiting = this.#waiting ?? [];
-        this.#waiting = undefined;
-        if (error === undefined) this.#pass(piece, open);
-        else this.#refuse(piece, open, error);
-        for (const next of waiting) this.#clientSends(next);
+      this.#queuedParts = [];
+      const resume = (): void => {
+        const queuedParts = this.#queuedParts ?? [];
+        this.#queuedParts = undefined;
+        if (error === undefined) this.#forward(part, request);
+        else this.#reject(part, request, error);
+        for (const next of queuedParts) this.#onClientPart(next);
       };
-      void ready.then(() => this.#step(goOn));
+      void ready.then(() => this.#runGuarded(resume));
     } else if (error !== undefined) {
-      this.#refuse(piece, open, error);
+      this.#reject(part, request, error);
     } else {
-      this.#pair.destroy();
+      this.#connection.destroy();
     }
   }
 
@@ -142,75 +142,83 @@ export class Http1Link {
    * Sends a 503 response on behalf of the member. If the member has received part of the request,
    * the connection cannot be reused and is closed.
    */
-  #refuse(piece: Piece, open: Open, error: Failure): void {
-    const body = open.exchange?.bodyOf?.(error) ?? '';
-    const keeps = piece.isLast && !open.isSent && this.#open.length === 1;
+  #reject(part: Piece, request: PendingRequest, error: Failure): void {
+    const body = request.exchange?.bodyOf?.(error) ?? '';
+    const canKeepAlive = part.isLast && !request.isSent && this.#pending.length === 1;
     const head = [
       'HTTP/1.1 503 Service Unavailable',
       'Content-Type: application/json',
       `Content-Length: ${Buffer.byteLength(body)}`,
-      ...(keeps ? [] : ['Connection: close']),
+      ...(canKeepAlive ? [] : ['Connection: close']),
     ];
-    this.#pair.send(this.#pair.client, Buffer.from(`${head.join('\r\n')}\r\n\r\n${body}`));
-    if (keeps) {
-      this.#open.pop();
+    this.#connection.send(
+      this.#connection.client,
+      Buffer.from(`${head.join('\r\n')}\r\n\r\n${body}`),
+    );
+    if (canKeepAlive) {
+      this.#pending.pop();
       return;
     }
-    this.#pair.end();
+    this.#connection.end();
   }
 
-  #hasBody({ first }: Head): boolean {
-    const status = statusOf(first);
-    return this.#open[0]?.method !== 'HEAD' && status >= 200 && status !== 204 && status !== 304;
+  #hasBody({ first: startLine }: Head): boolean {
+    const status = parseStatus(startLine);
+    return this.#pending[0]?.method !== 'HEAD' && status >= 200 && status !== 204 && status !== 304;
   }
 
-  #memberSends(piece: Piece): void {
-    if (this.#isOver) return;
-    const [open] = this.#open;
-    const { client } = this.#pair;
-    if (open === undefined) {
-      this.#pair.send(client, piece.raw);
+  #onMemberPart(part: Piece): void {
+    if (this.#isClosing) return;
+    const [request] = this.#pending;
+    const { client } = this.#connection;
+    if (request === undefined) {
+      this.#connection.send(client, part.raw);
       return;
     }
-    if (piece.head !== undefined) open.status = statusOf(piece.head.first);
-    if (open.status < 200) {
-      this.#isUpgraded = open.status === 101;
-      this.#pair.send(client, piece.raw);
+    if (part.head !== undefined) request.status = parseStatus(part.head.first);
+    if (request.status < 200) {
+      this.#isUpgraded = request.status === 101;
+      this.#connection.send(client, part.raw);
       return;
     }
-    const verdict = open.exchange?.response(open.status, piece.body, piece.isLast);
-    if (piece.isLast) this.#open.shift();
-    if (open.isLosing) {
-      if (piece.isLast) this.#pair.destroy();
-    } else if (verdict !== undefined) {
-      this.#isOver = true;
-      void (verdict.ready ?? Promise.resolve()).then(() => this.#pair.destroy());
-    } else if (open.exchange?.rewrite !== undefined && open.status === 200) {
-      open.answer.push(piece);
-      if (piece.isLast) this.#pair.send(client, rewritten(open.answer, open.exchange.rewrite));
+    const action = request.exchange?.response(request.status, part.body, part.isLast);
+    if (part.isLast) this.#pending.shift();
+    if (request.isLosing) {
+      if (part.isLast) this.#connection.destroy();
+    } else if (action !== undefined) {
+      this.#isClosing = true;
+      void (action.ready ?? Promise.resolve()).then(() => this.#connection.destroy());
+    } else if (request.exchange?.rewrite !== undefined && request.status === 200) {
+      request.answer.push(part);
+      if (part.isLast)
+        this.#connection.send(client, rewriteResponse(request.answer, request.exchange.rewrite));
     } else {
-      this.#pair.send(client, piece.raw);
+      this.#connection.send(client, part.raw);
     }
   }
 }
 
-function exchangeOf(line: RequestLine, run: EtcdRun, disguise: Disguise): Exchange | undefined {
-  const { pathname } = line.url;
+function createExchange(
+  head: RequestLine,
+  run: EtcdRun,
+  urlRewriter: Disguise,
+): Exchange | undefined {
+  const { pathname } = head.url;
   if (pathname === '/v2/members' || pathname === '/v2/machines') {
-    return line.method === 'GET' ? new V2Members(pathname, disguise) : undefined;
+    return head.method === 'GET' ? new V2Members(pathname, urlRewriter) : undefined;
   }
-  if (/^\/v2\/keys(\/|$)/.test(pathname)) return new V2Exchange(line, run);
-  return GatewayExchange.of(line, run, disguise);
+  if (/^\/v2\/keys(\/|$)/.test(pathname)) return new V2Exchange(head, run);
+  return GatewayExchange.of(head, run, urlRewriter);
 }
 
-function statusOf(first: string): number {
-  return Number(first.split(' ')[1]);
+function parseStatus(startLine: string): number {
+  return Number(startLine.split(' ')[1]);
 }
 
 /** Reassembles a complete response with a rewritten body and a matching Content-Length. */
-function rewritten(pieces: readonly Piece[], rewrite: (body: string) => string): Buffer {
-  const body = rewrite(Buffer.concat(pieces.map((piece) => piece.body)).toString());
-  const [head = ''] = pieces[0]?.raw.toString('latin1').split('\r\n\r\n') ?? [];
+function rewriteResponse(parts: readonly Piece[], rewrite: (body: string) => string): Buffer {
+  const body = rewrite(Buffer.concat(parts.map((part) => part.body)).toString());
+  const [head = ''] = parts[0]?.raw.toString('latin1').split('\r\n\r\n') ?? [];
   const lines = head
     .split('\r\n')
     .filter((line) => !/^(content-length|transfer-encoding|trailer):/i.test(line));

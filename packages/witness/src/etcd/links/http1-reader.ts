@@ -27,40 +27,41 @@ const headBytesMax = 1024 * 1024;
 const lineFeed = 10;
 
 export class Http1Reader {
-  #begun = noBytes;
-  #chunks: Chunks | undefined;
+  #partialHead = noBytes;
+  #chunkedBody: ChunkedBodyReader | undefined;
   /** The bytes left in a body that is not chunked. Infinity means that the body ends with the connection. */
-  #left = 0;
+  #remainingBytes = 0;
   #isInBody = false;
   readonly #hasBody: (head: Head) => boolean;
-  readonly #lengthWithout: number;
+  readonly #defaultBodyLength: number;
 
   /** `hasBody` is called for each message head. `defaultBodyLength` applies if the head specifies no length. */
-  constructor(hasBody: (head: Head) => boolean, lengthWithout: number) {
+  constructor(hasBody: (head: Head) => boolean, defaultBodyLength: number) {
     this.#hasBody = hasBody;
-    this.#lengthWithout = lengthWithout;
+    this.#defaultBodyLength = defaultBodyLength;
   }
 
   *read(chunk: Buffer): Generator<Piece, void, undefined> {
     let bytes = chunk;
     while (bytes.length > 0) {
-      const piece = this.#isInBody ? this.#readBody(undefined, 0, bytes) : this.#readHead(bytes);
-      if (piece === undefined) return;
-      bytes = piece.rest;
-      yield piece;
+      const part = this.#isInBody ? this.#readBody(undefined, 0, bytes) : this.#readHead(bytes);
+      if (part === undefined) return;
+      bytes = part.rest;
+      yield part;
     }
   }
 
-  #readHead(more: Buffer): Piece | undefined {
-    const bytes = this.#begun.length === 0 ? more : Buffer.concat([this.#begun, more]);
+  #readHead(chunk: Buffer): Piece | undefined {
+    const bytes =
+      this.#partialHead.length === 0 ? chunk : Buffer.concat([this.#partialHead, chunk]);
     const end = bytes.indexOf(headEnd);
     if (end < 0) {
       if (bytes.length > headBytesMax) throw new Error('the HTTP message head is too large');
-      this.#begun = bytes;
+      this.#partialHead = bytes;
       return undefined;
     }
-    this.#begun = noBytes;
-    const [first = '', ...lines] = bytes
+    this.#partialHead = noBytes;
+    const [startLine = '', ...lines] = bytes
       .toString('latin1', 0, end)
       .replace(/^[\r\n]+/, '')
       .split('\r\n');
@@ -70,29 +71,30 @@ export class Http1Reader {
         return [line.slice(0, colon).toLowerCase(), line.slice(colon + 1).trim()] as const;
       }),
     );
-    const head = { first, headers };
+    const head = { first: startLine, headers };
     this.#isInBody = true;
-    this.#chunks = undefined;
-    this.#left = 0;
+    this.#chunkedBody = undefined;
+    this.#remainingBytes = 0;
     if (this.#hasBody(head)) {
-      if (/chunked/i.test(headers.get('transfer-encoding') ?? '')) this.#chunks = new Chunks();
-      else this.#left = Number(headers.get('content-length') ?? this.#lengthWithout);
+      if (/chunked/i.test(headers.get('transfer-encoding') ?? ''))
+        this.#chunkedBody = new ChunkedBodyReader();
+      else this.#remainingBytes = Number(headers.get('content-length') ?? this.#defaultBodyLength);
     }
     return this.#readBody(head, end + headEnd.length, bytes);
   }
 
   /** Reads the body bytes that begin at offset `start`. */
-  #readBody(head: Head | undefined, from: number, bytes: Buffer): Piece {
+  #readBody(head: Head | undefined, start: number, bytes: Buffer): Piece {
     let body: Buffer;
     let end: number;
     let isLast: boolean;
-    if (this.#chunks === undefined) {
-      body = bytes.subarray(from, from + this.#left);
-      this.#left -= body.length;
-      end = from + body.length;
-      isLast = this.#left === 0;
+    if (this.#chunkedBody === undefined) {
+      body = bytes.subarray(start, start + this.#remainingBytes);
+      this.#remainingBytes -= body.length;
+      end = start + body.length;
+      isLast = this.#remainingBytes === 0;
     } else {
-      ({ body, end, isLast } = this.#chunks.read(bytes, from));
+      ({ body, end, isLast } = this.#chunkedBody.read(bytes, start));
     }
     if (isLast) this.#isInBody = false;
     return { raw: bytes.subarray(0, end), head, body, isLast, rest: bytes.subarray(end) };
@@ -100,49 +102,49 @@ export class Http1Reader {
 }
 
 /** Decodes a body with chunked transfer encoding. */
-class Chunks {
-  #next: 'size' | 'bytes' | 'end' | 'trailer' = 'size';
-  #left = 0;
+class ChunkedBodyReader {
+  #expecting: 'size' | 'bytes' | 'end' | 'trailer' = 'size';
+  #remainingBytes = 0;
   #line = '';
 
   /** Decodes `bytes` from offset `start`. Returns the body data and the offset at which reading stopped. */
-  read(bytes: Buffer, from: number): { body: Buffer; end: number; isLast: boolean } {
+  read(bytes: Buffer, start: number): { body: Buffer; end: number; isLast: boolean } {
     const parts: Buffer[] = [];
-    let at = from;
+    let offset = start;
     let isLast = false;
-    while (at < bytes.length && !isLast) {
-      if (this.#next === 'bytes') {
-        const part = bytes.subarray(at, at + this.#left);
+    while (offset < bytes.length && !isLast) {
+      if (this.#expecting === 'bytes') {
+        const part = bytes.subarray(offset, offset + this.#remainingBytes);
         parts.push(part);
-        at += part.length;
-        this.#left -= part.length;
-        if (this.#left === 0) this.#next = 'end';
+        offset += part.length;
+        this.#remainingBytes -= part.length;
+        if (this.#remainingBytes === 0) this.#expecting = 'end';
         continue;
       }
-      const lineEnd = bytes.indexOf(lineFeed, at) + 1;
+      const lineEnd = bytes.indexOf(lineFeed, offset) + 1;
       const end = lineEnd === 0 ? bytes.length : lineEnd;
-      this.#line += bytes.toString('latin1', at, end);
+      this.#line += bytes.toString('latin1', offset, end);
       if (this.#line.length > headBytesMax) throw new TooLargeError(headBytesMax);
-      at = end;
+      offset = end;
       if (lineEnd === 0) break;
-      isLast = this.#take(this.#line.trim());
+      isLast = this.#handleLine(this.#line.trim());
       this.#line = '';
     }
     const [first = noBytes] = parts;
-    return { body: parts.length > 1 ? Buffer.concat(parts) : first, end: at, isLast };
+    return { body: parts.length > 1 ? Buffer.concat(parts) : first, end: offset, isLast };
   }
 
   /** Handles one framing line. Returns true if it ends the body. */
-  #take(line: string): boolean {
-    if (this.#next === 'trailer') return line === '';
-    if (this.#next === 'end') {
-      this.#next = 'size';
+  #handleLine(line: string): boolean {
+    if (this.#expecting === 'trailer') return line === '';
+    if (this.#expecting === 'end') {
+      this.#expecting = 'size';
       return false;
     }
     const size = Number.parseInt(line, 16);
     if (Number.isNaN(size)) throw new Error('invalid chunk size');
-    this.#left = size;
-    this.#next = size === 0 ? 'trailer' : 'bytes';
+    this.#remainingBytes = size;
+    this.#expecting = size === 0 ? 'trailer' : 'bytes';
     return false;
   }
 }

@@ -31,12 +31,12 @@ import type { Disguise } from '../calls/disguise.js';
 import { disguised } from './disguised-frame.js';
 import type { Pair } from './pair.js';
 
-const rpcOfPath: ReadonlyMap<string, RpcName> = new Map(
+const rpcsByPath: ReadonlyMap<string, RpcName> = new Map(
   (Object.keys(rpcs) as RpcName[]).map((name) => [rpcs[name].path, name]),
 );
 
 /** Upper bounds for SETTINGS values, so that neither side allows the other to send more than the proxy can read. */
-const limits: ReadonlyMap<number, number> = new Map([
+const settingLimits: ReadonlyMap<number, number> = new Map([
   [settingId.headerTableSize, tableBytesMax],
   [settingId.maxFrameSize, 16_384],
 ]);
@@ -45,10 +45,10 @@ const limits: ReadonlyMap<number, number> = new Map([
  * Faults fail a call with the error of a member that is shutting down. The text must stay exact,
  * because the Go client maps it to `ErrStopped`.
  */
-const stopped: Failure = failures.serverStopped;
+const serverStopped: Failure = failures.serverStopped;
 
 /** The names of the errors that are thrown when a peer violates the protocol. */
-const ofPeers: ReadonlySet<string> = new Set(['ConnectionError', 'HpackError']);
+const protocolErrorNames: ReadonlySet<string> = new Set(['ConnectionError', 'HpackError']);
 
 /** An HTTP/2 frame. Its payload is the range of `bytes` from `start` to `end`. */
 type Frame = {
@@ -61,11 +61,11 @@ type Frame = {
 };
 
 export class Http2Link {
-  readonly #pair: Pair;
+  readonly #connection: Pair;
   readonly #run: EtcdRun;
-  readonly #disguise: Disguise;
-  readonly #fromClient = new HeaderBlocks();
-  readonly #fromMember = new HeaderBlocks();
+  readonly #urlRewriter: Disguise;
+  readonly #clientBlocks = new HeaderBlocks();
+  readonly #memberBlocks = new HeaderBlocks();
   /** Outgoing frames, which `#flush` writes in one batch. */
   #toClient: Uint8Array[] = [];
   #toMember: Uint8Array[] = [];
@@ -74,7 +74,7 @@ export class Http2Link {
    * Bytes that rewriting added to the member's responses. They are deducted from the client's
    * window updates, because the member never sent them.
    */
-  #unasked = 0;
+  #extraBytes = 0;
   /** Whether to close the connection after the next flush. */
   #isStopping = false;
   /**
@@ -83,190 +83,201 @@ export class Http2Link {
    */
   #hasPreface = false;
 
-  constructor(pair: Pair, run: EtcdRun, disguise: Disguise) {
-    this.#pair = pair;
+  constructor(connection: Pair, run: EtcdRun, urlRewriter: Disguise) {
+    this.#connection = connection;
     this.#run = run;
-    this.#disguise = disguise;
-    const client = new FrameReader(
+    this.#urlRewriter = urlRewriter;
+    const clientReader = new FrameReader(
       () => this.#toMember.push(clientPreface),
-      (type, flags, id, bytes, begin, end) =>
-        this.#clientSends({ type, flags, id, bytes, begin, end }),
+      (type, flags, id, bytes, start, end) =>
+        this.#onClientFrame({ type, flags, id, bytes, begin: start, end }),
     );
-    const member = new FrameReader(
+    const memberReader = new FrameReader(
       () => undefined,
-      (type, flags, id, bytes, begin, end) => {
-        this.#memberSends({ type, flags, id, bytes, begin, end });
+      (type, flags, id, bytes, start, end) => {
+        this.#onMemberFrame({ type, flags, id, bytes, begin: start, end });
         this.#hasPreface = true;
       },
     );
-    member.isOpen = true;
-    pair.client.on('data', (chunk: Buffer) => this.#read(client, chunk));
-    pair.member.on('data', (chunk: Buffer) => this.#read(member, chunk));
+    memberReader.isOpen = true;
+    connection.client.on('data', (chunk: Buffer) => this.#read(clientReader, chunk));
+    connection.member.on('data', (chunk: Buffer) => this.#read(memberReader, chunk));
   }
 
   /** Fails all open calls and closes the connection, like a member that is shutting down. */
   stop(): void {
-    this.#toClient.push(goAway());
+    this.#toClient.push(buildGoAwayFrame());
     for (const stream of this.#streams.values()) {
       if (!stream.isOver) stream.ended(undefined);
-      this.#end(stream, stopped);
+      this.#failStream(stream, serverStopped);
     }
     this.#isStopping = true;
     this.#flush();
   }
 
   #read(reader: FrameReader, chunk: Buffer): void {
-    if (!this.#pair.client.writableEnded) this.#step(() => reader.read(chunk));
+    if (!this.#connection.client.writableEnded) this.#runGuarded(() => reader.read(chunk));
   }
 
   /** Runs `handle` and flushes the frames that it queued. If it throws, destroys the connection. */
-  #step(handle: () => void): void {
+  #runGuarded(handle: () => void): void {
     try {
       handle();
     } catch (error) {
       // A protocol error is not a bug in the proxy, and a member would close the connection too.
-      const isOfPeer =
-        error instanceof TooLargeError || (error instanceof Error && ofPeers.has(error.name));
-      if (!isOfPeer) this.#run.broke(error);
-      this.#pair.destroy();
+      const isProtocolError =
+        error instanceof TooLargeError ||
+        (error instanceof Error && protocolErrorNames.has(error.name));
+      if (!isProtocolError) this.#run.broke(error);
+      this.#connection.destroy();
       return;
     }
     this.#flush();
   }
 
   #flush(): void {
-    const { client, member } = this.#pair;
-    if (this.#toMember.length > 0) this.#pair.send(member, joined(this.#toMember));
+    const { client, member } = this.#connection;
+    if (this.#toMember.length > 0) this.#connection.send(member, concatFrames(this.#toMember));
     this.#toMember = [];
     if (!this.#hasPreface) return;
-    if (this.#toClient.length > 0) this.#pair.send(client, joined(this.#toClient));
+    if (this.#toClient.length > 0) this.#connection.send(client, concatFrames(this.#toClient));
     this.#toClient = [];
-    if (this.#isStopping) this.#pair.end();
+    if (this.#isStopping) this.#connection.end();
   }
 
-  #clientSends(frame: Frame): void {
+  #onClientFrame(frame: Frame): void {
     const { type, flags, id } = frame;
     const stream = this.#streams.get(id);
     if (type === frameType.headers || type === frameType.continuation) {
-      const block = this.#fromClient.read(id, flags, wholeOf(frame), headersOf(frame));
-      if (block !== undefined) this.#clientHeaders(block, stream);
+      const block = this.#clientBlocks.read(
+        id,
+        flags,
+        getFrameBytes(frame),
+        getHeaderFragment(frame),
+      );
+      if (block !== undefined) this.#onClientHeaders(block, stream);
     } else if (type === frameType.settings) {
-      this.#fromMember.isTableLowered ||= lowersTable(frame);
-      this.#toMember.push(limited(frame));
+      this.#memberBlocks.isTableLowered ||= lowersTable(frame);
+      this.#toMember.push(clampSettings(frame));
     } else if (type === frameType.windowUpdate && id === 0 && frame.end - frame.begin === 4) {
-      this.#widen(frame);
+      this.#onWindowUpdate(frame);
     } else if (stream === undefined) {
-      this.#toMember.push(wholeOf(frame));
+      this.#toMember.push(getFrameBytes(frame));
     } else if (type === frameType.data) {
-      this.#clientData(frame, stream);
+      this.#onClientData(frame, stream);
     } else if (!stream.isOver) {
-      this.#toMember.push(wholeOf(frame));
-      if (type === frameType.reset) this.#giveUp(stream);
+      this.#toMember.push(getFrameBytes(frame));
+      if (type === frameType.reset) this.#onClientReset(stream);
     }
   }
 
   /** The client has canceled the call. */
-  #giveUp(stream: GrpcStream): void {
+  #onClientReset(stream: GrpcStream): void {
     stream.ended(undefined);
-    this.#forget(stream);
+    this.#removeStream(stream);
   }
 
   /** Removes a stream that either side has ended. A fault may still be holding its request. */
-  #forget(stream: GrpcStream): void {
+  #removeStream(stream: GrpcStream): void {
     stream.isOver = true;
     this.#streams.delete(stream.id);
   }
 
-  #clientHeaders(block: Block, known: GrpcStream | undefined): void {
-    if (known === undefined) {
-      const name = rpcOfPath.get(valueOf(block, ':path') ?? '');
-      if (name !== undefined) this.#streams.set(block.id, this.#streamOf(name, block));
+  #onClientHeaders(block: Block, stream: GrpcStream | undefined): void {
+    if (stream === undefined) {
+      const name = rpcsByPath.get(valueOf(block, ':path') ?? '');
+      if (name !== undefined) this.#streams.set(block.id, this.#createStream(name, block));
     } else {
-      known.isHalfClosed ||= block.endsStream;
+      stream.isHalfClosed ||= block.endsStream;
     }
-    if (known?.waiting === undefined && known?.isOver !== true) {
-      this.#toMember.push(...this.#fromClient.pass(block));
+    if (stream?.waiting === undefined && stream?.isOver !== true) {
+      this.#toMember.push(...this.#clientBlocks.pass(block));
     } else {
-      const frames = this.#fromClient.keepBack(block);
-      known.waiting?.push(() => {
-        if (!known.isOver) this.#toMember.push(...frames);
+      const frames = this.#clientBlocks.keepBack(block);
+      stream.waiting?.push(() => {
+        if (!stream.isOver) this.#toMember.push(...frames);
       });
     }
   }
 
-  #streamOf(name: RpcName, block: Block): GrpcStream {
+  #createStream(name: RpcName, block: Block): GrpcStream {
     const token = valueOf(block, 'token') ?? valueOf(block, 'authorization');
     const wantsLeader = valueOf(block, 'hasleader') === 'true';
-    const asker = { token, connection: this.#pair, isPooled: false, wantsLeader };
+    const source = { token, connection: this.#connection, isPooled: false, wantsLeader };
     const contentType = valueOf(block, 'content-type') ?? 'application/grpc';
-    return new GrpcStream(block.id, name, callOf(name, this.#run, asker), contentType);
+    return new GrpcStream(block.id, name, callOf(name, this.#run, source), contentType);
   }
 
-  #clientData(frame: Frame, stream: GrpcStream): void {
+  #onClientData(frame: Frame, stream: GrpcStream): void {
     stream.isHalfClosed ||= (frame.flags & frameFlag.endStream) !== 0;
     if (stream.isOver) {
       this.#creditClient(frame);
     } else if (stream.waiting !== undefined) {
-      stream.waiting.push(() => this.#clientData(frame, stream));
+      stream.waiting.push(() => this.#onClientData(frame, stream));
     } else {
-      const verdict = stream.request(dataOf(frame));
-      if (verdict === undefined) this.#toMember.push(wholeOf(frame));
-      else this.#failRequest(frame, stream, verdict);
+      const action = stream.request(getPayload(frame));
+      if (action === undefined) this.#toMember.push(getFrameBytes(frame));
+      else this.#injectFault(frame, stream, action);
     }
   }
 
   /** Injects a fault into the request that `frame` completes. */
-  #failRequest(frame: Frame, stream: GrpcStream, { kind, ready, error }: Verdict): void {
+  #injectFault(frame: Frame, stream: GrpcStream, { kind, ready, error }: Verdict): void {
     if (kind === 'answer-lost' && rpcs[stream.name].streams === 'none') {
       stream.isLosing = true;
-      this.#toMember.push(wholeOf(frame));
+      this.#toMember.push(getFrameBytes(frame));
     } else if (ready !== undefined) {
-      const waiting = (stream.waiting = [] as (() => void)[]);
-      const goOn = (): void => {
+      const deferredFrames = (stream.waiting = [] as (() => void)[]);
+      const resume = (): void => {
         stream.waiting = undefined;
-        if (error !== undefined) this.#end(stream, error);
+        if (error !== undefined) this.#failStream(stream, error);
         if (stream.isOver) this.#creditClient(frame);
-        else this.#toMember.push(wholeOf(frame));
-        for (const takeUp of waiting) takeUp();
+        else this.#toMember.push(getFrameBytes(frame));
+        for (const processFrame of deferredFrames) processFrame();
       };
-      void ready.then(() => this.#step(goOn));
+      void ready.then(() => this.#runGuarded(resume));
     } else {
       this.#creditClient(frame);
-      this.#end(stream, error ?? stopped);
+      this.#failStream(stream, error ?? serverStopped);
     }
   }
 
-  #memberSends(frame: Frame): void {
+  #onMemberFrame(frame: Frame): void {
     const { type, flags, id } = frame;
     const stream = this.#streams.get(id);
     if (type === frameType.headers || type === frameType.continuation) {
-      const block = this.#fromMember.read(id, flags, wholeOf(frame), headersOf(frame));
+      const block = this.#memberBlocks.read(
+        id,
+        flags,
+        getFrameBytes(frame),
+        getHeaderFragment(frame),
+      );
       if (block === undefined) return;
-      if (stream === undefined) this.#toClient.push(...this.#fromMember.pass(block));
-      else this.#memberHeaders(block, stream);
+      if (stream === undefined) this.#toClient.push(...this.#memberBlocks.pass(block));
+      else this.#onMemberHeaders(block, stream);
     } else if (type === frameType.settings) {
-      this.#fromClient.isTableLowered ||= lowersTable(frame);
-      if (this.#hasPreface) this.#toClient.push(limited(frame));
-      else this.#toClient.unshift(limited(frame));
+      this.#clientBlocks.isTableLowered ||= lowersTable(frame);
+      if (this.#hasPreface) this.#toClient.push(clampSettings(frame));
+      else this.#toClient.unshift(clampSettings(frame));
     } else if (stream === undefined) {
-      this.#toClient.push(wholeOf(frame));
+      this.#toClient.push(getFrameBytes(frame));
     } else if (type === frameType.data) {
-      this.#memberData(frame, stream);
+      this.#onMemberData(frame, stream);
     } else if (type === frameType.reset && !stream.isOver) {
       stream.ended(undefined);
       if (stream.isLosing) {
-        this.#end(stream, stopped);
+        this.#failStream(stream, serverStopped);
       } else {
-        this.#toClient.push(wholeOf(frame));
-        this.#forget(stream);
+        this.#toClient.push(getFrameBytes(frame));
+        this.#removeStream(stream);
       }
     } else if (!stream.isOver) {
-      this.#toClient.push(wholeOf(frame));
+      this.#toClient.push(getFrameBytes(frame));
     }
   }
 
-  #memberHeaders(block: Block, stream: GrpcStream): void {
-    if (stream.isOver || stream.isLosing) this.#fromMember.keepBack(block);
+  #onMemberHeaders(block: Block, stream: GrpcStream): void {
+    if (stream.isOver || stream.isLosing) this.#memberBlocks.keepBack(block);
     if (stream.isOver) return;
     if (block.endsStream) {
       const code = Number(valueOf(block, 'grpc-status') ?? 2);
@@ -274,75 +285,82 @@ export class Http2Link {
       stream.ended(code, readable(() => decodeURIComponent(message)) ?? message);
     }
     if (stream.isLosing) {
-      if (block.endsStream) this.#end(stream, stopped);
+      if (block.endsStream) this.#failStream(stream, serverStopped);
       return;
     }
     stream.hasHead = true;
-    this.#toClient.push(...this.#fromMember.pass(block));
-    if (block.endsStream) this.#forget(stream);
+    this.#toClient.push(...this.#memberBlocks.pass(block));
+    if (block.endsStream) this.#removeStream(stream);
   }
 
-  #memberData(frame: Frame, stream: GrpcStream): void {
+  #onMemberData(frame: Frame, stream: GrpcStream): void {
     if (stream.isOver) {
       this.#creditMember(frame);
       return;
     }
-    const verdict = stream.response(dataOf(frame));
+    const action = stream.response(getPayload(frame));
     if (stream.isLosing) {
       this.#creditMember(frame);
-      this.#toMember.push(credit(frame.id, frame));
-    } else if (verdict !== undefined) {
+      this.#toMember.push(buildWindowUpdate(frame.id, frame));
+    } else if (action !== undefined) {
       this.#creditMember(frame);
-      this.#end(stream, stopped, verdict.ready);
+      this.#failStream(stream, serverStopped, action.ready);
     } else {
-      const changed = disguised(stream.name, frame.flags, frame.id, dataOf(frame), this.#disguise);
-      this.#toClient.push(changed ?? wholeOf(frame));
-      if (changed !== undefined) this.#balance(changed.length - wholeOf(frame).length);
+      const rewritten = disguised(
+        stream.name,
+        frame.flags,
+        frame.id,
+        getPayload(frame),
+        this.#urlRewriter,
+      );
+      this.#toClient.push(rewritten ?? getFrameBytes(frame));
+      if (rewritten !== undefined)
+        this.#adjustWindow(rewritten.length - getFrameBytes(frame).length);
     }
   }
 
   /** Sends the client `failure` instead of the rest of the response, and cancels the call on the member. */
-  #end(stream: GrpcStream, failure: Failure, ready?: Promise<unknown>): void {
+  #failStream(stream: GrpcStream, failure: Failure, ready?: Promise<unknown>): void {
     if (stream.isOver) return;
     stream.isOver = true;
     this.#toMember.push(uint32Frame(frameType.reset, stream.id, http2Error.cancel));
-    const tell = (): void => {
+    const sendError = (): void => {
       const { code, message } = failure;
       const frame = stream.hasHead
         ? errorTrailersFrame(code, message)
         : trailersOnlyFrame(stream.contentType, code, message);
       writeStreamId(frame, 0, stream.id);
-      this.#toClient.push(...this.#fromMember.own(frame));
+      this.#toClient.push(...this.#memberBlocks.own(frame));
       if (stream.isHalfClosed) return;
       this.#toClient.push(uint32Frame(frameType.reset, stream.id, http2Error.none));
     };
-    if (ready === undefined) tell();
-    else void ready.then(() => this.#step(tell));
+    if (ready === undefined) sendError();
+    else void ready.then(() => this.#runGuarded(sendError));
   }
 
   /** Returns the flow-control credit for a dropped DATA frame to its sender. */
   #creditClient(frame: Frame): void {
-    if (frame.end > frame.begin) this.#toClient.push(credit(0, frame));
+    if (frame.end > frame.begin) this.#toClient.push(buildWindowUpdate(0, frame));
   }
 
   #creditMember(frame: Frame): void {
-    if (frame.end > frame.begin) this.#toMember.push(credit(0, frame));
+    if (frame.end > frame.begin) this.#toMember.push(buildWindowUpdate(0, frame));
   }
 
   /** Corrects flow control after a rewritten frame has grown by `addedBytes`, which may be negative. */
-  #balance(more: number): void {
-    if (more < 0) this.#toMember.push(uint32Frame(frameType.windowUpdate, 0, -more));
-    else this.#unasked += more;
+  #adjustWindow(addedBytes: number): void {
+    if (addedBytes < 0) this.#toMember.push(uint32Frame(frameType.windowUpdate, 0, -addedBytes));
+    else this.#extraBytes += addedBytes;
   }
 
   /** Forwards the client's connection-level WINDOW_UPDATE, minus the bytes that the proxy added. */
-  #widen(frame: Frame): void {
+  #onWindowUpdate(frame: Frame): void {
     const bytes = frame.bytes.readUInt32BE(frame.begin);
-    const unasked = Math.min(bytes, this.#unasked);
-    this.#unasked -= unasked;
-    if (unasked === 0) this.#toMember.push(wholeOf(frame));
-    else if (bytes > unasked) {
-      this.#toMember.push(uint32Frame(frameType.windowUpdate, 0, bytes - unasked));
+    const extraBytes = Math.min(bytes, this.#extraBytes);
+    this.#extraBytes -= extraBytes;
+    if (extraBytes === 0) this.#toMember.push(getFrameBytes(frame));
+    else if (bytes > extraBytes) {
+      this.#toMember.push(uint32Frame(frameType.windowUpdate, 0, bytes - extraBytes));
     }
   }
 }
@@ -351,50 +369,51 @@ export class Http2Link {
  * The frame names the highest possible stream ID, so that no client treats a call as unprocessed
  * and retries it automatically.
  */
-function goAway(): Buffer {
+function buildGoAwayFrame(): Buffer {
   const head = Buffer.alloc(8);
   head.writeUInt32BE(2 ** 31 - 1);
   return buildFrame(frameType.goAway, 0, 0, Buffer.concat([head, Buffer.from(injectedMark)]));
 }
 
-function wholeOf({ bytes, begin, end }: Frame): Buffer {
-  return bytes.subarray(begin - frameHeadBytes, end);
+function getFrameBytes({ bytes, begin: start, end }: Frame): Buffer {
+  return bytes.subarray(start - frameHeadBytes, end);
 }
 
-function dataOf({ flags, bytes, begin, end }: Frame): Buffer {
-  const data = stripPadding(flags, bytes, begin, end);
+function getPayload({ flags, bytes, begin: start, end }: Frame): Buffer {
+  const data = stripPadding(flags, bytes, start, end);
   return bytes.subarray(data.begin, data.end);
 }
 
 /** Returns the header block fragment of a frame, without the priority fields. */
-function headersOf(frame: Frame): Buffer {
-  if (frame.type === frameType.continuation) return dataOf({ ...frame, flags: 0 });
-  const part = dataOf(frame);
-  return (frame.flags & frameFlag.priority) === 0 ? part : part.subarray(5);
+function getHeaderFragment(frame: Frame): Buffer {
+  if (frame.type === frameType.continuation) return getPayload({ ...frame, flags: 0 });
+  const fragment = getPayload(frame);
+  return (frame.flags & frameFlag.priority) === 0 ? fragment : fragment.subarray(5);
 }
 
-function lowersTable({ bytes, begin, end }: Frame): boolean {
-  for (let at = begin; at + 6 <= end; at += 6) {
-    const isTable = bytes.readUInt16BE(at) === settingId.headerTableSize;
-    if (isTable && bytes.readUInt32BE(at + 2) < tableBytesMax) return true;
+function lowersTable({ bytes, begin: start, end }: Frame): boolean {
+  for (let offset = start; offset + 6 <= end; offset += 6) {
+    const isTable = bytes.readUInt16BE(offset) === settingId.headerTableSize;
+    if (isTable && bytes.readUInt32BE(offset + 2) < tableBytesMax) return true;
   }
   return false;
 }
 
-function limited(frame: Frame): Buffer {
-  const copy = Buffer.from(wholeOf(frame));
-  for (let at = frameHeadBytes; at + 6 <= copy.length; at += 6) {
-    const limit = limits.get(copy.readUInt16BE(at));
-    if (limit !== undefined) copy.writeUInt32BE(Math.min(limit, copy.readUInt32BE(at + 2)), at + 2);
+function clampSettings(frame: Frame): Buffer {
+  const copy = Buffer.from(getFrameBytes(frame));
+  for (let offset = frameHeadBytes; offset + 6 <= copy.length; offset += 6) {
+    const limit = settingLimits.get(copy.readUInt16BE(offset));
+    if (limit !== undefined)
+      copy.writeUInt32BE(Math.min(limit, copy.readUInt32BE(offset + 2)), offset + 2);
   }
   return copy;
 }
 
-function credit(id: number, { begin, end }: Frame): Buffer {
-  return uint32Frame(frameType.windowUpdate, id, end - begin);
+function buildWindowUpdate(id: number, { begin: start, end }: Frame): Buffer {
+  return uint32Frame(frameType.windowUpdate, id, end - start);
 }
 
-function joined(frames: readonly Uint8Array[]): Uint8Array {
+function concatFrames(frames: readonly Uint8Array[]): Uint8Array {
   const [first] = frames;
   return frames.length === 1 && first !== undefined ? first : Buffer.concat(frames);
 }

@@ -13,13 +13,13 @@ import { nextPort } from '../../machine/ports.js';
 
 const host = '127.0.0.1';
 /** How often to check whether a member that is down has come back. */
-const askMs = 20;
+const pollIntervalMs = 20;
 
 export type MemberProxyOptions = {
   readonly clock: Clock;
   readonly member: Address;
   /** Called with each client connection, paired with its connection to the member. */
-  readonly onPair: (pair: Pair) => void;
+  readonly onPair: (connection: Pair) => void;
   /** Called for each new connection. If it returns false, the connection is reset. */
   readonly admits?: () => boolean;
   /** If undefined, clients connect without TLS, as they would to the member. */
@@ -38,50 +38,56 @@ export type Tls = {
  * HTTP/1.1 is preferred, because a client that offers both protocols wants the JSON gateway.
  * Without TLS, members serve the gateway only over HTTP/1.1.
  */
-const protocols = ['http/1.1', 'h2'];
+const alpnProtocols = ['http/1.1', 'h2'];
 
 export class MemberProxy {
   readonly #clock: Clock;
-  readonly #secure: SecureContext | undefined;
+  readonly #secureContext: SecureContext | undefined;
   readonly #member: Address;
-  readonly #onPair: (pair: Pair) => void;
-  readonly #admits: () => boolean;
-  readonly #pairs = new Set<Pair>();
+  readonly #onConnection: (connection: Pair) => void;
+  readonly #admitConnection: () => boolean;
+  readonly #connections = new Set<Pair>();
   #server: Server | undefined;
   /** Pending while the server is starting to listen. */
   #opening: Promise<void> | undefined;
   #port = 0;
-  #isShut = false;
+  #isPortClosed = false;
   #isMemberDown = false;
   #isClosed = false;
   /** An idle connection to the member, used to detect when the member goes down. */
-  #watching: Socket | undefined;
-  #watched: Promise<void> | undefined;
+  #monitorSocket: Socket | undefined;
+  #monitorLoop: Promise<void> | undefined;
 
-  private constructor({ clock, member, onPair, admits = () => true, tls }: MemberProxyOptions) {
+  private constructor({
+    clock,
+    member,
+    onPair: onConnection,
+    admits: admitConnection = () => true,
+    tls,
+  }: MemberProxyOptions) {
     this.#clock = clock;
     this.#member = member;
-    this.#onPair = onPair;
-    this.#admits = admits;
-    this.#secure = tls && createSecureContext(tls);
+    this.#onConnection = onConnection;
+    this.#admitConnection = admitConnection;
+    this.#secureContext = tls && createSecureContext(tls);
   }
 
   static async open(options: MemberProxyOptions): Promise<MemberProxy> {
     const proxy = new MemberProxy(options);
-    for (let tried = 1; ; tried += 1) {
+    for (let attempt = 1; ; attempt += 1) {
       proxy.#port = await nextPort();
       try {
         await proxy.#listen();
-        proxy.#watched = proxy.#watchMember();
+        proxy.#monitorLoop = proxy.#monitorMember();
         return proxy;
       } catch (error) {
-        if (systemErrorCode(error) !== 'EADDRINUSE' || tried === blockPortsMax) throw error;
+        if (systemErrorCode(error) !== 'EADDRINUSE' || attempt === blockPortsMax) throw error;
       }
     }
   }
 
   get url(): string {
-    return `http${this.#secure === undefined ? '' : 's'}://${host}:${this.#port}`;
+    return `http${this.#secureContext === undefined ? '' : 's'}://${host}:${this.#port}`;
   }
 
   get isMemberUp(): boolean {
@@ -89,107 +95,109 @@ export class MemberProxy {
   }
 
   clear(): void {
-    for (const pair of this.#pairs) pair.destroy();
+    for (const connection of this.#connections) connection.destroy();
   }
 
   /** Closes or reopens the port. While it is closed, connections are refused. */
-  shut(isShut: boolean): void {
-    this.#isShut = isShut;
-    this.#follow();
+  shut(isClosed: boolean): void {
+    this.#isPortClosed = isClosed;
+    this.#updateListener();
   }
 
   /** Probes the member, and resolves once the port accepts or refuses connections accordingly. */
   async follow(): Promise<void> {
     const socket = connect(this.#member);
-    this.#noteMember(await isTaken(socket));
+    this.#setMemberUp(await isReachable(socket));
     socket.destroy();
     await this.#opening;
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#watching?.destroy();
+    this.#monitorSocket?.destroy();
     this.clear();
-    this.#follow();
-    await Promise.all([this.#opening, this.#watched]);
+    this.#updateListener();
+    await Promise.all([this.#opening, this.#monitorLoop]);
   }
 
   async #listen(): Promise<void> {
     const options = { allowHalfOpen: true, noDelay: true };
-    const server = createServer(options, (wire) => this.accept(wire));
+    const server = createServer(options, (rawSocket) => this.accept(rawSocket));
     await once(server.listen({ host, port: this.#port }), 'listening');
     this.#server = server;
   }
 
   /** Starts or stops listening to match the current state. */
-  #follow(): void {
+  #updateListener(): void {
     if (this.#opening !== undefined) return;
-    const isOpen = !this.#isShut && !this.#isMemberDown && !this.#isClosed;
-    if (isOpen && this.#server === undefined) {
+    const shouldListen = !this.#isPortClosed && !this.#isMemberDown && !this.#isClosed;
+    if (shouldListen && this.#server === undefined) {
       this.#opening = this.#listen()
         // Another process may hold the port briefly, so wait and retry.
-        .catch(() => this.#clock.sleep(askMs))
+        .catch(() => this.#clock.sleep(pollIntervalMs))
         .then(() => {
           this.#opening = undefined;
-          this.#follow();
+          this.#updateListener();
         });
-    } else if (!isOpen) {
+    } else if (!shouldListen) {
       this.#server?.close();
       this.#server = undefined;
     }
   }
 
   /** Proxies a client connection, which may have been accepted on another port. */
-  accept(wire: Socket): void {
-    if (!this.#admits()) {
-      turnAway(wire);
+  accept(rawSocket: Socket): void {
+    if (!this.#admitConnection()) {
+      turnAway(rawSocket);
       return;
     }
-    const secureContext = this.#secure;
+    const secureContext = this.#secureContext;
     const client =
       secureContext === undefined
-        ? wire
-        : new TLSSocket(wire, {
+        ? rawSocket
+        : new TLSSocket(rawSocket, {
             isServer: true,
             secureContext,
-            ALPNProtocols: protocols,
+            ALPNProtocols: alpnProtocols,
             requestCert: true,
             rejectUnauthorized: false,
           });
     const member = connect({ ...this.#member, allowHalfOpen: true, noDelay: true });
-    const pair = new Pair({ client, member, wire }, this.#member.url, () => this.#askMember());
-    this.#pairs.add(pair);
-    client.once('close', () => this.#pairs.delete(pair));
-    this.#onPair(pair);
+    const connection = new Pair({ client, member, wire: rawSocket }, this.#member.url, () =>
+      this.#checkMemberUp(),
+    );
+    this.#connections.add(connection);
+    client.once('close', () => this.#connections.delete(connection));
+    this.#onConnection(connection);
     client.resume();
   }
 
   /** Checks whether the member is still up after it has closed a connection. */
-  async #askMember(): Promise<boolean> {
+  async #checkMemberUp(): Promise<boolean> {
     if (!this.#isMemberDown && !this.#isClosed) await this.follow();
     return !this.#isMemberDown;
   }
 
   /** Keeps a connection to the member open, and probes the member again whenever that connection closes. */
-  async #watchMember(): Promise<void> {
+  async #monitorMember(): Promise<void> {
     while (!this.#isClosed) {
       const socket = connect(this.#member);
-      this.#watching = socket.resume();
+      this.#monitorSocket = socket.resume();
       const closed = new Promise((resolve) => socket.once('close', resolve));
-      this.#noteMember(await isTaken(socket));
+      this.#setMemberUp(await isReachable(socket));
       await closed;
-      await this.#clock.sleep(askMs);
+      await this.#clock.sleep(pollIntervalMs);
     }
   }
 
-  #noteMember(isUp: boolean): void {
+  #setMemberUp(isUp: boolean): void {
     this.#isMemberDown = !isUp;
-    this.#follow();
+    this.#updateListener();
   }
 }
 
 /** Resolves to false only if the connection is refused. */
-function isTaken(socket: Socket): Promise<boolean> {
+function isReachable(socket: Socket): Promise<boolean> {
   return new Promise((resolve) => {
     socket.once('connect', () => resolve(true));
     socket.on('error', (error) => resolve(systemErrorCode(error) !== 'ECONNREFUSED'));

@@ -5,7 +5,7 @@ import { resetConnection } from '@corral/kit';
 import type { Connection } from '../../run/clients.js';
 import type { Ports } from '../../machine/processes.js';
 
-type Ends = {
+type Sockets = {
   readonly client: Socket;
   readonly member: Socket;
   /** The TCP socket underneath `client`. The two differ only with TLS. */
@@ -15,7 +15,7 @@ type Ends = {
 export class Pair implements Connection {
   readonly client: Socket;
   readonly member: Socket;
-  readonly #wire: Socket;
+  readonly #rawSocket: Socket;
   /** The member's client URL. */
   readonly url: string;
   readonly ports: Ports;
@@ -29,37 +29,41 @@ export class Pair implements Connection {
    * `onMemberEnd` is called when the member closes the connection. The client is notified only
    * after it resolves, and its result says whether the member is still up.
    */
-  constructor({ client, member, wire }: Ends, url: string, onMemberEnd: () => Promise<boolean>) {
+  constructor(
+    { client, member, wire: rawSocket }: Sockets,
+    url: string,
+    onMemberEnd: () => Promise<boolean>,
+  ) {
     this.client = client;
     this.member = member;
-    this.#wire = wire;
+    this.#rawSocket = rawSocket;
     this.url = url;
-    this.ports = { client: wire.remotePort ?? 0, ours: wire.localPort ?? 0 };
+    this.ports = { client: rawSocket.remotePort ?? 0, ours: rawSocket.localPort ?? 0 };
     // Propagate an error as a reset, and a clean close as a clean close.
     client.on('error', () => resetConnection(member));
     client.on('end', () => member.end());
     client.on('close', () => member.destroy());
-    member.on('error', () => void onMemberEnd().then(() => resetConnection(wire)));
-    member.on('end', () => void onMemberEnd().then((isThere) => this.#endClient(isThere)));
+    member.on('error', () => void onMemberEnd().then(() => resetConnection(rawSocket)));
+    member.on('end', () => void onMemberEnd().then((isMemberUp) => this.#endClient(isMemberUp)));
     client.on('drain', () => member.resume());
     member.on('drain', () => client.resume());
   }
 
   /** Writes to one of the two sockets. If its buffer is full, pauses the other socket until it drains. */
-  send(to: Socket, bytes: Uint8Array): void {
-    if (to.destroyed || to.writableEnded || to.write(bytes)) return;
-    (to === this.client ? this.member : this.client).pause();
+  send(target: Socket, bytes: Uint8Array): void {
+    if (target.destroyed || target.writableEnded || target.write(bytes)) return;
+    (target === this.client ? this.member : this.client).pause();
   }
 
   /**
    * Ends the client's side. With TLS, resets it if the member is down, because a killed member
    * sends no close_notify alert.
    */
-  #endClient(isMemberThere: boolean): void {
+  #endClient(isMemberUp: boolean): void {
     const { client } = this;
-    if (client === this.#wire || isMemberThere) client.end();
+    if (client === this.#rawSocket || isMemberUp) client.end();
     else if (!client.writableEnded) {
-      client.write(Buffer.alloc(0), () => resetConnection(this.#wire));
+      client.write(Buffer.alloc(0), () => resetConnection(this.#rawSocket));
     }
   }
 
@@ -70,7 +74,7 @@ export class Pair implements Connection {
   }
 
   reset(): void {
-    resetConnection(this.#wire);
+    resetConnection(this.#rawSocket);
     this.member.destroy();
   }
 

@@ -6,9 +6,9 @@ import { resetConnection } from '@corral/kit';
  * Resets the connection only after the client has sent data. In Node 20, `fetch` never settles if
  * its first connection is reset earlier.
  */
-export function turnAway(wire: Socket): void {
-  wire.on('error', () => wire.destroy());
-  wire.once('end', () => wire.destroy());
-  wire.once('data', () => resetConnection(wire));
-  wire.unref().resume();
+export function turnAway(socket: Socket): void {
+  socket.on('error', () => socket.destroy());
+  socket.once('end', () => socket.destroy());
+  socket.once('data', () => resetConnection(socket));
+  socket.unref().resume();
 }

@@ -14,7 +14,7 @@ import { Names } from '../../names/vocabulary.js';
  * Limits the search for a competing request. Competing requests are close together, and a long run
  * has many requests.
  */
-const lookedAtMost = 1_000;
+const scannedRequestsMax = 1_000;
 
 type Candidate = {
   readonly name: string;
@@ -25,9 +25,9 @@ type Candidate = {
 };
 
 /** Returns the faults to try, most promising first, based on the requests of a baseline run. */
-export function casesOf(run: readonly Seen[], vocabulary: Vocabulary): readonly Failure[] {
-  return allClassesIn(run, vocabulary)
-    .flatMap(({ failures }) => failures.slice(0, 1))
+export function casesOf(baseline: readonly Seen[], vocabulary: Vocabulary): readonly Failure[] {
+  return findAllClasses(baseline, vocabulary)
+    .flatMap(({ failures: faults }) => faults.slice(0, 1))
     .concat({ name: '', count: 1, kind: 'late-start' });
 }
 
@@ -35,21 +35,26 @@ export function casesOf(run: readonly Seen[], vocabulary: Vocabulary): readonly 
  * Returns faults for the remaining requests of each class, to try if time is left. The smallest
  * classes come first.
  */
-export function similarCasesOf(run: readonly Seen[], vocabulary: Vocabulary): readonly Failure[] {
-  return allClassesIn(run, vocabulary)
-    .filter(({ isWhole }) => isWhole)
+export function similarCasesOf(
+  baseline: readonly Seen[],
+  vocabulary: Vocabulary,
+): readonly Failure[] {
+  return findAllClasses(baseline, vocabulary)
+    .filter(({ isWhole: hasVariants }) => hasVariants)
     .toSorted((a, b) => a.failures.length - b.failures.length)
-    .flatMap(({ failures }) => failures.slice(1));
+    .flatMap(({ failures: faults }) => faults.slice(1));
 }
 
 /** Returns an `overtaken` fault for every request that could race with another one. */
-export function racesOf(run: readonly Seen[], vocabulary: Vocabulary): readonly Failure[] {
-  return racesIn(namedIn(run, vocabulary)).flatMap(({ failures }) => failures);
+export function racesOf(baseline: readonly Seen[], vocabulary: Vocabulary): readonly Failure[] {
+  return findRaceClasses(nameRequests(baseline, vocabulary)).flatMap(
+    ({ failures: faults }) => faults,
+  );
 }
 
-function allClassesIn(run: readonly Seen[], vocabulary: Vocabulary): readonly Class[] {
-  const named = namedIn(run, vocabulary);
-  return [...classesIn(named), ...racesIn(named)];
+function findAllClasses(baseline: readonly Seen[], vocabulary: Vocabulary): readonly FaultClass[] {
+  const namedRequests = nameRequests(baseline, vocabulary);
+  return [...findFaultClasses(namedRequests), ...findRaceClasses(namedRequests)];
 }
 
 /**
@@ -58,31 +63,35 @@ function allClassesIn(run: readonly Seen[], vocabulary: Vocabulary): readonly Cl
  * is a read by another client, that client might have acted differently had it come first. Races
  * with a write sort first, closest first, because a close write is the most likely to recur.
  */
-function racesIn({ requests: named, root }: Named): readonly Class[] {
+function findRaceClasses({ requests: namedRequests, root }: NamedRequests): readonly FaultClass[] {
   const counts = new Map<string, number>();
   const races = new Map<string, Failure[]>();
-  for (const [i, { seen, parts }] of named.entries()) {
+  for (const [i, { seen: request, parts }] of namedRequests.entries()) {
     const name = parts.join('');
     const count = (counts.get(name) ?? 0) + 1;
     counts.set(name, count);
-    const { sort, keys = [] } = seen;
+    const { sort, keys = [] } = request;
     if (sort !== 'write' && sort !== 'watch') continue;
-    const later = named.slice(i + 1, i + 1 + lookedAtMost).map((one) => one.seen);
-    const check = named
-      .slice(Math.max(0, i - lookedAtMost), i)
-      .findLast(({ seen: one }) => isReadOf(keys, one))?.seen;
-    if (check === undefined) continue;
-    const rival = rivalOf(seen, later) ?? readerOf(seen, check, later);
-    if (rival === undefined) continue;
-    const withinMs = overtakenWithin(rival.at - seen.at);
-    const group = groupOf(sort, parts, root);
-    const until = rival.sort === 'read' && ({ until: 'read' } as const);
+    const laterRequests = namedRequests
+      .slice(i + 1, i + 1 + scannedRequestsMax)
+      .map((entry) => entry.seen);
+    const precedingRead = namedRequests
+      .slice(Math.max(0, i - scannedRequestsMax), i)
+      .findLast(({ seen: earlier }) => isReadOf(keys, earlier))?.seen;
+    if (precedingRead === undefined) continue;
+    const competitor =
+      findCompetingWrite(request, laterRequests) ??
+      findCompetingRead(request, precedingRead, laterRequests);
+    if (competitor === undefined) continue;
+    const withinMs = overtakenWithin(competitor.at - request.at);
+    const group = getGroupKey(sort, parts, root);
+    const until = competitor.sort === 'read' && ({ until: 'read' } as const);
     const race: Failure = { name, count, kind: 'overtaken', withinMs, ...until };
     races.set(group, [...(races.get(group) ?? []), race]);
   }
-  return [...races.values()].map((failures) => ({
+  return [...races.values()].map((faults) => ({
     isWhole: true,
-    failures: failures.toSorted(
+    failures: faults.toSorted(
       (a, b) =>
         Number('until' in a) - Number('until' in b) || (a.withinMs ?? 0) - (b.withinMs ?? 0),
     ),
@@ -94,20 +103,26 @@ function racesIn({ requests: named, root }: Named): readonly Class[] {
  * client that read such a key and then wrote elsewhere. Without this request, that client would
  * have written the same key, as when two people book the same room.
  */
-function rivalOf({ sort, keys = [], client }: Seen, later: readonly Seen[]): Seen | undefined {
-  const isSame = (some: readonly KeyRange[] = []): boolean => haveCommonKeys(some, keys);
+function findCompetingWrite(
+  { sort, keys = [], client }: Seen,
+  laterRequests: readonly Seen[],
+): Seen | undefined {
+  const overlaps = (ranges: readonly KeyRange[] = []): boolean => haveCommonKeys(ranges, keys);
   // A run may end before its last responses arrive, so a write without a response counts as writing
   // its keys.
-  const writer = later.find((one) =>
-    isSame(one.answer === undefined && one.sort === 'write' ? one.keys : one.wrote),
+  const writer = laterRequests.find((other) =>
+    overlaps(other.answer === undefined && other.sort === 'write' ? other.keys : other.wrote),
   );
   if (writer !== undefined || sort !== 'write' || client === undefined) return writer;
-  const at = later.findIndex(
-    (one) => one.sort === 'read' && one.client !== client && isSame(one.keys),
+  const readerIndex = laterRequests.findIndex(
+    (other) => other.sort === 'read' && other.client !== client && overlaps(other.keys),
   );
-  const reader = later[at];
+  const reader = laterRequests[readerIndex];
   return (
-    reader && later.slice(at).find((one) => one.sort === 'write' && one.client === reader.client)
+    reader &&
+    laterRequests
+      .slice(readerIndex)
+      .find((other) => other.sort === 'write' && other.client === reader.client)
   );
 }
 
@@ -116,91 +131,110 @@ function rivalOf({ sort, keys = [], client }: Seen, later: readonly Seen[]): See
  * the letter of one that has disconnected, so repeating `precedingRead` over another connection
  * also counts.
  */
-function readerOf(write: Seen, check: Seen, later: readonly Seen[]): Seen | undefined {
-  const isOfAnother = ({ client, connection, text }: Seen): boolean =>
-    client !== write.client || (connection !== write.connection && text === check.text);
-  const reader = later.find((one) => isReadOf(write.wrote ?? [], one) && isOfAnother(one));
+function findCompetingRead(
+  write: Seen,
+  precedingRead: Seen,
+  laterRequests: readonly Seen[],
+): Seen | undefined {
+  const isFromOtherClient = ({ client, connection, text }: Seen): boolean =>
+    client !== write.client || (connection !== write.connection && text === precedingRead.text);
+  const reader = laterRequests.find(
+    (other) => isReadOf(write.wrote ?? [], other) && isFromOtherClient(other),
+  );
   return reader !== undefined && isWithinReach(reader.at - write.at) ? reader : undefined;
 }
 
-function isReadOf(keys: readonly KeyRange[], { sort, keys: read = [] }: Seen): boolean {
-  return sort === 'read' && haveCommonKeys(read, keys);
+function isReadOf(keys: readonly KeyRange[], { sort, keys: readKeys = [] }: Seen): boolean {
+  return sort === 'read' && haveCommonKeys(readKeys, keys);
 }
 
-type Named = {
+type NamedRequests = {
   readonly requests: readonly { readonly seen: Seen; readonly parts: Parts }[];
   /** The application's own key prefix; see `findRootDir`. */
   readonly root: string;
 };
 
-function namedIn(run: readonly Seen[], vocabulary: Vocabulary): Named {
-  const names = new Names(vocabulary);
-  const named = run.map((seen) => ({ seen, parts: names.known(seen.parts) }));
-  return { requests: named, root: rootOf(named.flatMap(({ parts }) => keysOf(parts))) };
+function nameRequests(baseline: readonly Seen[], vocabulary: Vocabulary): NamedRequests {
+  const namer = new Names(vocabulary);
+  const namedRequests = baseline.map((request) => ({
+    seen: request,
+    parts: namer.known(request.parts),
+  }));
+  return {
+    requests: namedRequests,
+    root: findRootDir(namedRequests.flatMap(({ parts }) => keysOf(parts))),
+  };
 }
 
-function classesIn({ requests: named, root }: Named): readonly Class[] {
+function findFaultClasses({ requests: namedRequests, root }: NamedRequests): readonly FaultClass[] {
   const candidates = new Map<string, Candidate>();
-  for (const { seen, parts } of named) {
+  for (const { seen: request, parts } of namedRequests) {
     const name = parts.join('');
-    const before = candidates.get(name);
-    if (before === undefined) {
+    const existing = candidates.get(name);
+    if (existing === undefined) {
       candidates.set(name, {
         name,
-        group: groupOf(seen.sort, parts, root),
-        sort: seen.sort,
-        all: [seen],
+        group: getGroupKey(request.sort, parts, root),
+        sort: request.sort,
+        all: [request],
       });
-    } else before.all.push(seen);
+    } else existing.all.push(request);
   }
-  return kinds.flatMap((kind) => classesOf(kind, [...candidates.values()]));
+  return faultRules.flatMap((kind) => groupCandidates(kind, [...candidates.values()]));
 }
 
-type Class = {
+type FaultClass = {
   readonly failures: readonly Failure[];
   /** Whether the other faults of the class may reveal a bug that the first one does not. */
   readonly isWhole: boolean;
 };
 
-function classesOf({ kind, suits, ofSorts }: Kind, all: readonly Candidate[]): readonly Class[] {
+function groupCandidates(
+  { kind, suits: appliesTo, ofSorts: groupsByType }: FaultRule,
+  candidates: readonly Candidate[],
+): readonly FaultClass[] {
   const groups = new Map<string, Candidate[]>();
-  for (const one of all.filter((candidate) => candidate.all.some(suits))) {
-    const group = ofSorts === true ? one.sort : one.group;
-    groups.set(group, [...(groups.get(group) ?? []), one]);
+  for (const candidate of candidates.filter((candidate) => candidate.all.some(appliesTo))) {
+    const group = groupsByType === true ? candidate.sort : candidate.group;
+    groups.set(group, [...(groups.get(group) ?? []), candidate]);
   }
   return [...groups.values()].map((members) => ({
-    isWhole: ofSorts !== true,
+    isWhole: groupsByType !== true,
     failures: members
       // Frequent names come first, because they are the most likely to recur.
       .toSorted((a, b) => b.all.length - a.all.length)
-      .map(({ name, sort, all: same }): Failure => {
+      .map(({ name, sort, all: occurrences }): Failure => {
         // Prefer the second renewal: at the first, the application has no key yet that would expire
         // with the lease.
-        const count = sort === 'renewal' ? Math.min(same.length, 2) : same.findIndex(suits) + 1;
+        const count =
+          sort === 'renewal'
+            ? Math.min(occurrences.length, 2)
+            : occurrences.findIndex(appliesTo) + 1;
         return { name, count, kind };
       }),
   }));
 }
 
-const requests: readonly Sort[] = ['read', 'write'];
+const unaryTypes: readonly Sort[] = ['read', 'write'];
 
-type Kind = {
+type FaultRule = {
   readonly kind: FailureKind;
-  readonly suits: (seen: Seen) => boolean;
+  readonly suits: (request: Seen) => boolean;
   /** If true, one fault per request type (read, write and so on) is enough. */
   readonly ofSorts?: boolean;
 };
 
-const isMortal = ({ sort, isKillable }: Seen): boolean => sort === 'write' && isKillable === true;
+const isKillableWrite = ({ sort, isKillable }: Seen): boolean =>
+  sort === 'write' && isKillable === true;
 
 /** Watches count too, because an application must not miss changes made before its watch starts. */
-const startsOutage = ({ sort }: Seen): boolean => requests.includes(sort) || sort === 'watch';
+const canStartOutage = ({ sort }: Seen): boolean => unaryTypes.includes(sort) || sort === 'watch';
 
-const kinds: readonly Kind[] = [
+const faultRules: readonly FaultRule[] = [
   // Requests are killable only if the user asked for process kills.
-  { kind: 'killed-before', suits: isMortal },
-  { kind: 'killed-after', suits: isMortal },
-  { kind: 'answer-lost', suits: ({ sort }) => requests.includes(sort) },
+  { kind: 'killed-before', suits: isKillableWrite },
+  { kind: 'killed-after', suits: isKillableWrite },
+  { kind: 'answer-lost', suits: ({ sort }) => unaryTypes.includes(sort) },
   // Only writes: for a read, the application cannot tell `refused` from `answer-lost`.
   { kind: 'refused', suits: ({ sort }) => sort === 'write' },
   {
@@ -213,34 +247,34 @@ const kinds: readonly Kind[] = [
   // Events count too, because the watch has to resume on another member.
   {
     kind: 'leader-killed',
-    suits: ({ sort }) => requests.includes(sort) || sort === 'event',
+    suits: ({ sort }) => unaryTypes.includes(sort) || sort === 'event',
     ofSorts: true,
   },
-  { kind: 'no-leader', suits: startsOutage, ofSorts: true },
-  { kind: 'unavailable', suits: startsOutage, ofSorts: true },
+  { kind: 'no-leader', suits: canStartOutage, ofSorts: true },
+  { kind: 'unavailable', suits: canStartOutage, ofSorts: true },
 ];
 
 /**
  * Requests share a group key if their names differ only in digits, or only after the first key
  * segment below `root`.
  */
-function groupOf(sort: Sort, parts: Parts, root: string): string {
-  const first = (key: string): string => {
-    const below = key.startsWith(root) ? key.slice(root.length) : key;
-    return /^\/?[^/]*/.exec(below)?.[0] ?? '';
+function getGroupKey(sort: Sort, parts: Parts, root: string): string {
+  const firstSegment = (key: string): string => {
+    const relativeKey = key.startsWith(root) ? key.slice(root.length) : key;
+    return /^\/?[^/]*/.exec(relativeKey)?.[0] ?? '';
   };
-  return `${sort} ${withKeys(parts, first).join('').replace(/\d+/g, '*')}`;
+  return `${sort} ${withKeys(parts, firstSegment).join('').replace(/\d+/g, '*')}`;
 }
 
 /**
  * Returns the application's own key prefix: the directory that contains all keys, provided that it
  * has subdirectories. Otherwise returns ''.
  */
-function rootOf(keys: readonly string[]): string {
-  const folders = keys.filter((key) => key.includes('/')).map((key) => key.split('/').slice(0, -1));
-  const [first = []] = folders;
-  const end = first.findIndex((part, index) => folders.some((folder) => folder[index] !== part));
+function findRootDir(keys: readonly string[]): string {
+  const dirs = keys.filter((key) => key.includes('/')).map((key) => key.split('/').slice(0, -1));
+  const [first = []] = dirs;
+  const end = first.findIndex((part, index) => dirs.some((dir) => dir[index] !== part));
   const common = end === -1 ? first : first.slice(0, end);
-  const hasFolders = folders.some(({ length }) => length > common.length);
-  return hasFolders ? common.map((part) => `${part}/`).join('') : '';
+  const hasSubdirs = dirs.some(({ length }) => length > common.length);
+  return hasSubdirs ? common.map((part) => `${part}/`).join('') : '';
 }

@@ -11,11 +11,11 @@ export function answerOf(name: RpcName, request: object, response: object): stri
   switch (name) {
     case 'range': {
       const { count } = response as ResponseOf<'range'>;
-      return found(request as RequestOf<'range'>, count, 'found');
+      return describeKeyCount(request as RequestOf<'range'>, count, 'found');
     }
     case 'deleteRange': {
       const { deleted } = response as ResponseOf<'deleteRange'>;
-      return found(request as RequestOf<'deleteRange'>, deleted, 'deleted');
+      return describeKeyCount(request as RequestOf<'deleteRange'>, deleted, 'deleted');
     }
     case 'txn': {
       if ((request as RequestOf<'txn'>).compare.length === 0) return 'taken';
@@ -29,9 +29,13 @@ export function answerOf(name: RpcName, request: object, response: object): stri
   }
 }
 
-function found({ rangeEnd }: { readonly rangeEnd: string }, count: number, done: string): string {
-  if (rangeEnd === '') return count === 0 ? 'no such key' : done;
-  return `${count === 0 ? 'no' : count} ${count === 1 ? 'key' : 'keys'} ${done}`;
+function describeKeyCount(
+  { rangeEnd }: { readonly rangeEnd: string },
+  count: number,
+  verb: string,
+): string {
+  if (rangeEnd === '') return count === 0 ? 'no such key' : verb;
+  return `${count === 0 ? 'no' : count} ${count === 1 ? 'key' : 'keys'} ${verb}`;
 }
 
 export function refusalOf(message: string): string {

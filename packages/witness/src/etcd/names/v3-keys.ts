@@ -6,7 +6,7 @@ import type { ResponseOf } from './v3-answers.js';
 import type { RequestOf } from './v3-requests.js';
 
 type Operation = MessageOf<typeof requestOp>;
-type Result = MessageOf<typeof responseOp>;
+type OperationResult = MessageOf<typeof responseOp>;
 
 /**
  * Returns the keys that a request may change or, if it is read-only, the keys that it reads. Keys
@@ -14,15 +14,17 @@ type Result = MessageOf<typeof responseOp>;
  */
 export function keysAskedFor(name: RpcName, request: object): readonly KeyRange[] {
   if (name === 'put') return [oneKey((request as RequestOf<'put'>).key)];
-  if (name === 'range' || name === 'deleteRange') return [rangeOf(request as Range)];
+  if (name === 'range' || name === 'deleteRange') return [rangeOf(request as WireRange)];
   if (name !== 'txn') return [];
   const { success, failure } = request as RequestOf<'txn'>;
   const operations = [...success, ...failure];
-  const writes = operations.flatMap((one) => (one.requestRange === undefined ? askedBy(one) : []));
-  return writes.length > 0 ? writes : operations.flatMap(askedBy);
+  const writes = operations.flatMap((operation) =>
+    operation.requestRange === undefined ? getOperationKeys(operation) : [],
+  );
+  return writes.length > 0 ? writes : operations.flatMap(getOperationKeys);
 }
 
-function askedBy(operation: Operation): readonly KeyRange[] {
+function getOperationKeys(operation: Operation): readonly KeyRange[] {
   const { requestRange, requestPut, requestDeleteRange, requestTxn } = operation;
   if (requestTxn !== undefined) return keysAskedFor('txn', requestTxn);
   if (requestPut !== undefined) return [oneKey(requestPut.key)];
@@ -41,41 +43,45 @@ export function changesOf(name: RpcName, request: object, response: object): rea
   switch (name) {
     case 'put': {
       const { key, lease, ignoreLease } = request as RequestOf<'put'>;
-      return [change(key, ignoreLease ? 'kept' : lease)];
+      return [createChange(key, ignoreLease ? 'kept' : lease)];
     }
     case 'deleteRange': {
       const { deleted } = response as ResponseOf<'deleteRange'>;
-      return deleted > 0 ? [{ keys: rangeOf(request as Range), lease: 'deleted' }] : [];
+      return deleted > 0 ? [{ keys: rangeOf(request as WireRange), lease: 'deleted' }] : [];
     }
     case 'txn': {
       const { success, failure } = request as RequestOf<'txn'>;
       const { succeeded, responses } = response as ResponseOf<'txn'>;
-      return (succeeded ? success : failure).flatMap((one, i) => changedBy(one, responses[i]));
+      return (succeeded ? success : failure).flatMap((operation, i) =>
+        getOperationChanges(operation, responses[i]),
+      );
     }
     case 'lock':
-      return [change((response as ResponseOf<'lock'>).key, (request as RequestOf<'lock'>).lease)];
+      return [
+        createChange((response as ResponseOf<'lock'>).key, (request as RequestOf<'lock'>).lease),
+      ];
     case 'unlock':
-      return [change((request as RequestOf<'unlock'>).key, 'deleted')];
+      return [createChange((request as RequestOf<'unlock'>).key, 'deleted')];
     case 'campaign': {
       const { leader } = response as ResponseOf<'campaign'>;
-      return leader === undefined ? [] : [change(leader.key, leader.lease)];
+      return leader === undefined ? [] : [createChange(leader.key, leader.lease)];
     }
     case 'resign': {
       const { leader } = request as RequestOf<'resign'>;
-      return leader === undefined ? [] : [change(leader.key, 'deleted')];
+      return leader === undefined ? [] : [createChange(leader.key, 'deleted')];
     }
     default:
       return [];
   }
 }
 
-function change(key: string, lease: Change['lease']): Change {
+function createChange(key: string, lease: Change['lease']): Change {
   return { keys: oneKey(key), lease };
 }
 
-function changedBy(
+function getOperationChanges(
   { requestPut, requestDeleteRange, requestTxn }: Operation,
-  result: Result | undefined,
+  result: OperationResult | undefined,
 ): readonly Change[] {
   if (requestPut !== undefined) return changesOf('put', requestPut, {});
   const { responseDeleteRange, responseTxn } = result ?? {};
@@ -88,9 +94,9 @@ function changedBy(
 }
 
 /** A key range as it appears in v3 messages. */
-export type Range = { readonly key: string; readonly rangeEnd: string };
+export type WireRange = { readonly key: string; readonly rangeEnd: string };
 
-export function rangeOf({ key, rangeEnd }: Range): KeyRange {
+export function rangeOf({ key, rangeEnd }: WireRange): KeyRange {
   if (rangeEnd === '') return oneKey(key);
   return rangeEnd === '\0' ? { from: key } : { from: key, to: rangeEnd };
 }

@@ -11,34 +11,34 @@ const kind = 'no-leader';
 export class Election {
   readonly #clock: Clock;
   /** Resolves when the cluster has a leader again. Undefined outside of an outage. */
-  #won: Promise<void> | undefined;
+  #elected: Promise<void> | undefined;
   /** The URLs of the members that have requested a read index during this outage. */
-  readonly #reading = new Set<string>();
+  readonly #membersWithReadIndex = new Set<string>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   get isUnderWay(): boolean {
-    return this.#won !== undefined;
+    return this.#elected !== undefined;
   }
 
   begin(): void {
-    this.#won ??= this.#clock.sleep(outageMs).then(() => {
-      this.#won = undefined;
-      this.#reading.clear();
+    this.#elected ??= this.#clock.sleep(outageMs).then(() => {
+      this.#elected = undefined;
+      this.#membersWithReadIndex.clear();
     });
   }
 
   /** Decides what happens to a request during the outage. Returns undefined if the member can serve it normally. */
-  verdictOn(need: Need | undefined, member: string): Verdict | undefined {
-    const ready = this.#won;
-    if (ready === undefined || need === undefined) return undefined;
-    if (need === 'hasleader') return { kind, error: failures.noLeader };
-    if (need === 'leader' || this.#reading.has(member)) return { kind, ready };
+  verdictOn(requirement: Need | undefined, member: string): Verdict | undefined {
+    const ready = this.#elected;
+    if (ready === undefined || requirement === undefined) return undefined;
+    if (requirement === 'hasleader') return { kind, error: failures.noLeader };
+    if (requirement === 'leader' || this.#membersWithReadIndex.has(member)) return { kind, ready };
     // A member requests one read index at a time. After the election, that read fails, and the
     // reads queued behind it succeed.
-    this.#reading.add(member);
+    this.#membersWithReadIndex.add(member);
     return { kind, ready, error: failures.leaderChanged };
   }
 }

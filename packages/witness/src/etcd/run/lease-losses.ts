@@ -6,39 +6,40 @@ import type { Entry } from '../../run/entry.js';
 import type { EtcdSeen } from '../names/seen.js';
 import type { Change } from '../names/v3-keys.js';
 
-type Attached = { readonly keys: KeyRange; readonly lease: bigint; readonly owner: string };
+type LeasedKey = { readonly keys: KeyRange; readonly lease: bigint; readonly owner: string };
 
 export class LeaseLosses {
-  #attached: readonly Attached[] = [];
+  #leasedKeys: readonly LeasedKey[] = [];
   /** The revoked leases. Undefined until the expiry has been injected. */
   #revoked: ReadonlySet<bigint> | undefined;
   readonly #owners = new WeakMap<Entry, string>();
   /** Clients that lost a key, and have not attached a key to a lease since. */
-  readonly #losers = new Set<string>();
+  readonly #affectedOwners = new Set<string>();
   /**
    * Requests that reached the store after the expiry. Requests in flight are excluded, because they
    * may have been applied before it.
    */
-  readonly #late = new WeakSet<Entry>();
+  readonly #sentAfterExpiry = new WeakSet<Entry>();
 
   /** Records that a request was sent. `owner` uniquely identifies the sending client. */
   sent(entry: Entry, owner: string): void {
     this.#owners.set(entry, owner);
-    if (this.#revoked !== undefined) this.#late.add(entry);
+    if (this.#revoked !== undefined) this.#sentAfterExpiry.add(entry);
   }
 
   /** Runs `expire`, which returns the leases that it revoked. `heldRequest` is forwarded to the store afterward. */
-  async follow(expire: () => Promise<ReadonlySet<bigint>>, held: Entry): Promise<void> {
-    const before = new Set(this.#attached);
+  async follow(expire: () => Promise<ReadonlySet<bigint>>, heldRequest: Entry): Promise<void> {
+    const keysBefore = new Set(this.#leasedKeys);
     const revoked = await expire();
     this.#revoked = revoked;
-    for (const { lease, owner } of [...before, ...this.#attached]) {
-      if (revoked.has(lease)) this.#losers.add(owner);
+    for (const { lease, owner } of [...keysBefore, ...this.#leasedKeys]) {
+      if (revoked.has(lease)) this.#affectedOwners.add(owner);
     }
-    this.#attached = this.#attached.filter(({ lease }) => !revoked.has(lease));
+    this.#leasedKeys = this.#leasedKeys.filter(({ lease }) => !revoked.has(lease));
     // A fast client may attach a key to a new lease before the last revocation is acknowledged.
-    for (const one of this.#attached) if (!before.has(one)) this.#losers.delete(one.owner);
-    this.#late.add(held);
+    for (const leasedKey of this.#leasedKeys)
+      if (!keysBefore.has(leasedKey)) this.#affectedOwners.delete(leasedKey.owner);
+    this.#sentAfterExpiry.add(heldRequest);
   }
 
   applied(entry: Entry, changes: readonly Change[]): void {
@@ -46,19 +47,21 @@ export class LeaseLosses {
     if (owner === undefined) return;
     for (const { keys, lease } of changes) {
       if (lease === 'kept') continue;
-      this.#attached = this.#attached.filter((one) => !haveCommonKeys([one.keys], [keys]));
+      this.#leasedKeys = this.#leasedKeys.filter(
+        (leasedKey) => !haveCommonKeys([leasedKey.keys], [keys]),
+      );
       if (lease === 'deleted' || lease === 0n) continue;
-      this.#attached = [...this.#attached, { keys, lease, owner }];
+      this.#leasedKeys = [...this.#leasedKeys, { keys, lease, owner }];
       // The store rejects a put with an expired lease, so either this put came just before the
       // expiry, or its lease is new.
-      if (this.#revoked?.has(lease) === true && !this.#late.has(entry)) {
-        this.#losers.add(owner);
+      if (this.#revoked?.has(lease) === true && !this.#sentAfterExpiry.has(entry)) {
+        this.#affectedOwners.add(owner);
         return;
       }
-      this.#losers.delete(owner);
+      this.#affectedOwners.delete(owner);
     }
     const hasPut = changes.some(({ lease }) => lease !== 'deleted');
-    if (hasPut && this.#late.has(entry) && this.#losers.has(owner)) {
+    if (hasPut && this.#sentAfterExpiry.has(entry) && this.#affectedOwners.has(owner)) {
       Object.assign(entry, { isAfterLeaseLoss: true } satisfies Partial<EtcdSeen>);
     }
   }

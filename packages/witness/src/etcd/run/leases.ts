@@ -5,16 +5,16 @@ import type { Store } from './store.js';
 /** Most leases expire without the proxy noticing. Above this limit, the oldest are forgotten. */
 const leasesMax = 10_000;
 /** The number of ways to format a lease ID: decimal, hex and zero-padded hex. */
-const textsOfOne = 3;
+const formatsPerLease = 3;
 
 export class Leases {
-  readonly #store: Store;
+  readonly #storeAdmin: Store;
   readonly #held = new Set<bigint>();
   /** Lease IDs as they may appear in keys. IDs stay in this set after their lease has ended. */
-  readonly #texts = new Set<string>();
+  readonly #formattedIds = new Set<string>();
 
-  constructor(store: Store) {
-    this.#store = store;
+  constructor(storeAdmin: Store) {
+    this.#storeAdmin = storeAdmin;
   }
 
   /** The number of leases that the application holds. */
@@ -23,10 +23,10 @@ export class Leases {
   }
 
   granted(id: bigint): void {
-    addLast(this.#held, id, leasesMax);
+    addAsNewest(this.#held, id, leasesMax);
     const hex = leaseText(id);
     for (const text of [String(id), hex, hex.padStart(16, '0')]) {
-      addLast(this.#texts, text, leasesMax * textsOfOne);
+      addAsNewest(this.#formattedIds, text, leasesMax * formatsPerLease);
     }
   }
 
@@ -40,10 +40,11 @@ export class Leases {
 
   /** Replaces each known lease ID in `key` with `{lease}`. */
   hide(key: string): string {
-    if (this.#texts.size === 0) return key;
-    const hidden = (digits: string): string => (this.#texts.has(digits) ? '{lease}' : digits);
+    if (this.#formattedIds.size === 0) return key;
+    const maskIfLease = (digits: string): string =>
+      this.#formattedIds.has(digits) ? '{lease}' : digits;
     // IDs shorter than 8 digits are chosen by applications, and could be any other number in a key.
-    return key.replace(/\d{8,}/g, hidden).replace(/[\da-f]{8,}/gi, hidden);
+    return key.replace(/\d{8,}/g, maskIfLease).replace(/[\da-f]{8,}/gi, maskIfLease);
   }
 
   /** Revokes all leases, and returns the IDs of those that were still alive. Rejects if no lease was revoked. */
@@ -51,22 +52,22 @@ export class Leases {
     const revoked = new Set<bigint>();
     const outcomes = await Promise.allSettled(
       [...this.#held].map(async (id) => {
-        if (await this.#store.revoke(id, token)) revoked.add(id);
+        if (await this.#storeAdmin.revoke(id, token)) revoked.add(id);
         this.gone(id);
       }),
     );
     if (revoked.size > 0) return revoked;
-    const denied = outcomes.find((one) => one.status === 'rejected');
-    throw denied?.reason ?? new Error("the application's leases had already expired");
+    const rejection = outcomes.find((outcome) => outcome.status === 'rejected');
+    throw rejection?.reason ?? new Error("the application's leases had already expired");
   }
 }
 
 /** Adds `value` as the newest element, and evicts the oldest ones beyond `max`. */
-function addLast<T>(all: Set<T>, one: T, max: number): void {
-  all.delete(one);
-  all.add(one);
-  for (const oldest of all) {
-    if (all.size <= max) return;
-    all.delete(oldest);
+function addAsNewest<T>(set: Set<T>, value: T, max: number): void {
+  set.delete(value);
+  set.add(value);
+  for (const oldest of set) {
+    if (set.size <= max) return;
+    set.delete(oldest);
   }
 }

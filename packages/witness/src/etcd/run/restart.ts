@@ -6,19 +6,19 @@ import { outageMs } from '../../run/run.js';
 export class Restart {
   readonly #clock: Clock;
   readonly #listeners = new Set<() => void>();
-  #until = -Infinity;
+  #endsAt = -Infinity;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   get isUnderWay(): boolean {
-    return this.#clock.now() < this.#until;
+    return this.#clock.now() < this.#endsAt;
   }
 
   begin(): void {
     if (this.isUnderWay) return;
-    this.#until = this.#clock.now() + outageMs;
+    this.#endsAt = this.#clock.now() + outageMs;
     for (const listener of this.#listeners) listener();
   }
 

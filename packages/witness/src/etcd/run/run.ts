@@ -18,7 +18,7 @@ import { Leases } from './leases.js';
 import { Restart } from './restart.js';
 import type { Store } from './store.js';
 
-const etcdctl = /(^|\/)etcdctl(\.js)?$/;
+const etcdctlPattern = /(^|\/)etcdctl(\.js)?$/;
 
 type EtcdRequest = Request &
   Pick<EtcdSeen, 'isV2'> & { readonly asker: Caller; readonly need?: Need | undefined };
@@ -26,45 +26,51 @@ type EtcdRequest = Request &
 export class EtcdRun extends Run {
   readonly leases: Leases;
   readonly restart: Restart;
-  readonly #store: Store;
-  readonly #isSearched: boolean;
-  readonly #losses: LeaseLosses | undefined;
-  readonly #election: Election;
-  readonly #numbers = new WeakMap<Connection, number>();
-  #connections = 0;
+  readonly #storeAdmin: Store;
+  readonly #hasPlannedFault: boolean;
+  readonly #leaseLosses: LeaseLosses | undefined;
+  readonly #leaderOutage: Election;
+  readonly #connectionNumbers = new WeakMap<Connection, number>();
+  #connectionCount = 0;
 
-  constructor(clock: Clock, store: Store, run: RunOptions = {}) {
-    const expires = run.failure?.kind === 'lease-expired';
+  constructor(clock: Clock, storeAdmin: Store, options: RunOptions = {}) {
+    const expiresLeases = options.failure?.kind === 'lease-expired';
     // Only a process lookup reliably identifies which client lost a lease.
-    super(clock, etcdctl, expires ? { ...run, clients: { ...run.clients, isNamed: true } } : run);
-    this.#losses = expires ? new LeaseLosses() : undefined;
-    this.#store = store;
-    this.leases = new Leases(store);
-    this.#isSearched = run.failure !== undefined;
+    super(
+      clock,
+      etcdctlPattern,
+      expiresLeases ? { ...options, clients: { ...options.clients, isNamed: true } } : options,
+    );
+    this.#leaseLosses = expiresLeases ? new LeaseLosses() : undefined;
+    this.#storeAdmin = storeAdmin;
+    this.leases = new Leases(storeAdmin);
+    this.#hasPlannedFault = options.failure !== undefined;
     this.restart = new Restart(clock);
-    this.#election = new Election(clock);
+    this.#leaderOutage = new Election(clock);
   }
 
   override get isIdle(): boolean {
-    return super.isIdle && !this.#election.isUnderWay && !this.restart.isUnderWay;
+    return super.isIdle && !this.#leaderOutage.isUnderWay && !this.restart.isUnderWay;
   }
 
   override pass(request: EtcdRequest): [entry: Entry, verdict?: Verdict] {
     if (this.isIdle) return super.pass(request);
     const parts = withKeys(request.phrase.parts, (key) => this.leases.hide(key));
-    const connection = this.#numberOf(request.asker.connection);
-    const facts = { connection, leases: this.leases.size, isV2: request.isV2 ?? false };
-    const [entry, found] = super.pass({ ...request, parts, facts });
-    this.#losses?.sent(entry, this.#ownerOf(request.asker));
+    const connection = this.#getConnectionNumber(request.asker.connection);
+    const extraFields = { connection, leases: this.leases.size, isV2: request.isV2 ?? false };
+    const [entry, initialAction] = super.pass({ ...request, parts, facts: extraFields });
+    this.#leaseLosses?.sent(entry, this.#getOwnerId(request.asker));
     // A fault on a watch event always ends the watch, even if the fault itself cannot be injected.
-    if (entry.sort === 'event') void found?.ready?.then(() => (entry.failure ??= 'watch-ended'));
-    const verdict = found?.kind === 'no-leader' ? this.#withoutLeader(entry, request) : found;
-    return verdict === undefined ? [entry] : [entry, verdict];
+    if (entry.sort === 'event')
+      void initialAction?.ready?.then(() => (entry.failure ??= 'watch-ended'));
+    const action =
+      initialAction?.kind === 'no-leader' ? this.#applyLeaderOutage(entry, request) : initialAction;
+    return action === undefined ? [entry] : [entry, action];
   }
 
   /** Called after the store has applied a v3 request. */
   applied(entry: Entry | undefined, changes: readonly Change[]): Verdict | undefined {
-    if (entry !== undefined) this.#losses?.applied(entry, changes);
+    if (entry !== undefined) this.#leaseLosses?.applied(entry, changes);
     return this.written(
       entry,
       changes.map(({ keys }) => keys),
@@ -73,7 +79,7 @@ export class EtcdRun extends Run {
 
   /** Holds back a watch event until the store has been compacted past its revision. */
   compact(entry: Entry, revision: number, token: string | undefined): Verdict {
-    const compacted = this.#store.compactPast(revision, token);
+    const compacted = this.#storeAdmin.compactPast(revision, token);
     const ready = compacted
       .catch((error: unknown) => {
         entry.problem = errorMessage(error);
@@ -83,9 +89,11 @@ export class EtcdRun extends Run {
     return { kind: 'watch-compacted', ready };
   }
 
-  protected lasting({ need }: EtcdRequest): FailureKind | undefined {
+  protected lasting({ need: leaderRequirement }: EtcdRequest): FailureKind | undefined {
     if (this.restart.isUnderWay) return 'unavailable';
-    return this.#election.isUnderWay && need !== undefined ? 'no-leader' : undefined;
+    return this.#leaderOutage.isUnderWay && leaderRequirement !== undefined
+      ? 'no-leader'
+      : undefined;
   }
 
   protected needs(kind: FailureKind, { sort, isV2 }: EtcdSeen): string | undefined {
@@ -107,13 +115,13 @@ export class EtcdRun extends Run {
     entry: Entry,
     { token, connection }: Asker,
   ): Promise<unknown> | undefined {
-    if (kind === 'no-leader') this.#election.begin();
+    if (kind === 'no-leader') this.#leaderOutage.begin();
     if (kind === 'unavailable') this.restart.begin();
     if (kind === 'lease-expired') {
       const expire = (): Promise<ReadonlySet<bigint>> => this.leases.expire(token);
-      return this.#losses?.follow(expire, entry) ?? expire();
+      return this.#leaseLosses?.follow(expire, entry) ?? expire();
     }
-    return kind === 'leader-killed' ? this.#store.killLeader(connection.url) : undefined;
+    return kind === 'leader-killed' ? this.#storeAdmin.killLeader(connection.url) : undefined;
   }
 
   protected isSettledLater({ sort }: Entry, kind: FailureKind | undefined): boolean {
@@ -121,25 +129,28 @@ export class EtcdRun extends Run {
     return kind === 'watch-compacted';
   }
 
-  #numberOf(connection: Connection): number {
-    const number = this.#numbers.get(connection) ?? ++this.#connections;
-    this.#numbers.set(connection, number);
+  #getConnectionNumber(connection: Connection): number {
+    const number = this.#connectionNumbers.get(connection) ?? ++this.#connectionCount;
+    this.#connectionNumbers.set(connection, number);
     return number;
   }
 
-  #ownerOf({ connection, isPooled }: Caller): string {
+  #getOwnerId({ connection, isPooled }: Caller): string {
     const { letter = '', pid = 0 } = this.clientOf(connection) ?? {};
     return isPooled ? String(pid) : letter;
   }
 
-  #withoutLeader(entry: Entry, { need, asker }: EtcdRequest): Verdict | undefined {
-    const verdict = this.#election.verdictOn(need, asker.connection.url);
+  #applyLeaderOutage(
+    entry: Entry,
+    { need: leaderRequirement, asker: source }: EtcdRequest,
+  ): Verdict | undefined {
+    const action = this.#leaderOutage.verdictOn(leaderRequirement, source.connection.url);
     // A search counts only the requests that the outage affects. `getOngoingFault` marks the later
     // ones.
-    if (verdict === undefined && this.#isSearched) delete entry.failure;
-    if (verdict?.error !== undefined) {
-      void Promise.resolve(verdict.ready).then(() => this.settled(entry));
+    if (action === undefined && this.#hasPlannedFault) delete entry.failure;
+    if (action?.error !== undefined) {
+      void Promise.resolve(action.ready).then(() => this.settled(entry));
     }
-    return verdict;
+    return action;
   }
 }

@@ -35,7 +35,7 @@ export class Store {
   /** Revokes a lease. Returns false if it had already expired. */
   async revoke(id: bigint, token: string | undefined): Promise<boolean> {
     try {
-      await this.#ask(this.#servers(), 'leaseRevoke', { id }, token);
+      await this.#send(this.#targetServers(), 'leaseRevoke', { id }, token);
       return true;
     } catch (error) {
       if (!String(error).includes(failures.leaseNotFound.message)) throw error;
@@ -46,24 +46,24 @@ export class Store {
   /** Compacts the store so that no watch can start at `revision`. */
   async compactPast(revision: number, token: string | undefined): Promise<void> {
     const key = 'corral/witness';
-    const servers = this.#servers();
-    const { header } = await this.#ask(servers, 'range', { key, countOnly: true }, token);
+    const servers = this.#targetServers();
+    const { header } = await this.#send(servers, 'range', { key, countOnly: true }, token);
     let newest = header?.revision ?? 0;
     if (newest <= revision) {
       // Compaction keeps the latest revision, so advance the revision with a temporary key first.
-      await this.#ask(servers, 'put', { key }, token);
-      const deleted = await this.#ask(servers, 'deleteRange', { key }, token);
+      await this.#send(servers, 'put', { key }, token);
+      const deleted = await this.#send(servers, 'deleteRange', { key }, token);
       newest = deleted.header?.revision ?? 0;
     }
-    await this.#ask(servers, 'compact', { revision: newest, physical: false }, token);
+    await this.#send(servers, 'compact', { revision: newest, physical: false }, token);
   }
 
-  #servers(): readonly string[] {
+  #targetServers(): readonly string[] {
     return this.ownServers.has(this.current) ? [this.current] : this.#members();
   }
 
   /** Sends the request to each server in turn until one responds. */
-  async #ask<Name extends RpcName>(
+  async #send<Name extends RpcName>(
     servers: readonly string[],
     name: Name,
     request: Sparse<RequestOf<Name>>,
@@ -74,13 +74,13 @@ export class Store {
     const problems: string[] = [];
     for (const member of servers) {
       const url = new URL(rpc.gatewayPaths[0] ?? '', member);
-      const answer = await post(url, body, token).catch(errorMessage);
-      if (typeof answer === 'string') {
-        problems.push(`${member}: ${answer}`);
+      const result = await post(url, body, token).catch(errorMessage);
+      if (typeof result === 'string') {
+        problems.push(`${member}: ${result}`);
         continue;
       }
-      if (answer.status === 200) return readJson(rpc.response, answer.text);
-      throw new Error(`${name} at ${member}: ${answer.status} ${answer.text.trim()}`);
+      if (result.status === 200) return readJson(rpc.response, result.text);
+      throw new Error(`${name} at ${member}: ${result.status} ${result.text.trim()}`);
     }
     throw new Error(`${name}: no member responded: ${problems.join(', ')}`);
   }
@@ -99,7 +99,7 @@ function post(
     const request = httpRequest(url, { method: 'POST', headers, agent: false }, (response) => {
       let text = '';
       response.setEncoding('utf8');
-      response.on('data', (piece: string) => (text += piece));
+      response.on('data', (chunk: string) => (text += chunk));
       response.on('end', () => resolve({ status: response.statusCode ?? 0, text }));
       response.on('error', reject);
     });

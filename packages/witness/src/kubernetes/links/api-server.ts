@@ -41,68 +41,73 @@ export function trustingFlags(caFile: string): Readonly<Record<string, string>> 
  * Request headers that are not forwarded. Clients must not set their own user headers, and
  * responses must be uncompressed so that the proxy can read events.
  */
-const keptBack = /^(x-remote-|(host|expect|content-length|accept-encoding)$)/;
+const strippedHeaders = /^(x-remote-|(host|expect|content-length|accept-encoding)$)/;
 /** Shorter than the server's idle timeout of 90 s, so that no request uses a connection that is being closed. */
-const idleMs = 30_000;
-const somebodyElse: User = { name: 'corral', groups: ['system:masters'] };
+const idleTimeoutMs = 30_000;
+const conflictUser: User = { name: 'corral', groups: ['system:masters'] };
 
 export class ApiServer {
   readonly #port: number;
-  readonly #plain: Agent;
-  readonly #trusted: Agent;
-  #changes = 0;
+  readonly #anonymousAgent: Agent;
+  readonly #frontProxyAgent: Agent;
+  #changeCount = 0;
 
   constructor({ port, ca, front }: ApiServerAddress) {
     this.#port = port;
-    const common = { ca, keepAlive: true, noDelay: true, timeout: idleMs };
-    this.#plain = new Agent(common);
-    this.#trusted = new Agent({ ...common, ...front });
+    const agentOptions = { ca, keepAlive: true, noDelay: true, timeout: idleTimeoutMs };
+    this.#anonymousAgent = new Agent(agentOptions);
+    this.#frontProxyAgent = new Agent({ ...agentOptions, ...front });
   }
 
   /** Sends a request, and resolves once the response headers have arrived. */
-  async send(sent: Sent, body: Buffer, signal?: AbortSignal): Promise<IncomingMessage> {
-    const options = this.optionsOf(sent, { 'content-length': body.length });
-    const asked = request({ ...options, ...(signal && { signal }) }).end(body);
+  async send(forwarded: Sent, body: Buffer, signal?: AbortSignal): Promise<IncomingMessage> {
+    const options = this.optionsOf(forwarded, { 'content-length': body.length });
+    const outgoing = request({ ...options, ...(signal && { signal }) }).end(body);
     // Errors after that point are reported to whoever reads the response.
-    asked.on('error', () => undefined);
-    const [answer] = (await once(asked, 'response')) as [IncomingMessage];
-    return answer;
+    outgoing.on('error', () => undefined);
+    const [response] = (await once(outgoing, 'response')) as [IncomingMessage];
+    return response;
   }
 
-  optionsOf({ method, target, headers, user }: Sent, more: OutgoingHttpHeaders): RequestOptions {
-    const passed = Object.entries(headers).filter(([name]) => !keptBack.test(name));
-    const bytesOf = (words: string): string => Buffer.from(words).toString('latin1');
-    const named = user && {
-      'x-remote-user': bytesOf(user.name),
-      'x-remote-group': user.groups.map(bytesOf),
+  optionsOf(
+    { method, target, headers, user }: Sent,
+    extraHeaders: OutgoingHttpHeaders,
+  ): RequestOptions {
+    const forwardedHeaders = Object.entries(headers).filter(
+      ([name]) => !strippedHeaders.test(name),
+    );
+    const toLatin1 = (value: string): string => Buffer.from(value).toString('latin1');
+    const userHeaders = user && {
+      'x-remote-user': toLatin1(user.name),
+      'x-remote-group': user.groups.map(toLatin1),
     };
     return {
       host: '127.0.0.1',
       port: this.#port,
-      agent: user === undefined ? this.#plain : this.#trusted,
+      agent: user === undefined ? this.#anonymousAgent : this.#frontProxyAgent,
       method,
       path: target,
-      headers: { ...Object.fromEntries(passed), ...named, ...more },
+      headers: { ...Object.fromEntries(forwardedHeaders), ...userHeaders, ...extraHeaders },
     };
   }
 
   /** Changes an annotation to give the object a new resource version. Throws if the server rejects the patch. */
   async changeObject(path: string): Promise<void> {
-    this.#changes += 1;
-    const metadata = { annotations: { 'corral/changed': String(this.#changes) } };
+    this.#changeCount += 1;
+    const metadata = { annotations: { 'corral/changed': String(this.#changeCount) } };
     const headers = { 'content-type': 'application/merge-patch+json', 'user-agent': 'corral' };
-    const sent = { method: 'PATCH', target: path, headers, user: somebodyElse };
-    const answer = await this.send(sent, Buffer.from(JSON.stringify({ metadata })));
-    await text(answer);
-    if (answer.statusCode !== 200) {
+    const patch = { method: 'PATCH', target: path, headers, user: conflictUser };
+    const response = await this.send(patch, Buffer.from(JSON.stringify({ metadata })));
+    await text(response);
+    if (response.statusCode !== 200) {
       throw new Error(
-        `Corral could not modify the object to cause a conflict: ${answer.statusCode} ${answer.statusMessage}`,
+        `Corral could not modify the object to cause a conflict: ${response.statusCode} ${response.statusMessage}`,
       );
     }
   }
 
   close(): void {
-    this.#plain.destroy();
-    this.#trusted.destroy();
+    this.#anonymousAgent.destroy();
+    this.#frontProxyAgent.destroy();
   }
 }

@@ -15,7 +15,7 @@ import type { Transport } from './transport.js';
 /** An API server itself accepts objects of 3 MiB. */
 const bodyBytesMax = 64 * 1024 * 1024;
 
-export type Way = Pick<Question, 'connection' | 'user' | 'isDirect'> & {
+export type ExchangeContext = Pick<Question, 'connection' | 'user' | 'isDirect'> & {
   readonly run: KubernetesRun;
   readonly server: ApiServer;
   readonly transport: Transport;
@@ -24,19 +24,19 @@ export type Way = Pick<Question, 'connection' | 'user' | 'isDirect'> & {
 };
 
 export class Exchange {
-  readonly #sent: Sent;
+  readonly #request: Sent;
   readonly #response: ServerResponse;
-  readonly #way: Way;
+  readonly #context: ExchangeContext;
   /** Aborted when the client stops waiting for the response. */
-  readonly #gone = new AbortController();
+  readonly #clientGone = new AbortController();
   /** Whether this is a request of the operator, which a simulated restart aborts. */
   mayFail = false;
 
-  constructor(sent: Sent, response: ServerResponse, way: Way) {
-    this.#sent = sent;
+  constructor(forwarded: Sent, response: ServerResponse, context: ExchangeContext) {
+    this.#request = forwarded;
     this.#response = response;
-    this.#way = way;
-    response.once('close', () => this.#gone.abort());
+    this.#context = context;
+    response.once('close', () => this.#clientGone.abort());
   }
 
   /**
@@ -44,12 +44,12 @@ export class Exchange {
    * disconnected too.
    */
   async pass(request: IncomingMessage): Promise<void> {
-    const { method, target } = this.#sent;
+    const { method, target } = this.#request;
     try {
       const body = await collectLimited(request.iterator({ destroyOnReturn: false }), bodyBytesMax);
-      const asked = readRequest(method, target);
-      if (asked === undefined) await this.#passUnnamed(body);
-      else await this.#passNamed(this.#questionOf(asked, body), body);
+      const apiRequest = readRequest(method, target);
+      if (apiRequest === undefined) await this.#forwardUnrecorded(body);
+      else await this.#forwardRecorded(this.#describeRequest(apiRequest, body), body);
     } catch (error) {
       if (error instanceof TooLargeError) {
         const message = `Corral's proxy rejected the request body: ${error.message}`;
@@ -57,7 +57,8 @@ export class Exchange {
         request.resume();
         return;
       }
-      if (!this.#gone.signal.aborted && !isOfConnection(error)) this.#way.run.broke(error);
+      if (!this.#clientGone.signal.aborted && !isConnectionError(error))
+        this.#context.run.broke(error);
       this.cut();
     }
   }
@@ -67,93 +68,95 @@ export class Exchange {
     this.#response.destroy(Object.assign(new Error('aborted'), { code: 'ECONNRESET' }));
   }
 
-  #questionOf(asked: Asked, body: Buffer): Question {
-    const { connection, user, isDirect, server } = this.#way;
+  #describeRequest(apiRequest: Asked, body: Buffer): Question {
+    const { connection, user, isDirect, server } = this.#context;
     const isConditional =
-      asked.verb === 'update' || (asked.verb === 'patch' && body.includes('resourceVersion'));
+      apiRequest.verb === 'update' ||
+      (apiRequest.verb === 'patch' && body.includes('resourceVersion'));
     return {
-      asked,
+      asked: apiRequest,
       connection,
       token: undefined,
       user,
-      agent: firstOf(this.#sent.headers, 'user-agent') ?? '',
+      agent: firstOf(this.#request.headers, 'user-agent') ?? '',
       isDirect,
       isConditional,
-      changeObject: () => server.changeObject(asked.path),
+      changeObject: () => server.changeObject(apiRequest.path),
     };
   }
 
-  #passUnnamed(body: Buffer): Promise<void> {
-    return this.#way.transport.pass(body, this.#gone.signal);
+  #forwardUnrecorded(body: Buffer): Promise<void> {
+    return this.#context.transport.pass(body, this.#clientGone.signal);
   }
 
-  async #passNamed(question: Question, body: Buffer): Promise<void> {
-    const { run } = this.#way;
-    await run.admit(question);
-    this.#gone.signal.throwIfAborted();
-    const [entry, verdict] = run.ask(question);
-    if (entry === undefined) return this.#passUnnamed(body);
+  async #forwardRecorded(call: Question, body: Buffer): Promise<void> {
+    const { run } = this.#context;
+    await run.admit(call);
+    this.#clientGone.signal.throwIfAborted();
+    const [entry, action] = run.ask(call);
+    if (entry === undefined) return this.#forwardUnrecorded(body);
     this.mayFail = entry.isSpared !== true;
-    this.#gone.signal.addEventListener('abort', () => run.givenUp(entry));
+    this.#clientGone.signal.addEventListener('abort', () => run.givenUp(entry));
     try {
-      await verdict?.ready;
-      if (this.#failsAtOnce(entry, verdict)) return;
+      await action?.ready;
+      if (this.#failImmediately(entry, action)) return;
       // The client disconnected while a fault was holding the request.
-      if (verdict?.ready !== undefined && this.#gone.signal.aborted) return;
-      if (entry.sort === 'watch') await this.#watch(question, entry, body);
-      else await this.#ask(question, entry, body);
+      if (action?.ready !== undefined && this.#clientGone.signal.aborted) return;
+      if (entry.sort === 'watch') await this.#forwardWatch(call, entry, body);
+      else await this.#forwardUnary(call, entry, body);
     } finally {
       run.settled(entry);
     }
   }
 
   /** Injects the faults that keep a request from reaching the server. Returns true if it injected one. */
-  #failsAtOnce({ failure }: Entry, verdict: Verdict | undefined): boolean {
-    if (verdict === undefined) return false;
-    if (failure === 'refused') inject(this.#response, unavailable);
-    else if (failure === 'throttled') inject(this.#response, tooMany);
-    else if (failure === 'killed-before') this.cut();
-    else if (failure === 'restarted') this.#way.restart();
+  #failImmediately({ failure: fault }: Entry, action: Verdict | undefined): boolean {
+    if (action === undefined) return false;
+    if (fault === 'refused') inject(this.#response, unavailable);
+    else if (fault === 'throttled') inject(this.#response, tooMany);
+    else if (fault === 'killed-before') this.cut();
+    else if (fault === 'restarted') this.#context.restart();
     else return false;
     return true;
   }
 
-  async #ask({ asked }: Question, entry: Entry, body: Buffer): Promise<void> {
-    const { run, server } = this.#way;
+  async #forwardUnary({ asked: apiRequest }: Question, entry: Entry, body: Buffer): Promise<void> {
+    const { run, server } = this.#context;
     // No abort signal: the server finishes a write that it has started, even if the client stops
     // waiting.
-    const answered = server.send(this.#sent, body);
-    if (entry.failure === 'stale-cache') run.makeStale(asked.resource, answered);
-    const answer = await answered;
-    const code = answer.statusCode ?? 0;
-    entry.answer = answerOf(asked, code);
+    const pendingResponse = server.send(this.#request, body);
+    if (entry.failure === 'stale-cache') run.makeStale(apiRequest.resource, pendingResponse);
+    const response = await pendingResponse;
+    const code = response.statusCode ?? 0;
+    entry.answer = answerOf(apiRequest, code);
     const isWritten = entry.sort === 'write' && code < 300;
     // Only the response has the created object's name, so this write cannot release a delayed request.
-    const keys = asked.verb === 'create' && asked.name === undefined ? [created] : entry.keys;
-    const death = isWritten ? run.written(entry, keys) : undefined;
-    if (death !== undefined || entry.failure === 'answer-lost') {
-      answer.resume();
+    const keys =
+      apiRequest.verb === 'create' && apiRequest.name === undefined ? [emptyKeyRange] : entry.keys;
+    const killAction = isWritten ? run.written(entry, keys) : undefined;
+    if (killAction !== undefined || entry.failure === 'answer-lost') {
+      response.resume();
       this.cut();
       return;
     }
-    if (this.#gone.signal.aborted) {
-      answer.resume();
+    if (this.#clientGone.signal.aborted) {
+      response.resume();
       return;
     }
-    await forward(answer, this.#response);
+    await forward(response, this.#response);
   }
 
-  async #watch(question: Question, entry: Entry, body: Buffer): Promise<void> {
-    const { run, transport } = this.#way;
-    const { asked } = question;
-    const oldest = run.oldestBehind(asked);
+  async #forwardWatch(call: Question, entry: Entry, body: Buffer): Promise<void> {
+    const { run, transport } = this.#context;
+    const { asked: apiRequest } = call;
+    const oldest = run.oldestBehind(apiRequest);
     if (oldest !== undefined) {
       entry.answer = '410 Expired';
-      transport.failWatch(expired(asked, oldest));
+      transport.failWatch(expired(apiRequest, oldest));
       return;
     }
-    const watch = await transport.watch(body, this.#gone.signal);
-    entry.answer = answerOf(asked, watch.code);
+    const watch = await transport.watch(body, this.#clientGone.signal);
+    entry.answer = answerOf(apiRequest, watch.code);
     if (entry.failure === 'answer-lost') {
       this.cut();
       return;
@@ -161,17 +164,17 @@ export class Exchange {
     run.settled(entry);
     watch.begin();
     for await (const event of watch.events) {
-      await run.caughtUp(asked.resource);
-      if (this.#gone.signal.aborted) return;
-      const [told, verdict] = run.tell(question, event);
-      await verdict?.ready;
-      if (told?.failure === 'watch-expired') run.expire(asked.resource, event);
-      if (told?.failure === 'restarted') {
-        this.#way.restart();
+      await run.caughtUp(apiRequest.resource);
+      if (this.#clientGone.signal.aborted) return;
+      const [eventEntry, action] = run.tell(call, event);
+      await action?.ready;
+      if (eventEntry?.failure === 'watch-expired') run.expire(apiRequest.resource, event);
+      if (eventEntry?.failure === 'restarted') {
+        this.#context.restart();
         return;
       }
-      if (told?.failure?.startsWith('watch-') === true) break;
-      if (told !== undefined) told.answer = 'delivered';
+      if (eventEntry?.failure?.startsWith('watch-') === true) break;
+      if (eventEntry !== undefined) eventEntry.answer = 'delivered';
       await watch.send(event);
     }
     watch.end();
@@ -182,10 +185,10 @@ export class Exchange {
  * Socket and stream errors have a code. So do Node's invalid-argument errors, but those are a
  * `TypeError` or `RangeError`.
  */
-function isOfConnection(error: unknown): boolean {
+function isConnectionError(error: unknown): boolean {
   const isMisuse = error instanceof TypeError || error instanceof RangeError;
   return !isMisuse && systemErrorCode(error) !== undefined;
 }
 
 /** A range that matches no object. */
-const created = { from: '', to: '' };
+const emptyKeyRange = { from: '', to: '' };

@@ -40,30 +40,30 @@ const streamsMax = 1_000;
 export class Front {
   readonly #options: FrontOptions;
   readonly #clock: Clock;
-  readonly #runNow: () => KubernetesRun;
+  readonly #getRun: () => KubernetesRun;
   readonly #onRequest: () => void;
   readonly #server: ApiServer;
   readonly #listener: Server;
   readonly #sockets = new Set<Duplex>();
   /** The exchanges in flight, each with a promise that resolves when it finishes. */
   readonly #exchanges = new Map<Exchange, Promise<unknown>>();
-  #away: Timer | undefined;
+  #restartTimer: Timer | undefined;
 
   constructor(
     options: FrontOptions,
     clock: Clock,
-    runNow: () => KubernetesRun,
+    getRun: () => KubernetesRun,
     onRequest: () => void,
   ) {
     this.#options = options;
     this.#clock = clock;
-    this.#runNow = runNow;
+    this.#getRun = getRun;
     this.#onRequest = onRequest;
     this.#server = new ApiServer(options.server);
     const { certificate, clientCa: ca = [] } = options;
     const tls = { ...certificate, ca, requestCert: true, rejectUnauthorized: false };
     this.#listener = createServer({ ...tls, ALPNProtocols: ['h2', 'http/1.1'], noDelay: true });
-    this.#listener.on('secureConnection', (socket) => this.#take(socket));
+    this.#listener.on('secureConnection', (socket) => this.#onConnection(socket));
     this.#listener.on('connection', (socket: Duplex) => {
       this.#sockets.add(socket);
       socket.once('close', () => this.#sockets.delete(socket));
@@ -76,7 +76,7 @@ export class Front {
 
   /** Starts listening. This also ends a simulated restart early. */
   async listen(): Promise<void> {
-    this.#away?.cancel();
+    this.#restartTimer?.cancel();
     const { host, port } = this.#options;
     if (!this.#listener.listening) await once(this.#listener.listen({ host, port }), 'listening');
   }
@@ -91,12 +91,12 @@ export class Front {
   }
 
   close(): void {
-    this.#shut();
+    this.#stopListening();
     this.#server.close();
   }
 
-  #shut(): void {
-    this.#away?.cancel();
+  #stopListening(): void {
+    this.#restartTimer?.cancel();
     this.#listener.close();
     this.clear();
   }
@@ -110,30 +110,34 @@ export class Front {
       for (const exchange of this.#exchanges.keys()) if (exchange.mayFail) exchange.cut();
       return;
     }
-    this.#shut();
+    this.#stopListening();
     // If another process has taken the port in the meantime, the next run reports the error.
-    this.#away = this.#clock.setTimer(outageMs, () => void this.listen().catch(() => undefined));
+    this.#restartTimer = this.#clock.setTimer(
+      outageMs,
+      () => void this.listen().catch(() => undefined),
+    );
   }
 
-  #take(socket: TLSSocket): void {
+  #onConnection(socket: TLSSocket): void {
     socket.on('error', () => socket.destroy());
     const connection: Connection = {
       url: this.url,
       ports: { client: socket.remotePort ?? 0, ours: socket.localPort ?? 0 },
       onGone: (callback) => void socket.once('close', callback),
     };
-    const user = userOf(socket);
+    const user = getCertificateUser(socket);
     const onRequest = (
       request: IncomingMessage,
       response: ServerResponse,
       upgrade?: Upgrade,
     ): void => {
       this.#onRequest();
-      const sent = sentOf(request, user);
-      if (user === 'unknown' && credentialsOf(sent) === undefined)
+      const forwarded = toForwardedRequest(request, user);
+      if (user === 'unknown' && getCredentials(forwarded) === undefined)
         answerWith(response, unauthorized);
-      else if (upgrade && !isWebSocketWatch(request, sent)) tunnel(upgrade, sent, this.#server);
-      else this.#serve(sent, request, response, connection, upgrade);
+      else if (upgrade && !isWebSocketWatch(request, forwarded))
+        tunnel(upgrade, forwarded, this.#server);
+      else this.#serve(forwarded, request, response, connection, upgrade);
     };
     if (socket.alpnProtocol === 'h2') {
       // Node's HTTP/2 compatibility API lets the HTTP/1.1 handler serve these requests too.
@@ -152,31 +156,31 @@ export class Front {
   }
 
   #serve(
-    sent: Sent,
+    forwarded: Sent,
     request: IncomingMessage,
     response: ServerResponse,
     connection: Connection,
     upgrade: Upgrade | undefined,
   ): void {
-    const run = this.#runNow();
-    const exchange = new Exchange(sent, response, {
+    const run = this.#getRun();
+    const exchange = new Exchange(forwarded, response, {
       run,
       server: this.#server,
       transport: upgrade
-        ? overWebSocket(upgrade, sent, this.#server)
-        : overHttp(response, sent, this.#server),
+        ? overWebSocket(upgrade, forwarded, this.#server)
+        : overHttp(response, forwarded, this.#server),
       connection,
-      user: nameOfUser(sent),
+      user: getUserName(forwarded),
       isDirect: this.#options.isDirect ?? false,
       restart: () => this.#restart(run),
     });
-    const over = exchange.pass(request).then(() => this.#exchanges.delete(exchange));
-    this.#exchanges.set(exchange, over);
+    const finished = exchange.pass(request).then(() => this.#exchanges.delete(exchange));
+    this.#exchanges.set(exchange, finished);
   }
 }
 
 /** Returns the user in the client certificate, or `unknown` if the CA did not sign it or it names no user. */
-function userOf(socket: TLSSocket): User | 'unknown' | undefined {
+function getCertificateUser(socket: TLSSocket): User | 'unknown' | undefined {
   const { subject } = socket.getPeerCertificate() as {
     subject?: { CN?: string; O?: string | string[] };
   };
@@ -185,21 +189,21 @@ function userOf(socket: TLSSocket): User | 'unknown' | undefined {
   return { name: subject.CN, groups: [subject.O ?? []].flat() };
 }
 
-function sentOf(request: IncomingMessage, user: User | 'unknown' | undefined): Sent {
+function toForwardedRequest(request: IncomingMessage, user: User | 'unknown' | undefined): Sent {
   const { method = '', url = '' } = request;
   const headers = headersOf(request);
   return { method, target: url, headers, user: user === 'unknown' ? undefined : user };
 }
 
-function credentialsOf({ headers }: Sent): string | undefined {
+function getCredentials({ headers }: Sent): string | undefined {
   return firstOf(headers, 'authorization') ?? tokenInProtocols(headers);
 }
 
 /** The name only serves to tell callers apart, so the token is not verified here. The server verifies it. */
-function nameOfUser(sent: Sent): string | undefined {
-  const [, claims = ''] = credentialsOf(sent)?.split('.') ?? [];
+function getUserName(forwarded: Sent): string | undefined {
+  const [, claims = ''] = getCredentials(forwarded)?.split('.') ?? [];
   const account = readable(
     () => (JSON.parse(Buffer.from(claims, 'base64url').toString()) as { sub?: string }).sub,
   );
-  return firstOf(sent.headers, 'impersonate-user') ?? sent.user?.name ?? account;
+  return firstOf(forwarded.headers, 'impersonate-user') ?? forwarded.user?.name ?? account;
 }

@@ -16,10 +16,10 @@ export function headersOf({ rawHeaders }: { readonly rawHeaders: readonly string
   const headers = new Map<string, string | string[]>();
   for (let i = 0; i < rawHeaders.length; i += 2) {
     const [name = '', value = ''] = [rawHeaders[i]?.toLowerCase(), rawHeaders[i + 1]];
-    const before = headers.get(name);
+    const existing = headers.get(name);
     if (hopHeaders.test(name)) continue;
-    if (before === undefined) headers.set(name, value);
-    else if (!singleValued.test(name)) headers.set(name, [before, value].flat());
+    if (existing === undefined) headers.set(name, value);
+    else if (!singleValued.test(name)) headers.set(name, [existing, value].flat());
   }
   return Object.fromEntries(headers);
 }

@@ -27,9 +27,9 @@ export const unauthorized: Status = { code: 401, reason: 'Unauthorized', message
 /** Sends a Status response. Clients accept it as JSON, whichever content type they requested. */
 export function answerWith(response: ServerResponse, status: Status): void {
   const { code, details } = status;
-  const retry = details && { 'retry-after': String(details.retryAfterSeconds) };
-  response.writeHead(code, { 'content-type': 'application/json', ...retry });
-  response.end(`${JSON.stringify(objectOf(status))}\n`);
+  const retryHeader = details && { 'retry-after': String(details.retryAfterSeconds) };
+  response.writeHead(code, { 'content-type': 'application/json', ...retryHeader });
+  response.end(`${JSON.stringify(toStatusObject(status))}\n`);
 }
 
 /** Like `sendStatus`, but marks the message as an injected fault. */
@@ -49,29 +49,37 @@ export function expired({ query }: Asked, oldest: bigint): Status {
  */
 export function errorEventOf(status: Status, encoding: 'json' | 'protobuf'): Buffer {
   if (encoding === 'json') {
-    return Buffer.from(`${JSON.stringify({ type: 'ERROR', object: objectOf(status) })}\n`);
+    return Buffer.from(`${JSON.stringify({ type: 'ERROR', object: toStatusObject(status) })}\n`);
   }
   const { message, reason, code } = status;
   // These are the Status, Unknown and WatchEvent messages of k8s.io/apimachinery.
-  const metadata = field(1, field(1), field(2), field(3));
-  const texts = [field(2, 'Failure'), field(3, message), field(4, reason)];
-  const raw = field(2, metadata, ...texts, varint(6 << 3), varint(code));
-  const unknown = [field(1, field(1, 'v1'), field(2, 'Status')), raw, field(3), field(4)];
-  return Buffer.concat([field(1, 'ERROR'), field(2, field(1, 'k8s\0', ...unknown))]);
+  const metadata = encodeField(1, encodeField(1), encodeField(2), encodeField(3));
+  const texts = [encodeField(2, 'Failure'), encodeField(3, message), encodeField(4, reason)];
+  const raw = encodeField(2, metadata, ...texts, encodeVarint(6 << 3), encodeVarint(code));
+  const unknown = [
+    encodeField(1, encodeField(1, 'v1'), encodeField(2, 'Status')),
+    raw,
+    encodeField(3),
+    encodeField(4),
+  ];
+  return Buffer.concat([
+    encodeField(1, 'ERROR'),
+    encodeField(2, encodeField(1, 'k8s\0', ...unknown)),
+  ]);
 }
 
 /** Encodes a length-delimited protobuf field. */
-function field(number: number, ...parts: readonly (Buffer | string)[]): Buffer {
+function encodeField(number: number, ...parts: readonly (Buffer | string)[]): Buffer {
   const content = Buffer.concat(parts.map((part) => Buffer.from(part)));
-  return Buffer.concat([varint((number << 3) | 2), varint(content.length), content]);
+  return Buffer.concat([encodeVarint((number << 3) | 2), encodeVarint(content.length), content]);
 }
 
-function varint(value: number): Buffer {
+function encodeVarint(value: number): Buffer {
   if (value < 128) return Buffer.of(value);
-  return Buffer.concat([Buffer.of((value & 127) | 128), varint(value >>> 7)]);
+  return Buffer.concat([Buffer.of((value & 127) | 128), encodeVarint(value >>> 7)]);
 }
 
-function objectOf(status: Status): object {
+function toStatusObject(status: Status): object {
   return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', ...status };
 }
 
@@ -79,6 +87,6 @@ function objectOf(status: Status): object {
 export function answerOf({ verb }: Asked, code: number): string {
   if (code === 409 && verb === 'create') return '409 Already Exists';
   if (code >= 300) return `${code} ${STATUS_CODES[code] ?? ''}`.trim();
-  const words = { get: 'found', list: 'listed', watch: 'watching', create: 'created' };
-  return verb in words ? words[verb as keyof typeof words] : 'taken';
+  const summaries = { get: 'found', list: 'listed', watch: 'watching', create: 'created' };
+  return verb in summaries ? summaries[verb as keyof typeof summaries] : 'taken';
 }

@@ -24,16 +24,17 @@ export interface OpenWatch<Event extends WatchEvent = WatchEvent> {
 /** Relays one request. In each method, `signal` aborts the request to the server. */
 export interface Transport {
   /** Forwards the request and its response without inspecting them. */
-  pass(body: Buffer, gone: AbortSignal): Promise<void>;
-  watch(body: Buffer, gone: AbortSignal): Promise<OpenWatch>;
+  pass(body: Buffer, signal: AbortSignal): Promise<void>;
+  watch(body: Buffer, signal: AbortSignal): Promise<OpenWatch>;
   /** Accepts a watch on behalf of the server, and ends it with `status` as its only event. */
   failWatch(status: Status): void;
 }
 
-export function overHttp(response: ServerResponse, sent: Sent, server: ApiServer): Transport {
+export function overHttp(response: ServerResponse, forwarded: Sent, server: ApiServer): Transport {
   return {
-    pass: async (body, gone) => forward(await server.send(sent, body, gone), response),
-    watch: async (body, gone) => httpWatchOf(await server.send(sent, body, gone), response),
+    pass: async (body, signal) => forward(await server.send(forwarded, body, signal), response),
+    watch: async (body, signal) =>
+      httpWatchOf(await server.send(forwarded, body, signal), response),
     failWatch(status) {
       response.writeHead(200, { 'content-type': 'application/json' });
       response.end(errorEventOf(status, 'json'));
@@ -41,18 +42,18 @@ export function overHttp(response: ServerResponse, sent: Sent, server: ApiServer
   };
 }
 
-export async function forward(answer: IncomingMessage, response: ServerResponse): Promise<void> {
-  response.writeHead(answer.statusCode ?? 0, headersOf(answer));
-  await pipeline(answer, response);
+export async function forward(upstream: IncomingMessage, response: ServerResponse): Promise<void> {
+  response.writeHead(upstream.statusCode ?? 0, headersOf(upstream));
+  await pipeline(upstream, response);
 }
 
-export function httpWatchOf(answer: IncomingMessage, response: ServerResponse): OpenWatch {
-  const code = answer.statusCode ?? 0;
+export function httpWatchOf(upstream: IncomingMessage, response: ServerResponse): OpenWatch {
+  const code = upstream.statusCode ?? 0;
   return {
     code,
-    events: eventsIn(answer, answer.headers['content-type'] ?? ''),
+    events: eventsIn(upstream, upstream.headers['content-type'] ?? ''),
     begin() {
-      response.writeHead(code, headersOf(answer));
+      response.writeHead(code, headersOf(upstream));
       response.flushHeaders();
     },
     async send({ bytes }) {

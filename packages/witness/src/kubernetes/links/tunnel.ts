@@ -26,25 +26,32 @@ export function upgradeOf(request: IncomingMessage, head: Buffer): Upgrade {
   return { request, head, response };
 }
 
-export function tunnel({ request, head, response }: Upgrade, sent: Sent, to: ApiServer): void {
+export function tunnel(
+  { request, head, response }: Upgrade,
+  forwarded: Sent,
+  apiServer: ApiServer,
+): void {
   const { socket: client, headers } = request;
   const upgrade = { connection: 'Upgrade', upgrade: headers.upgrade };
-  const asked = httpsRequest(to.optionsOf(sent, upgrade)).end();
-  asked.on('error', () => client.destroy());
-  asked.on('response', (refusal) => {
-    response.writeHead(refusal.statusCode ?? 0, headersOf(refusal));
-    pipeline(refusal, response, () => undefined);
+  const outgoing = httpsRequest(apiServer.optionsOf(forwarded, upgrade)).end();
+  outgoing.on('error', () => client.destroy());
+  outgoing.on('response', (rejection) => {
+    response.writeHead(rejection.statusCode ?? 0, headersOf(rejection));
+    pipeline(rejection, response, () => undefined);
   });
-  asked.on('upgrade', ({ statusCode, statusMessage, rawHeaders }, server, first: Buffer) => {
-    const lines = rawHeaders.map((text, i) => (i % 2 === 0 ? `${text}: ` : `${text}\r\n`));
-    client.write(`HTTP/1.1 ${statusCode} ${statusMessage}\r\n${lines.join('')}\r\n`, 'latin1');
-    client.write(first);
-    server.write(head);
-    server
-      .on('error', () => client.destroy())
-      .pipe(client)
-      .pipe(server);
-    if (client.destroyed) server.destroy();
-    client.once('close', () => server.destroy());
-  });
+  outgoing.on(
+    'upgrade',
+    ({ statusCode, statusMessage, rawHeaders }, server, serverHead: Buffer) => {
+      const lines = rawHeaders.map((text, i) => (i % 2 === 0 ? `${text}: ` : `${text}\r\n`));
+      client.write(`HTTP/1.1 ${statusCode} ${statusMessage}\r\n${lines.join('')}\r\n`, 'latin1');
+      client.write(serverHead);
+      server.write(head);
+      server
+        .on('error', () => client.destroy())
+        .pipe(client)
+        .pipe(server);
+      if (client.destroyed) server.destroy();
+      client.once('close', () => server.destroy());
+    },
+  );
 }

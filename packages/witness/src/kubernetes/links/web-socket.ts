@@ -26,40 +26,42 @@ const httpToken = /^[\w!#$%&'*+.^`|~-]+$/;
  */
 const closeCodes = { normal: 1000, none: 1005, broken: 1006 };
 /** An API server uses no compression, and limits the size of objects itself. */
-const settings = { perMessageDeflate: false, maxPayload: 0 };
+const socketOptions = { perMessageDeflate: false, maxPayload: 0 };
 /** A generous limit, since the client of a watch has nothing to send. */
 const clientMessageBytesMax = 64 * 1024 * 1024;
 
 /** Also returns false for a malformed handshake, so that the server rejects it with its own error. */
-export function isWebSocketWatch(request: IncomingMessage, sent: Sent): boolean {
-  const { method, target, headers } = sent;
-  const asked = readRequest(method, target);
-  const protocols = protocolsOf(headers);
+export function isWebSocketWatch(request: IncomingMessage, forwarded: Sent): boolean {
+  const { method, target, headers } = forwarded;
+  const apiRequest = readRequest(method, target);
+  const protocols = getProtocols(headers);
   return (
-    asked?.verb === 'watch' &&
-    asked.subresource === undefined &&
+    apiRequest?.verb === 'watch' &&
+    apiRequest.subresource === undefined &&
     isWebSocketRequest(request) &&
     headers['sec-websocket-version'] === '13' &&
     headers['sec-websocket-key'] !== undefined &&
-    protocols.every((one, i) => httpToken.test(one) && protocols.indexOf(one) === i)
+    protocols.every((protocol, i) => httpToken.test(protocol) && protocols.indexOf(protocol) === i)
   );
 }
 
 export function tokenInProtocols(headers: Headers): string | undefined {
-  const bearer = protocolsOf(headers).find((one) => one.startsWith(bearerPrefix));
+  const bearer = getProtocols(headers).find((protocol) => protocol.startsWith(bearerPrefix));
   return bearer && Buffer.from(bearer.slice(bearerPrefix.length), 'base64url').toString();
 }
 
-export function overWebSocket(upgrade: Upgrade, sent: Sent, server: ApiServer): Transport {
+export function overWebSocket(upgrade: Upgrade, forwarded: Sent, server: ApiServer): Transport {
   return {
     pass() {
-      tunnel(upgrade, sent, server);
+      tunnel(upgrade, forwarded, server);
       return Promise.resolve();
     },
-    watch: (_, gone) => watch(upgrade, connect(sent, server, gone)),
+    watch: (_, signal) => openWatch(upgrade, connect(forwarded, server, signal)),
     failWatch(status) {
-      const protocol = protocolsOf(sent.headers).find((one) => !one.startsWith(bearerPrefix));
-      const binary = /^[^,]*protobuf/.test(firstOf(sent.headers, 'accept') ?? '');
+      const protocol = getProtocols(forwarded.headers).find(
+        (offered) => !offered.startsWith(bearerPrefix),
+      );
+      const binary = /^[^,]*protobuf/.test(firstOf(forwarded.headers, 'accept') ?? '');
       const client = accept(upgrade, protocol);
       client?.send(errorEventOf(status, binary ? 'protobuf' : 'json'), { binary });
       client?.close(closeCodes.normal);
@@ -67,40 +69,40 @@ export function overWebSocket(upgrade: Upgrade, sent: Sent, server: ApiServer): 
   };
 }
 
-function protocolsOf(headers: Headers): string[] {
+function getProtocols(headers: Headers): string[] {
   const lists = [headers['sec-websocket-protocol'] ?? []].flat();
-  return lists.flatMap((list) => list.split(',')).map((one) => one.trim());
+  return lists.flatMap((list) => list.split(',')).map((protocol) => protocol.trim());
 }
 
-function connect(sent: Sent, server: ApiServer, gone: AbortSignal): WebSocket {
+function connect(forwarded: Sent, server: ApiServer, signal: AbortSignal): WebSocket {
   // Drop the client's handshake headers, because the upstream connection does its own handshake.
-  const passed = Object.entries(sent.headers).filter(
+  const forwardedHeaders = Object.entries(forwarded.headers).filter(
     ([name]) => !name.startsWith('sec-websocket-'),
   );
   const { host, port, agent, headers } = server.optionsOf(
-    { ...sent, headers: Object.fromEntries(passed) },
+    { ...forwarded, headers: Object.fromEntries(forwardedHeaders) },
     {},
   );
-  const upstream = new WebSocket(`wss://${host}:${port}`, protocolsOf(sent.headers), {
-    ...settings,
+  const upstream = new WebSocket(`wss://${host}:${port}`, getProtocols(forwarded.headers), {
+    ...socketOptions,
     agent,
     headers,
     finishRequest(request) {
       // Set the path directly, because it would be normalized as part of the URL.
-      request.path = sent.target;
+      request.path = forwarded.target;
       request.end();
     },
   });
-  if (gone.aborted) upstream.terminate();
-  gone.addEventListener('abort', () => upstream.terminate());
+  if (signal.aborted) upstream.terminate();
+  signal.addEventListener('abort', () => upstream.terminate());
   return upstream;
 }
 
-function watch(upgrade: Upgrade, upstream: WebSocket): Promise<OpenWatch> {
+function openWatch(upgrade: Upgrade, upstream: WebSocket): Promise<OpenWatch> {
   return new Promise((resolve, reject) => {
-    upstream.on('error', (cause) => reject(broken(cause)));
-    upstream.once('unexpected-response', (_, refusal) => {
-      resolve(httpWatchOf(refusal, upgrade.response));
+    upstream.on('error', (cause) => reject(createConnectionError(cause)));
+    upstream.once('unexpected-response', (_, rejection) => {
+      resolve(httpWatchOf(rejection, upgrade.response));
     });
     upstream.once('open', () => resolve(relay(upgrade, upstream)));
   });
@@ -115,7 +117,7 @@ function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
   let client: WebSocket | undefined;
   let closed: { readonly code: number; readonly reason?: Buffer } | undefined;
   upstream.once('close', (code, reason) => (closed = { code, reason }));
-  let ending: NonNullable<typeof closed> = { code: closeCodes.normal };
+  let finalClose: NonNullable<typeof closed> = { code: closeCodes.normal };
 
   async function* events(): AsyncGenerator<Message> {
     try {
@@ -124,11 +126,11 @@ function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
         yield { ...eventInMessage(isBinary ? message : Buffer.from(message), isBinary), isBinary };
       }
     } catch (cause) {
-      throw broken(cause);
+      throw createConnectionError(cause);
     }
-    if (closed === undefined || closed.code === closeCodes.broken) throw broken();
+    if (closed === undefined || closed.code === closeCodes.broken) throw createConnectionError();
     // Pass on the server's close code. A watch that a fault has ended never gets here.
-    ending = closed;
+    finalClose = closed;
   }
 
   return {
@@ -141,8 +143,8 @@ function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
         else client.send(bytes, { binary: isBinary }, () => resolve());
       }),
     end() {
-      if (ending.code === closeCodes.none) client?.close();
-      else client?.close(ending.code, ending.reason);
+      if (finalClose.code === closeCodes.none) client?.close();
+      else client?.close(finalClose.code, finalClose.reason);
     },
   };
 }
@@ -155,7 +157,7 @@ function accept({ request, head }: Upgrade, protocol: string | undefined): WebSo
   const handleProtocols = (): string | false => protocol || false;
   let client: WebSocket | undefined;
   new WebSocketServer({
-    ...settings,
+    ...socketOptions,
     maxPayload: clientMessageBytesMax,
     noServer: true,
     handleProtocols,
@@ -169,7 +171,7 @@ function accept({ request, head }: Upgrade, protocol: string | undefined): WebSo
 }
 
 /** The ECONNRESET code marks this as a connection error, so that it is not reported as a bug in the proxy. */
-function broken(cause?: unknown): Error {
+function createConnectionError(cause?: unknown): Error {
   const error = new Error('the WebSocket connection to the API server failed', { cause });
   return Object.assign(error, { code: 'ECONNRESET' });
 }

@@ -10,7 +10,7 @@ import { isAside, isOfEnvtest, mayBeTest } from './seen.js';
 import type { KubernetesSeen } from './seen.js';
 import { isOfInformer } from './times.js';
 
-export type Cases = {
+export type FaultSelection = {
   readonly cases: readonly Failure[];
   /** Faults for the remaining requests of the same classes. */
   readonly similar: readonly Failure[];
@@ -20,11 +20,11 @@ export type Cases = {
 };
 
 /** A request with the name and count that it has once the test's requests are excluded. */
-type Request = KubernetesSeen;
+type NumberedRequest = KubernetesSeen;
 
-type Kind = {
+type FaultRule = {
   readonly kind: FailureKind;
-  readonly suits: (request: Request) => boolean;
+  readonly suits: (request: NumberedRequest) => boolean;
   /** If true, one fault per request type (read, write and so on) is enough. */
   readonly ofSorts?: boolean;
 };
@@ -34,33 +34,44 @@ export function casesOf(
   runs: readonly (readonly KubernetesSeen[])[],
   vocabulary: Vocabulary,
   roles: Roles,
-): Cases {
-  const names = new Names(vocabulary);
-  const numbered = runs.map((run) => ofOperator(run, names, roles));
-  const idOf = ({ name, count }: Request): string => `${name}#${count}`;
-  const ids = numbered.map((run) => new Set(run.map(idOf)));
+): FaultSelection {
+  const namer = new Names(vocabulary);
+  const numberedRuns = runs.map((run) => numberOperatorRequests(run, namer, roles));
+  const idOf = ({ name, count }: NumberedRequest): string => `${name}#${count}`;
+  const ids = numberedRuns.map((run) => new Set(run.map(idOf)));
   // How often an operator reconciles depends on timing, so only requests that occurred in every run
   // are expected to recur.
-  const sure = (numbered.at(-1) ?? []).filter((one) => ids.every((run) => run.has(idOf(one))));
-  const all = sure.filter((one) => !isAside(one) && !isSetUp(one, sure));
-  const shared = all.filter((one) => isInDoubt(one, sure, roles));
-  const cleanUpAt = cleanUpIn(runs.at(-1) ?? [], all, shared);
+  const stableRequests = (numberedRuns.at(-1) ?? []).filter((request) =>
+    ids.every((run) => run.has(idOf(request))),
+  );
+  const candidates = stableRequests.filter(
+    (request) => !isAside(request) && !isEnvtestSetup(request, stableRequests),
+  );
+  const ambiguous = candidates.filter((request) => isInDoubt(request, stableRequests, roles));
+  const cleanupAt = findCleanupStart(runs.at(-1) ?? [], candidates, ambiguous);
   // Faults during cleanup come last, because few assertions follow them.
-  const isCleanUp = ({ at }: Request): boolean => at >= cleanUpAt;
-  const requests = all.filter((one) => !isCleanUp(one));
-  const kinds = kindsFor(all, shared.length > 0);
-  const classes = kinds.flatMap((kind) => classesOf(kind, requests));
-  const late = all.filter((one) => isCleanUp(one) && !shared.includes(one));
-  const races = racesIn(requests, runs.at(-1) ?? [], shared);
+  const isCleanup = ({ at }: NumberedRequest): boolean => at >= cleanupAt;
+  const requests = candidates.filter((request) => !isCleanup(request));
+  const rules = createFaultRules(candidates, ambiguous.length > 0);
+  const classes = rules.flatMap((rule) => groupFaults(rule, requests));
+  const cleanupRequests = candidates.filter(
+    (request) => isCleanup(request) && !ambiguous.includes(request),
+  );
+  const races = findRaces(requests, runs.at(-1) ?? [], ambiguous);
   return {
-    cases: [...classes.flatMap(({ ends }) => ends), ...races.flatMap((some) => some.slice(0, 1))],
+    cases: [
+      ...classes.flatMap(({ ends: boundaries }) => boundaries),
+      ...races.flatMap((faults) => faults.slice(0, 1)),
+    ],
     similar: [
       ...classes.flatMap(({ others }) => others),
-      ...races.flatMap((some) => some.slice(1)),
-      ...kinds.flatMap((kind) => classesOf(kind, late)).flatMap(({ ends }) => ends),
+      ...races.flatMap((faults) => faults.slice(1)),
+      ...rules
+        .flatMap((rule) => groupFaults(rule, cleanupRequests))
+        .flatMap(({ ends: boundaries }) => boundaries),
     ],
     races: races.flat(),
-    shared: new Set(shared.map(({ name }) => name)),
+    shared: new Set(ambiguous.map(({ name }) => name)),
   };
 }
 
@@ -68,41 +79,41 @@ export function casesOf(
  * Returns when the test's cleanup started. If no phases were recorded, the cleanup is taken to be
  * the final deletes through a shared client.
  */
-function cleanUpIn(
+function findCleanupStart(
   run: readonly KubernetesSeen[],
-  requests: readonly Request[],
-  shared: readonly Request[],
+  requests: readonly NumberedRequest[],
+  ambiguous: readonly NumberedRequest[],
 ): number {
   if (run.some(({ phase }) => phase !== undefined)) {
     return run.find(({ phase }) => phase === 'clean-up')?.at ?? Infinity;
   }
   const lastWork = requests.findLast(({ verb, sort }) => verb !== 'delete' && sort !== 'event');
-  return shared.find(({ at }) => at > (lastWork?.at ?? Infinity))?.at ?? Infinity;
+  return ambiguous.find(({ at }) => at > (lastWork?.at ?? Infinity))?.at ?? Infinity;
 }
 
 /** Whether the request came through a client that the test uses too, and its sender could not be identified. */
 export function isInDoubt(
   request: KubernetesSeen,
-  seen: readonly KubernetesSeen[],
+  requests: readonly KubernetesSeen[],
   { shared }: Roles,
 ): boolean {
   const { sender, caller } = request;
-  return sender === undefined && shared.includes(caller.name) && !isOfInformer(request, seen);
+  return sender === undefined && shared.includes(caller.name) && !isOfInformer(request, requests);
 }
 
-function ofOperator(
+function numberOperatorRequests(
   run: readonly KubernetesSeen[],
-  names: Names,
+  namer: Names,
   roles: Roles,
-): readonly Request[] {
+): readonly NumberedRequest[] {
   const counts = new Map<string, number>();
   return run
-    .filter((one) => one.isSpared !== true && !isOfTest(roles, one))
-    .map((one) => {
-      const name = names.nameOf(one.parts);
+    .filter((request) => request.isSpared !== true && !isOfTest(roles, request))
+    .map((request) => {
+      const name = namer.nameOf(request.parts);
       const count = (counts.get(name) ?? 0) + 1;
       counts.set(name, count);
-      return { ...one, name, count };
+      return { ...request, name, count };
     });
 }
 
@@ -110,31 +121,41 @@ function ofOperator(
  * Whether envtest sent the request during setup. In the test's process, envtest shares the
  * operator's client, but an operator sends nothing before it fills its cache.
  */
-function isSetUp(request: Request, all: readonly Request[]): boolean {
-  const fills = ({ verb }: Request): boolean => verb === 'list' || verb === 'watch';
-  if (!mayBeTest(request.caller) || request.sender !== undefined || fills(request)) return false;
-  const first = all.find(fills);
-  return isOfEnvtest(request) || (first !== undefined && request.at < first.at);
+function isEnvtestSetup(request: NumberedRequest, candidates: readonly NumberedRequest[]): boolean {
+  const fillsCache = ({ verb }: NumberedRequest): boolean => verb === 'list' || verb === 'watch';
+  if (!mayBeTest(request.caller) || request.sender !== undefined || fillsCache(request))
+    return false;
+  const firstFill = candidates.find(fillsCache);
+  return isOfEnvtest(request) || (firstFill !== undefined && request.at < firstFill.at);
 }
 
-function kindsFor(requests: readonly Request[], isShared: boolean): readonly Kind[] {
-  const watched = new Set(requests.flatMap((one) => (one.sort === 'watch' ? one.resource : [])));
-  const isWrite = ({ sort }: Request): boolean => sort === 'write';
-  const isTaken = (one: Request): boolean => isWrite(one) && (one.wrote ?? []).length > 0;
-  const isEvent = ({ sort }: Request): boolean => sort === 'event';
-  const isAnswered = (one: Request): boolean => !isEvent(one);
+function createFaultRules(
+  requests: readonly NumberedRequest[],
+  isShared: boolean,
+): readonly FaultRule[] {
+  const watched = new Set(
+    requests.flatMap((request) => (request.sort === 'watch' ? request.resource : [])),
+  );
+  const isWrite = ({ sort }: NumberedRequest): boolean => sort === 'write';
+  const isAppliedWrite = (request: NumberedRequest): boolean =>
+    isWrite(request) && (request.wrote ?? []).length > 0;
+  const isEvent = ({ sort }: NumberedRequest): boolean => sort === 'event';
+  const hasResponse = (request: NumberedRequest): boolean => !isEvent(request);
   return [
-    { kind: 'killed-before', suits: (one) => isWrite(one) && one.isKillable === true },
-    { kind: 'killed-after', suits: (one) => isTaken(one) && one.isKillable === true },
+    { kind: 'killed-before', suits: (request) => isWrite(request) && request.isKillable === true },
+    {
+      kind: 'killed-after',
+      suits: (request) => isAppliedWrite(request) && request.isKillable === true,
+    },
     { kind: 'answer-lost', suits: isWrite },
-    { kind: 'conflict', suits: (one) => isTaken(one) && one.isConditional },
-    { kind: 'stale-cache', suits: (one) => isWrite(one) && watched.has(one.resource) },
-    { kind: 'refused', suits: isAnswered },
+    { kind: 'conflict', suits: (request) => isAppliedWrite(request) && request.isConditional },
+    { kind: 'stale-cache', suits: (request) => isWrite(request) && watched.has(request.resource) },
+    { kind: 'refused', suits: hasResponse },
     { kind: 'watch-expired', suits: isEvent },
     { kind: 'watch-ended', suits: isEvent, ofSorts: true },
-    { kind: 'throttled', suits: isAnswered, ofSorts: true },
+    { kind: 'throttled', suits: hasResponse, ofSorts: true },
     // With a shared client, a restart would cut off the test too.
-    { kind: 'restarted', suits: (one) => isWrite(one) && !isShared, ofSorts: true },
+    { kind: 'restarted', suits: (request) => isWrite(request) && !isShared, ofSorts: true },
   ];
 }
 
@@ -142,15 +163,20 @@ function kindsFor(requests: readonly Request[], isShared: boolean): readonly Kin
  * Groups faults by class, and picks each class's first and last request. The last one matters
  * because no later reconciliation repairs the damage.
  */
-function classesOf(
-  { kind, suits, ofSorts = false }: Kind,
-  requests: readonly Request[],
+function groupFaults(
+  { kind, suits: appliesTo, ofSorts: groupsByType = false }: FaultRule,
+  requests: readonly NumberedRequest[],
 ): readonly { readonly ends: readonly Failure[]; readonly others: readonly Failure[] }[] {
-  const classes = grouped(requests.filter(suits), (one) => (ofSorts ? one.sort : one.class));
+  const classes = groupBy(requests.filter(appliesTo), (request) =>
+    groupsByType ? request.sort : request.class,
+  );
   return classes.map((members) => {
-    const all = members.map(({ name, count }): Failure => ({ name, count, kind }));
-    if (ofSorts) return { ends: all.slice(-1), others: [] };
-    return { ends: [...all.slice(0, 1), ...all.slice(1).slice(-1)], others: all.slice(1, -1) };
+    const faults = members.map(({ name, count }): Failure => ({ name, count, kind }));
+    if (groupsByType) return { ends: faults.slice(-1), others: [] };
+    return {
+      ends: [...faults.slice(0, 1), ...faults.slice(1).slice(-1)],
+      others: faults.slice(1, -1),
+    };
   });
 }
 
@@ -158,39 +184,40 @@ function classesOf(
  * Finds writes to an object that another sender writes later, grouped by class. Within a class, the
  * closest races come first.
  */
-function racesIn(
-  requests: readonly Request[],
+function findRaces(
+  requests: readonly NumberedRequest[],
   run: readonly KubernetesSeen[],
-  shared: readonly Request[],
+  ambiguous: readonly NumberedRequest[],
 ): readonly (readonly Failure[])[] {
   const races = requests.flatMap((request) => {
     const { name, count, at, keys = [] } = request;
-    const isOther = (one: KubernetesSeen): boolean =>
-      one.client !== request.client || (shared.includes(request) && one.class !== request.class);
+    const isFromOtherSender = (other: KubernetesSeen): boolean =>
+      other.client !== request.client ||
+      (ambiguous.includes(request) && other.class !== request.class);
     if (request.sort !== 'write' || !request.isOfOne) return [];
-    const rival = run.find(
+    const competitor = run.find(
       // Holding a write until the cleanup would only show that the test does not wait for that write.
-      (one) =>
-        one.at > at &&
-        one.phase !== 'clean-up' &&
-        isOther(one) &&
-        haveCommonKeys(one.wrote ?? [], keys),
+      (other) =>
+        other.at > at &&
+        other.phase !== 'clean-up' &&
+        isFromOtherSender(other) &&
+        haveCommonKeys(other.wrote ?? [], keys),
     );
-    if (rival === undefined) return [];
-    const withinMs = overtakenWithin(rival.at - at);
+    if (competitor === undefined) return [];
+    const withinMs = overtakenWithin(competitor.at - at);
     return [{ request, failure: { name, count, kind: 'overtaken', withinMs } as const }];
   });
-  return grouped(races, ({ request }) => request.class).map((some) =>
-    some.map(({ failure }) => failure).toSorted((a, b) => a.withinMs - b.withinMs),
+  return groupBy(races, ({ request }) => request.class).map((group) =>
+    group.map(({ failure: fault }) => fault).toSorted((a, b) => a.withinMs - b.withinMs),
   );
 }
 
-function grouped<T>(all: readonly T[], groupOf: (one: T) => string): readonly (readonly T[])[] {
+function groupBy<T>(items: readonly T[], getKey: (item: T) => string): readonly (readonly T[])[] {
   const groups = new Map<string, T[]>();
-  for (const one of all) {
-    const group = groups.get(groupOf(one)) ?? [];
-    groups.set(groupOf(one), group);
-    group.push(one);
+  for (const item of items) {
+    const group = groups.get(getKey(item)) ?? [];
+    groups.set(getKey(item), group);
+    group.push(item);
   }
   return [...groups.values()];
 }

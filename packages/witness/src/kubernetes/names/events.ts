@@ -11,28 +11,28 @@ export type WatchEvent = {
   readonly resourceVersion?: string | undefined;
 };
 
-type Told = Omit<WatchEvent, 'bytes'>;
+type EventFields = Omit<WatchEvent, 'bytes'>;
 type Encoding = {
   /** Returns the length of the first event in `bytes`, or undefined if that event is incomplete. */
   readonly lengthOf: (bytes: Buffer) => number | undefined;
-  readonly read: (event: Buffer) => Told;
+  readonly read: (event: Buffer) => EventFields;
 };
 
 const lengthBytes = 4;
 /** The length of the `k8s\0` prefix of an encoded object. */
 const magicBytes = 4;
 
-const json: Encoding = {
+const jsonEncoding: Encoding = {
   lengthOf: (bytes) => (bytes.includes(10) ? bytes.indexOf(10) + 1 : undefined),
   read(event) {
-    type Parsed = { type: string; object: { metadata?: Omit<Told, 'type'> } };
+    type Parsed = { type: string; object: { metadata?: Omit<EventFields, 'type'> } };
     const { type, object } = JSON.parse(event.toString()) as Parsed;
     const { name, namespace, resourceVersion } = object.metadata ?? {};
     return { type, name, namespace, resourceVersion };
   },
 };
 
-const protobuf: Encoding = {
+const protobufEncoding: Encoding = {
   lengthOf(bytes) {
     const length = bytes.length < lengthBytes ? Infinity : lengthBytes + bytes.readUInt32BE();
     return length <= bytes.length ? length : undefined;
@@ -40,27 +40,35 @@ const protobuf: Encoding = {
   read: (framed) => readProtobuf(framed.subarray(lengthBytes)),
 };
 
-function readProtobuf(event: Buffer): Told {
+function readProtobuf(event: Buffer): EventFields {
   // Every object kind has its metadata in field 1.
-  const metadata = fieldOf(fieldOf(fieldOf(event, 2, 1)?.subarray(magicBytes), 2), 1);
-  const textOf = (number: number): string | undefined =>
-    fieldOf(metadata, number)?.toString() || undefined;
-  const type = fieldOf(event, 1)?.toString() ?? '';
-  return { type, name: textOf(1), namespace: textOf(3), resourceVersion: textOf(6) };
+  const metadata = findField(findField(findField(event, 2, 1)?.subarray(magicBytes), 2), 1);
+  const readString = (number: number): string | undefined =>
+    findField(metadata, number)?.toString() || undefined;
+  const type = findField(event, 1)?.toString() ?? '';
+  return { type, name: readString(1), namespace: readString(3), resourceVersion: readString(6) };
 }
 
-const unknown: Encoding = { lengthOf: ({ length }) => length, read: () => ({ type: '' }) };
+const unknownEncoding: Encoding = { lengthOf: ({ length }) => length, read: () => ({ type: '' }) };
 
 export async function* eventsIn(
   body: AsyncIterable<Buffer>,
   contentType: string,
 ): AsyncGenerator<WatchEvent> {
   const isJson = contentType.includes('json');
-  const { lengthOf, read } = isJson ? json : contentType.includes('protobuf') ? protobuf : unknown;
+  const { lengthOf: firstEventLength, read } = isJson
+    ? jsonEncoding
+    : contentType.includes('protobuf')
+      ? protobufEncoding
+      : unknownEncoding;
   let rest: Buffer = Buffer.alloc(0);
   for await (const chunk of body) {
     rest = Buffer.concat([rest, chunk]);
-    for (let length = lengthOf(rest); length !== undefined && length > 0; length = lengthOf(rest)) {
+    for (
+      let length = firstEventLength(rest);
+      length !== undefined && length > 0;
+      length = firstEventLength(rest)
+    ) {
       const bytes = rest.subarray(0, length);
       rest = rest.subarray(length);
       yield { bytes, ...(readable(() => read(bytes)) ?? { type: '' }) };
@@ -71,31 +79,32 @@ export async function* eventsIn(
 
 /** Parses a WebSocket message, which holds one complete event without a length prefix. */
 export function eventInMessage(bytes: Buffer, isBinary: boolean): WatchEvent {
-  const read = isBinary ? readProtobuf : json.read;
+  const read = isBinary ? readProtobuf : jsonEncoding.read;
   return { bytes, ...(readable(() => read(bytes)) ?? { type: '' }) };
 }
 
 /** Returns the bytes of a nested protobuf field. `numbers` is the path of field numbers that leads to it. */
-function fieldOf(message: Buffer | undefined, ...numbers: readonly number[]): Buffer | undefined {
-  const [wanted, ...deeper] = numbers;
-  if (message === undefined || wanted === undefined) return message;
-  let at = 0;
-  const varint = (): number => {
+function findField(message: Buffer | undefined, ...numbers: readonly number[]): Buffer | undefined {
+  const [fieldNumber, ...nestedNumbers] = numbers;
+  if (message === undefined || fieldNumber === undefined) return message;
+  let offset = 0;
+  const readVarint = (): number => {
     let value = 0;
     for (let factor = 1; ; factor *= 128) {
-      const byte = message.readUInt8(at++);
+      const byte = message.readUInt8(offset++);
       value += (byte & 127) * factor;
       if (byte < 128) return value;
     }
   };
-  while (at < message.length) {
-    const tag = varint();
-    const value = varint();
+  while (offset < message.length) {
+    const tag = readVarint();
+    const value = readVarint();
     // These messages have only varint and length-delimited fields, and a varint has already been
     // consumed.
     if ((tag & 7) !== 2) continue;
-    if (tag >>> 3 === wanted) return fieldOf(message.subarray(at, at + value), ...deeper);
-    at += value;
+    if (tag >>> 3 === fieldNumber)
+      return findField(message.subarray(offset, offset + value), ...nestedNumbers);
+    offset += value;
   }
   return undefined;
 }

@@ -18,7 +18,7 @@ export type Asked = {
   readonly query: URLSearchParams;
 };
 
-const writes: Readonly<Record<string, Verb>> = {
+const verbsByMethod: Readonly<Record<string, Verb>> = {
   POST: 'create',
   PUT: 'update',
   PATCH: 'patch',
@@ -27,30 +27,32 @@ const writes: Readonly<Record<string, Verb>> = {
 const resourcePath =
   /^(?<api>\/api\/[^/]+|\/apis\/(?<group>[^/]+)\/[^/]+)(?<watch>\/watch)?\/(?<rest>.+?)\/?$/;
 /** The subresources of a namespace. In a path, they take the position of a namespaced resource. */
-const ofNamespace = ['status', 'finalize'];
+const namespaceSubresources = ['status', 'finalize'];
 
 /** Returns undefined for requests that are not about objects, such as discovery, health checks and schemas. */
 export function readRequest(method: string, target: string): Asked | undefined {
-  const at = target.includes('?') ? target.indexOf('?') : target.length;
-  const { api, group, watch, rest } = resourcePath.exec(target.slice(0, at))?.groups ?? {};
+  const queryStart = target.includes('?') ? target.indexOf('?') : target.length;
+  const { api, group, watch, rest } = resourcePath.exec(target.slice(0, queryStart))?.groups ?? {};
   if (rest === undefined) return undefined;
-  const query = new URLSearchParams(target.slice(at + 1));
+  const query = new URLSearchParams(target.slice(queryStart + 1));
   const parts = rest.split('/');
-  const isWithin =
-    parts[0] === 'namespaces' && parts.length > 2 && !ofNamespace.includes(parts[2] ?? '');
-  const [plural = '', named, subresource] = parts.slice(isWithin ? 2 : 0);
+  const isNamespaced =
+    parts[0] === 'namespaces' &&
+    parts.length > 2 &&
+    !namespaceSubresources.includes(parts[2] ?? '');
+  const [plural = '', nameInPath, subresource] = parts.slice(isNamespaced ? 2 : 0);
   const isWatch = watch !== undefined || /^(true|1)$/i.test(query.get('watch') ?? '');
-  const reading = isWatch ? 'watch' : named === undefined ? 'list' : 'get';
-  const verb = method === 'GET' ? reading : writes[method];
+  const readVerb = isWatch ? 'watch' : nameInPath === undefined ? 'list' : 'get';
+  const verb = method === 'GET' ? readVerb : verbsByMethod[method];
   if (verb === undefined) return undefined;
-  const selected = /^metadata\.name==?([^,]+)$/.exec(query.get('fieldSelector') ?? '')?.[1];
+  const selectedName = /^metadata\.name==?([^,]+)$/.exec(query.get('fieldSelector') ?? '')?.[1];
   return {
     verb,
     resource: group === undefined ? plural : `${plural}.${group}`,
-    namespace: isWithin ? parts[1] : undefined,
-    name: named ?? selected,
+    namespace: isNamespaced ? parts[1] : undefined,
+    name: nameInPath ?? selectedName,
     subresource,
-    path: [api, ...parts.slice(0, isWithin ? 4 : 2)].join('/'),
+    path: [api, ...parts.slice(0, isNamespaced ? 4 : 2)].join('/'),
     query,
   };
 }
@@ -63,22 +65,22 @@ export function sortOf({ verb, query }: Asked): Sort {
 /** Returns a label such as `create configmap in default`, `update status of deployment web` or `list pods`. */
 export function phraseOf({ verb, resource, namespace, name, subresource }: Asked): Phrase {
   const [plural = ''] = resource.split('.');
-  const phrase = new Phrase().say(
+  const label = new Phrase().say(
     `${verb} ${subresource === undefined ? '' : `${subresource} of `}`,
   );
-  if (name !== undefined) return sayObject(phrase.say(`${singularOf(plural)} `), name, namespace);
-  phrase.say(
-    verb === 'create' ? singularOf(plural) : `${verb === 'delete' ? 'all ' : ''}${plural}`,
+  if (name !== undefined) return sayObject(label.say(`${singularize(plural)} `), name, namespace);
+  label.say(
+    verb === 'create' ? singularize(plural) : `${verb === 'delete' ? 'all ' : ''}${plural}`,
   );
-  return namespace === undefined ? phrase : phrase.say(' in ').key(namespace);
+  return namespace === undefined ? label : label.say(' in ').key(namespace);
 }
 
 /** Appends the object's name and namespace. As is customary, the `default` namespace is omitted. */
-export function sayObject(phrase: Phrase, name: string, namespace: string | undefined): Phrase {
-  phrase.key(name);
+export function sayObject(label: Phrase, name: string, namespace: string | undefined): Phrase {
+  label.key(name);
   return namespace === undefined || namespace === 'default'
-    ? phrase
-    : phrase.say(' in ').key(namespace);
+    ? label
+    : label.say(' in ').key(namespace);
 }
 
 /** Returns the objects that a request refers to, as key ranges. */
@@ -88,16 +90,16 @@ export function keysOf({
   name,
 }: Pick<Asked, 'resource' | 'namespace' | 'name'>): readonly KeyRange[] {
   if (name !== undefined) return [oneKey(`${resource}/${namespace ?? ''}/${name}`)];
-  const folder = namespace === undefined ? resource : `${resource}/${namespace}`;
+  const prefix = namespace === undefined ? resource : `${resource}/${namespace}`;
   // '0' is the character after '/', so this range covers everything under the prefix.
-  return [{ from: `${folder}/`, to: `${folder}0` }];
+  return [{ from: `${prefix}/`, to: `${prefix}0` }];
 }
 
 /**
  * Uses English plural rules instead of discovery. Discovery lags behind for a new kind, and names
  * must be the same in every run.
  */
-function singularOf(plural: string): string {
+function singularize(plural: string): string {
   if (plural === 'endpoints') return plural;
   if (plural.endsWith('ies')) return `${plural.slice(0, -3)}y`;
   return /(ss|sh|x|(?<!ca)ch|(?<![ao])us|redis)es$/.test(plural)

@@ -17,7 +17,7 @@ export type Roles = {
   readonly isInTest?: boolean;
 };
 
-export type Hints = {
+export type RoleHints = {
   /** Whether the test has used the direct, fault-free port. */
   readonly usesDirect: boolean;
   /** A substring of the names of the operator's callers. */
@@ -28,45 +28,53 @@ export type Hints = {
  * The default user agents of client-go, fabric8, the Java client, kube-rs and Node's clients. Any
  * test helper may create a client with one of them.
  */
-const defaultAgent =
+const defaultAgentPattern =
   /kubernetes\/[^/\s]+$|^fabric8-kubernetes-client|^Kubernetes Java Client|^OpenAPI-Generator|^node(-fetch.*)?$|^$/;
 
 /**
  * Infers the roles from requests recorded without a fault. An operator is recognized by its watches
  * of entire kinds.
  */
-export function rolesOf(all: readonly KubernetesSeen[], { usesDirect, word }: Hints): Roles {
-  const seen = all.filter(({ isSpared }) => isSpared !== true);
-  const callersOf = (some: readonly Facts[]): readonly Caller[] => [
-    ...new Map(some.map(({ caller }) => [caller.name, caller])).values(),
+export function rolesOf(
+  requests: readonly KubernetesSeen[],
+  { usesDirect, word: nameFragment }: RoleHints,
+): Roles {
+  const candidates = requests.filter(({ isSpared }) => isSpared !== true);
+  const distinctCallers = (subset: readonly Facts[]): readonly Caller[] => [
+    ...new Map(subset.map(({ caller }) => [caller.name, caller])).values(),
   ];
-  const watchers = callersOf(seen.filter(isInformer));
+  const watchers = distinctCallers(candidates.filter(isInformerWatch));
   const isOperator = (caller: Caller): boolean => {
-    if (word !== undefined) return caller.name.includes(word);
+    if (nameFragment !== undefined) return caller.name.includes(nameFragment);
     if (watchers.length === 0) return usesDirect || !(caller.isTest || isKubectl(caller));
     // An operator in its own process may write through a different client than the one that watches.
-    return watchers.some((one) =>
-      one.isTest ? one.name === caller.name : one.program === caller.program && !caller.isTest,
+    return watchers.some((watcher) =>
+      watcher.isTest
+        ? watcher.name === caller.name
+        : watcher.program === caller.program && !caller.isTest,
     );
   };
-  const operators = callersOf(seen).filter(isOperator);
-  const testers = callersOf(seen.filter((one) => one.sort === 'write' && !isAside(one))).filter(
-    (one) => !isOperator(one),
-  );
+  const operators = distinctCallers(candidates).filter(isOperator);
+  const testCallers = distinctCallers(
+    candidates.filter((request) => request.sort === 'write' && !isAside(request)),
+  ).filter((caller) => !isOperator(caller));
   // A different user alone proves nothing, because permission tests use a second user besides their
   // usual client.
-  const hasOwnAgent = ({ program, agent }: Caller): boolean =>
-    !defaultAgent.test(agent) &&
-    testers.some((one) => one.program === program && one.agent !== agent && !isKubectl(one));
+  const hasDistinctAgent = ({ program, agent }: Caller): boolean =>
+    !defaultAgentPattern.test(agent) &&
+    testCallers.some(
+      (tester) => tester.program === program && tester.agent !== agent && !isKubectl(tester),
+    );
   const isShared = (caller: Caller): boolean =>
-    mayBeTest(caller) && !usesDirect && !hasOwnAgent(caller);
-  const namesOf = (some: readonly Caller[]): readonly string[] => some.map(({ name }) => name);
+    mayBeTest(caller) && !usesDirect && !hasDistinctAgent(caller);
+  const namesOf = (callers: readonly Caller[]): readonly string[] =>
+    callers.map(({ name }) => name);
   return {
     operators: namesOf(operators),
     shared: namesOf(operators.filter(isShared)),
-    others: namesOf(callersOf(seen).filter((one) => !isOperator(one))),
+    others: namesOf(distinctCallers(candidates).filter((caller) => !isOperator(caller))),
     isOperator,
-    isInTest: word === undefined && watchers.some(mayBeTest),
+    isInTest: nameFragment === undefined && watchers.some(mayBeTest),
   };
 }
 
@@ -81,8 +89,8 @@ export function isOfTest(roles: Roles, { caller, verb, sender }: Facts): boolean
 }
 
 /** Excludes kubectl, because `kubectl wait` also opens watches. */
-function isInformer({ sort, isOfOne, caller }: KubernetesSeen): boolean {
-  return sort === 'watch' && !isOfOne && !isKubectl(caller);
+function isInformerWatch({ sort, isOfOne: isSingleObject, caller }: KubernetesSeen): boolean {
+  return sort === 'watch' && !isSingleObject && !isKubectl(caller);
 }
 
 function isKubectl({ agent }: Caller): boolean {

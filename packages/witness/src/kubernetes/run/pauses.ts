@@ -24,10 +24,10 @@ export const settledMs = 300;
  * Limits how much longer than `quietMs` a pause may take. Some operators are never quiet, and some
  * never resume a watch.
  */
-const overtimeMs = { brief: 1_500, long: 6_000 };
+const extraWaitMs = { brief: 1_500, long: 6_000 };
 const pollMs = 25;
 
-type View = {
+type RunView = {
   readonly seen: readonly KubernetesSeen[];
   /** Milliseconds since the start of the run. */
   now(): number;
@@ -35,16 +35,16 @@ type View = {
 
 export class Pauses {
   readonly #clock: Clock;
-  readonly #run: View;
+  readonly #run: RunView;
   readonly #hasFault: boolean;
   #pause: Pause | undefined;
-  #waiting: Promise<void> | undefined;
+  #activePause: Promise<void> | undefined;
   #isCleaningUp = false;
   #hasPaused = false;
 
   constructor(
     clock: Clock,
-    run: View,
+    run: RunView,
     { pause, hasFault }: { pause?: Pause | undefined; hasFault: boolean },
   ) {
     this.#clock = clock;
@@ -56,42 +56,48 @@ export class Pauses {
   /** Resolves when this request from the test may be forwarded. */
   async before(request: Facts, isWrite: boolean): Promise<void> {
     if (isAside(request)) return;
-    const startsCleanUp = isWrite && request.phase === 'clean-up' && !this.#isCleaningUp;
-    this.#isCleaningUp ||= startsCleanUp;
+    const startsCleanup = isWrite && request.phase === 'clean-up' && !this.#isCleaningUp;
+    this.#isCleaningUp ||= startsCleanup;
     const pause = this.#pause;
-    if (pause !== undefined && (startsCleanUp || (!isWrite && this.#isDue(pause)))) {
+    if (pause !== undefined && (startsCleanup || (!isWrite && this.#isDue(pause)))) {
       this.#pause = undefined;
       this.#hasPaused = true;
-      this.#waiting = this.#untilQuiet(pause.quietMs);
-    } else if (startsCleanUp && !this.#hasPaused) this.#waiting = this.#untilQuiet(settledMs);
-    await this.#waiting;
+      this.#activePause = this.#waitUntilQuiet(pause.quietMs);
+    } else if (startsCleanup && !this.#hasPaused)
+      this.#activePause = this.#waitUntilQuiet(settledMs);
+    await this.#activePause;
   }
 
   #isDue({ afterWrites }: Pause): boolean {
-    const { seen } = this.#run;
-    if (this.#hasFault && seen.every(({ failure }) => failure === undefined)) return false;
+    const { seen: requests } = this.#run;
+    if (this.#hasFault && requests.every(({ failure: fault }) => fault === undefined)) return false;
     // Until the operator has opened a watch, the test is still in its setup.
-    return seen.some(({ sort }) => sort === 'watch') && testWritesIn(seen).length >= afterWrites;
+    return (
+      requests.some(({ sort }) => sort === 'watch') && testWritesIn(requests).length >= afterWrites
+    );
   }
 
-  async #untilQuiet(quietMs: number): Promise<void> {
+  async #waitUntilQuiet(quietMs: number): Promise<void> {
     const run = this.#run;
     const isHealed = faultEndIn(run.seen) <= run.now();
-    const overtime = isHealed && quietMs <= settledMs ? overtimeMs.brief : overtimeMs.long;
-    const limit = run.now() + quietMs + overtime;
-    while (run.now() < limit && this.#busyUntil() + quietMs > run.now()) {
+    const extraMs = isHealed && quietMs <= settledMs ? extraWaitMs.brief : extraWaitMs.long;
+    const deadline = run.now() + quietMs + extraMs;
+    while (run.now() < deadline && this.#busyUntil() + quietMs > run.now()) {
       await this.#clock.sleep(pollMs);
     }
   }
 
   #busyUntil(): number {
-    const { seen } = this.#run;
-    const faultEnd = faultEndIn(seen);
+    const { seen: requests } = this.#run;
+    const faultEnd = faultEndIn(requests);
     // A manager whose watches have all ended has been stopped, unless the fault ended them.
-    const isStopped = faultEnd < Infinity && watchesEndIn(seen) < Infinity;
-    if (isStopped || seen.every(({ sort }) => sort !== 'watch')) return -Infinity;
+    const isStopped = faultEnd < Infinity && watchesEndIn(requests) < Infinity;
+    if (isStopped || requests.every(({ sort }) => sort !== 'watch')) return -Infinity;
     const endOf = ({ sort, at, endedAt = Infinity }: KubernetesSeen): number =>
       sort === 'watch' || sort === 'event' ? at : endedAt;
-    return seen.reduce((last, one) => (isAside(one) ? last : Math.max(last, endOf(one))), faultEnd);
+    return requests.reduce(
+      (last, request) => (isAside(request) ? last : Math.max(last, endOf(request))),
+      faultEnd,
+    );
   }
 }

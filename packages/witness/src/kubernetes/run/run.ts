@@ -22,8 +22,8 @@ import type { Look, Origin } from './senders.js';
  * How often to scan for the operator's listening ports. One scan is not enough, because a manager
  * opens its ports while it starts.
  */
-const portsEveryMs = 250;
-const kubectl = /(^|\/)(kubectl|curl)$/;
+const portScanIntervalMs = 250;
+const cliToolPattern = /(^|\/)(kubectl|curl)$/;
 
 export type KubernetesRunOptions = RunOptions & {
   /** Returns true for the test's requests, which are exempt from faults. */
@@ -52,49 +52,61 @@ export class KubernetesRun extends Run {
   hasTestBeside = false;
   /** The ports that the operator listens on, except for ephemeral ones. Only runs without a fault scan for them. */
   readonly fixedPorts = new Set<number>();
-  readonly #spares: (request: Facts) => boolean;
-  readonly #senders: Senders | undefined;
-  readonly #pauses: Pauses;
+  readonly #isExempt: (request: Facts) => boolean;
+  readonly #senderDetector: Senders | undefined;
+  readonly #pauser: Pauses;
   readonly #origins = new WeakMap<Question, Origin>();
   readonly #letters = new Map<string, string>();
   /** For each resource, a promise that resolves when its watch events may flow again. */
-  readonly #stale = new Map<string, Promise<unknown>>();
+  readonly #staleUntil = new Map<string, Promise<unknown>>();
   /** For each resource, the oldest version from which a watch may start. */
-  readonly #expired = new Map<string, bigint>();
+  readonly #oldestVersions = new Map<string, bigint>();
   /**
    * Resources that the operator may be caching. A list counts too, because the operator may act on
    * it before its watch starts.
    */
-  readonly #cached = new Set<string>();
-  #awayUntil = -Infinity;
-  #portsDueAt: number;
+  readonly #cachedResources = new Set<string>();
+  #restartEndsAt = -Infinity;
+  #nextPortScanAt: number;
 
-  constructor(clock: Clock, run: KubernetesRunOptions = {}) {
-    super(clock, kubectl, run);
-    const { spares, look, pause, failure, isNoted = true } = run;
-    this.#spares = (facts) => facts.sender === 'test' || spares?.(facts) === true;
-    this.#senders = look && new Senders(clock, look);
+  constructor(clock: Clock, options: KubernetesRunOptions = {}) {
+    super(clock, cliToolPattern, options);
+    const {
+      spares,
+      look: inspectTest,
+      pause,
+      failure: fault,
+      isNoted: isRecording = true,
+    } = options;
+    this.#isExempt = (info) => info.sender === 'test' || spares?.(info) === true;
+    this.#senderDetector = inspectTest && new Senders(clock, inspectTest);
     const view = { seen: this.seen as unknown as KubernetesSeen[], now: () => this.elapsedMs };
-    this.#pauses = new Pauses(clock, view, { pause, hasFault: failure !== undefined });
-    this.#portsDueAt = isNoted && failure === undefined ? 0 : Infinity;
+    this.#pauser = new Pauses(clock, view, { pause, hasFault: fault !== undefined });
+    this.#nextPortScanAt = isRecording && fault === undefined ? 0 : Infinity;
   }
 
   /**
    * Identifies the request's sender, and may hold the request if it is the test's. Call this before
    * `interceptRequest`.
    */
-  async admit(question: Question): Promise<void> {
+  async admit(call: Question): Promise<void> {
     if (this.isIdle) return;
-    const { asked, connection, isDirect } = question;
-    const caller = this.#callerOf(question, connection);
-    if (this.#senders !== undefined && mayBeTest(caller) && !caller.agent.startsWith('kubectl')) {
-      const origin = await this.#senders.originOf(asked);
-      this.#origins.set(question, isDirect ? { ...origin, sender: 'test' } : origin);
+    const { asked: apiRequest, connection, isDirect } = call;
+    const caller = this.#identifyCaller(call, connection);
+    if (
+      this.#senderDetector !== undefined &&
+      mayBeTest(caller) &&
+      !caller.agent.startsWith('kubectl')
+    ) {
+      const origin = await this.#senderDetector.originOf(apiRequest);
+      this.#origins.set(call, isDirect ? { ...origin, sender: 'test' } : origin);
     }
-    const facts = this.#factsOf(question, '');
-    if (!isDirect && !this.#spares(facts)) return;
-    const released = this.#pauses.before(facts, sortOf(asked) === 'write');
-    await (facts.sender === 'test' ? this.#senders?.whileHeld(asked.verb, released) : released);
+    const info = this.#buildRequestInfo(call, '');
+    if (!isDirect && !this.#isExempt(info)) return;
+    const released = this.#pauser.before(info, sortOf(apiRequest) === 'write');
+    await (info.sender === 'test'
+      ? this.#senderDetector?.whileHeld(apiRequest.verb, released)
+      : released);
   }
 
   override givenUp(entry: Entry): void {
@@ -104,134 +116,151 @@ export class KubernetesRun extends Run {
   }
 
   override get isIdle(): boolean {
-    return super.isIdle && this.clock.now() >= this.#awayUntil;
+    return super.isIdle && this.clock.now() >= this.#restartEndsAt;
   }
 
   /**
    * Records a request and decides on its fault. The test's reads get no entry, because they are
    * only polling and explain nothing.
    */
-  ask(question: Question): [entry?: Entry, verdict?: Verdict] {
-    const { asked, isDirect } = question;
-    const { verb, resource, subresource = '' } = asked;
-    const facts = this.#factsOf(question, `${verb} ${resource}/${subresource}`);
-    const isSpared = isDirect || this.#spares(facts);
+  ask(call: Question): [entry?: Entry, verdict?: Verdict] {
+    const { asked: apiRequest, isDirect } = call;
+    const { verb, resource, subresource = '' } = apiRequest;
+    const info = this.#buildRequestInfo(call, `${verb} ${resource}/${subresource}`);
+    const isExempt = isDirect || this.#isExempt(info);
     this.usesDirect ||= isDirect;
-    this.hasTestBeside ||= isSpared && !isDirect;
-    const sort = sortOf(asked);
-    if (isSpared && sort !== 'write') return [];
-    if (verb === 'list' || verb === 'watch') this.#cached.add(resource);
-    const client = this.#clientOf(question, facts);
-    this.#notePorts(client);
-    const request = { phrase: phraseOf(asked), keys: keysOf(asked), sort, isSpared };
-    return this.pass({ ...request, asker: question, client, facts });
+    this.hasTestBeside ||= isExempt && !isDirect;
+    const sort = sortOf(apiRequest);
+    if (isExempt && sort !== 'write') return [];
+    if (verb === 'list' || verb === 'watch') this.#cachedResources.add(resource);
+    const client = this.#identifyClient(call, info);
+    this.#scanPorts(client);
+    const request = {
+      phrase: phraseOf(apiRequest),
+      keys: keysOf(apiRequest),
+      sort,
+      isSpared: isExempt,
+    };
+    return this.pass({ ...request, asker: call, client, facts: info });
   }
 
   /**
    * Records an event of the watch that `call` started, just before it reaches the operator, and
    * decides on its fault.
    */
-  tell(
-    question: Question,
-    { type, name, namespace }: WatchEvent,
-  ): [entry?: Entry, verdict?: Verdict] {
-    const { asked } = question;
+  tell(call: Question, { type, name, namespace }: WatchEvent): [entry?: Entry, verdict?: Verdict] {
+    const { asked: apiRequest } = call;
     if (name === undefined || !['ADDED', 'MODIFIED', 'DELETED'].includes(type)) return [];
-    const phrase = phraseOf(asked).say(`: ${type.toLowerCase()} `);
-    sayObject(phrase, name, asked.namespace === undefined ? namespace : undefined);
+    const label = phraseOf(apiRequest).say(`: ${type.toLowerCase()} `);
+    sayObject(label, name, apiRequest.namespace === undefined ? namespace : undefined);
     // Omit the phase, which dates from the start of the watch and not from this event.
-    const { phase: _, ...facts } = this.#factsOf(question, `${type} ${asked.resource}`);
-    const client = this.#clientOf(question, facts);
-    const keys = keysOf({ resource: asked.resource, namespace, name });
-    return this.pass({ phrase, keys, sort: 'event', asker: question, client, facts });
+    const { phase: _, ...info } = this.#buildRequestInfo(call, `${type} ${apiRequest.resource}`);
+    const client = this.#identifyClient(call, info);
+    const keys = keysOf({ resource: apiRequest.resource, namespace, name });
+    return this.pass({ phrase: label, keys, sort: 'event', asker: call, client, facts: info });
   }
 
   /** Holds back the resource's watch events until `staleMs` after `pendingResponse` has settled. */
-  makeStale(resource: string, answered: Promise<unknown>): void {
-    const late = (): Promise<void> => this.clock.sleep(staleMs);
-    this.#stale.set(resource, answered.then(late, late));
+  makeStale(resource: string, pendingResponse: Promise<unknown>): void {
+    const delay = (): Promise<void> => this.clock.sleep(staleMs);
+    this.#staleUntil.set(resource, pendingResponse.then(delay, delay));
   }
 
   /** Resolves when the resource's watch events may be forwarded. */
   async caughtUp(resource: string): Promise<void> {
-    await this.#stale.get(resource);
+    await this.#staleUntil.get(resource);
   }
 
   /** Simulates that the server has discarded the history before this event. */
   expire(resource: string, { resourceVersion = '' }: WatchEvent): void {
-    if (/^\d+$/.test(resourceVersion)) this.#expired.set(resource, BigInt(resourceVersion));
+    if (/^\d+$/.test(resourceVersion)) this.#oldestVersions.set(resource, BigInt(resourceVersion));
   }
 
   /** If the watch wants to resume from a discarded version, returns the oldest version that is still available. */
   oldestBehind({ resource, query }: Asked): bigint | undefined {
-    const from = query.get('resourceVersion') ?? '';
-    if (!/^[1-9]\d*$/.test(from) || query.get('sendInitialEvents') === 'true') return undefined;
-    const oldest = this.#expired.get(resource) ?? 0n;
-    return BigInt(from) < oldest ? oldest : undefined;
+    const startVersion = query.get('resourceVersion') ?? '';
+    if (!/^[1-9]\d*$/.test(startVersion) || query.get('sendInitialEvents') === 'true')
+      return undefined;
+    const oldest = this.#oldestVersions.get(resource) ?? 0n;
+    return BigInt(startVersion) < oldest ? oldest : undefined;
   }
 
   protected lasting(): FailureKind | undefined {
-    return this.clock.now() < this.#awayUntil ? 'restarted' : undefined;
+    return this.clock.now() < this.#restartEndsAt ? 'restarted' : undefined;
   }
 
-  protected needs(kind: FailureKind, { sort }: Entry, { asked }: Question): string | undefined {
+  protected needs(
+    kind: FailureKind,
+    { sort }: Entry,
+    { asked: apiRequest }: Question,
+  ): string | undefined {
     if (kind === 'conflict') {
-      const isOfOne = sort === 'write' && asked.name !== undefined;
-      return isOfOne ? undefined : 'a write to a named object';
+      const isSingleObject = sort === 'write' && apiRequest.name !== undefined;
+      return isSingleObject ? undefined : 'a write to a named object';
     }
     if (kind === 'stale-cache') {
       if (sort !== 'write') return 'a write';
-      const { resource } = asked;
-      return this.#cached.has(resource) ? undefined : `a client that lists or watches ${resource}`;
+      const { resource } = apiRequest;
+      return this.#cachedResources.has(resource)
+        ? undefined
+        : `a client that lists or watches ${resource}`;
     }
     if (['restarted', 'overtaken', 'killed-before', 'killed-after'].includes(kind))
       return undefined;
-    const isOfEvent = kind === 'watch-ended' || kind === 'watch-expired';
-    if (isOfEvent === (sort === 'event')) return undefined;
-    return isOfEvent ? 'a watch event' : 'a request, not a watch event';
+    const isEventFault = kind === 'watch-ended' || kind === 'watch-expired';
+    if (isEventFault === (sort === 'event')) return undefined;
+    return isEventFault ? 'a watch event' : 'a request, not a watch event';
   }
 
-  protected prepare(kind: FailureKind, _: Entry, question: Question): Promise<unknown> | undefined {
+  protected prepare(kind: FailureKind, _: Entry, call: Question): Promise<unknown> | undefined {
     if (kind === 'restarted' && this.lasting() === undefined) {
-      this.#awayUntil = this.clock.now() + outageMs;
+      this.#restartEndsAt = this.clock.now() + outageMs;
     }
-    return kind === 'conflict' ? question.changeObject() : undefined;
+    return kind === 'conflict' ? call.changeObject() : undefined;
   }
 
   protected isSettledLater(): boolean {
     return false;
   }
 
-  #factsOf(question: Question, kind: string): Facts {
-    const { asked, connection, isConditional } = question;
-    const { verb, resource, name } = asked;
-    const caller = this.#callerOf(question, connection);
-    const isOfOne = name !== undefined;
-    const origin = this.#origins.get(question);
-    return { caller, ...origin, verb, resource, class: kind, isOfOne, isConditional };
+  #buildRequestInfo(call: Question, requestClass: string): Facts {
+    const { asked: apiRequest, connection, isConditional } = call;
+    const { verb, resource, name } = apiRequest;
+    const caller = this.#identifyCaller(call, connection);
+    const isSingleObject = name !== undefined;
+    const origin = this.#origins.get(call);
+    return {
+      caller,
+      ...origin,
+      verb,
+      resource,
+      class: requestClass,
+      isOfOne: isSingleObject,
+      isConditional,
+    };
   }
 
-  #notePorts({ pid }: Client): void {
-    if (pid === undefined || this.elapsedMs < this.#portsDueAt) return;
-    this.#portsDueAt = this.elapsedMs + portsEveryMs;
+  #scanPorts({ pid }: Client): void {
+    if (pid === undefined || this.elapsedMs < this.#nextPortScanAt) return;
+    this.#nextPortScanAt = this.elapsedMs + portScanIntervalMs;
     for (const port of fixedPortsOf(pid)) this.fixedPorts.add(port);
   }
 
-  #callerOf({ user, agent, isDirect }: Question, connection: Connection): Caller {
+  #identifyCaller({ user, agent, isDirect }: Question, connection: Connection): Caller {
     // Skip the process lookup, which takes milliseconds and is not needed for the direct port.
     if (isDirect) return { name: 'the test', program: '', agent, isTest: true };
     const { program = unknownProgram, isTest = false } = this.clientOf(connection) ?? {};
-    const words = [
+    const nameParts = [
       program,
       user && `as ${user}`,
       agent !== program && agent && `(${agent})`,
       isTest && "in the test's process",
     ];
-    return { name: words.filter(Boolean).join(' '), program, agent, isTest };
+    return { name: nameParts.filter(Boolean).join(' '), program, agent, isTest };
   }
 
   /** Assigns letters by caller and not by connection, because an HTTP/1.1 client has many connections. */
-  #clientOf({ connection, isDirect }: Question, { caller, sender }: Facts): Client {
+  #identifyClient({ connection, isDirect }: Question, { caller, sender }: Facts): Client {
     const name = sender === 'test' ? 'the test' : caller.name;
     const letter = this.#letters.get(name) ?? letterOf(this.#letters.size);
     this.#letters.set(name, letter);
