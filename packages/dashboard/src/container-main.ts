@@ -7,7 +7,7 @@ import { errorMessage } from '@corral/kit';
 import { startDashboard } from './server/server.js';
 
 const ports = [2379, 22379, 32379];
-const pagePort = 8080;
+const dashboardPort = 8080;
 const home = '/var/lib/corral';
 
 async function main(environment: NodeJS.ProcessEnv): Promise<void> {
@@ -17,7 +17,7 @@ async function main(environment: NodeJS.ProcessEnv): Promise<void> {
   if (!/^[\w-]+$/.test(token))
     throw new Error('CORRAL_TOKEN may contain only letters, digits, - and _');
   const { CORRAL_HOST: host = 'localhost', CORRAL_FROM: from } = environment;
-  const openDoors = ports.map((port) => ({ host, port }));
+  const publicEndpoints = ports.map((port) => ({ host, port }));
   const { cluster } = await Cluster.ensure({
     home,
     environment,
@@ -28,7 +28,7 @@ async function main(environment: NodeJS.ProcessEnv): Promise<void> {
       workers: 0,
       cloudConfigs: {},
       ignoreUnknown: false,
-      openDoors,
+      openDoors: publicEndpoints,
       // `docker run -e CORRAL_FROM=` sets an empty string, which counts as unset.
       from: from || undefined,
     },
@@ -40,9 +40,9 @@ async function main(environment: NodeJS.ProcessEnv): Promise<void> {
   // Start the dashboard last, because the container's health check queries it. By now the cluster
   // has accepted a write.
   const options = { source: cluster, token, environment, hasAnyName: true };
-  await startDashboard({ ...options, host: '0.0.0.0', port: pagePort });
-  console.log(`store  ${openDoors.map(({ port }) => `http://${host}:${port}`).join()}`);
-  console.log(`ui     http://${host}:${pagePort}/${token}/`);
+  await startDashboard({ ...options, host: '0.0.0.0', port: dashboardPort });
+  console.log(`store  ${publicEndpoints.map(({ port }) => `http://${host}:${port}`).join()}`);
+  console.log(`ui     http://${host}:${dashboardPort}/${token}/`);
   console.log('Ready');
 }
 

@@ -9,17 +9,20 @@ import { heading } from './heading.js';
 import { copyCommand, dataOnMachine, dataToMount, initialDataFolder } from './initial-data.js';
 import { apiSettings, clientUrl, membersOf, proxiesOf } from './store-settings.js';
 
-const storeUnit = 'etcd2.service';
-const dataFolder = '/var/lib/etcd2';
+const storeUnitName = 'etcd2.service';
+const defaultDataDir = '/var/lib/etcd2';
 
 /** Nodes that have the same cloud-config, and therefore share one exported file. */
-type Group = { readonly file: string; readonly nodes: readonly [ExportedNode, ...ExportedNode[]] };
+type NodeGroup = {
+  readonly file: string;
+  readonly nodes: readonly [ExportedNode, ...ExportedNode[]];
+};
 
 /**
  * An exported file without its header. `discoveryUsage` holds the instructions for how the machines
  * find each other.
  */
-type Body = {
+type FileBody = {
   readonly text: string;
   readonly finding: readonly string[];
   readonly missing: readonly Omission[];
@@ -27,29 +30,34 @@ type Body = {
 
 export const cloudConfig: Writer = (cluster) => {
   const omissions: Omission[] = [...cluster.omissions, ...omitData(cluster)];
-  const files = groupsOf(cluster).map((group) => {
-    const body = textFor(cluster, group);
+  const files = groupByCloudConfig(cluster).map((group) => {
+    const body = rewriteCloudConfig(cluster, group);
     omissions.push(...body.missing, ...publicServiceIn(body.text, group.file));
     return { group, body };
   });
   const [first, ...others] = files.map(({ group, body }) => ({
     name: group.file,
-    text: withHeading(
+    text: insertHeader(
       body.text,
-      heading(cluster, 'machines with coreos-cloudinit', usage(cluster, group, body), omissions),
+      heading(
+        cluster,
+        'machines with coreos-cloudinit',
+        usageLines(cluster, group, body),
+        omissions,
+      ),
     ),
   }));
   if (first === undefined) throw new Error(`"${cluster.name}" has no nodes`);
   return { files: [first, ...others], omissions };
 };
 
-function groupsOf(cluster: ExportedCluster): readonly Group[] {
-  return [membersOf(cluster), proxiesOf(cluster)].flatMap((alike) => {
+function groupByCloudConfig(cluster: ExportedCluster): readonly NodeGroup[] {
+  return [membersOf(cluster), proxiesOf(cluster)].flatMap((roleNodes) => {
     const byText = new Map<string, [ExportedNode, ...ExportedNode[]]>();
-    for (const node of alike) {
-      const same = byText.get(node.cloudConfig);
-      if (same === undefined) byText.set(node.cloudConfig, [node]);
-      else same.push(node);
+    for (const node of roleNodes) {
+      const groupNodes = byText.get(node.cloudConfig);
+      if (groupNodes === undefined) byText.set(node.cloudConfig, [node]);
+      else groupNodes.push(node);
     }
     return [...byText.values()].map((nodes) => {
       const role = nodes[0].role === 'member' ? 'central' : 'worker';
@@ -59,21 +67,21 @@ function groupsOf(cluster: ExportedCluster): readonly Group[] {
   });
 }
 
-function usage(
+function usageLines(
   cluster: ExportedCluster,
-  { file, nodes: [node, ...others] }: Group,
-  { text, finding }: Body,
+  { file, nodes: [node, ...others] }: NodeGroup,
+  { text, finding: discoveryUsage }: FileBody,
 ): readonly string[] {
   const { store } = cluster;
   const isMember = node.role === 'member';
-  const data = isMember ? dataToMount(cluster) : undefined;
-  const addresses = addressesIn(text);
+  const dataDir = isMember ? dataToMount(cluster) : undefined;
+  const addressVariables = formatAddressVariables(text);
   return [
     `This file is for ${[node, ...others].map(({ name }) => name).join(' ')}. CHANGE marks the values to adapt to your machines.`,
     '',
     'Each machine needs coreos-cloudinit and Docker 20.10 or later. Flatcar Container Linux has both. On other systems,',
     'install Corral, which includes coreos-cloudinit. It only modifies a machine that has the directory /usr/share/coreos.',
-    ...finding,
+    ...discoveryUsage,
     ...(store.kind === 'corral'
       ? [
           '',
@@ -82,17 +90,17 @@ function usage(
           `docker save ${store.image} | ssh MACHINE docker load`,
         ]
       : []),
-    ...(data === undefined
+    ...(dataDir === undefined
       ? []
       : [
           '',
           'The members start with exported data. Copy it to each machine:',
-          copyCommand(cluster, data),
+          copyCommand(cluster, dataDir),
         ]),
     '',
     'Then run this on each of these machines, at every boot:',
-    `${addresses}coreos-cloudinit --from-file=${file}`,
-    ...(addresses === ''
+    `${addressVariables}coreos-cloudinit --from-file=${file}`,
+    ...(addressVariables === ''
       ? []
       : ['ADDRESS is the address at which the other machines reach this one.']),
     ...(isMember ? copyKeysUsage(cluster, clientUrl(node, 'ADDRESS')) : []),
@@ -103,70 +111,80 @@ function usage(
  * Returns placeholder assignments for the address variables that `text` uses. coreos-cloudinit
  * cannot detect addresses itself, and reads them from its environment.
  */
-function addressesIn(text: string): string {
-  const used = new Set(text.match(/\$(public|private)_ipv[46]/g));
-  return [...used].map((one) => `COREOS_${one.slice(1).toUpperCase()}=ADDRESS `).join('');
+function formatAddressVariables(text: string): string {
+  const usedVariables = new Set(text.match(/\$(public|private)_ipv[46]/g));
+  return [...usedVariables]
+    .map((variable) => `COREOS_${variable.slice(1).toUpperCase()}=ADDRESS `)
+    .join('');
 }
 
 /** Inserts `header` after the first line, which must stay first because it identifies the file type. */
-function withHeading(text: string, head: string): string {
+function insertHeader(text: string, header: string): string {
   const [first = '', ...lines] = text.split('\n');
-  return [first, head.trimEnd(), ...lines].join('\n');
+  return [first, header.trimEnd(), ...lines].join('\n');
 }
 
-function textFor(cluster: ExportedCluster, { file, nodes: [node] }: Group): Body {
-  const asked = Object.entries(node.asked ?? {});
-  const asIs = (why: string): Body => ({
+function rewriteCloudConfig(
+  cluster: ExportedCluster,
+  { file, nodes: [node] }: NodeGroup,
+): FileBody {
+  const requestedSettings = Object.entries(node.asked ?? {});
+  const leaveUnchanged = (reason: string): FileBody => ({
     text: node.cloudConfig,
     finding: [],
     missing: [
-      { what: `the store in ${file}`, why, instead: 'the file is unchanged' },
-      ...(asked.length === 0
+      { what: `the store in ${file}`, why: reason, instead: 'the file is unchanged' },
+      ...(requestedSettings.length === 0
         ? []
-        : [{ what: `${asked.map(([name]) => name).join(' ')} in ${file}`, why }]),
+        : [
+            {
+              what: `${requestedSettings.map(([name]) => name).join(' ')} in ${file}`,
+              why: reason,
+            },
+          ]),
     ],
   });
-  if (!/^#cloud-config\b/.test(node.cloudConfig)) return asIs('it is not a cloud-config');
+  if (!/^#cloud-config\b/.test(node.cloudConfig)) return leaveUnchanged('it is not a cloud-config');
   // The failsafe schema preserves scalars as they were written, such as `0644`, `on` and `1.10`.
   const options = { schema: 'failsafe', uniqueKeys: false } as const;
   // Like coreos-cloudinit, use only the first YAML document.
   const [document] = parseAllDocuments(node.cloudConfig, options);
   const coreos = document?.get('coreos');
-  if (document === undefined || !isMap(coreos)) return asIs('it has no coreos section');
-  if (document.errors.length > 0) return asIs('its YAML has errors');
+  if (document === undefined || !isMap(coreos)) return leaveUnchanged('it has no coreos section');
+  if (document.errors.length > 0) return leaveUnchanged('its YAML has errors');
   const section = coreos.get('etcd2');
-  if (!isMap(section)) return asIs('it has no etcd2 section');
-  const finding = findMembersAnew(section, cluster, node);
-  const missing = missingUnits(coreos, file);
+  if (!isMap(section)) return leaveUnchanged('it has no etcd2 section');
+  const discoveryUsage = findMembersAnew(section, cluster, node);
+  const omissions = omitUndefinedUnits(coreos, file);
   if (node.role === 'proxy' && cluster.store.kind === 'etcd' && !cluster.store.servesV2) {
-    missing.push({
+    omissions.push({
       what: `the proxy in ${file}`,
       why: 'an etcd without the v2 API cannot act as a proxy',
       instead: 'run "etcd gateway start" there instead',
     });
   }
-  const unit = storeUnitIn(coreos);
-  if (asked.length > 0) addDropIn(unit, asked);
-  if (!addContent(unit, unitOf(cluster, node))) {
-    missing.push({
+  const unit = ensureStoreUnit(coreos);
+  if (requestedSettings.length > 0) addDropIn(unit, requestedSettings);
+  if (!setContentIfAbsent(unit, formatStoreUnit(cluster, node))) {
+    omissions.push({
       what: `the image in ${file}`,
-      why: `it defines its own ${storeUnit}`,
+      why: `it defines its own ${storeUnitName}`,
       instead: 'that unit starts etcd',
     });
   }
-  return { text: document.toString({ lineWidth: 0 }), finding, missing };
+  return { text: document.toString({ lineWidth: 0 }), finding: discoveryUsage, missing: omissions };
 }
 
 /**
  * Returns an omission for units that the file lists without content, and that must therefore exist
  * on the machine.
  */
-function missingUnits(coreos: YAMLMap, file: string): Omission[] {
+function omitUndefinedUnits(coreos: YAMLMap, file: string): Omission[] {
   const units = coreos.get('units');
   const names = (isSeq(units) ? units.items : []).flatMap((unit) => {
     if (!isMap(unit) || unit.has('content')) return [];
     const name = String(unit.get('name'));
-    return name === storeUnit || name.startsWith('docker.') ? [] : [name];
+    return name === storeUnitName || name.startsWith('docker.') ? [] : [name];
   });
   if (names.length === 0) return [];
   return [
@@ -174,21 +192,21 @@ function missingUnits(coreos: YAMLMap, file: string): Omission[] {
   ];
 }
 
-function storeUnitIn(coreos: YAMLMap): YAMLMap {
-  const units = listIn(coreos, 'units');
-  const known = units.items.find((unit) => isMap(unit) && unit.get('name') === storeUnit);
-  if (isMap(known)) return known;
+function ensureStoreUnit(coreos: YAMLMap): YAMLMap {
+  const units = ensureList(coreos, 'units');
+  const existing = units.items.find((unit) => isMap(unit) && unit.get('name') === storeUnitName);
+  if (isMap(existing)) return existing;
   const unit = new YAMLMap();
-  unit.set('name', storeUnit);
+  unit.set('name', storeUnitName);
   units.items.unshift(unit);
   return unit;
 }
 
 /** Sets the unit's content and starts it. Returns false if the unit already has content. */
-function addContent(unit: YAMLMap, content: string): boolean {
+function setContentIfAbsent(unit: YAMLMap, content: string): boolean {
   if (unit.has('content')) return false;
   unit.set('command', 'start');
-  unit.set('content', blockOf(content));
+  unit.set('content', toBlockScalar(content));
   return true;
 }
 
@@ -202,19 +220,19 @@ function addDropIn(unit: YAMLMap, settings: readonly (readonly [string, string])
   );
   const dropIn = new YAMLMap<string>();
   dropIn.set('name', '99-corral.conf');
-  dropIn.set('content', blockOf(`[Service]\n${lines.join('')}`));
-  listIn(unit, unit.has('drop_ins') ? 'drop_ins' : 'drop-ins').items.push(dropIn);
+  dropIn.set('content', toBlockScalar(`[Service]\n${lines.join('')}`));
+  ensureList(unit, unit.has('drop_ins') ? 'drop_ins' : 'drop-ins').items.push(dropIn);
 }
 
-function listIn(map: YAMLMap, key: string): YAMLSeq {
-  const found = map.get(key);
-  if (isSeq(found)) return found;
+function ensureList(map: YAMLMap, key: string): YAMLSeq {
+  const existing = map.get(key);
+  if (isSeq(existing)) return existing;
   const list = new YAMLSeq();
   map.set(key, list);
   return list;
 }
 
-function blockOf(text: string): Scalar {
+function toBlockScalar(text: string): Scalar {
   const block = new Scalar(text);
   block.type = Scalar.BLOCK_LITERAL;
   return block;
@@ -224,26 +242,26 @@ function blockOf(text: string): Scalar {
  * Returns the unit that runs the store in a container. coreos-cloudinit passes the `etcd2` section
  * to the unit as environment variables, which the unit forwards to the container by name.
  */
-function unitOf(cluster: ExportedCluster, node: ExportedNode): string {
+function formatStoreUnit(cluster: ExportedCluster, node: ExportedNode): string {
   const { name, store, token } = cluster;
   const hasData = node.role === 'member' && dataToMount(cluster) !== undefined;
-  const folders = [node.clientTls, node.peerTls].flatMap((tls) =>
+  const tlsDirs = [node.clientTls, node.peerTls].flatMap((tls) =>
     [tls?.certificate, tls?.key, tls?.trustedCa].flatMap((path) =>
       path === undefined ? [] : [path.slice(0, path.lastIndexOf('/'))],
     ),
   );
   const mounts = [
-    ...(node.dataFolders ?? [dataFolder]).map((one) => `${one}/${token}:${one}`),
-    ...[...new Set(folders)].map((one) => `${one}:${one}:ro`),
+    ...(node.dataFolders ?? [defaultDataDir]).map((path) => `${path}/${token}:${path}`),
+    ...[...new Set(tlsDirs)].map((path) => `${path}:${path}:ro`),
     ...(hasData ? [`${dataOnMachine(cluster)}:${initialDataFolder}:ro`] : []),
   ];
-  const own = [
+  const variables = [
     'ETCD_NAME=%m',
-    `ETCD_DATA_DIR=${dataFolder}`,
+    `ETCD_DATA_DIR=${defaultDataDir}`,
     ...Object.entries(apiSettings(cluster)).map(([name, value]) => `${name}=${value}`),
     ...(hasData ? [`ETCD_INITIAL_DATA=${initialDataFolder}`] : []),
   ];
-  const words = [
+  const runArgs = [
     '--rm',
     '--name',
     'etcd2',
@@ -253,8 +271,8 @@ function unitOf(cluster: ExportedCluster, node: ExportedNode): string {
     '/run/etcd2.variables',
     // Never pull Corral's image. Someone else may have published one with the same name on Docker Hub.
     ...(store.kind === 'corral' ? ['--pull', 'never'] : []),
-    ...mounts.flatMap((mount) => ['--volume', unitWord(mount)]),
-    unitWord(store.image),
+    ...mounts.flatMap((mount) => ['--volume', quoteExecArg(mount)]),
+    quoteExecArg(store.image),
   ];
   return `[Unit]
 Description=etcd of the cluster ${name}
@@ -262,11 +280,11 @@ Requires=docker.service
 After=docker.service
 
 [Service]
-Environment=${own.join(' ')}
+Environment=${variables.join(' ')}
 ExecStartPre=/bin/sh -c 'env | grep -o "^ETCD_[A-Z0-9_]*" >/run/etcd2.variables'
 ExecStartPre=-/usr/bin/docker rm --force etcd2
 # CHANGE the image if you use a different one.${store.kind === 'corral' ? ' For an image in your registry, remove "--pull never".' : ''}
-ExecStart=/usr/bin/docker run ${words.join(' ')}
+ExecStart=/usr/bin/docker run ${runArgs.join(' ')}
 ExecStop=/usr/bin/docker stop etcd2
 Restart=always
 RestartSec=10
@@ -274,6 +292,6 @@ RestartSec=10
 }
 
 /** Quotes an argument for a unit's command line, in which systemd expands `%` and `$`. */
-function unitWord(text: string): string {
+function quoteExecArg(text: string): string {
   return shellQuote(text).replaceAll('%', '%%').replaceAll('$', '$$$$');
 }

@@ -10,31 +10,31 @@ import { dataFolder, initialCluster, membersOf, peerUrl } from './store-settings
  * Returns the `volumes` entry that mounts `dir` into a member, or an empty string. It uses the long
  * syntax because the short one cannot express a colon in a path.
  */
-export function dataMount(node: ExportedNode, folder: string | undefined): string {
-  if (node.role !== 'member' || folder === undefined) return '';
+export function dataMount(node: ExportedNode, dir: string | undefined): string {
+  if (node.role !== 'member' || dir === undefined) return '';
   const target = `target: ${initialDataFolder}, read_only: true`;
-  return `      - { type: bind, source: ${value(folder)}, ${target} }\n`;
+  return `      - { type: bind, source: ${value(dir)}, ${target} }\n`;
 }
 
 /**
  * Returns the instructions about the initial data that apply before the first start.
  * `composeCommand` is the Docker Compose command for this file.
  */
-export function dataUsage(cluster: ExportedCluster, command: string): readonly string[] {
+export function dataUsage(cluster: ExportedCluster, composeCommand: string): readonly string[] {
   const { data } = cluster;
   if (data === undefined) return [];
-  const mounted = dataToMount(cluster);
-  if (mounted !== undefined) {
-    return ['', `The members start with the data in ${mounted}.`, keepFolder];
+  const mountedDir = dataToMount(cluster);
+  if (mountedDir !== undefined) {
+    return ['', `The members start with the data in ${mountedDir}.`, keepFolder];
   }
   if (data.hasSnapshot !== true) return [];
-  const folder = shellQuote(data.folder.replace(/^\.\//, ''));
-  const from = data.folder.startsWith('/') ? folder : `"$PWD"/${folder}`;
-  const restores = membersOf(cluster).map((node) => {
-    const run = `${command} run --rm --no-deps -v ${from}:${initialDataFolder}:ro ${serviceName(node)}`;
-    return `${run} ${restoreMember(cluster, node)}`;
+  const dir = shellQuote(data.folder.replace(/^\.\//, ''));
+  const absoluteDir = data.folder.startsWith('/') ? dir : `"$PWD"/${dir}`;
+  const restoreCommands = membersOf(cluster).map((node) => {
+    const runCommand = `${composeCommand} run --rm --no-deps -v ${absoluteDir}:${initialDataFolder}:ro ${serviceName(node)}`;
+    return `${runCommand} ${restoreMember(cluster, node)}`;
   });
-  return ['', 'Before the first start, restore the data of each member:', ...restores];
+  return ['', 'Before the first start, restore the data of each member:', ...restoreCommands];
 }
 
 /**

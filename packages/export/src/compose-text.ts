@@ -17,8 +17,8 @@ export function value(text: string): string {
   return scalar(text.replaceAll('$', '$$$$'));
 }
 
-export function list(words: readonly string[]): string {
-  return `[${words.map((word) => JSON.stringify(word.replaceAll('$', '$$$$'))).join(', ')}]`;
+export function list(items: readonly string[]): string {
+  return `[${items.map((item) => JSON.stringify(item.replaceAll('$', '$$$$'))).join(', ')}]`;
 }
 
 export const logging = `  logging:
@@ -46,14 +46,14 @@ export function volumes(cluster: ExportedCluster): string {
  * Returns the instructions for providing certificates. `clientHostNames` describes the names by
  * which clients reach the machines.
  */
-export function tlsUsage(cluster: ExportedCluster, also: string): readonly string[] {
+export function tlsUsage(cluster: ExportedCluster, clientHostNames: string): readonly string[] {
   const files = [...tlsNames(cluster).values()];
   if (files.length === 0) return [];
   const names = cluster.nodes.map((node) => serviceName(node)).join(' ');
   return [
     '',
     `CHANGE: put ${files.join(' ')} in a directory named tls next to this file.`,
-    `The certificates must be valid for ${names} and ${also}.`,
+    `The certificates must be valid for ${names} and ${clientHostNames}.`,
   ];
 }
 
@@ -68,7 +68,7 @@ export function sharedBlocks(cluster: ExportedCluster): string {
       const role = nodes[0]?.role ?? '';
       return Object.keys(shared).length === 0
         ? ''
-        : `x-${role}: &${role}\n${settings(shared, '  ')}\n`;
+        : `x-${role}: &${role}\n${formatSettings(shared, '  ')}\n`;
     })
     .join('');
 }
@@ -77,17 +77,21 @@ export function sharedBlocks(cluster: ExportedCluster): string {
 export function storeLines(
   cluster: ExportedCluster,
   node: ExportedNode,
-  more: Environment = {},
+  extraSettings: Environment = {},
 ): string {
-  const alike = node.role === 'member' ? membersOf(cluster) : proxiesOf(cluster);
-  const shared = sharedSettings(alike, cluster);
-  const all = { ...storeEnvironment(cluster, node, serviceName), ...more };
-  const own = Object.fromEntries(Object.entries(all).filter(([name]) => !(name in shared)));
-  const merged = Object.keys(shared).length === 0 ? '' : `      <<: *${node.role}\n`;
+  const roleNodes = node.role === 'member' ? membersOf(cluster) : proxiesOf(cluster);
+  const shared = sharedSettings(roleNodes, cluster);
+  const allSettings = { ...storeEnvironment(cluster, node, serviceName), ...extraSettings };
+  const nodeSettings = Object.fromEntries(
+    Object.entries(allSettings).filter(([name]) => !(name in shared)),
+  );
+  const mergeKey = Object.keys(shared).length === 0 ? '' : `      <<: *${node.role}\n`;
   const command = storeCommand(cluster, node, serviceName);
   return [
     command === undefined ? '' : `    entrypoint: ${list(command)}\n`,
-    Object.keys(all).length === 0 ? '' : `    environment:\n${merged}${settings(own, '      ')}`,
+    Object.keys(allSettings).length === 0
+      ? ''
+      : `    environment:\n${mergeKey}${formatSettings(nodeSettings, '      ')}`,
   ].join('');
 }
 
@@ -99,7 +103,7 @@ function sharedSettings(nodes: readonly ExportedNode[], cluster: ExportedCluster
   return Object.fromEntries(Object.entries(first).filter(isShared));
 }
 
-function settings(environment: Environment, indent: string): string {
+function formatSettings(environment: Environment, indent: string): string {
   return Object.entries(environment)
     .map(([name, text]) => `${indent}${name}: ${value(text)}\n`)
     .join('');

@@ -25,15 +25,15 @@ import { tlsFolder, tlsNames } from './tls-names.js';
 export const compose: Writer = (cluster) => {
   const omissions = [...cluster.omissions, ...cluster.machineParts];
   const text = [
-    heading(cluster, 'Docker Compose', usage(cluster), omissions),
-    `${common(cluster)}\n${sharedBlocks(cluster)}services:`,
-    cluster.nodes.map((node) => service(cluster, node)).join('\n'),
+    heading(cluster, 'Docker Compose', usageLines(cluster), omissions),
+    `${formatServiceDefaults(cluster)}\n${sharedBlocks(cluster)}services:`,
+    cluster.nodes.map((node) => formatService(cluster, node)).join('\n'),
     `volumes:\n${volumes(cluster)}`,
   ].join('\n');
   return { files: [{ name: 'compose.yaml', text }], omissions };
 };
 
-function usage(cluster: ExportedCluster): readonly string[] {
+function usageLines(cluster: ExportedCluster): readonly string[] {
   const command = `docker-compose -p ${cluster.name}`;
   const [first] = membersOf(cluster);
   return [
@@ -50,7 +50,7 @@ function usage(cluster: ExportedCluster): readonly string[] {
   ];
 }
 
-function common(cluster: ExportedCluster): string {
+function formatServiceDefaults(cluster: ExportedCluster): string {
   return `x-store: &store
   # ${imageHint(cluster)}
   image: ${value(cluster.store.image)}
@@ -66,15 +66,15 @@ ${logging}  healthcheck:
 `;
 }
 
-function service(cluster: ExportedCluster, node: ExportedNode): string {
+function formatService(cluster: ExportedCluster, node: ExportedNode): string {
   const mounts = [
     ...(node.role === 'member' ? [`${serviceName(node)}:${volumeFolder}`] : []),
     ...(tlsNames(cluster).size > 0 ? [`./tls:${tlsFolder}:ro`] : []),
-  ].map((one) => `      - ${value(one)}\n`);
+  ].map((mount) => `      - ${value(mount)}\n`);
   mounts.push(dataMount(node, dataToMount(cluster)));
   return [
     `  ${serviceKey(node)}:\n    <<: *store\n    hostname: ${value(node.name)}\n`,
-    storeLines(cluster, node, node.role === 'member' ? addresses(cluster, node) : {}),
+    storeLines(cluster, node, node.role === 'member' ? advertisedUrlSettings(cluster, node) : {}),
     mounts.join('') === '' ? '' : `    volumes:\n${mounts.join('')}`,
     `    ports:\n      - "127.0.0.1:${hostPort(cluster, node)}:${clientPort(node)}"\n`,
   ].join('');
@@ -84,9 +84,9 @@ function service(cluster: ExportedCluster, node: ExportedNode): string {
  * Advertises two URLs for a member, because clients that request the member list run either in
  * containers or on the machine. Each kind of client can reach one of the URLs.
  */
-function addresses(cluster: ExportedCluster, node: ExportedNode): Environment {
-  const outside = { ...node, clientPorts: [hostPort(cluster, node)] };
-  const urls = [clientUrl(node, serviceName(node)), clientUrl(outside, hostHere(node))];
+function advertisedUrlSettings(cluster: ExportedCluster, node: ExportedNode): Environment {
+  const publishedNode = { ...node, clientPorts: [hostPort(cluster, node)] };
+  const urls = [clientUrl(node, serviceName(node)), clientUrl(publishedNode, hostHere(node))];
   return { ETCD_ADVERTISE_CLIENT_URLS: urls.join(',') };
 }
 

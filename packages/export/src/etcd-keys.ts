@@ -26,25 +26,25 @@ export function copyKeysUsage(cluster: ExportedCluster, endpoint: string): reado
   const { name, data, store } = cluster;
   if (store.kind === 'corral') return [];
   const flags = '--dest-cacert, --dest-cert and --dest-key';
-  const mirrored = [
+  const mirrorUsage = [
     '',
     `Once the members are running, copy the v3 keys from "${name}", which must also be running${certificateHint(endpoint, flags)}:`,
     `(eval "$(corral env -n ${shellQuote(name)} --api v3)"; etcdctl make-mirror ${endpoint})`,
     'It prints the number of copied keys every 30 seconds. Press Ctrl-C when the number stops growing.',
   ];
-  return [...(data?.hasSnapshot === true ? mirrored : []), ...importUsage(cluster, endpoint)];
+  return [...(data?.hasSnapshot === true ? mirrorUsage : []), ...importUsage(cluster, endpoint)];
 }
 
 /** Returns the omission that accompanies `copyKeysUsage`: members of a real etcd start empty. */
 export function omitData({ store, data }: ExportedCluster): readonly Omission[] {
   if (store.kind === 'corral' || data === undefined) return [];
   if (data.hasSnapshot !== true && data.v2Keys === undefined) return [];
-  const also = data.hasSnapshot === true ? ' (this omits v3 leases, users and revisions)' : '';
+  const caveat = data.hasSnapshot === true ? ' (this omits v3 leases, users and revisions)' : '';
   return [
     {
       what: `the data in ${data.folder}`,
       why: 'real etcd members start empty with this target',
-      instead: `copy the keys with the commands in the members' file${also}, or export with --store corral`,
+      instead: `copy the keys with the commands in the members' file${caveat}, or export with --store corral`,
     },
   ];
 }

@@ -6,8 +6,8 @@ import type { YAMLMap } from 'yaml';
 import type { ExportedCluster, ExportedNode, Omission } from './exported-cluster.js';
 import { membersOf, peerUrl } from './store-settings.js';
 
-const publicHost = 'discovery.etcd.io';
-const ownService = 'DISCOVERY:8087';
+const publicDiscoveryHost = 'discovery.etcd.io';
+const discoveryPlaceholder = 'DISCOVERY:8087';
 
 /** Rewrites the `etcd2` section for new machines, and returns the instructions that the user must follow. */
 export function findMembersAnew(
@@ -15,19 +15,19 @@ export function findMembersAnew(
   cluster: ExportedCluster,
   node: ExportedNode,
 ): readonly string[] {
-  dropPublicComments(section);
-  const list = pairOf(section, 'initial-cluster')?.value;
-  if (isScalar(list)) list.comment = changeAddresses;
-  if (pairOf(section, 'discovery') === undefined) return [];
-  if (cluster.store.lacksDiscovery === true) return listMembers(section, cluster, node);
+  removePublicDiscoveryComments(section);
+  const initialCluster = findEntry(section, 'initial-cluster')?.value;
+  if (isScalar(initialCluster)) initialCluster.comment = changeAddressesComment;
+  if (findEntry(section, 'discovery') === undefined) return [];
+  if (cluster.store.lacksDiscovery === true) return useStaticMemberList(section, cluster, node);
   // Replace the token, because that of the existing cluster would lead new machines to the old members.
-  set(section, 'discovery', `http://${ownService}/TOKEN`, ' CHANGE');
+  setEntry(section, 'discovery', `http://${discoveryPlaceholder}/TOKEN`, ' CHANGE');
   return [
     '',
     "Each cluster needs a new token. Run Corral's discovery service (in its dist/bin directory) on a machine that all",
     'others can reach at the address DISCOVERY, and put the URL that it returns in each file:',
-    `discovery-service --addr ${ownService} --data-dir /var/lib/discovery &`,
-    `curl 'http://${ownService}/new?size=${membersOf(cluster).length}'`,
+    `discovery-service --addr ${discoveryPlaceholder} --data-dir /var/lib/discovery &`,
+    `curl 'http://${discoveryPlaceholder}/new?size=${membersOf(cluster).length}'`,
     'Alternatively, name each member and list them all in initial-cluster instead of using discovery.',
   ];
 }
@@ -37,40 +37,44 @@ export function findMembersAnew(
  * files are not rewritten.
  */
 export function publicServiceIn(text: string, file: string): readonly Omission[] {
-  if (!text.includes(publicHost)) return [];
+  if (!text.includes(publicDiscoveryHost)) return [];
   const instead = "use your own service instead, such as Corral's discovery-service";
-  return [{ what: `${publicHost} in ${file}`, why: 'the public service is deprecated', instead }];
+  return [
+    { what: `${publicDiscoveryHost} in ${file}`, why: 'the public service is deprecated', instead },
+  ];
 }
 
-const changeAddresses = ' CHANGE: the addresses of your machines';
+const changeAddressesComment = ' CHANGE: the addresses of your machines';
 
 /**
  * Replaces discovery with a static `initial-cluster`. The machines share one file, so each member
  * is named after its address. etcd requires the peer URLs that a member advertises to match those
  * in the list.
  */
-function listMembers(
+function useStaticMemberList(
   section: YAMLMap,
   cluster: ExportedCluster,
   node: ExportedNode,
 ): readonly string[] {
   const members = membersOf(cluster);
-  const advertised = String(pairOf(section, 'initial-advertise-peer-urls')?.value);
-  const side = advertised.includes('$public_ipv4') ? 'public' : 'private';
+  const advertised = String(findEntry(section, 'initial-advertise-peer-urls')?.value);
+  const addressKind = advertised.includes('$public_ipv4') ? 'public' : 'private';
   for (const name of ['discovery', 'discovery-fallback', 'discovery-proxy']) {
-    section.items = section.items.filter((pair) => pair !== pairOf(section, name));
+    section.items = section.items.filter((entry) => entry !== findEntry(section, name));
   }
   if (node.role === 'member') {
-    set(section, 'name', `$${side}_ipv4`);
-    set(section, 'initial-advertise-peer-urls', peerUrl(node, `$${side}_ipv4`));
-    set(section, 'initial-cluster-token', cluster.token);
+    setEntry(section, 'name', `$${addressKind}_ipv4`);
+    setEntry(section, 'initial-advertise-peer-urls', peerUrl(node, `$${addressKind}_ipv4`));
+    setEntry(section, 'initial-cluster-token', cluster.token);
   }
-  const list = members.map((one, i) => `ADDRESS-${i + 1}=${peerUrl(one, `ADDRESS-${i + 1}`)}`);
-  set(section, 'initial-cluster', list.join(','), changeAddresses);
+  const memberEntries = members.map(
+    (member, i) => `ADDRESS-${i + 1}=${peerUrl(member, `ADDRESS-${i + 1}`)}`,
+  );
+  setEntry(section, 'initial-cluster', memberEntries.join(','), changeAddressesComment);
   return [
     '',
     'etcd 3.7 and later accept no discovery URL, so initial-cluster lists the members, with their addresses as names.',
-    `Replace ADDRESS-1 and so on with the ${side} address of each member.`,
+    `Replace ADDRESS-1 and so on with the ${addressKind} address of each member.`,
   ];
 }
 
@@ -79,27 +83,32 @@ function listMembers(
  * `section` itself is included, because the parser attaches a comment above the first key to the
  * map.
  */
-function dropPublicComments(section: YAMLMap): void {
-  const parts = section.items.flatMap(({ key, value }) => [key, value]).filter(isScalar);
-  const kept = (text?: string | null): string | null =>
+function removePublicDiscoveryComments(section: YAMLMap): void {
+  const scalars = section.items.flatMap(({ key, value }) => [key, value]).filter(isScalar);
+  const filterComment = (text?: string | null): string | null =>
     text
       ?.split('\n')
-      .filter((line) => !line.includes(publicHost))
+      .filter((line) => !line.includes(publicDiscoveryHost))
       .join('\n') || null;
-  for (const part of [section, ...parts]) {
-    part.commentBefore = kept(part.commentBefore);
-    part.comment = kept(part.comment);
+  for (const yamlNode of [section, ...scalars]) {
+    yamlNode.commentBefore = filterComment(yamlNode.commentBefore);
+    yamlNode.comment = filterComment(yamlNode.comment);
   }
 }
 
 /** Finds a key in `section`. Like coreos-cloudinit, it treats `_` as `-`. */
-function pairOf(section: YAMLMap, name: string): YAMLMap['items'][number] | undefined {
+function findEntry(section: YAMLMap, name: string): YAMLMap['items'][number] | undefined {
   return section.items.find(({ key }) => String(key).replaceAll('_', '-') === name);
 }
 
-function set(section: YAMLMap, name: string, text: string, comment: string | null = null): void {
+function setEntry(
+  section: YAMLMap,
+  name: string,
+  text: string,
+  comment: string | null = null,
+): void {
   const value = Object.assign(new Scalar(text), { comment });
-  const pair = pairOf(section, name);
-  if (pair === undefined) section.set(name, value);
-  else pair.value = value;
+  const entry = findEntry(section, name);
+  if (entry === undefined) section.set(name, value);
+  else entry.value = value;
 }

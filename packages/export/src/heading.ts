@@ -9,26 +9,26 @@ import { comment } from './yaml-text.js';
  */
 export function heading(
   cluster: ExportedCluster,
-  engine: string,
-  lines: readonly string[],
+  targetName: string,
+  usageLines: readonly string[],
   omissions: readonly Omission[],
 ): string {
-  const names = (nodes: readonly { readonly name: string }[]): string =>
+  const joinNames = (nodes: readonly { readonly name: string }[]): string =>
     nodes.map(({ name }) => name).join(' ');
   const proxies = proxiesOf(cluster);
-  const also = proxies.length === 0 ? '' : `, proxies ${names(proxies)}`;
-  const parts = [
-    `The cluster "${cluster.name}" for ${engine}: members ${names(membersOf(cluster))}${also}.`,
-    `Its data is stored under the name "${cluster.token}". ${keptBy(cluster)}`,
+  const proxySuffix = proxies.length === 0 ? '' : `, proxies ${joinNames(proxies)}`;
+  const headerLines = [
+    `The cluster "${cluster.name}" for ${targetName}: members ${joinNames(membersOf(cluster))}${proxySuffix}.`,
+    `Its data is stored under the name "${cluster.token}". ${describeDataReuse(cluster)}`,
     '',
-    ...lines,
+    ...usageLines,
     ...(omissions.length === 0 ? [] : ['', 'Not carried over:']),
-    ...omissions.map((one) => `- ${describeOmission(one)}`),
+    ...omissions.map((omission) => `- ${describeOmission(omission)}`),
   ];
-  return `${comment(parts.join('\n'))}\n`;
+  return `${comment(headerLines.join('\n'))}\n`;
 }
 
-function keptBy({ data }: ExportedCluster): string {
+function describeDataReuse({ data }: ExportedCluster): string {
   return data === undefined
     ? 'A new export reuses this data, unless you pass --data.'
     : 'No other export uses this data: to keep it, edit this file instead of exporting again.';

@@ -10,26 +10,29 @@ import { tlsFolder, tlsNames } from './tls-names.js';
  * check passes if it responds at all, and is the one to use with an orchestrator that kills
  * unhealthy containers.
  */
-export function healthCheck(cluster: ExportedCluster, of: 'quorum' | 'process'): readonly string[] {
+export function healthCheck(
+  cluster: ExportedCluster,
+  kind: 'quorum' | 'process',
+): readonly string[] {
   if (cluster.store.kind === 'corral') {
     // Use the probe path, because any other request may block until the member first has a quorum.
-    const path = of === 'quorum' ? [] : [memberProbePath];
+    const path = kind === 'quorum' ? [] : [memberProbePath];
     return ['CMD', '/usr/bin/node', '/usr/lib/corral/health.mjs', 'etcd2', ...path];
   }
   const [first] = membersOf(cluster);
   if (first === undefined) return ['NONE'];
   const { clientTls } = first;
   const names = tlsNames(cluster);
-  const file = (path = ''): string => `${tlsFolder}/${names.get(path) ?? ''}`;
+  const tlsPath = (path = ''): string => `${tlsFolder}/${names.get(path) ?? ''}`;
   return [
     'CMD',
     '/usr/local/bin/etcdctl',
     'endpoint',
-    of === 'quorum' ? 'health' : 'status',
+    kind === 'quorum' ? 'health' : 'status',
     `--endpoints=${clientTls === undefined ? 'http' : 'https'}://127.0.0.1:${clientPort(first)}`,
     ...(clientTls === undefined ? [] : ['--insecure-skip-tls-verify']),
     ...(clientTls?.checksClients === true
-      ? [`--cert=${file(clientTls.certificate)}`, `--key=${file(clientTls.key)}`]
+      ? [`--cert=${tlsPath(clientTls.certificate)}`, `--key=${tlsPath(clientTls.key)}`]
       : []),
   ];
 }

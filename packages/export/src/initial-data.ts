@@ -21,8 +21,8 @@ export const dataOnMachine = ({ token }: ExportedCluster): string =>
   `/var/lib/${token}-initial-data`;
 
 /** Returns the command with which the user copies the data to a machine before its member starts. */
-export function copyCommand(cluster: ExportedCluster, folder: string): string {
-  return `scp -r ${shellQuote(folder)} MACHINE:${dataOnMachine(cluster)}`;
+export function copyCommand(cluster: ExportedCluster, dir: string): string {
+  return `scp -r ${shellQuote(dir)} MACHINE:${dataOnMachine(cluster)}`;
 }
 
 export type RestoreSettings = {
@@ -38,8 +38,8 @@ export function restoreCommand(
   snapshot: string,
   { name, dataDir, peerUrl, initialCluster }: RestoreSettings,
 ): string {
-  const words = [
-    restorer(store),
+  const args = [
+    restoreTool(store),
     'snapshot',
     'restore',
     snapshot,
@@ -54,11 +54,11 @@ export function restoreCommand(
     '--initial-advertise-peer-urls',
     peerUrl,
   ];
-  return words.map(shellQuote).join(' ');
+  return args.map(shellQuote).join(' ');
 }
 
 /** Since etcd 3.6, which is also when the v2 API was removed, only `etcdutl` can restore a snapshot. */
-const restorer = ({ servesV2 }: ExportedStore): string => (servesV2 ? 'etcdctl' : 'etcdutl');
+const restoreTool = ({ servesV2 }: ExportedStore): string => (servesV2 ? 'etcdctl' : 'etcdutl');
 
 /**
  * Returns the command that imports the v2 keys through the member at `endpoint`, or `undefined` if
@@ -66,8 +66,8 @@ const restorer = ({ servesV2 }: ExportedStore): string => (servesV2 ? 'etcdctl' 
  */
 export function importCommand({ data }: ExportedCluster, endpoint: string): string | undefined {
   if (data?.v2Keys === undefined) return undefined;
-  const hidden = data.v2Keys.hidden.flatMap((key) => ['--hidden', key]);
-  const file = ['--snap', `${data.folder}/v2-keys.json`];
-  const words = ['--no-sync', '--endpoints', endpoint, 'import', ...file, ...hidden];
-  return `etcdctl ${words.map(shellQuote).join(' ')}`;
+  const hiddenFlags = data.v2Keys.hidden.flatMap((key) => ['--hidden', key]);
+  const snapFlag = ['--snap', `${data.folder}/v2-keys.json`];
+  const args = ['--no-sync', '--endpoints', endpoint, 'import', ...snapFlag, ...hiddenFlags];
+  return `etcdctl ${args.map(shellQuote).join(' ')}`;
 }

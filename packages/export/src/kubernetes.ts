@@ -30,21 +30,21 @@ export const kubernetes: Writer = (cluster) => {
     ...omitDifferences(members),
     ...omitData(cluster),
   ];
-  const parts = [
-    heading(cluster, 'Kubernetes 1.21 or later', usage(cluster, first), omissions) +
-      services(cluster, first),
-    ...(members.length > 2 ? [budget(cluster.name)] : []),
-    statefulSet(cluster, first, members.length),
+  const documents = [
+    heading(cluster, 'Kubernetes 1.21 or later', usageLines(cluster, first), omissions) +
+      formatServices(cluster, first),
+    ...(members.length > 2 ? [formatDisruptionBudget(cluster.name)] : []),
+    formatStatefulSet(cluster, first, members.length),
   ];
-  return { files: [{ name: 'kubernetes.yaml', text: parts.join('---\n') }], omissions };
+  return { files: [{ name: 'kubernetes.yaml', text: documents.join('---\n') }], omissions };
 };
 
 /**
  * Returns the base name of all generated objects. A Service name must start with a letter and
  * contain no underscore, and "kubernetes" is taken by the Service of the API server.
  */
-function objectName(cluster: string): string {
-  const name = cluster.replaceAll('_', '-').replace(/-+$/, '');
+function objectName(clusterName: string): string {
+  const name = clusterName.replaceAll('_', '-').replace(/-+$/, '');
   return /^[a-z]/.test(name) && name !== 'kubernetes' ? name : `etcd-${name}`;
 }
 
@@ -52,7 +52,7 @@ function objectName(cluster: string): string {
  * Names the volume claim after the unique token. Volumes outlive a StatefulSet, so a later one of
  * the same name would otherwise reuse them.
  */
-const claimOf = ({ token }: ExportedCluster): string => objectName(token);
+const claimName = ({ token }: ExportedCluster): string => objectName(token);
 
 function omitNames(members: readonly ExportedNode[], name: string): readonly Omission[] {
   const names = members.map((member) => member.name);
@@ -99,7 +99,7 @@ function omitDifferences(members: readonly ExportedNode[]): readonly Omission[] 
   });
 }
 
-function usage(cluster: ExportedCluster, member: ExportedNode): readonly string[] {
+function usageLines(cluster: ExportedCluster, member: ExportedNode): readonly string[] {
   const name = objectName(cluster.name);
   return [
     'This file is valid against the API schema, but has not been tested on a Kubernetes cluster.',
@@ -125,36 +125,36 @@ function usage(cluster: ExportedCluster, member: ExportedNode): readonly string[
           'Once all members are running, remove the initContainers, ETCD_INITIAL_DATA and its mount from this file.',
           'Otherwise a member that is added later waits for data that it does not need.',
         ]),
-    ...copyKeys(cluster, member),
+    ...portForwardUsage(cluster, member),
   ];
 }
 
 /** Returns the instructions for copying the initial data into the volumes, where the pods wait for it. */
 function dataUsage(cluster: ExportedCluster, name: string): readonly string[] {
-  const folder = dataToMount(cluster);
-  if (folder === undefined) return [];
+  const dir = dataToMount(cluster);
+  if (dir === undefined) return [];
   const pods = membersOf(cluster).map((_, i) => `${name}-${i}`);
   return [
     '',
-    `The members start with the data in ${folder}, and each waits until it has a copy. When`,
+    `The members start with the data in ${dir}, and each waits until it has a copy. When`,
     `"kubectl get pods -l app=${name}" shows Init:0/1 for all of them, run:`,
     `for pod in ${pods.join(' ')}; do`,
-    `  kubectl cp ${shellQuote(folder)} $pod:${volumeFolder}/copy -c initial-data &&`,
+    `  kubectl cp ${shellQuote(dir)} $pod:${volumeFolder}/copy -c initial-data &&`,
     `  kubectl exec $pod -c initial-data -- mv ${volumeFolder}/copy ${volumeFolder}/initial-data`,
     'done',
     '',
   ];
 }
 
-const hostOfPod = (name: string, number: number): string => `${name}-${number}.${name}-peers`;
+const podHostName = (name: string, ordinal: number): string => `${name}-${ordinal}.${name}-peers`;
 
 /** Returns the instructions for creating the TLS Secret, without which the pods do not start. */
 function secretUsage(cluster: ExportedCluster, name: string): readonly string[] {
-  const given = [...tlsNames(cluster)].map(
+  const fromFileFlags = [...tlsNames(cluster)].map(
     ([path, file]) => `  --from-file=${shellQuote(`${file}=${path}`)}`,
   );
-  if (given.length === 0) return [];
-  const pods = membersOf(cluster).map((_, i) => hostOfPod(name, i));
+  if (fromFileFlags.length === 0) return [];
+  const pods = membersOf(cluster).map((_, i) => podHostName(name, i));
   return [
     '',
     // The names are listed in full, because Node rejects a wildcard followed by a single label, and
@@ -162,7 +162,7 @@ function secretUsage(cluster: ExportedCluster, name: string): readonly string[] 
     'The certificates must be valid for all of these names, and for members that are added later:',
     [name, ...pods, 'localhost'].join(' '),
     `kubectl create secret generic ${name}-tls \\`,
-    ...given.join(' \\\n').split('\n'),
+    ...fromFileFlags.join(' \\\n').split('\n'),
   ];
 }
 
@@ -170,23 +170,23 @@ function secretUsage(cluster: ExportedCluster, name: string): readonly string[] 
  * Returns the instructions for copying keys into a running real etcd. Restoring a snapshot is not
  * used, because it would have to happen before the first start and only then.
  */
-function copyKeys(cluster: ExportedCluster, member: ExportedNode): readonly string[] {
+function portForwardUsage(cluster: ExportedCluster, member: ExportedNode): readonly string[] {
   const port = 12_379;
-  const usage = copyKeysUsage(
+  const copyUsage = copyKeysUsage(
     cluster,
     clientUrl({ ...member, clientPorts: [port] }, hostHere(member)),
   );
-  if (usage.length === 0) return [];
-  const forward = `kubectl port-forward service/${objectName(cluster.name)} ${port}:${clientPort(member)}`;
+  if (copyUsage.length === 0) return [];
+  const portForwardCommand = `kubectl port-forward service/${objectName(cluster.name)} ${port}:${clientPort(member)}`;
   return [
     '',
     'The members start empty. To copy keys to them, keep this running in another terminal:',
-    forward,
-    ...usage,
+    portForwardCommand,
+    ...copyUsage,
   ];
 }
 
-function waitForData(cluster: ExportedCluster): string {
+function formatInitContainer(cluster: ExportedCluster): string {
   if (dataToMount(cluster) === undefined) return '';
   return `      initContainers:
         - name: initial-data
@@ -194,23 +194,23 @@ function waitForData(cluster: ExportedCluster): string {
           image: busybox:1.36
           command: ["sh", "-c", "until [ -e ${volumeFolder}/initial-data ]; do sleep 1; done"]
           volumeMounts:
-            - name: ${claimOf(cluster)}
+            - name: ${claimName(cluster)}
               mountPath: ${volumeFolder}
 `;
 }
 
-function services(cluster: ExportedCluster, member: ExportedNode): string {
-  const own = objectName(cluster.name);
+function formatServices(cluster: ExportedCluster, member: ExportedNode): string {
+  const name = objectName(cluster.name);
   return `# For clients: routes to the members that are ready.
 apiVersion: v1
 kind: Service
 metadata:
-  name: ${own}
+  name: ${name}
   labels:
-    app: ${own}
+    app: ${name}
 spec:
   selector:
-    app: ${own}
+    app: ${name}
   ports:
     - name: client
       port: ${clientPort(member)}
@@ -219,22 +219,22 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: ${own}-peers
+  name: ${name}-peers
   labels:
-    app: ${own}
+    app: ${name}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
-    app: ${own}
+    app: ${name}
   ports:
     - name: peer
       port: ${peerPort(member)}
 `;
 }
 
-function budget(cluster: string): string {
-  const name = objectName(cluster);
+function formatDisruptionBudget(clusterName: string): string {
+  const name = objectName(clusterName);
   return `# Draining machines evicts only one member at a time, which preserves quorum.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -248,7 +248,7 @@ spec:
 `;
 }
 
-function statefulSet(cluster: ExportedCluster, member: ExportedNode, count: number): string {
+function formatStatefulSet(cluster: ExportedCluster, member: ExportedNode, count: number): string {
   const name = objectName(cluster.name);
   return `# To add a member, run \`etcdctl member add\` first. Then add its URL to ETCD_INITIAL_CLUSTER, set
 # ETCD_INITIAL_CLUSTER_STATE to existing, and raise the number of replicas by one.
@@ -275,12 +275,12 @@ spec:
       # Kubernetes would otherwise set variables that etcd mistakes for its own settings.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
-${placement(name)}${waitForData(cluster)}      containers:
-${container(cluster, member, count)}${tlsNames(cluster).size === 0 ? '' : certificates(name)}${volumeClaim(cluster)}`;
+${formatPlacement(name)}${formatInitContainer(cluster)}      containers:
+${formatContainer(cluster, member, count)}${tlsNames(cluster).size === 0 ? '' : formatTlsVolume(name)}${formatVolumeClaim(cluster)}`;
 }
 
 /** Schedules each member on its own machine, and in its own zone if there are enough zones. */
-function placement(name: string): string {
+function formatPlacement(name: string): string {
   return `      affinity:
         podAntiAffinity:
           # CHANGE to preferredDuring... if there are fewer machines than members.
@@ -299,10 +299,10 @@ function placement(name: string): string {
 `;
 }
 
-function container(cluster: ExportedCluster, member: ExportedNode, count: number): string {
-  const isOwn = cluster.store.kind === 'corral';
+function formatContainer(cluster: ExportedCluster, member: ExportedNode, count: number): string {
+  const isCorralStore = cluster.store.kind === 'corral';
   return `        - name: etcd
-          # CHANGE: an image that the machines can pull${isOwn ? `; push this one to your registry` : ''}.
+          # CHANGE: an image that the machines can pull${isCorralStore ? `; push this one to your registry` : ''}.
           image: ${scalar(cluster.store.image)}
           ports:
             - containerPort: ${clientPort(member)}
@@ -312,17 +312,17 @@ function container(cluster: ExportedCluster, member: ExportedNode, count: number
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-${environment(cluster, member, count)}          # A member is ready while it has a leader. A restart does not restore quorum, so a member is only
+${formatEnvironment(cluster, member, count)}          # A member is ready while it has a leader. A restart does not restore quorum, so a member is only
           # restarted when it stops accepting connections.
           readinessProbe:
-${readinessProbe(member)}            periodSeconds: 5
+${formatReadinessProbe(member)}            periodSeconds: 5
             timeoutSeconds: 3
           livenessProbe:
             tcpSocket:
               port: ${clientPort(member)}
             initialDelaySeconds: 30
             failureThreshold: 6
-          # CHANGE: ${isOwn ? 'the store keeps all keys in memory' : 'etcd maps its database into memory'}.
+          # CHANGE: ${isCorralStore ? 'the store keeps all keys in memory' : 'etcd maps its database into memory'}.
           resources:
             requests:
               cpu: 250m
@@ -330,15 +330,15 @@ ${readinessProbe(member)}            periodSeconds: 5
             limits:
               memory: 2Gi
           volumeMounts:
-            - name: ${claimOf(cluster)}
+            - name: ${claimName(cluster)}
               mountPath: ${volumeFolder}
-${dataToMount(cluster) === undefined ? '' : dataMount(cluster)}`;
+${dataToMount(cluster) === undefined ? '' : formatDataMount(cluster)}`;
 }
 
-function volumeClaim(cluster: ExportedCluster): string {
+function formatVolumeClaim(cluster: ExportedCluster): string {
   return `  volumeClaimTemplates:
     - metadata:
-        name: ${claimOf(cluster)}
+        name: ${claimName(cluster)}
       spec:
         accessModes:
           - ReadWriteOnce
@@ -349,26 +349,28 @@ function volumeClaim(cluster: ExportedCluster): string {
 `;
 }
 
-const dataMount = (cluster: ExportedCluster): string => `            - name: ${claimOf(cluster)}
+const formatDataMount = (
+  cluster: ExportedCluster,
+): string => `            - name: ${claimName(cluster)}
               mountPath: ${initialDataFolder}
               subPath: initial-data
               readOnly: true
 `;
 
-function environment(cluster: ExportedCluster, member: ExportedNode, count: number): string {
+function formatEnvironment(cluster: ExportedCluster, member: ExportedNode, count: number): string {
   const name = objectName(cluster.name);
   // Kubernetes expands $(NAME) in a value, and reads $$ as a single $.
-  const literal = (text: string): string => text.replaceAll('$', '$$$$');
+  const escapeDollars = (text: string): string => text.replaceAll('$', '$$$$');
   const settings = Object.fromEntries(
-    Object.entries(member.settings).map(([variable, value]) => [variable, literal(value)]),
+    Object.entries(member.settings).map(([variable, value]) => [variable, escapeDollars(value)]),
   );
   const pods = Array.from({ length: count }, (_, i) => ({ ...member, name: `${name}-${i}` }));
-  const told = storeEnvironment(
+  const variables = storeEnvironment(
     { ...cluster, nodes: pods },
     { ...member, name: '$(POD_NAME)', settings },
     (pod) => `${pod.name}.${name}-peers`,
   );
-  return Object.entries(told)
+  return Object.entries(variables)
     .map(([variable, value]) => {
       return `            - name: ${variable}\n              value: ${scalar(value)}\n`;
     })
@@ -376,7 +378,7 @@ function environment(cluster: ExportedCluster, member: ExportedNode, count: numb
 }
 
 /** Returns the container's TLS volume mount, followed by the pod volume that backs it. */
-function certificates(name: string): string {
+function formatTlsVolume(name: string): string {
   return `            - name: tls
               mountPath: ${tlsFolder}
               readOnly: true
@@ -388,7 +390,7 @@ function certificates(name: string): string {
 `;
 }
 
-function readinessProbe(member: ExportedNode): string {
+function formatReadinessProbe(member: ExportedNode): string {
   const port = clientPort(member);
   // An HTTP probe cannot present a client certificate.
   if (member.clientTls?.checksClients === true) {

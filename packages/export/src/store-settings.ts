@@ -7,7 +7,7 @@ import { tlsFolder, tlsNames } from './tls-names.js';
 export type Environment = Readonly<Record<string, string>>;
 
 /** Returns the host name at which others reach a node, such as `n1` or `n1.store.example`. */
-export type HostOf = (node: ExportedNode) => string;
+export type HostResolver = (node: ExportedNode) => string;
 
 export const volumeFolder = '/var/lib/etcd';
 /**
@@ -47,9 +47,9 @@ export function peerUrl(node: ExportedNode, host: string): string {
 }
 
 /** Returns the `initial-cluster` value, with `name=url` for each member. */
-export function initialCluster(cluster: ExportedCluster, hostOf: HostOf): string {
+export function initialCluster(cluster: ExportedCluster, getHost: HostResolver): string {
   return membersOf(cluster)
-    .map((node) => `${node.name}=${peerUrl(node, hostOf(node))}`)
+    .map((node) => `${node.name}=${peerUrl(node, getHost(node))}`)
     .join(',');
 }
 
@@ -60,12 +60,12 @@ export function initialCluster(cluster: ExportedCluster, hostOf: HostOf): string
 export function storeEnvironment(
   cluster: ExportedCluster,
   node: ExportedNode,
-  hostOf: HostOf,
+  getHost: HostResolver,
 ): Environment {
   const { store, token } = cluster;
   const isMember = node.role === 'member';
   if (!isMember && store.kind === 'etcd') return {};
-  const host = hostOf(node);
+  const host = getHost(node);
   return {
     ETCD_NAME: node.name,
     ...(isMember
@@ -78,7 +78,7 @@ export function storeEnvironment(
           ...(dataToMount(cluster) === undefined ? {} : { ETCD_INITIAL_DATA: initialDataFolder }),
         }
       : { ETCD_PROXY: 'on' }),
-    ETCD_INITIAL_CLUSTER: initialCluster(cluster, hostOf),
+    ETCD_INITIAL_CLUSTER: initialCluster(cluster, getHost),
     ETCD_LISTEN_CLIENT_URLS: clientUrl(node, '0.0.0.0'),
     ETCD_DATA_DIR: dataFolder,
     ...apiSettings(cluster),
@@ -101,12 +101,12 @@ function tlsSettings(
 ): Environment {
   if (tls === undefined) return {};
   const names = tlsNames(cluster);
-  const file = (variable: string, path: string | undefined): Environment =>
+  const fileSetting = (variable: string, path: string | undefined): Environment =>
     path === undefined ? {} : { [`${prefix}${variable}`]: `${tlsFolder}/${names.get(path) ?? ''}` };
   return {
-    ...file('CERT_FILE', tls.certificate),
-    ...file('KEY_FILE', tls.key),
-    ...file('TRUSTED_CA_FILE', tls.trustedCa),
+    ...fileSetting('CERT_FILE', tls.certificate),
+    ...fileSetting('KEY_FILE', tls.key),
+    ...fileSetting('TRUSTED_CA_FILE', tls.trustedCa),
     ...(tls.checksClients ? { [`${prefix}CLIENT_CERT_AUTH`]: 'true' } : {}),
   };
 }
@@ -118,10 +118,10 @@ function tlsSettings(
 export function storeCommand(
   cluster: ExportedCluster,
   node: ExportedNode,
-  hostOf: HostOf,
+  getHost: HostResolver,
 ): readonly string[] | undefined {
   if (cluster.store.kind !== 'etcd' || node.role === 'member') return undefined;
-  const members = membersOf(cluster).map((one) => `${hostOf(one)}:${clientPort(one)}`);
+  const members = membersOf(cluster).map((member) => `${getHost(member)}:${clientPort(member)}`);
   return [
     '/usr/local/bin/etcd',
     'gateway',

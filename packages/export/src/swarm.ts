@@ -33,57 +33,57 @@ import { tlsFolder, tlsNames } from './tls-names.js';
 export const swarm: Writer = (cluster) => {
   const omissions = [...cluster.omissions, ...cluster.machineParts];
   const text = [
-    heading(cluster, 'Docker Swarm', usage(cluster), omissions),
+    heading(cluster, 'Docker Swarm', usageLines(cluster), omissions),
     'version: "3.8"\n',
-    `${common(cluster)}\n${sharedBlocks(cluster)}services:`,
-    cluster.nodes.map((node) => service(cluster, node)).join('\n'),
+    `${formatServiceDefaults(cluster)}\n${sharedBlocks(cluster)}services:`,
+    cluster.nodes.map((node) => formatService(cluster, node)).join('\n'),
     `volumes:\n${volumes(cluster)}`,
     `# Other stacks can reach the members on this network: external: true, name: ${cluster.name}_store
 networks:
   store:
     driver: overlay
     attachable: true
-${secrets(cluster)}`,
+${formatSecrets(cluster)}`,
   ].join('\n');
   return { files: [{ name: 'stack.yaml', text }], omissions };
 };
 
 /** Returns the node label that pins members to machines. A label must start with a letter. */
-const labelOf = ({ token }: ExportedCluster): string => `etcd-${token}`;
+const memberLabel = ({ token }: ExportedCluster): string => `etcd-${token}`;
 
 /**
  * Returns the node label for proxies. A machine has only one value per label, so no two proxies
  * share a machine. A spread preference would not separate them, because it only counts the tasks of
  * a single service.
  */
-const proxyLabelOf = (cluster: ExportedCluster): string => `${labelOf(cluster)}-proxy`;
+const proxyLabel = (cluster: ExportedCluster): string => `${memberLabel(cluster)}-proxy`;
 
-function usage(cluster: ExportedCluster): readonly string[] {
+function usageLines(cluster: ExportedCluster): readonly string[] {
   const { name } = cluster;
   const members = membersOf(cluster);
   const proxies = proxiesOf(cluster);
   const [first] = members;
-  const all = members.map(serviceName).join(' ');
+  const memberServices = members.map(serviceName).join(' ');
   return [
     'CHANGE: run this once on a manager to assign each member to a machine. "docker node ls" lists the machines:',
-    ...labelCommands(labelOf(cluster), members),
+    ...labelCommands(memberLabel(cluster), members),
     ...(proxies.length === 0
       ? []
       : [
           'Do the same for proxies. A machine can run one proxy, even next to a member. A proxy does not start if no machine',
           'has its label. If several machines have its label, it moves when its machine fails:',
-          ...labelCommands(proxyLabelOf(cluster), proxies),
+          ...labelCommands(proxyLabel(cluster), proxies),
         ]),
     ...tlsUsage(cluster, 'the machines'),
-    ...copyData(cluster),
-    ...warnings(cluster),
+    ...copyDataUsage(cluster),
+    ...warningLines(cluster),
     '',
     `docker stack deploy -c stack.yaml ${name}    starts the cluster`,
     `docker stack ps ${name}                      shows where the nodes run`,
     `docker stack rm ${name}                      stops the cluster; the volumes on the machines keep the data`,
     '',
     'Roll out a new image or setting to one member at a time, so that the others keep quorum:',
-    `  for node in ${all}; do docker service update --image IMAGE ${name}_$node || break; done`,
+    `  for node in ${memberServices}; do docker service update --image IMAGE ${name}_$node || break; done`,
     'Deploying an edited file restarts all changed members at once: change one, deploy, wait, then change the next.',
     ...(first === undefined ? [] : importUsage(cluster, clientUrl(first, 'MACHINE-1'))),
   ];
@@ -96,10 +96,10 @@ function labelCommands(label: string, nodes: readonly ExportedNode[]): readonly 
 }
 
 /** Returns warnings about side effects that a user would not expect from a generated file. */
-function warnings({ store, nodes: [node] }: ExportedCluster): readonly string[] {
-  const isOpen = node !== undefined && node.clientTls?.checksClients !== true;
+function warningLines({ store, nodes: [node] }: ExportedCluster): readonly string[] {
+  const isPortOpen = node !== undefined && node.clientTls?.checksClients !== true;
   return [
-    ...(isOpen
+    ...(isPortOpen
       ? [
           '',
           `Port ${clientPort(node)} is open to anyone who can reach the machines: Docker bypasses firewalls such as ufw.`,
@@ -116,35 +116,35 @@ function warnings({ store, nodes: [node] }: ExportedCluster): readonly string[] 
   ];
 }
 
-function copyData(cluster: ExportedCluster): readonly string[] {
+function copyDataUsage(cluster: ExportedCluster): readonly string[] {
   const { store, data } = cluster;
   if (data === undefined || (store.kind === 'etcd' && data.hasSnapshot !== true)) return [];
-  const onMachine = dataOnMachine(cluster);
-  const copy = [
+  const machineDir = dataOnMachine(cluster);
+  const copyUsage = [
     '',
     'The members start with exported data. First copy it to each machine that runs a member:',
     `  ${copyCommand(cluster, data.folder)}`,
   ];
-  if (store.kind === 'corral') return [...copy, keepFolder];
-  const restores = membersOf(cluster).map((node) => {
+  if (store.kind === 'corral') return [...copyUsage, keepFolder];
+  const restoreCommands = membersOf(cluster).map((node) => {
     const volume = `${volumeName(cluster, node)}:${volumeFolder}`;
-    const run = `docker run --rm -v ${volume} -v ${onMachine}:${initialDataFolder}:ro ${shellQuote(store.image)}`;
-    return `  ${run} ${restoreMember(cluster, node)}`;
+    const runCommand = `docker run --rm -v ${volume} -v ${machineDir}:${initialDataFolder}:ro ${shellQuote(store.image)}`;
+    return `  ${runCommand} ${restoreMember(cluster, node)}`;
   });
   return [
-    ...copy,
+    ...copyUsage,
     "Then, on each member's machine, run the line with that member's name:",
-    ...restores,
+    ...restoreCommands,
   ];
 }
 
-function common(cluster: ExportedCluster): string {
+function formatServiceDefaults(cluster: ExportedCluster): string {
   return `x-store: &store
   # ${imageHint(cluster)}
   image: ${value(cluster.store.image)}
   networks: [store]
   stop_grace_period: 30s
-${logging}${health(cluster)}
+${logging}${formatHealthCheck(cluster)}
 x-deploy: &deploy
   # Service names resolve directly to the containers.
   endpoint_mode: dnsrr
@@ -161,7 +161,7 @@ x-deploy: &deploy
  * Disables the health check for a real etcd. It responds only after it has found its peers, and
  * they can resolve its name only once it is healthy.
  */
-function health(cluster: ExportedCluster): string {
+function formatHealthCheck(cluster: ExportedCluster): string {
   if (cluster.store.kind === 'etcd') {
     return '  # Swarm only resolves the names of healthy containers, and etcd must resolve its peers to become healthy.\n  healthcheck: { disable: true }\n';
   }
@@ -173,21 +173,21 @@ function health(cluster: ExportedCluster): string {
 `;
 }
 
-function service(cluster: ExportedCluster, node: ExportedNode): string {
+function formatService(cluster: ExportedCluster, node: ExportedNode): string {
   const isMember = node.role === 'member';
-  const label = isMember ? labelOf(cluster) : proxyLabelOf(cluster);
+  const label = isMember ? memberLabel(cluster) : proxyLabel(cluster);
   const port = clientPort(node);
-  const data = dataToMount(cluster) === undefined ? undefined : dataOnMachine(cluster);
+  const dataDir = dataToMount(cluster) === undefined ? undefined : dataOnMachine(cluster);
   const files = [...tlsNames(cluster).values()];
-  const mounted = files.map(
-    (name) => `      - { source: ${secretOf(name)}, target: ${value(`${tlsFolder}/${name}`)} }\n`,
+  const secretMounts = files.map(
+    (name) => `      - { source: ${secretName(name)}, target: ${value(`${tlsFolder}/${name}`)} }\n`,
   );
   return [
     `  ${serviceKey(node)}:\n    <<: *store\n    hostname: ${value(node.name)}\n`,
     storeLines(cluster, node),
-    files.length === 0 ? '' : `    secrets:\n${mounted.join('')}`,
+    files.length === 0 ? '' : `    secrets:\n${secretMounts.join('')}`,
     isMember ? `    volumes:\n      - ${value(`${serviceName(node)}:${volumeFolder}`)}\n` : '',
-    dataMount(node, data),
+    dataMount(node, dataDir),
     // Publish the port in host mode, on the member's own machine, so that clients can address each
     // member separately.
     isMember
@@ -198,11 +198,13 @@ function service(cluster: ExportedCluster, node: ExportedNode): string {
   ].join('');
 }
 
-const secretOf = (name: string): string => name.replace(/[^\w-]/g, '-');
+const secretName = (name: string): string => name.replace(/[^\w-]/g, '-');
 
-function secrets(cluster: ExportedCluster): string {
+function formatSecrets(cluster: ExportedCluster): string {
   const files = [...tlsNames(cluster).values()];
   if (files.length === 0) return '';
-  const each = files.map((name) => `  ${secretOf(name)}:\n    file: ${value(`./tls/${name}`)}\n`);
-  return `\nsecrets:\n${each.join('')}`;
+  const entries = files.map(
+    (name) => `  ${secretName(name)}:\n    file: ${value(`./tls/${name}`)}\n`,
+  );
+  return `\nsecrets:\n${entries.join('')}`;
 }

@@ -9,16 +9,16 @@ export const tlsFolder = '/etc/etcd/tls';
  * cluster does not use TLS.
  */
 export function tlsNames({ nodes }: ExportedCluster): ReadonlyMap<string, string> {
-  const all = nodes.flatMap(({ clientTls, peerTls }) =>
+  const allPaths = nodes.flatMap(({ clientTls, peerTls }) =>
     [clientTls, peerTls].flatMap((tls) => [tls?.certificate, tls?.key, tls?.trustedCa]),
   );
-  const paths = [...new Set(all)].filter((path) => path !== undefined);
-  const lastOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
-  const isAlone = (path: string): boolean =>
-    paths.filter((one) => lastOf(one) === lastOf(path)).length === 1;
+  const paths = [...new Set(allPaths)].filter((path) => path !== undefined);
+  const basename = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+  const hasUniqueBasename = (path: string): boolean =>
+    paths.filter((other) => basename(other) === basename(path)).length === 1;
   // Use the whole path if base names collide, as for `/etc/ssl/peer/cert.pem` and
   // `/etc/ssl/client/cert.pem`.
-  const nameOf = (path: string): string =>
-    isAlone(path) ? lastOf(path) : path.replace(/^\//, '').replaceAll('/', '-');
-  return new Map(paths.map((path) => [path, nameOf(path)]));
+  const toFileName = (path: string): string =>
+    hasUniqueBasename(path) ? basename(path) : path.replace(/^\//, '').replaceAll('/', '-');
+  return new Map(paths.map((path) => [path, toFileName(path)]));
 }

@@ -10,15 +10,16 @@ export function scalar(text: string): string {
   const isPlain =
     /^[A-Za-z/](?:[\w./=-]|:(?=[\w/]))*$/.test(text) &&
     !/^(y|n|yes|no|on|off|true|false|null)$/i.test(text);
-  return isPlain ? text : JSON.stringify(text).replace(notInYaml, escaped);
+  return isPlain ? text : JSON.stringify(text).replace(unsafeCharPattern, escapeChar);
 }
 
 /**
  * Characters that JSON.stringify leaves unescaped, but that YAML treats as line breaks or rejects,
  * or that reverse the text direction.
  */
-const notInYaml = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069\ufeff]/g;
-const escaped = (one: string): string => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;
+const unsafeCharPattern = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069\ufeff]/g;
+const escapeChar = (char: string): string =>
+  `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
 /**
  * Formats each line of `text` as a comment at `indent`. Control characters are escaped, because

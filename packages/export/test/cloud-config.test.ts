@@ -4,7 +4,7 @@ import { cloudConfig } from '../src/cloud-config.js';
 import type { ExportedCluster } from '../src/index.js';
 import { cluster, etcd, node, withTls } from './clusters.js';
 
-const central = `#cloud-config
+const centralConfig = `#cloud-config
 # ours
 hostname: core   # a name
 coreos:
@@ -21,7 +21,7 @@ write_files:
     content: |
       a: $b
 `;
-const worker = `#cloud-config
+const workerConfig = `#cloud-config
 
 coreos:
   etcd2:
@@ -29,22 +29,25 @@ coreos:
     discovery: http://127.0.0.1:24012/try-x1
 `;
 
-function fileOf(exported: ExportedCluster, name = 'central.yaml'): string {
-  const found = cloudConfig(exported).files.find((file) => file.name === name);
-  if (found === undefined) throw new Error(`no ${name}`);
-  return found.text;
+function exportFile(exported: ExportedCluster, name = 'central.yaml'): string {
+  const exportedFile = cloudConfig(exported).files.find((file) => file.name === name);
+  if (exportedFile === undefined) throw new Error(`no ${name}`);
+  return exportedFile.text;
 }
 
-const demo = cluster({
+const demoCluster = cluster({
   nodes: [
-    ...['n1', 'n2', 'n3'].map((name) => node(name, { cloudConfig: central })),
-    node('w1', { cloudConfig: worker }),
+    ...['n1', 'n2', 'n3'].map((name) => node(name, { cloudConfig: centralConfig })),
+    node('w1', { cloudConfig: workerConfig }),
   ],
 });
 
 test('writes one file per shared cloud-config and preserves its content', () => {
-  expect(cloudConfig(demo).files.map(({ name }) => name)).toEqual(['central.yaml', 'worker.yaml']);
-  const text = fileOf(demo);
+  expect(cloudConfig(demoCluster).files.map(({ name }) => name)).toEqual([
+    'central.yaml',
+    'worker.yaml',
+  ]);
+  const text = exportFile(demoCluster);
   expect(text).toContain('COREOS_PRIVATE_IPV4=ADDRESS');
   expect(text).toMatch(/\/usr\/share\/coreos[^]*corral image build etcd2[^]*docker save/);
   for (const line of [
@@ -55,12 +58,12 @@ test('writes one file per shared cloud-config and preserves its content', () => 
   ]) {
     expect(text).toContain(line);
   }
-  expect(fileOf(demo, 'worker.yaml')).toContain('proxy: on\n');
-  expect(fileOf(demo, 'worker.yaml')).not.toContain('COREOS_');
+  expect(exportFile(demoCluster, 'worker.yaml')).toContain('proxy: on\n');
+  expect(exportFile(demoCluster, 'worker.yaml')).not.toContain('COREOS_');
 });
 
 test('writes valid cloud-configs with a unit that runs the store in Docker', () => {
-  for (const { text } of cloudConfig(demo).files) {
+  for (const { text } of cloudConfig(demoCluster).files) {
     const errors = allFindings(parseUserData(text)).filter(({ severity }) => severity === 'error');
     expect(errors).toEqual([]);
     const data = parseUserData(text);
@@ -77,46 +80,51 @@ test('writes valid cloud-configs with a unit that runs the store in Docker', () 
 });
 
 test('mounts the certificate directory into the container', () => {
-  const nodes = withTls.nodes.map((one) => ({ ...one, cloudConfig: central }));
-  const text = fileOf({ ...withTls, nodes });
+  const nodes = withTls.nodes.map((tlsNode) => ({ ...tlsNode, cloudConfig: centralConfig }));
+  const text = exportFile({ ...withTls, nodes });
   expect(text).toContain('--volume /etc/ssl/etcd:/etc/ssl/etcd:ro');
   expect(text).toContain('ETCD_ENABLE_V2=true');
   expect(text).not.toContain('--pull');
 });
 
 test('mounts the configured data directories from the machine', () => {
-  const own = node('n1', { cloudConfig: central, dataFolders: ['/media/ssd/etcd', '/media/log'] });
-  const text = fileOf(cluster({ nodes: [own] }));
+  const customNode = node('n1', {
+    cloudConfig: centralConfig,
+    dataFolders: ['/media/ssd/etcd', '/media/log'],
+  });
+  const text = exportFile(cluster({ nodes: [customNode] }));
   expect(text).toContain(
     '--volume /media/ssd/etcd/try-1:/media/ssd/etcd --volume /media/log/try-1:/media/log ',
   );
-  expect(fileOf(demo)).toContain('--volume /var/lib/etcd2/try-1:/var/lib/etcd2 ');
+  expect(exportFile(demoCluster)).toContain('--volume /var/lib/etcd2/try-1:/var/lib/etcd2 ');
 });
 
 test('uses only the first YAML document, as coreos-cloudinit does', () => {
-  const nodes = [node('n1', { cloudConfig: `${central}---\nother: file\n` })];
-  expect(fileOf(cluster({ nodes }))).toContain('ExecStart=/usr/bin/docker run');
+  const nodes = [node('n1', { cloudConfig: `${centralConfig}---\nother: file\n` })];
+  expect(exportFile(cluster({ nodes }))).toContain('ExecStart=/usr/bin/docker run');
 });
 
 test('reports that etcd 3.6 cannot run a worker as a proxy', () => {
-  const newer = { ...etcd, servesV2: false };
-  const what = 'the proxy in worker.yaml';
-  expect(cloudConfig({ ...demo, store: newer }).omissions).toContainEqual(
-    expect.objectContaining({ what }),
+  const etcdWithoutV2 = { ...etcd, servesV2: false };
+  const omittedItem = 'the proxy in worker.yaml';
+  expect(cloudConfig({ ...demoCluster, store: etcdWithoutV2 }).omissions).toContainEqual(
+    expect.objectContaining({ what: omittedItem }),
   );
-  expect(JSON.stringify(cloudConfig({ ...demo, store: etcd }).omissions)).not.toContain(what);
+  expect(JSON.stringify(cloudConfig({ ...demoCluster, store: etcd }).omissions)).not.toContain(
+    omittedItem,
+  );
 });
 
 test('marks initial-cluster for editing and reports units that it cannot provide', () => {
-  const own = central
+  const customConfig = centralConfig
     .replace(/discovery: .*/, 'initial-cluster: n1=http://10.0.0.1:2380')
     .replace(
       '- name: fleet.service',
       "- name: etcd2.service\n      content: 'x'\n    - name: fleet.service",
     );
-  const exported = cluster({ nodes: [node('n1', { cloudConfig: own })] });
-  expect(fileOf(exported)).toMatch(/initial-cluster: n1=http:.* # CHANGE/);
-  expect(cloudConfig(exported).omissions.map(({ what }) => what)).toEqual([
+  const exported = cluster({ nodes: [node('n1', { cloudConfig: customConfig })] });
+  expect(exportFile(exported)).toMatch(/initial-cluster: n1=http:.* # CHANGE/);
+  expect(cloudConfig(exported).omissions.map(({ what: omittedItem }) => omittedItem)).toEqual([
     'fleet.service in central.yaml',
     'the image in central.yaml',
   ]);
@@ -126,8 +134,8 @@ test.each(['#!/bin/sh\necho\n', '#cloud-config\nhostname: a\n'])(
   'leaves the file %j unchanged because it has no etcd2 section',
   (text) => {
     const exported = cluster({ nodes: [node('n1', { cloudConfig: text })] });
-    const [{ text: written }] = cloudConfig(exported).files;
-    const lines = written.split('\n').filter((line) => !/^#( |$)/.test(line));
+    const [{ text: output }] = cloudConfig(exported).files;
+    const lines = output.split('\n').filter((line) => !/^#( |$)/.test(line));
     expect(lines.join('\n')).toBe(text);
     expect(cloudConfig(exported).omissions).toHaveLength(1);
   },
@@ -136,30 +144,34 @@ test.each(['#!/bin/sh\necho\n', '#cloud-config\nhostname: a\n'])(
 test('provides the initial data to members but not to proxies', () => {
   const data = { folder: './data' };
 
-  const text = fileOf({ ...demo, data });
+  const text = exportFile({ ...demoCluster, data });
 
   expect(text).toContain('# scp -r ./data MACHINE:/var/lib/try-1-initial-data\n');
   expect(text).toContain(' --volume /var/lib/try-1-initial-data:/initial-data:ro ');
   expect(text).toContain('ETCD_INITIAL_DATA=/initial-data\n');
-  expect(fileOf({ ...demo, data }, 'worker.yaml')).not.toContain('initial-data');
+  expect(exportFile({ ...demoCluster, data }, 'worker.yaml')).not.toContain('initial-data');
 
-  const exported = { ...data, hasSnapshot: true, v2Keys: { hidden: [] } };
-  const ofEtcd = cloudConfig({ ...demo, store: etcd, data: exported });
-  expect(ofEtcd.omissions).toContainEqual(expect.objectContaining({ what: 'the data in ./data' }));
-  expect(ofEtcd.files[0].text).toMatch(
+  const etcdData = { ...data, hasSnapshot: true, v2Keys: { hidden: [] } };
+  const etcdExport = cloudConfig({ ...demoCluster, store: etcd, data: etcdData });
+  expect(etcdExport.omissions).toContainEqual(
+    expect.objectContaining({ what: 'the data in ./data' }),
+  );
+  expect(etcdExport.files[0].text).toMatch(
     /coreos-cloudinit --from-file[^]*make-mirror http:\/\/ADDRESS:2379\)\n[^]*import --snap .\/data\/v2-keys.json\n/,
   );
-  expect(ofEtcd.files[1]?.text).not.toContain('make-mirror');
+  expect(etcdExport.files[1]?.text).not.toContain('make-mirror');
 });
 
-const asked = { ETCD_FAILOVER: 'quick', ETCD_AUTH_TOKEN: 'a "b" 5%' };
+const requestedSettings = { ETCD_FAILOVER: 'quick', ETCD_AUTH_TOKEN: 'a "b" 5%' };
 
 test.each([
-  ['without the unit', central],
-  ['with other drop-ins', ofUnit('drop-ins: [{name: 10.conf, content: "[Service]"}]')],
-  ['with custom unit content', ofUnit('content: "[Service]"')],
+  ['without the unit', centralConfig],
+  ['with other drop-ins', withStoreUnit('drop-ins: [{name: 10.conf, content: "[Service]"}]')],
+  ['with custom unit content', withStoreUnit('content: "[Service]"')],
 ])('adds requested settings as the last drop-in of a file %s', (_, cloudConfig) => {
-  const text = fileOf(cluster({ nodes: [node('n1', { cloudConfig, asked })] }));
+  const text = exportFile(
+    cluster({ nodes: [node('n1', { cloudConfig, asked: requestedSettings })] }),
+  );
   const data = parseUserData(text);
   if (data.kind !== 'cloud-config') throw new Error(data.kind);
   const units = data.config.units.filter(({ name }) => name === 'etcd2.service');
@@ -171,22 +183,27 @@ test.each([
         '[Service]\nEnvironment="ETCD_FAILOVER=quick"\nEnvironment="ETCD_AUTH_TOKEN=a \\"b\\" 5%%"\n',
     },
   ]);
-  expect(fileOf(demo)).not.toContain('99-corral.conf');
+  expect(exportFile(demoCluster)).not.toContain('99-corral.conf');
 });
 
-function ofUnit(more: string): string {
-  return central.replace('units:\n', `units:\n    - name: etcd2.service\n      ${more}\n`);
+function withStoreUnit(unitFields: string): string {
+  return centralConfig.replace(
+    'units:\n',
+    `units:\n    - name: etcd2.service\n      ${unitFields}\n`,
+  );
 }
 
 test('reports requested settings that cannot be added to a script', () => {
-  const exported = cluster({ nodes: [node('n1', { cloudConfig: '#!/bin/sh\n', asked })] });
+  const exported = cluster({
+    nodes: [node('n1', { cloudConfig: '#!/bin/sh\n', asked: requestedSettings })],
+  });
 
   expect(cloudConfig(exported).omissions).toContainEqual(
     expect.objectContaining({ what: 'ETCD_FAILOVER ETCD_AUTH_TOKEN in central.yaml' }),
   );
 });
 
-const ofArticle = central.replace(
+const publicDiscoveryConfig = centralConfig.replace(
   /discovery: .*/,
   `# a new token for each cluster: https://discovery.etcd.io/new
     discovery: https://discovery.etcd.io/abc
@@ -194,19 +211,22 @@ const ofArticle = central.replace(
     discovery_fallback: exit`,
 );
 
-function threeWith(cloudConfig: string, change: Partial<ExportedCluster> = {}): ExportedCluster {
+function createThreeMembers(
+  cloudConfig: string,
+  overrides: Partial<ExportedCluster> = {},
+): ExportedCluster {
   const nodes = ['n1', 'n2', 'n3'].map((name) => node(name, { cloudConfig }));
-  return cluster({ nodes, ...change });
+  return cluster({ nodes, ...overrides });
 }
 
-function settingsIn(text: string): Readonly<Record<string, string>> {
+function parseEtcdSettings(text: string): Readonly<Record<string, string>> {
   const data = parseUserData(text);
   if (data.kind !== 'cloud-config') throw new Error(data.kind);
   return Object.fromEntries(data.config.etcd2.map(({ variable, value }) => [variable, value]));
 }
 
 test('replaces the public discovery service with a self-hosted one', () => {
-  const text = fileOf(threeWith(ofArticle));
+  const text = exportFile(createThreeMembers(publicDiscoveryConfig));
 
   expect(text).toMatch(
     /discovery-service --addr DISCOVERY:8087 [^]*curl 'http:\/\/DISCOVERY:8087\/new\?size=3'/,
@@ -217,37 +237,45 @@ test('replaces the public discovery service with a self-hosted one', () => {
 });
 
 test('gives no discovery instructions for a static member list', () => {
-  const listing = central.replace(/discovery: .*/, 'initial-cluster: n1=http://10.0.0.1:2380');
+  const staticConfig = centralConfig.replace(
+    /discovery: .*/,
+    'initial-cluster: n1=http://10.0.0.1:2380',
+  );
 
-  expect(fileOf(threeWith(listing))).not.toMatch(/discovery|token/i);
+  expect(exportFile(createThreeMembers(staticConfig))).not.toMatch(/discovery|token/i);
 });
 
 test('reports a unit that still uses the public discovery service', () => {
-  const own = ofUnit('content: "Environment=ETCD_DISCOVERY=https://discovery.etcd.io/abc"');
+  const customConfig = withStoreUnit(
+    'content: "Environment=ETCD_DISCOVERY=https://discovery.etcd.io/abc"',
+  );
 
-  expect(cloudConfig(threeWith(own)).omissions).toContainEqual(
+  expect(cloudConfig(createThreeMembers(customConfig)).omissions).toContainEqual(
     expect.objectContaining({ what: 'discovery.etcd.io in central.yaml' }),
   );
 });
 
-const newest = { ...etcd, servesV2: false, lacksDiscovery: true };
+const etcdWithoutDiscovery = { ...etcd, servesV2: false, lacksDiscovery: true };
 
 test.each([
   ['private', ''],
   ['public', 'initial_advertise_peer_urls: http://$public_ipv4:2380,http://$public_ipv4:7001'],
-])('lists members by %s address for an etcd without discovery', (side, line) => {
-  const own = ofArticle.replace('etcd2:\n', `etcd2:\n    name: same\n    ${line}\n`);
+])('lists members by %s address for an etcd without discovery', (addressKind, line) => {
+  const customConfig = publicDiscoveryConfig.replace(
+    'etcd2:\n',
+    `etcd2:\n    name: same\n    ${line}\n`,
+  );
 
-  const text = fileOf(threeWith(own, { store: newest }));
+  const text = exportFile(createThreeMembers(customConfig, { store: etcdWithoutDiscovery }));
 
-  expect(settingsIn(text)).toEqual({
-    ETCD_NAME: `$${side}_ipv4`,
-    ETCD_INITIAL_ADVERTISE_PEER_URLS: `http://$${side}_ipv4:2380`,
+  expect(parseEtcdSettings(text)).toEqual({
+    ETCD_NAME: `$${addressKind}_ipv4`,
+    ETCD_INITIAL_ADVERTISE_PEER_URLS: `http://$${addressKind}_ipv4:2380`,
     ETCD_INITIAL_CLUSTER:
       'ADDRESS-1=http://ADDRESS-1:2380,ADDRESS-2=http://ADDRESS-2:2380,ADDRESS-3=http://ADDRESS-3:2380',
     ETCD_INITIAL_CLUSTER_TOKEN: 'try-1',
     ETCD_LISTEN_PEER_URLS: 'http://$private_ipv4:2380,http://$private_ipv4:7001',
   });
-  expect(text).toContain(`COREOS_${side.toUpperCase()}_IPV4=ADDRESS `);
+  expect(text).toContain(`COREOS_${addressKind.toUpperCase()}_IPV4=ADDRESS `);
   expect(text).not.toMatch(/discovery-service|discovery\.etcd\.io/);
 });

@@ -1,7 +1,7 @@
 // Sample clusters as input for the writers.
 import type { ExportedCluster, ExportedNode } from '../src/index.js';
 
-export function node(name: string, change: Partial<ExportedNode> = {}): ExportedNode {
+export function node(name: string, overrides: Partial<ExportedNode> = {}): ExportedNode {
   const isMember = !name.startsWith('w');
   return {
     name,
@@ -10,11 +10,11 @@ export function node(name: string, change: Partial<ExportedNode> = {}): Exported
     peerPorts: isMember ? [2380] : [],
     settings: {},
     cloudConfig: '#cloud-config\n',
-    ...change,
+    ...overrides,
   };
 }
 
-export function cluster(change: Partial<ExportedCluster> = {}): ExportedCluster {
+export function cluster(overrides: Partial<ExportedCluster> = {}): ExportedCluster {
   return {
     name: 'try',
     store: { kind: 'corral', image: 'corral/etcd2:0123456789ab', servesV2: true, servesV3: false },
@@ -22,7 +22,7 @@ export function cluster(change: Partial<ExportedCluster> = {}): ExportedCluster 
     nodes: ['n1', 'n2', 'n3', 'w1'].map((name) => node(name)),
     machineParts: [],
     omissions: [],
-    ...change,
+    ...overrides,
   };
 }
 

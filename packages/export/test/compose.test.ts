@@ -5,7 +5,7 @@ import { writers } from '../src/index.js';
 import type { ExportedCluster, TlsFiles } from '../src/index.js';
 import { cluster, etcd, node, withTls } from './clusters.js';
 
-type Compose = {
+type ComposeFile = {
   readonly services: Record<
     string,
     {
@@ -24,23 +24,23 @@ type Compose = {
   readonly secrets?: Record<string, unknown>;
 };
 
-function written(
-  given: ExportedCluster,
+function exportCompose(
+  exported: ExportedCluster,
   target = 'compose',
-): { readonly text: string; readonly file: Compose } {
-  const text = writers[target]?.(given).files[0].text ?? '';
-  return { text, file: parse(text, { merge: true, version: '1.1' }) as Compose };
+): { readonly text: string; readonly file: ComposeFile } {
+  const text = writers[target]?.(exported).files[0].text ?? '';
+  return { text, file: parse(text, { merge: true, version: '1.1' }) as ComposeFile };
 }
 
 /** Asserts that `fragments` appear in this order, because users run the commands in a file from top to bottom. */
-function expectInOrder(text: string, pieces: readonly string[]): void {
-  const places = pieces.map((piece) => text.indexOf(piece));
-  expect(places).not.toContain(-1);
-  expect(places).toEqual(places.toSorted((a, b) => a - b));
+function expectInOrder(text: string, fragments: readonly string[]): void {
+  const offsets = fragments.map((fragment) => text.indexOf(fragment));
+  expect(offsets).not.toContain(-1);
+  expect(offsets).toEqual(offsets.toSorted((a, b) => a - b));
 }
 
 it('gives each member a name, a volume and a host port', () => {
-  const { services, volumes } = written(cluster()).file;
+  const { services, volumes } = exportCompose(cluster()).file;
 
   expect(services['n2']?.environment).toMatchObject({
     ETCD_NAME: 'n2',
@@ -60,7 +60,7 @@ it('gives each member a name, a volume and a host port', () => {
 });
 
 it('runs the proxy of a real etcd as a gateway', () => {
-  const { services } = written(cluster({ store: etcd })).file;
+  const { services } = exportCompose(cluster({ store: etcd })).file;
 
   expect(services['w1']?.entrypoint?.slice(1)).toEqual([
     'gateway',
@@ -72,20 +72,20 @@ it('runs the proxy of a real etcd as a gateway', () => {
 });
 
 it('mounts initial data for Corral and lists restore commands for a real etcd', () => {
-  const ours = written(cluster({ data: { folder: './try: data' } })).file.services;
+  const corralServices = exportCompose(cluster({ data: { folder: './try: data' } })).file.services;
   const data = { folder: './d', hasSnapshot: true, v2Keys: { hidden: ['/_a b'] } };
-  const { text, file } = written(cluster({ store: etcd, data }));
+  const { text, file } = exportCompose(cluster({ store: etcd, data }));
 
-  expect(ours['n1']?.volumes).toContainEqual({
+  expect(corralServices['n1']?.volumes).toContainEqual({
     type: 'bind',
     source: './try: data',
     target: '/initial-data',
     read_only: true,
   });
-  expect(ours['n1']?.environment).toMatchObject({ ETCD_INITIAL_DATA: '/initial-data' });
-  expect(ours['w1']?.volumes).toBeUndefined();
+  expect(corralServices['n1']?.environment).toMatchObject({ ETCD_INITIAL_DATA: '/initial-data' });
+  expect(corralServices['w1']?.volumes).toBeUndefined();
   // Docker does not start a container whose mounted directory is missing.
-  expect(written(cluster({ data: { folder: './d' } })).text).toContain('Keep that directory');
+  expect(exportCompose(cluster({ data: { folder: './d' } })).text).toContain('Keep that directory');
   expect(file.services['n1']?.environment).not.toHaveProperty('ETCD_INITIAL_DATA');
   expect(text).toContain(
     'n2 etcdctl snapshot restore /initial-data/snapshot.db --data-dir /var/lib/etcd/data --name n2',
@@ -93,12 +93,14 @@ it('mounts initial data for Corral and lists restore commands for a real etcd', 
   expect(text).toContain("import --snap ./d/v2-keys.json --hidden '/_a b'\n");
   expectInOrder(text, ['snapshot restore', 'up -d ', 'import --snap']);
   // Since etcd 3.6, only etcdutl can restore a snapshot.
-  const newer = { ...etcd, image: 'quay.io/coreos/etcd:v3.6.1', servesV2: false };
-  expect(written(cluster({ store: newer, data })).text).toContain('n2 etcdutl snapshot restore');
+  const etcd36 = { ...etcd, image: 'quay.io/coreos/etcd:v3.6.1', servesV2: false };
+  expect(exportCompose(cluster({ store: etcd36, data })).text).toContain(
+    'n2 etcdutl snapshot restore',
+  );
 });
 
 it('starts Swarm members with the data copied to their machines', () => {
-  const { text, file } = written(cluster({ data: { folder: './data' } }), 'swarm');
+  const { text, file } = exportCompose(cluster({ data: { folder: './data' } }), 'swarm');
   const source = '/var/lib/try-1-initial-data';
 
   expect(file.services['n1']?.volumes).toContainEqual({
@@ -110,22 +112,27 @@ it('starts Swarm members with the data copied to their machines', () => {
   expect(file.services['w1']?.volumes).toBeUndefined();
   expect(text).toContain(`scp -r ./data MACHINE:${source}\n`);
 
-  const exported = { folder: './d', hasSnapshot: true, v2Keys: { hidden: [] } };
-  const ofEtcd = written(cluster({ store: etcd, data: exported }), 'swarm').text;
-  const restore = `docker run --rm -v try-1-n2:/var/lib/etcd -v ${source}:/initial-data:ro ${etcd.image} etcdctl snapshot restore /initial-data/snapshot.db --data-dir /var/lib/etcd/data --name n2 --initial-cluster n1=http://n1:2380,`;
-  expectInOrder(ofEtcd, ['scp -r ./d ', restore, 'stack deploy', 'import --snap ./d/v2-keys.json']);
+  const etcdData = { folder: './d', hasSnapshot: true, v2Keys: { hidden: [] } };
+  const etcdText = exportCompose(cluster({ store: etcd, data: etcdData }), 'swarm').text;
+  const restoreCommand = `docker run --rm -v try-1-n2:/var/lib/etcd -v ${source}:/initial-data:ro ${etcd.image} etcdctl snapshot restore /initial-data/snapshot.db --data-dir /var/lib/etcd/data --name n2 --initial-cluster n1=http://n1:2380,`;
+  expectInOrder(etcdText, [
+    'scp -r ./d ',
+    restoreCommand,
+    'stack deploy',
+    'import --snap ./d/v2-keys.json',
+  ]);
 });
 
 it('escapes user text that looks like YAML or variables', () => {
   const hostile = 'a: $HOME ${X} # "b"\n  - c';
-  const { text, file } = written(
+  const { text, file } = exportCompose(
     cluster({
       nodes: [node('n1', { settings: { ETCD_CORS: hostile } })],
       omissions: [{ what: 'x\nservices: {}', why: 'y' }],
     }),
   );
 
-  const { services } = written(cluster({ nodes: [node('on'), node('1e3')] })).file;
+  const { services } = exportCompose(cluster({ nodes: [node('on'), node('1e3')] })).file;
   expect(Object.keys(services)).toEqual(['on', '1e3']);
   // Compose reads $$ as $.
   expect(file.services['n1']?.environment?.['ETCD_CORS']).toBe(hostile.replaceAll('$', '$$$$'));
@@ -133,7 +140,7 @@ it('escapes user text that looks like YAML or variables', () => {
 });
 
 it('pins Swarm members by label and uses a health check without quorum', () => {
-  const { text, file } = written(cluster(), 'swarm');
+  const { text, file } = exportCompose(cluster(), 'swarm');
   const { services, volumes, networks } = file;
 
   expect(services['n2']).toMatchObject({
@@ -154,23 +161,23 @@ it('pins Swarm members by label and uses a health check without quorum', () => {
   // in a registry.
   const warnings = ['Port 2379 is open to anyone', 'DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1'];
   for (const warning of warnings) expect(text).toContain(warning);
-  expect(written(withTls, 'swarm').text).not.toMatch(/is open|OFFLINE/);
+  expect(exportCompose(withTls, 'swarm').text).not.toMatch(/is open|OFFLINE/);
 
-  const ofEtcd = written(cluster({ store: etcd }), 'swarm').file.services['n2'];
-  expect(ofEtcd?.healthcheck).toEqual({ disable: true });
+  const etcdService = exportCompose(cluster({ store: etcd }), 'swarm').file.services['n2'];
+  expect(etcdService?.healthcheck).toEqual({ disable: true });
 });
 
 it('puts certificates from different directories into one, with unique names', () => {
-  const tls = (side: string): TlsFiles => ({
-    certificate: `/etc/${side}/cert.pem`,
-    key: `/etc/${side}/key.pem`,
+  const tlsFiles = (subdir: string): TlsFiles => ({
+    certificate: `/etc/${subdir}/cert.pem`,
+    key: `/etc/${subdir}/key.pem`,
     trustedCa: '/etc/ca.pem',
     checksClients: true,
   });
-  const given = cluster({
-    nodes: [node('a.b', { clientTls: tls('client'), peerTls: tls('peer') })],
+  const tlsExport = cluster({
+    nodes: [node('a.b', { clientTls: tlsFiles('client'), peerTls: tlsFiles('peer') })],
   });
-  const { text, file } = written(given);
+  const { text, file } = exportCompose(tlsExport);
   const { environment, volumes } = file.services['a-b'] ?? {};
 
   expect(environment).toMatchObject({
@@ -183,7 +190,7 @@ it('puts certificates from different directories into one, with unique names', (
   });
   expect(volumes).toContain('./tls:/etc/etcd/tls:ro');
   expectInOrder(text, ['must be valid for a-b and localhost', 'up -d ']);
-  const stack = written(given, 'swarm').file;
+  const stack = exportCompose(tlsExport, 'swarm').file;
   expect(Object.keys(stack.secrets ?? {})).toHaveLength(5);
   expect(stack.services['a-b']?.secrets).toContainEqual({
     source: 'ca-pem',
@@ -194,7 +201,7 @@ it('puts certificates from different directories into one, with unique names', (
 it('separates Swarm proxies with different values of one label', () => {
   const nodes = ['n1', 'w1', 'w2'].map((name) => node(name));
 
-  const { text, file } = written(cluster({ nodes }), 'swarm');
+  const { text, file } = exportCompose(cluster({ nodes }), 'swarm');
 
   for (const [i, name] of ['w1', 'w2'].entries()) {
     const placement = { constraints: [`node.labels.etcd-try-1-proxy == ${name}`] };
@@ -204,5 +211,5 @@ it('separates Swarm proxies with different values of one label', () => {
   // A spread preference would not help: it counts the tasks of one service, and each node is a
   // separate service.
   expect(text).not.toContain('spread');
-  expect(written(cluster({ nodes: [node('n1')] }), 'swarm').text).not.toMatch(/prox/i);
+  expect(exportCompose(cluster({ nodes: [node('n1')] }), 'swarm').text).not.toMatch(/prox/i);
 });

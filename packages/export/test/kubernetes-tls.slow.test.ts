@@ -22,24 +22,24 @@ const exported = cluster({
 });
 
 /** Issues a certificate, in a temporary directory, for the names that the exported file asks for. */
-function certified() {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-export-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+function issueRequestedCertificate() {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-export-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   const { text } = kubernetes(exported).files[0];
   const [, names = ''] = /^# The certificates must be valid for [^]*?:\n# (.*)$/m.exec(text) ?? [];
   const san = names
     .split(' ')
     .map((name) => `DNS:${name}`)
     .join(',');
-  const authority = createTestAuthority(folder);
-  return { folder, text, ca: authority.cert, pair: authority.issue('pod', { san }) };
+  const authority = createTestAuthority(dir);
+  return { folder: dir, text, ca: authority.cert, pair: authority.issue('pod', { san }) };
 }
 
-function environmentOf(text: string): Readonly<Record<string, string>> {
-  const set = parseAllDocuments(text)
+function parsePodEnvironment(text: string): Readonly<Record<string, string>> {
+  const statefulSet = parseAllDocuments(text)
     .map((document) => document.toJS() as { kind: string; spec: { template: unknown } })
     .find(({ kind }) => kind === 'StatefulSet');
-  const { template } = set!.spec as {
+  const { template } = statefulSet!.spec as {
     template: { spec: { containers: [{ env: { name: string; value?: string }[] }] } };
   };
   const { env } = template.spec.containers[0];
@@ -51,10 +51,10 @@ const hosts = ['try-0', 'try-1', 'try-2'].map((pod) => `${pod}.try-peers`);
 it.runIf(hasOpenssl)(
   'lists names that pass the Node host name check for all members and the service',
   () => {
-    const { text, pair } = certified();
-    const certificate = new X509Certificate(readFileSync(pair.cert)).toLegacyObject();
+    const { text, pair: keyPair } = issueRequestedCertificate();
+    const certificate = new X509Certificate(readFileSync(keyPair.cert)).toLegacyObject();
 
-    expect(environmentOf(text)['ETCD_INITIAL_CLUSTER']).toBe(
+    expect(parsePodEnvironment(text)['ETCD_INITIAL_CLUSTER']).toBe(
       hosts.map((host) => `${host.split('.')[0] ?? ''}=https://${host}:2380`).join(','),
     );
     for (const host of [...hosts, 'try', 'localhost']) {
@@ -67,7 +67,7 @@ it.runIf(hasOpenssl)(
  * A script that runs three etcd members and a client in a separate network namespace, with a DNS
  * server that imitates that of Kubernetes.
  */
-const pods = `
+const podsScript = `
 ip link set lo up
 mount --bind "$1/resolv.conf" /etc/resolv.conf
 node --input-type=module -e "$2" &
@@ -82,55 +82,64 @@ until etcdctl --endpoints https://try-1.try-peers:2379 --cacert "$1/ca.crt" --ce
 const tools = ['etcd', 'etcdctl', 'ip', 'unshare'];
 // Use the system directories, because npm puts Corral's own etcd and etcdctl first on PATH.
 const environment = { PATH: [...systemBinDirs, dirname(process.execPath)].join(':') };
-const mayUnshare = spawnSync('unshare', ['-Urmn', 'true']).status === 0;
-const missing = tools.filter((name) => findTool(name, environment) === undefined);
-const isReady = missing.length === 0 && mayUnshare && hasOpenssl;
-if (!isReady) {
+const canUnshare = spawnSync('unshare', ['-Urmn', 'true']).status === 0;
+const missingTools = tools.filter((name) => findTool(name, environment) === undefined);
+const canRunEtcd = missingTools.length === 0 && canUnshare && hasOpenssl;
+if (!canRunEtcd) {
   reportNotTested(
     'Kubernetes certificates are not tested with a real etcd: etcd, another tool or namespaces are unavailable',
   );
 }
 
-it.runIf(isReady)(
+it.runIf(canRunEtcd)(
   'lists names with which real etcd members form a cluster',
   { timeout: 90_000 },
   () => {
-    const { folder, text } = certified();
-    const told = environmentOf(text);
+    const { folder: dir, text } = issueRequestedCertificate();
+    const podEnvironment = parsePodEnvironment(text);
     for (const [i] of hosts.entries()) {
-      const lines = Object.entries(told).map(([name, value]) => {
-        const here = value
+      const lines = Object.entries(podEnvironment).map(([name, value]) => {
+        const podValue = value
           .replaceAll('$(POD_NAME)', `try-${i}`)
           .replaceAll('0.0.0.0', `10.9.0.${i}`)
-          .replace('/etc/etcd/tls', folder)
-          .replace('/var/lib/etcd/data', join(folder, `data-${i}`));
-        return `export ${name}='${here}'\n`;
+          .replace('/etc/etcd/tls', dir)
+          .replace('/var/lib/etcd/data', join(dir, `data-${i}`));
+        return `export ${name}='${podValue}'\n`;
       });
-      writeFileSync(join(folder, `pod-${i}.env`), lines.join(''));
+      writeFileSync(join(dir, `pod-${i}.env`), lines.join(''));
     }
     writeFileSync(
-      join(folder, 'resolv.conf'),
+      join(dir, 'resolv.conf'),
       'nameserver 127.0.0.1\nsearch default.svc.cluster.local\n',
     );
-    const full = hosts.map((host) => `${host}.default.svc.cluster.local`);
+    const fqdns = hosts.map((host) => `${host}.default.svc.cluster.local`);
     const records = {
-      a: Object.fromEntries(full.map((host, i) => [host, `10.9.0.${i}`])),
-      ptr: Object.fromEntries(full.map((host, i) => [`10.9.0.${i}`, host])),
+      a: Object.fromEntries(fqdns.map((host, i) => [host, `10.9.0.${i}`])),
+      ptr: Object.fromEntries(fqdns.map((host, i) => [`10.9.0.${i}`, host])),
     };
-    const server = new URL('../../kit/dist/testing/dns-server.js', import.meta.url).href;
-    const dns = `import { startDns } from '${server}'; await startDns(${JSON.stringify(records)}, 53);`;
-    const words = ['-Urmn', '--pid', '--fork', '--kill-child', 'sh', '-c', pods, 'sh', folder, dns];
+    const dnsModuleUrl = new URL('../../kit/dist/testing/dns-server.js', import.meta.url).href;
+    const dnsScript = `import { startDns } from '${dnsModuleUrl}'; await startDns(${JSON.stringify(records)}, 53);`;
+    const args = [
+      '-Urmn',
+      '--pid',
+      '--fork',
+      '--kill-child',
+      'sh',
+      '-c',
+      podsScript,
+      'sh',
+      dir,
+      dnsScript,
+    ];
 
-    const ran = spawnSync('unshare', words, {
+    const result = spawnSync('unshare', args, {
       encoding: 'utf8',
       timeout: 60_000,
       killSignal: 'SIGKILL',
       env: environment,
     });
 
-    const logs = ['pod-0.log', 'client.log'].map((name) =>
-      readFileSync(join(folder, name), 'utf8'),
-    );
-    expect(ran.stdout, `${ran.stderr}${logs.join('').slice(-3_000)}`).toBe('OK\n');
+    const logs = ['pod-0.log', 'client.log'].map((name) => readFileSync(join(dir, name), 'utf8'));
+    expect(result.stdout, `${result.stderr}${logs.join('').slice(-3_000)}`).toBe('OK\n');
   },
 );

@@ -7,7 +7,7 @@ import { cluster, etcd, node, withTls } from './clusters.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-function objectsOf(exported: ExportedCluster): readonly Fields[] {
+function exportObjects(exported: ExportedCluster): readonly Fields[] {
   return parseAllDocuments(kubernetes(exported).files[0].text).map((document) => {
     expect(document.errors).toEqual([]);
     return document.toJS() as Fields;
@@ -15,28 +15,28 @@ function objectsOf(exported: ExportedCluster): readonly Fields[] {
 }
 
 /** Returns the value at a path such as `spec/ports/0`, or `undefined` if there is none. */
-function at(object: unknown, path: string): unknown {
-  let inner = object;
-  for (const key of path.split('/')) inner = (inner as Fields | undefined)?.[key];
-  return inner;
+function getPath(object: unknown, path: string): unknown {
+  let child = object;
+  for (const key of path.split('/')) child = (child as Fields | undefined)?.[key];
+  return child;
 }
 
-function setOf(exported: ExportedCluster): Fields {
-  const found = objectsOf(exported).find(({ kind }) => kind === 'StatefulSet');
-  if (found === undefined) throw new Error('no StatefulSet');
-  return found;
+function getStatefulSet(exported: ExportedCluster): Fields {
+  const statefulSet = exportObjects(exported).find(({ kind }) => kind === 'StatefulSet');
+  if (statefulSet === undefined) throw new Error('no StatefulSet');
+  return statefulSet;
 }
 
-function containerOf(exported: ExportedCluster): unknown {
-  return at(setOf(exported), 'spec/template/spec/containers/0');
+function getContainer(exported: ExportedCluster): unknown {
+  return getPath(getStatefulSet(exported), 'spec/template/spec/containers/0');
 }
 
-function environmentOf(exported: ExportedCluster): Fields {
-  const variables = at(containerOf(exported), 'env') as readonly Fields[];
+function getEnvironment(exported: ExportedCluster): Fields {
+  const variables = getPath(getContainer(exported), 'env') as readonly Fields[];
   return Object.fromEntries<unknown>(variables.map(({ name, value }) => [String(name), value]));
 }
 
-const odd = cluster({
+const unusualCluster = cluster({
   name: '3_of-them_',
   token: '3_of-them_-1',
   nodes: [node('n1', { settings: { ETCD_CORS: 'a: b # $(POD_NAME) $$\n- c' } })],
@@ -44,12 +44,12 @@ const odd = cluster({
 });
 
 test('addresses members by their stable pod names', () => {
-  expect(at(setOf(cluster()), 'spec/replicas')).toBe(3);
-  const names = objectsOf(cluster())
-    .filter(({ spec }) => at(spec, 'clusterIP') === 'None')
-    .map((service) => at(service, 'metadata/name'));
-  expect(names).toEqual([at(setOf(cluster()), 'spec/serviceName')]);
-  expect(environmentOf(cluster())).toMatchObject({
+  expect(getPath(getStatefulSet(cluster()), 'spec/replicas')).toBe(3);
+  const names = exportObjects(cluster())
+    .filter(({ spec }) => getPath(spec, 'clusterIP') === 'None')
+    .map((service) => getPath(service, 'metadata/name'));
+  expect(names).toEqual([getPath(getStatefulSet(cluster()), 'spec/serviceName')]);
+  expect(getEnvironment(cluster())).toMatchObject({
     ETCD_NAME: '$(POD_NAME)',
     ETCD_INITIAL_ADVERTISE_PEER_URLS: 'http://$(POD_NAME).try-peers:2380',
     ETCD_INITIAL_CLUSTER:
@@ -58,68 +58,68 @@ test('addresses members by their stable pod names', () => {
 });
 
 test('selects the member pods everywhere and allows one to be unavailable', () => {
-  const labels = at(setOf(cluster()), 'spec/template/metadata/labels');
-  const selectors = objectsOf(cluster()).map(
-    ({ spec }) => at(spec, 'selector/matchLabels') ?? at(spec, 'selector'),
+  const labels = getPath(getStatefulSet(cluster()), 'spec/template/metadata/labels');
+  const selectors = exportObjects(cluster()).map(
+    ({ spec }) => getPath(spec, 'selector/matchLabels') ?? getPath(spec, 'selector'),
   );
   expect(selectors).toEqual([labels, labels, labels, labels]);
-  const budget = objectsOf(cluster()).find(({ kind }) => kind === 'PodDisruptionBudget');
-  expect(at(budget, 'spec/maxUnavailable')).toBe(1);
+  const budget = exportObjects(cluster()).find(({ kind }) => kind === 'PodDisruptionBudget');
+  expect(getPath(budget, 'spec/maxUnavailable')).toBe(1);
 });
 
 test('names the volume claim after the token to avoid reusing old volumes', () => {
-  const claimOf = (exported: ExportedCluster): unknown => {
-    const claim = at(setOf(exported), 'spec/volumeClaimTemplates/0/metadata/name');
-    expect(at(containerOf(exported), 'volumeMounts/0/name')).toBe(claim);
+  const getClaimName = (exported: ExportedCluster): unknown => {
+    const claim = getPath(getStatefulSet(exported), 'spec/volumeClaimTemplates/0/metadata/name');
+    expect(getPath(getContainer(exported), 'volumeMounts/0/name')).toBe(claim);
     return claim;
   };
-  expect(claimOf(cluster())).toBe('try-1');
-  expect(claimOf(odd)).toBe('etcd-3-of-them--1');
+  expect(getClaimName(cluster())).toBe('try-1');
+  expect(getClaimName(unusualCluster)).toBe('etcd-3-of-them--1');
 });
 
 test('omits the disruption budget when no member can be lost', () => {
-  const kinds = objectsOf(odd).map(({ kind }) => kind);
+  const kinds = exportObjects(unusualCluster).map(({ kind }) => kind);
   expect(kinds).toEqual(['Service', 'Service', 'StatefulSet']);
 });
 
 test('sanitizes object names and escapes user text', () => {
-  expect(objectsOf(odd).map((object) => at(object, 'metadata/name'))).toEqual([
+  expect(exportObjects(unusualCluster).map((object) => getPath(object, 'metadata/name'))).toEqual([
     'etcd-3-of-them',
     'etcd-3-of-them-peers',
     'etcd-3-of-them',
   ]);
   // The Service named "kubernetes" is how pods reach the API server.
-  expect(at(objectsOf(cluster({ name: 'kubernetes' }))[0], 'metadata/name')).toBe(
+  expect(getPath(exportObjects(cluster({ name: 'kubernetes' }))[0], 'metadata/name')).toBe(
     'etcd-kubernetes',
   );
   // Kubernetes reads $$ as a single $.
-  expect(environmentOf(odd)).toMatchObject({
+  expect(getEnvironment(unusualCluster)).toMatchObject({
     ETCD_CORS: 'a: b # $$(POD_NAME) $$$$\n- c',
   });
 });
 
 test('mounts certificates from a Secret and uses no HTTP probe with client auth', () => {
-  const told = environmentOf(withTls);
-  expect(told).toMatchObject({
+  const environment = getEnvironment(withTls);
+  expect(environment).toMatchObject({
     ETCD_ENABLE_V2: 'true',
     ETCD_LISTEN_CLIENT_URLS: 'https://0.0.0.0:2379',
     ETCD_CERT_FILE: '/etc/etcd/tls/it is.pem',
     ETCD_CLIENT_CERT_AUTH: 'true',
     ETCD_PEER_TRUSTED_CA_FILE: '/etc/etcd/tls/ca.pem',
   });
-  expect(told).not.toHaveProperty('ETCD_PEER_CLIENT_CERT_AUTH');
-  const named = (list: unknown): unknown => (list as readonly Fields[]).map(({ name }) => name);
-  expect(named(at(containerOf(withTls), 'volumeMounts'))).toEqual(['try-1', 'tls']);
-  expect(named(at(setOf(withTls), 'spec/template/spec/volumes'))).toEqual(['tls']);
-  expect(at(containerOf(withTls), 'readinessProbe')).not.toHaveProperty('httpGet');
+  expect(environment).not.toHaveProperty('ETCD_PEER_CLIENT_CERT_AUTH');
+  const toNames = (list: unknown): unknown => (list as readonly Fields[]).map(({ name }) => name);
+  expect(toNames(getPath(getContainer(withTls), 'volumeMounts'))).toEqual(['try-1', 'tls']);
+  expect(toNames(getPath(getStatefulSet(withTls), 'spec/template/spec/volumes'))).toEqual(['tls']);
+  expect(getPath(getContainer(withTls), 'readinessProbe')).not.toHaveProperty('httpGet');
   expect(kubernetes(withTls).files[0].text).toMatch(
     /create secret [^]*--from-file='it is.pem=\/etc\/ssl\/etcd\/it is.pem'[^]*kubectl apply/,
   );
 });
 
 test('reports member names, proxies and per-member settings as omissions', () => {
-  const slow = node('n2', { settings: { ETCD_HEARTBEAT_INTERVAL: '200' } });
-  const { files, omissions } = kubernetes(cluster({ nodes: [node('n1'), slow, node('w1')] }));
+  const customNode = node('n2', { settings: { ETCD_HEARTBEAT_INTERVAL: '200' } });
+  const { files, omissions } = kubernetes(cluster({ nodes: [node('n1'), customNode, node('w1')] }));
   expect(omissions.map(({ what }) => what)).toEqual([
     'the names n1 n2',
     'the proxies on w1',
@@ -132,75 +132,81 @@ test('reports member names, proxies and per-member settings as omissions', () =>
  * The directory of the npm package `kubernetes-models`, which provides the published schema as
  * validation functions.
  */
-const schemas = process.env['CORRAL_TEST_KUBERNETES'] ?? '';
-if (schemas === '') {
+const schemaDir = process.env['CORRAL_TEST_KUBERNETES'] ?? '';
+if (schemaDir === '') {
   console.log(
     'Kubernetes files are not validated against the schema: CORRAL_TEST_KUBERNETES is not set',
   );
 }
 
-describe.skipIf(schemas === '')('validation against the Kubernetes schema', () => {
-  const files: Fields = {
+describe.skipIf(schemaDir === '')('validation against the Kubernetes schema', () => {
+  const schemaFiles: Fields = {
     Service: 'IoK8sApiCoreV1Service',
     StatefulSet: 'IoK8sApiAppsV1StatefulSet',
     PodDisruptionBudget: 'IoK8sApiPolicyV1PodDisruptionBudget',
   };
   type Validate = ((data: unknown) => boolean) & { readonly errors?: unknown };
 
-  async function problemsOf(object: Fields): Promise<unknown> {
-    const file = pathToFileURL(`${schemas}/_schemas/${String(files[String(object['kind'])])}.js`);
+  async function validateObject(object: Fields): Promise<unknown> {
+    const file = pathToFileURL(
+      `${schemaDir}/_schemas/${String(schemaFiles[String(object['kind'])])}.js`,
+    );
     const { validate } = (await import(file.href)) as { readonly validate: Validate };
-    const unread = new Set<string>();
-    return validate(watched(object, '', unread)) ? [...unread] : validate.errors;
+    const unreadPaths = new Set<string>();
+    return validate(trackReads(object, '', unreadPaths)) ? [...unreadPaths] : validate.errors;
   }
 
   /**
    * Wraps `value` in proxies that remove a path from `unreadPaths` when it is read. The schema
    * accepts unknown fields but never reads them, so the remaining paths are the unknown ones.
    */
-  function watched(value: unknown, path: string, unread: Set<string>): unknown {
+  function trackReads(value: unknown, path: string, unreadPaths: Set<string>): unknown {
     if (typeof value !== 'object' || value === null) return value;
-    const fields = Object.entries(value).map(([key, inner]) => {
-      unread.add(`${path}/${key}`);
-      return [key, watched(inner, `${path}/${key}`, unread)] as const;
+    const fields = Object.entries(value).map(([key, child]) => {
+      unreadPaths.add(`${path}/${key}`);
+      return [key, trackReads(child, `${path}/${key}`, unreadPaths)] as const;
     });
-    const copy = Array.isArray(value) ? fields.map(([, one]) => one) : Object.fromEntries(fields);
+    const copy = Array.isArray(value)
+      ? fields.map(([, fieldValue]) => fieldValue)
+      : Object.fromEntries(fields);
     return new Proxy(copy, {
       get(target, key): unknown {
-        unread.delete(`${path}/${String(key)}`);
+        unreadPaths.delete(`${path}/${String(key)}`);
         return Reflect.get(target, key);
       },
     });
   }
 
   test.each([
-    ['a single-member cluster', odd],
+    ['a single-member cluster', unusualCluster],
     ['the default cluster', cluster()],
     ['a cluster with TLS', withTls],
   ])('accepts %s', async (_, exported) => {
-    for (const object of objectsOf(exported)) expect(await problemsOf(object)).toEqual([]);
+    for (const object of exportObjects(exported)) expect(await validateObject(object)).toEqual([]);
   });
 
   test('detects an unknown field', async () => {
-    expect(await problemsOf({ ...setOf(odd), specs: 1 })).toEqual(['/specs']);
+    expect(await validateObject({ ...getStatefulSet(unusualCluster), specs: 1 })).toEqual([
+      '/specs',
+    ]);
   });
 });
 
 test('makes members wait for the initial data in an init container', () => {
   const data = { folder: './old data' };
-  const spec = at(setOf(cluster({ data })), 'spec/template/spec');
-  const mounts = at(spec, 'containers/0/volumeMounts') as readonly Fields[];
+  const spec = getPath(getStatefulSet(cluster({ data })), 'spec/template/spec');
+  const mounts = getPath(spec, 'containers/0/volumeMounts') as readonly Fields[];
 
-  expect(at(spec, 'initContainers/0/name')).toBe('initial-data');
+  expect(getPath(spec, 'initContainers/0/name')).toBe('initial-data');
   expect(mounts.find(({ subPath }) => subPath === 'initial-data')?.['mountPath']).toBe(
-    environmentOf(cluster({ data }))['ETCD_INITIAL_DATA'],
+    getEnvironment(cluster({ data }))['ETCD_INITIAL_DATA'],
   );
   // The copy commands must come before `kubectl rollout status`, which finishes only when the
   // members have their data.
   expect(kubernetes(cluster({ data })).files[0].text).toMatch(
     /corral image build etcd2[^]*kubectl apply[^]*kubectl cp '.\/old data' \$pod:[^]*kubectl rollout/,
   );
-  expect(at(setOf(cluster()), 'spec/template/spec/initContainers')).toBeUndefined();
+  expect(getPath(getStatefulSet(cluster()), 'spec/template/spec/initContainers')).toBeUndefined();
 });
 
 test('starts a real etcd empty and lists commands to copy the keys', () => {

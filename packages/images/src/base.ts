@@ -16,7 +16,7 @@ export type Base = {
   readonly node: string;
 };
 
-const nodePlaces = ['/usr/bin/node', '/usr/local/bin/node'];
+const nodePaths = ['/usr/bin/node', '/usr/local/bin/node'];
 
 /**
  * Finds the ID and the Node binary of a local base image. Throws ClusterError E_IMAGE_MISSING if
@@ -34,15 +34,16 @@ export async function readBase(engine: Engine, name: string): Promise<Base> {
   }
   const container = await createContainer(engine, { Image: name, Cmd: ['true'] });
   try {
-    for (const node of nodePlaces) {
-      if (await isIn(container, node)) return { name, id: image.id, node };
+    for (const nodePath of nodePaths) {
+      if (await existsInContainer(container, nodePath))
+        return { name, id: image.id, node: nodePath };
     }
   } finally {
     await container.remove({ force: true });
   }
   throw new ClusterError(
     'E_IMAGE_BUILD',
-    `the base image ${name} does not contain Node: ${nodePlaces.join(' and ')} do not exist`,
+    `the base image ${name} does not contain Node: ${nodePaths.join(' and ')} do not exist`,
     { remedies: [`corral image build --base ${defaultBase} --pull`] },
   );
 }
@@ -60,14 +61,14 @@ export async function pullBase(
   },
 ): Promise<void> {
   try {
-    const answer = await engine.docker.pull(name, {
+    const response = await engine.docker.pull(name, {
       ...(options.signal && { abortSignal: options.signal }),
     });
-    await followEngine(answer, ({ status = '' }) => options.onLine?.(status));
+    await followEngine(response, ({ status = '' }) => options.onLine?.(status));
   } catch (error) {
     options.signal?.throwIfAborted();
-    const why = engineMessage(error);
-    throw buildError(`cannot pull ${name}: ${why}`, why, {
+    const reason = engineMessage(error);
+    throw buildError(`cannot pull ${name}: ${reason}`, reason, {
       cause: error,
       remedies: [
         'sudo apt-get install mmdebstrap  # on Debian or Ubuntu; builds then need no registry',
@@ -78,11 +79,11 @@ export async function pullBase(
   }
 }
 
-async function isIn(container: Docker.Container, path: string): Promise<boolean> {
+async function existsInContainer(container: Docker.Container, path: string): Promise<boolean> {
   try {
-    const answer = (await container.infoArchive({ path })) as NodeJS.ReadableStream;
+    const response = (await container.infoArchive({ path })) as NodeJS.ReadableStream;
     // An unread response would keep its connection open, which would keep this process alive.
-    answer.resume();
+    response.resume();
     return true;
   } catch (error) {
     if (statusOf(error) === 404) return false;

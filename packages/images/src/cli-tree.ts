@@ -6,12 +6,12 @@ import { dirname, join } from 'node:path';
 import { bundlers, filesBelow, isPackage, packagesOf } from './sources.js';
 import type { SourceFile } from './sources.js';
 
-export type TreeLink = { readonly path: string; readonly to: string };
+export type Symlink = { readonly path: string; readonly to: string };
 
-type Lock = {
-  readonly packages: Readonly<Record<string, LockEntry>>;
+type Lockfile = {
+  readonly packages: Readonly<Record<string, LockfileEntry>>;
 };
-type LockEntry = {
+type LockfileEntry = {
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly link?: boolean;
   readonly bin?: Readonly<Record<string, string>>;
@@ -21,38 +21,42 @@ type LockEntry = {
  * Matches files that the image does not need: type declarations, source maps, docs, tests, and
  * native addons, which are built for one platform.
  */
-const unwanted = /\.(map|[cm]?ts|md|node|markdown)$|\/(test|tests|docs|\.github)\//;
+const excludedPathPattern = /\.(map|[cm]?ts|md|node|markdown)$|\/(test|tests|docs|\.github)\//;
 
 /** Returns the files and symlinks to copy, with paths relative to `installDir`. */
-export function cliTree(folder: string): {
+export function cliTree(installDir: string): {
   readonly files: readonly SourceFile[];
-  readonly links: readonly TreeLink[];
+  readonly links: readonly Symlink[];
 } {
-  if (isPackage(folder)) return packageTree(folder);
-  const lock = JSON.parse(readFileSync(join(folder, 'package-lock.json'), 'utf8')) as Lock;
+  if (isPackage(installDir)) return listPackageFiles(installDir);
+  const lockfile = JSON.parse(
+    readFileSync(join(installDir, 'package-lock.json'), 'utf8'),
+  ) as Lockfile;
   const files: SourceFile[] = [];
   for (const path of ['package.json', 'package-lock.json', ...bundlers, 'docker']) {
-    files.push(...wantedBelow(folder, path));
+    files.push(...readIncludedFiles(installDir, path));
   }
-  const links: TreeLink[] = [];
-  const packages = packagesOf('cli', folder);
+  const links: Symlink[] = [];
+  const packages = packagesOf('cli', installDir);
   for (const name of packages) {
     links.push({ path: `node_modules/@corral/${name}`, to: `../../packages/${name}` });
-    for (const part of ['package.json', 'bin', 'dist']) {
-      const path = `packages/${name}/${part}`;
-      if (existsSync(join(folder, path))) files.push(...wantedBelow(folder, path));
+    for (const subpath of ['package.json', 'bin', 'dist']) {
+      const path = `packages/${name}/${subpath}`;
+      if (existsSync(join(installDir, path))) files.push(...readIncludedFiles(installDir, path));
     }
-    const { bin = {} } = lock.packages[`packages/${name}`] ?? {};
+    const { bin = {} } = lockfile.packages[`packages/${name}`] ?? {};
     for (const [program, file] of Object.entries(bin)) {
-      const to = `../../packages/${name}/${file.replace(/^\.\//, '')}`;
-      links.push({ path: `node_modules/.bin/${program}`, to });
+      const target = `../../packages/${name}/${file.replace(/^\.\//, '')}`;
+      links.push({ path: `node_modules/.bin/${program}`, to: target });
     }
   }
-  for (const path of librariesOf(packages, lock)) {
+  for (const path of findDependencyDirs(packages, lockfile)) {
     // Skip the library's nested node_modules. Nested libraries that are required have their own
     // entry in this loop.
     files.push(
-      ...wantedBelow(folder, path).filter((file) => !file.path.startsWith(`${path}/node_modules/`)),
+      ...readIncludedFiles(installDir, path).filter(
+        (file) => !file.path.startsWith(`${path}/node_modules/`),
+      ),
     );
   }
   return { files, links };
@@ -62,36 +66,45 @@ export function cliTree(folder: string): {
  * Returns the directories of the third-party libraries that `packages` depend on, directly or
  * transitively. Optional dependencies are excluded.
  */
-function librariesOf(packages: readonly string[], { packages: entries }: Lock): readonly string[] {
-  const found = new Set(packages.map((name) => `packages/${name}`));
+function findDependencyDirs(
+  packages: readonly string[],
+  { packages: entries }: Lockfile,
+): readonly string[] {
+  const dirs = new Set(packages.map((name) => `packages/${name}`));
   // A Set iterator also visits the entries that are added during the loop.
-  for (const from of found) {
-    for (const name of Object.keys(entries[from]?.dependencies ?? {})) {
+  for (const dependent of dirs) {
+    for (const name of Object.keys(entries[dependent]?.dependencies ?? {})) {
       // Resolve the dependency as Node does, in the nearest node_modules directory.
-      let above = from;
-      while (above !== '.' && !(join(above, 'node_modules', name) in entries))
-        above = dirname(above);
-      const path = join(above, 'node_modules', name);
-      if (entries[path]?.link !== true) found.add(path);
+      let ancestor = dependent;
+      while (ancestor !== '.' && !(join(ancestor, 'node_modules', name) in entries))
+        ancestor = dirname(ancestor);
+      const path = join(ancestor, 'node_modules', name);
+      if (entries[path]?.link !== true) dirs.add(path);
     }
   }
-  return [...found].filter((path) => path.includes('node_modules/')).sort();
+  return [...dirs].filter((path) => path.includes('node_modules/')).sort();
 }
 
 /** Lists the files of the packaged `corral`, which has all of its code in `dist`. */
-function packageTree(folder: string): ReturnType<typeof cliTree> {
-  const files = ['package.json', 'docker', 'dist'].flatMap((path) => wantedBelow(folder, path));
-  const links = readdirSync(join(folder, 'dist/bin')).map((name) => ({
+function listPackageFiles(installDir: string): ReturnType<typeof cliTree> {
+  const files = ['package.json', 'docker', 'dist'].flatMap((path) =>
+    readIncludedFiles(installDir, path),
+  );
+  const links = readdirSync(join(installDir, 'dist/bin')).map((name) => ({
     path: `node_modules/.bin/${name}`,
     to: `../../dist/bin/${name}`,
   }));
   // The commands in a release archive run the bundled `node/bin/node`, so link that path to the
   // image's Node.
   const node = 'node/bin/node';
-  if (existsSync(join(folder, node))) links.push({ path: node, to: '/usr/bin/node' });
+  if (existsSync(join(installDir, node))) links.push({ path: node, to: '/usr/bin/node' });
   return { files, links };
 }
 
-function wantedBelow(folder: string, path: string): readonly SourceFile[] {
-  return filesBelow(folder, path, (below) => !unwanted.test(below.slice(path.length)));
+function readIncludedFiles(installDir: string, path: string): readonly SourceFile[] {
+  return filesBelow(
+    installDir,
+    path,
+    (filePath) => !excludedPathPattern.test(filePath.slice(path.length)),
+  );
 }

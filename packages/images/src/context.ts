@@ -16,13 +16,13 @@ import { startTool } from './tool.js';
 import type { Environment } from './tool.js';
 
 /** Files that programs expect on any system, but that an image built from scratch lacks. */
-const bareSystem = {
+const minimalSystemFiles = {
   '/etc/passwd': 'root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n',
   '/etc/group': 'root:x:0:\nnogroup:x:65534:\n',
   '/etc/nsswitch.conf': 'hosts: files dns\n',
 };
 
-const programsFolder = 'programs';
+const programsDirName = 'programs';
 
 /**
  * Programs bundled by tools/bundle.js, in the `programs` subdirectory of `dir`. Disposing removes
@@ -45,12 +45,13 @@ export async function bundlePrograms(
   if (isPackage(options.folder)) {
     return { folder: join(options.folder, 'dist'), [Symbol.dispose]: () => undefined };
   }
-  const out = makeTempDir();
-  const remove = (): void => rmSync(out, { recursive: true, force: true });
-  const tool = join(options.folder, 'tools', 'bundle.js');
-  const words = [tool, '--out', join(out, programsFolder), ...names];
-  const { code, log } = await startTool({ ...options, program: process.execPath, words }).ended;
-  if (code === 0) return { folder: out, [Symbol.dispose]: remove };
+  const outDir = makeTempDir();
+  const remove = (): void => rmSync(outDir, { recursive: true, force: true });
+  const bundlerPath = join(options.folder, 'tools', 'bundle.js');
+  const args = [bundlerPath, '--out', join(outDir, programsDirName), ...names];
+  const { code, log } = await startTool({ ...options, program: process.execPath, words: args })
+    .ended;
+  if (code === 0) return { folder: outDir, [Symbol.dispose]: remove };
   remove();
   options.signal?.throwIfAborted();
   throw buildError(`bundling ${names.join(', ')} failed`, log.join('\n'), {
@@ -75,26 +76,27 @@ export async function writeContext(
     readonly base: Base | undefined;
   },
 ): Promise<void> {
-  const { target, folder, bundles, binary, base } = options;
+  const { target, folder: installDir, bundles: bundlesDir, binary, base } = options;
   // All entries get the same mtime, because the store's bundle is used only if no file next to it
   // is newer.
   const mtime = new Date();
-  const put = (path: string, bytes: Buffer | string, mode = 0o644): void => {
+  const addEntry = (path: string, bytes: Buffer | string, mode = 0o644): void => {
     pack.entry({ name: path, mode, mtime }, bytes as string);
   };
-  put('Dockerfile', dockerfileFor(target, folder));
+  addEntry('Dockerfile', dockerfileFor(target, installDir));
   for (const name of ['libs', 'node-binary']) pack.entry({ name, type: 'directory', mode: 0o755 });
-  for (const { path, bytes, mode } of contextFiles(target, folder)) put(path, bytes, mode);
-  if (bundles !== undefined) {
-    const isWanted = (path: string): boolean =>
-      isOfPrograms(target, path.slice(`${programsFolder}/`.length));
-    for (const { path, bytes } of filesBelow(bundles, programsFolder, isWanted)) put(path, bytes);
+  for (const { path, bytes, mode } of contextFiles(target, installDir)) addEntry(path, bytes, mode);
+  if (bundlesDir !== undefined) {
+    const belongsToTarget = (path: string): boolean =>
+      isOfPrograms(target, path.slice(`${programsDirName}/`.length));
+    for (const { path, bytes } of filesBelow(bundlesDir, programsDirName, belongsToTarget))
+      addEntry(path, bytes);
   }
   if (hasInstallation(target)) {
-    const { files, links } = cliTree(folder);
-    for (const { path, bytes, mode } of files) put(`installation/${path}`, bytes, mode);
-    for (const { path, to } of links) {
-      pack.entry({ name: `installation/${path}`, type: 'symlink', linkname: to });
+    const { files, links } = cliTree(installDir);
+    for (const { path, bytes, mode } of files) addEntry(`installation/${path}`, bytes, mode);
+    for (const { path, to: linkTarget } of links) {
+      pack.entry({ name: `installation/${path}`, type: 'symlink', linkname: linkTarget });
     }
   }
   if (base !== undefined && base.node !== '/usr/bin/node') {
@@ -102,16 +104,16 @@ export async function writeContext(
     pack.entry({ name, type: 'symlink', linkname: base.node });
   }
   if (binary !== undefined) {
-    await putFile(pack, 'node-binary/usr/bin/node', binary.path);
+    await addExecutable(pack, 'node-binary/usr/bin/node', binary.path);
     if (!madeOnRoot(target)) {
-      for (const { path, file } of binary.libraries) await putFile(pack, `libs${path}`, file);
-      for (const [path, text] of Object.entries(bareSystem)) put(`libs${path}`, text);
+      for (const { path, file } of binary.libraries) await addExecutable(pack, `libs${path}`, file);
+      for (const [path, text] of Object.entries(minimalSystemFiles)) addEntry(`libs${path}`, text);
     }
   }
   pack.finalize();
 }
 
-async function putFile(pack: Pack, name: string, path: string): Promise<void> {
+async function addExecutable(pack: Pack, name: string, path: string): Promise<void> {
   // Preserve the mtime, because code that Node compiled on the host is valid only for the same file.
   const { size, mtime } = statSync(path);
   await pipeline(createReadStream(path), pack.entry({ name, size, mtime, mode: 0o755 }));

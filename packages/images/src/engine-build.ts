@@ -26,39 +26,39 @@ const logLinesMax = 20;
  * Builds and tags an image. Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. A failed or aborted
  * build leaves no partial image behind.
  */
-export async function buildOnEngine(engine: Engine, build: EngineBuild): Promise<void> {
-  const { target, tags, signal } = build;
-  const [first = '', ...more] = tags;
+export async function buildOnEngine(engine: Engine, options: EngineBuild): Promise<void> {
+  const { target, tags, signal } = options;
+  const [primaryTag = '', ...extraTags] = tags;
   const pack = newPack();
   // If writing the context fails, report that error. The Docker daemon's complaint about the
   // truncated context is only a consequence.
-  let broken: unknown;
-  const written = build.writeContext(pack).catch((error: unknown) => {
-    broken = error;
+  let contextError: unknown;
+  const contextWritten = options.writeContext(pack).catch((error: unknown) => {
+    contextError = error;
     pack.destroy(error as Error);
   });
-  const said = new BuildLog(build.onLine);
+  const buildLog = new BuildLog(options.onLine);
   try {
-    const answer = await engine.docker.buildImage(pack as unknown as NodeJS.ReadableStream, {
-      t: first,
+    const response = await engine.docker.buildImage(pack as unknown as NodeJS.ReadableStream, {
+      t: primaryTag,
       target,
-      labels: { ...build.labels },
-      buildargs: { ...build.buildArguments },
+      labels: { ...options.labels },
+      buildargs: { ...options.buildArguments },
       forcerm: true,
       ...(signal && { abortSignal: signal }),
     });
-    await followEngine(answer, ({ stream = '' }) => said.take(stream));
-    await written;
+    await followEngine(response, ({ stream = '' }) => buildLog.take(stream));
+    await contextWritten;
   } catch (error) {
     pack.destroy();
-    await written;
-    await said.removeUnfinished(engine);
+    await contextWritten;
+    await buildLog.removeUnfinished(engine);
     signal?.throwIfAborted();
-    if (broken instanceof ClusterError) throw broken;
-    throw failedBuild(target, broken ?? error, said.lines);
+    if (contextError instanceof ClusterError) throw contextError;
+    throw toBuildError(target, contextError ?? error, buildLog.lines);
   }
-  const image = engine.docker.getImage(first);
-  for (const name of more) {
+  const image = engine.docker.getImage(primaryTag);
+  for (const name of extraTags) {
     const [repo = '', tag = 'latest'] = name.split(':');
     await image.tag({ repo, tag });
   }
@@ -68,17 +68,17 @@ export async function buildOnEngine(engine: Engine, build: EngineBuild): Promise
 class BuildLog {
   readonly lines: string[] = [];
   readonly #onLine: ((line: string) => void) | undefined;
-  #layer: string | undefined;
+  #lastLayerId: string | undefined;
 
   constructor(onLine: ((line: string) => void) | undefined) {
     this.#onLine = onLine;
   }
 
-  take(stream: string): void {
+  take(output: string): void {
     // Strip the ANSI color codes that Docker adds to the stderr of a step.
-    for (const text of stream.replace(/\u001b\[[\d;]*m/g, '').split('\n')) {
+    for (const text of output.replace(/\u001b\[[\d;]*m/g, '').split('\n')) {
       if (text.trim() === '') continue;
-      this.#layer = /^ ---> ([0-9a-f]{12})$/.exec(text)?.[1] ?? this.#layer;
+      this.#lastLayerId = /^ ---> ([0-9a-f]{12})$/.exec(text)?.[1] ?? this.#lastLayerId;
       this.lines.push(text);
       if (this.lines.length > logLinesMax) this.lines.shift();
       this.#onLine?.(text);
@@ -87,14 +87,14 @@ class BuildLog {
 
   /** Removes the untagged image in which the Docker daemon keeps the layers of a failed build. */
   async removeUnfinished(engine: Engine): Promise<void> {
-    if (this.#layer !== undefined) await removeNameless(engine, this.#layer);
+    if (this.#lastLayerId !== undefined) await removeNameless(engine, this.#lastLayerId);
   }
 }
 
-function failedBuild(target: string, error: unknown, log: readonly string[]): ClusterError {
-  const why = engineMessage(error);
-  const said = `${why}\n${log.join('\n')}`;
-  return buildError(`building the ${target} image failed: ${why}`, said, {
+function toBuildError(target: string, error: unknown, log: readonly string[]): ClusterError {
+  const reason = engineMessage(error);
+  const output = `${reason}\n${log.join('\n')}`;
+  return buildError(`building the ${target} image failed: ${reason}`, output, {
     cause: error,
     details: { log },
     remedies: ['read the output above', 'corral image build --verbose  # shows the full output'],

@@ -1,7 +1,7 @@
 // Parses the progress stream that the Docker daemon sends during an image operation: one JSON
 // object per line, split into arbitrary chunks. An object with an error means that the operation
 // failed, even though the HTTP status was a success.
-export type EngineLine = {
+export type ProgressMessage = {
   readonly stream?: string;
   readonly status?: string;
   readonly error?: string;
@@ -14,21 +14,21 @@ export type EngineLine = {
  * the operation failed.
  */
 export async function followEngine(
-  answer: NodeJS.ReadableStream,
-  onLine: (line: EngineLine) => void,
+  response: NodeJS.ReadableStream,
+  onMessage: (line: ProgressMessage) => void,
 ): Promise<void> {
-  let rest = '';
-  const take = (text: string): void => {
+  let partialLine = '';
+  const handleLine = (text: string): void => {
     if (text.trim() === '') return;
-    const line = JSON.parse(text) as EngineLine;
-    onLine(line);
-    const error = line.error ?? line.errorDetail?.message;
+    const message = JSON.parse(text) as ProgressMessage;
+    onMessage(message);
+    const error = message.error ?? message.errorDetail?.message;
     if (error !== undefined) throw new Error(error);
   };
-  for await (const chunk of answer) {
-    const lines = (rest + String(chunk)).split('\n');
-    rest = lines.pop() ?? '';
-    for (const line of lines) take(line);
+  for await (const chunk of response) {
+    const lines = (partialLine + String(chunk)).split('\n');
+    partialLine = lines.pop() ?? '';
+    for (const line of lines) handleLine(line);
   }
-  take(rest);
+  handleLine(partialLine);
 }

@@ -74,7 +74,7 @@ export type BuildOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
-type Builder = {
+type BuildState = {
   readonly engine: Engine;
   readonly folder: string;
   readonly options: BuildOptions;
@@ -98,9 +98,9 @@ export function imageReference(target: ImageTarget): string {
  * daemon does not have it.
  */
 export async function findNodeImage(engine: Engine): Promise<string | undefined> {
-  const content = contentHash('node', installationFolder());
-  const there = await inspectCurrent(engine, 'node', content);
-  return there === undefined ? undefined : `${repositoryOf('node')}:${content}`;
+  const hash = contentHash('node', installationFolder());
+  const existing = await inspectCurrent(engine, 'node', hash);
+  return existing === undefined ? undefined : `${repositoryOf('node')}:${hash}`;
 }
 
 /**
@@ -112,70 +112,73 @@ export async function buildImages(
   options: BuildOptions = {},
 ): Promise<readonly BuiltImage[]> {
   const { targets = imageTargets, signal } = options;
-  const folder = installationFolder();
-  const isForced = options.pull === true;
+  const installDir = installationFolder();
+  const forcePull = options.pull === true;
   const mayPull = options.base === undefined && options.pull === undefined;
-  const needsBase = mayPull && (await lacksMaker(engine, targets, folder, options));
-  const name = options.base ?? (isForced || needsBase ? defaultBase : undefined);
-  if (name !== undefined && (isForced || needsBase)) {
-    const isThere = !isForced && (await inspectImage(engine, name)) !== undefined;
-    const why = isForced
+  const needsBase = mayPull && (await lacksMaker(engine, targets, installDir, options));
+  const baseName = options.base ?? (forcePull || needsBase ? defaultBase : undefined);
+  if (baseName !== undefined && (forcePull || needsBase)) {
+    const isPresent = !forcePull && (await inspectImage(engine, baseName)) !== undefined;
+    const reasonSuffix = forcePull
       ? ''
       : ', because this machine has no tool to bootstrap Debian (--no-pull prevents the download)';
-    if (!isThere) {
-      await inStep(options, 'pull', `${name}${why}`, () => pullBase(engine, name, options));
+    if (!isPresent) {
+      await runStep(options, 'pull', `${baseName}${reasonSuffix}`, () =>
+        pullBase(engine, baseName, options),
+      );
     }
   }
-  const base = name === undefined ? undefined : await readBase(engine, name);
-  const builder: Builder = { engine, folder, options, base };
+  const base = baseName === undefined ? undefined : await readBase(engine, baseName);
+  const state: BuildState = { engine, folder: installDir, options, base };
   const built: BuiltImage[] = [];
   for (const target of targets) {
     signal?.throwIfAborted();
-    built.push(await buildOne(builder, target));
+    built.push(await buildImage(state, target));
   }
   return built;
 }
 
-async function buildOne(builder: Builder, target: ImageTarget): Promise<BuiltImage> {
-  const { engine, folder, options, base } = builder;
+async function buildImage(state: BuildState, target: ImageTarget): Promise<BuiltImage> {
+  const { engine, folder: installDir, options, base } = state;
   const { environment, signal } = options;
-  const hash = contentHash(target, folder);
+  const hash = contentHash(target, installDir);
   const reference = `${repositoryOf(target)}:${hash}`;
-  const from = base?.name ?? 'debian';
-  const there = await inspectCurrent(engine, target, hash);
-  if (there !== undefined && (base === undefined || there.labels[baseLabel] === from)) {
+  const baseName = base?.name ?? 'debian';
+  const existing = await inspectCurrent(engine, target, hash);
+  if (existing !== undefined && (base === undefined || existing.labels[baseLabel] === baseName)) {
     await engine.docker.getImage(reference).tag({ repo: repositoryOf(target), tag: 'latest' });
-    return { target, reference, id: there.id, bytes: there.bytes, cached: true };
+    return { target, reference, id: existing.id, bytes: existing.bytes, cached: true };
   }
   // Check the prerequisites first, so that a build that cannot succeed creates nothing.
   const binary = base === undefined ? await readNodeBinary() : undefined;
-  const root = madeOnRoot(target) ? await rootFor(builder, target) : undefined;
+  const root = madeOnRoot(target) ? await planRootImage(state, target) : undefined;
   await checkRoom(engine, { makesRoot: root?.make !== undefined });
   const programs = programsOf(target);
-  const bundle = (): Promise<Bundles> => bundlePrograms(programs, { folder, environment, signal });
+  const bundle = (): Promise<Bundles> =>
+    bundlePrograms(programs, { folder: installDir, environment, signal });
   using bundles =
     programs.length === 0
       ? undefined
-      : await inStep(options, 'programs', programs.join(', '), bundle);
+      : await runStep(options, 'programs', programs.join(', '), bundle);
   await root?.make?.();
-  await inStep(options, `image ${target}`, reference, () =>
+  await runStep(options, `image ${target}`, reference, () =>
     buildOnEngine(engine, {
       target,
       tags: [reference, `${repositoryOf(target)}:latest`],
-      labels: { [imageLabel]: target, [contentLabel]: hash, [baseLabel]: from },
+      labels: { [imageLabel]: target, [contentLabel]: hash, [baseLabel]: baseName },
       buildArguments: {
         ...(base === undefined ? {} : { BASE: base.name }),
         ...(root === undefined ? {} : { ROOT: root.reference }),
       },
       writeContext: (pack) =>
-        writeContext(pack, { target, folder, bundles: bundles?.folder, binary, base }),
+        writeContext(pack, { target, folder: installDir, bundles: bundles?.folder, binary, base }),
       signal,
       onLine: options.onLine,
     }),
   );
   // The image was rebuilt on a different base under the same tag, which left the previous image
   // untagged.
-  if (there !== undefined) await removeNameless(engine, there.id);
+  if (existing !== undefined) await removeNameless(engine, existing.id);
   const image = await engine.docker.getImage(reference).inspect();
   return { target, reference, id: image.Id, bytes: image.Size, cached: false };
 }
@@ -184,42 +187,53 @@ async function buildOne(builder: Builder, target: ImageTarget): Promise<BuiltIma
  * Returns the reference of the root image (the Debian system) that `target` is built on. `create`
  * builds that image, and is `undefined` if it already exists.
  */
-async function rootFor(
-  { engine, folder, options, base }: Builder,
+async function planRootImage(
+  { engine, folder: installDir, options, base }: BuildState,
   target: ImageTarget,
 ): Promise<{
   readonly reference: string;
   readonly make: (() => Promise<void>) | undefined;
 }> {
   const { environment, mirror, signal, onLine } = options;
-  const packages = debianPackages(target, folder);
+  const packages = debianPackages(target, installDir);
   if (base !== undefined && packages.length === 0) return { reference: base.name, make: undefined };
-  const text =
+  const description =
     packages.length === 0
       ? 'a minimal system'
       : `${packages.length} packages and their dependencies`;
   const reference =
     base === undefined ? rootReference({ packages, mirror }) : rootOnBaseReference(packages, base);
   if ((await inspectImage(engine, reference)) !== undefined) return { reference, make: undefined };
-  const how = { environment, signal, onLine };
+  const toolOptions = { environment, signal, onLine };
   if (base !== undefined) {
-    const make = (): Promise<void> => installOnBase(engine, { packages, base, reference }, how);
-    return { reference, make: () => inStep(options, 'packages', text, make) };
+    const create = (): Promise<void> =>
+      installOnBase(engine, { packages, base, reference }, toolOptions);
+    return { reference, make: () => runStep(options, 'packages', description, create) };
   }
-  const maker = chooseMaker(environment, undefined, options.systemFolders);
-  const make = (): Promise<void> => makeRootImage(engine, { packages, mirror }, maker, how);
-  return { reference, make: () => inStep(options, `debian`, `${text}, with ${maker.name}`, make) };
+  const bootstrapper = chooseMaker(environment, undefined, options.systemFolders);
+  const create = (): Promise<void> =>
+    makeRootImage(engine, { packages, mirror }, bootstrapper, toolOptions);
+  return {
+    reference,
+    make: () => runStep(options, `debian`, `${description}, with ${bootstrapper.name}`, create),
+  };
 }
 
-async function inStep<T>(
+async function runStep<T>(
   { onStep }: BuildOptions,
   name: string,
   text: string,
-  work: () => Promise<T>,
+  action: () => Promise<T>,
 ): Promise<T> {
-  const begun = systemClock.now();
+  const startTime = systemClock.now();
   onStep?.({ kind: 'step', name, state: 'started' });
-  const result = await work();
-  onStep?.({ kind: 'step', name, state: 'done', ms: Math.round(systemClock.now() - begun), text });
+  const result = await action();
+  onStep?.({
+    kind: 'step',
+    name,
+    state: 'done',
+    ms: Math.round(systemClock.now() - startTime),
+    text,
+  });
   return result;
 }

@@ -11,8 +11,8 @@ import type { Environment } from './tool.js';
 export async function lacksMaker(
   engine: Engine,
   targets: readonly ImageTarget[],
-  folder: string,
-  how: {
+  installDir: string,
+  options: {
     readonly mirror?: string | undefined;
     readonly environment?: Environment | undefined;
     /** Directories to search for tools in addition to PATH. */
@@ -21,19 +21,19 @@ export async function lacksMaker(
 ): Promise<boolean> {
   // A base image from a registry would install its packages from elsewhere, ignoring the mirror
   // that the user asked for.
-  if (how.mirror !== undefined) return false;
-  const lacking = await Promise.all(
+  if (options.mirror !== undefined) return false;
+  const isRootMissing = await Promise.all(
     targets.filter(madeOnRoot).map(async (target) => {
       if ((await inspectCurrent(engine, target)) !== undefined) return false;
-      const packages = debianPackages(target, folder);
+      const packages = debianPackages(target, installDir);
       return (
         (await inspectImage(engine, rootReference({ packages, mirror: undefined }))) === undefined
       );
     }),
   );
-  if (!lacking.includes(true)) return false;
+  if (!isRootMissing.includes(true)) return false;
   try {
-    chooseMaker(how.environment, undefined, how.systemFolders);
+    chooseMaker(options.environment, undefined, options.systemFolders);
     return false;
   } catch {
     return true;

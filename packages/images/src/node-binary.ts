@@ -5,7 +5,8 @@ import { realpathSync } from 'node:fs';
 import { ClusterError } from '@corral/kit';
 
 /** Matches the shared libraries that every Debian has. See the ldd(1) output for a Node build from nodejs.org. */
-const usual = /^(linux-vdso|linux-gate|ld-linux.*|lib(c|stdc\+\+|gcc_s|m|dl|pthread))\.so(\.\d+)*$/;
+const standardLibraryPattern =
+  /^(linux-vdso|linux-gate|ld-linux.*|lib(c|stdc\+\+|gcc_s|m|dl|pthread))\.so(\.\d+)*$/;
 
 export type NodeBinary = {
   readonly path: string;
@@ -26,8 +27,8 @@ export async function readNodeBinary(binary: string = process.execPath): Promise
       const isStatic = /not a dynamic executable|statically linked/.test(`${stdout}${stderr}`);
       if (error === null || isStatic) resolve(isStatic ? '' : stdout);
       else {
-        const why = `cannot list the shared libraries of ${binary}: ${stderr.trim() || error.message}`;
-        reject(new ClusterError('E_IMAGE_BUILD', why, { remedies: [...baseRemedies] }));
+        const message = `cannot list the shared libraries of ${binary}: ${stderr.trim() || error.message}`;
+        reject(new ClusterError('E_IMAGE_BUILD', message, { remedies: [...baseImageRemedies] }));
       }
     });
   });
@@ -38,7 +39,9 @@ export async function readNodeBinary(binary: string = process.execPath): Promise
   };
 }
 
-const baseRemedies = ['corral image build --pull  # uses a Node image from the registry'] as const;
+const baseImageRemedies = [
+  'corral image build --pull  # uses a Node image from the registry',
+] as const;
 
 /**
  * Returns the library paths in the output of ldd(1). Throws ClusterError E_IMAGE_BUILD for a
@@ -46,25 +49,25 @@ const baseRemedies = ['corral image build --pull  # uses a Node image from the r
  */
 export function librariesOf(output: string, binary: string): readonly string[] {
   const paths: string[] = [];
-  const foreign: string[] = [];
+  const unsupported: string[] = [];
   for (const line of output.split('\n')) {
-    const words = line.trim().replace(/ \(0x[0-9a-f]+\)$/, '');
-    if (words === '') continue;
-    const [name = '', path = name] = words.split(' => ');
+    const entry = line.trim().replace(/ \(0x[0-9a-f]+\)$/, '');
+    if (entry === '') continue;
+    const [name = '', path = name] = entry.split(' => ');
     const file = name.slice(name.lastIndexOf('/') + 1);
-    if (!usual.test(file) || path === 'not found') foreign.push(file);
+    if (!standardLibraryPattern.test(file) || path === 'not found') unsupported.push(file);
     else if (path.startsWith('/')) paths.push(path);
   }
-  if (foreign.length === 0) return paths;
+  if (unsupported.length === 0) return paths;
   throw new ClusterError(
     'E_IMAGE_BUILD',
     `cannot copy ${binary} into an image: it needs ` +
-      `${foreign.join(', ')}, which a minimal Debian does not have`,
+      `${unsupported.join(', ')}, which a minimal Debian does not have`,
     {
-      details: { foreign },
+      details: { foreign: unsupported },
       remedies: [
         'use a Node build from nodejs.org, which needs few shared libraries',
-        ...baseRemedies,
+        ...baseImageRemedies,
       ],
     },
   );

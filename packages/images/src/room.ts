@@ -10,7 +10,7 @@ const mebibyte = 1_048_576;
 const imageBytes = 400 * mebibyte;
 /** Space for a Debian root image with Docker installed. */
 const rootBytes = 700 * mebibyte;
-const remedies = ['corral image rm --all', 'corral gc'] as const;
+const cleanupRemedies = ['corral image rm --all', 'corral gc'] as const;
 
 /**
  * Throws ClusterError E_DISK_LOW if there is too little space for a build. The disk of a remote
@@ -18,14 +18,14 @@ const remedies = ['corral image rm --all', 'corral gc'] as const;
  */
 export async function checkRoom(
   engine: Engine,
-  { makesRoot }: { readonly makesRoot: boolean },
+  { makesRoot: buildsRoot }: { readonly makesRoot: boolean },
 ): Promise<void> {
-  if (makesRoot) requireRoom(tmpdir(), await freeBytes(tmpdir()), rootBytes);
+  if (buildsRoot) requireRoom(tmpdir(), await freeBytes(tmpdir()), rootBytes);
   if (!engine.isLocal) return;
-  const { DockerRootDir: folder } = (await engine.docker.info()) as {
+  const { DockerRootDir: dir } = (await engine.docker.info()) as {
     readonly DockerRootDir: string;
   };
-  requireRoom(folder, await freeBytes(folder), imageBytes + (makesRoot ? rootBytes : 0));
+  requireRoom(dir, await freeBytes(dir), imageBytes + (buildsRoot ? rootBytes : 0));
 }
 
 /**
@@ -34,22 +34,31 @@ export async function checkRoom(
  */
 export function buildError(
   message: string,
-  said: string,
+  output: string,
   options: ConstructorParameters<typeof ClusterError>[2],
 ): ClusterError {
-  const isFull = /no space left on device|ENOSPC/i.test(said);
-  if (!isFull) return new ClusterError('E_IMAGE_BUILD', message, options);
-  return new ClusterError('E_DISK_LOW', message, { ...options, remedies: [...remedies, 'df -h'] });
+  const isDiskFull = /no space left on device|ENOSPC/i.test(output);
+  if (!isDiskFull) return new ClusterError('E_IMAGE_BUILD', message, options);
+  return new ClusterError('E_DISK_LOW', message, {
+    ...options,
+    remedies: [...cleanupRemedies, 'df -h'],
+  });
 }
 
 /** Throws ClusterError E_DISK_LOW if the free space is known and too small. Exported for tests. */
-export function requireRoom(folder: string, free: number | undefined, wanted: number): void {
-  if (free === undefined || free >= wanted) return;
-  const [have, need] = [free, wanted].map((bytes) => Math.round(bytes / mebibyte));
+export function requireRoom(
+  dir: string,
+  availableBytes: number | undefined,
+  requiredBytes: number,
+): void {
+  if (availableBytes === undefined || availableBytes >= requiredBytes) return;
+  const [availableMiB, requiredMiB] = [availableBytes, requiredBytes].map((bytes) =>
+    Math.round(bytes / mebibyte),
+  );
   throw new ClusterError(
     'E_DISK_LOW',
-    `only ${have} MiB free in the directory where images are built (${folder}), ${need} MiB required`,
-    { remedies: [...remedies, `df -h ${folder}`] },
+    `only ${availableMiB} MiB free in the directory where images are built (${dir}), ${requiredMiB} MiB required`,
+    { remedies: [...cleanupRemedies, `df -h ${dir}`] },
   );
 }
 
@@ -57,9 +66,9 @@ export function requireRoom(folder: string, free: number | undefined, wanted: nu
  * Returns `undefined` if the free space is unknown, for example because only the Docker daemon may
  * access its directory.
  */
-async function freeBytes(folder: string): Promise<number | undefined> {
+async function freeBytes(dir: string): Promise<number | undefined> {
   try {
-    const { bavail, bsize } = await statfs(folder);
+    const { bavail, bsize } = await statfs(dir);
     return bavail * bsize;
   } catch {
     return undefined;

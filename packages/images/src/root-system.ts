@@ -20,10 +20,10 @@ import { buildError } from './room.js';
 import { startTool } from './tool.js';
 import type { Environment, RunningTool, ToolEnd, ToolRequest } from './tool.js';
 
-const suite = 'bookworm';
+const debianSuite = 'bookworm';
 const defaultMirror = 'http://deb.debian.org/debian';
 /** Directories under /usr/share that no node needs. They make up a third of the size. */
-const leftOut = ['doc', 'man', 'locale', 'info', 'lintian', 'doc-base'];
+const excludedShareDirs = ['doc', 'man', 'locale', 'info', 'lintian', 'doc-base'];
 
 export type RootSystem = {
   readonly packages: readonly string[];
@@ -31,7 +31,7 @@ export type RootSystem = {
   readonly mirror: string | undefined;
 };
 
-export type MakeOptions = {
+export type BootstrapOptions = {
   readonly environment: Environment | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onLine?: ((line: string) => void) | undefined;
@@ -42,7 +42,7 @@ export type Maker = { readonly name: 'mmdebstrap' | 'debootstrap'; readonly path
 /** Returns the reference of the root image for a package list and mirror. */
 export function rootReference({ packages, mirror }: RootSystem): string {
   const hash = createHash('sha256');
-  hash.update([suite, process.arch, mirror ?? '', ...packages].join('\n'));
+  hash.update([debianSuite, process.arch, mirror ?? '', ...packages].join('\n'));
   return `${repositoryOf(rootName)}:${hash.digest('hex').slice(0, 12)}`;
 }
 
@@ -53,24 +53,24 @@ export function rootReference({ packages, mirror }: RootSystem): string {
 export function chooseMaker(
   environment: Environment | undefined,
   uid: number = process.getuid?.() ?? 0,
-  systemFolders?: readonly string[],
+  systemDirs?: readonly string[],
 ): Maker {
-  const mmdebstrap = findTool('mmdebstrap', environment, systemFolders);
+  const mmdebstrap = findTool('mmdebstrap', environment, systemDirs);
   if (mmdebstrap !== undefined) return { name: 'mmdebstrap', path: mmdebstrap };
-  const debootstrap = findTool('debootstrap', environment, systemFolders);
-  const pull = 'corral image build --pull  # needs a registry';
+  const debootstrap = findTool('debootstrap', environment, systemDirs);
+  const pullRemedy = 'corral image build --pull  # needs a registry';
   if (debootstrap === undefined) {
     throw new ClusterError(
       'E_IMAGE_BUILD',
       'building the node image needs mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
-      { remedies: ['sudo apt-get install mmdebstrap', pull, loadElsewhere] },
+      { remedies: ['sudo apt-get install mmdebstrap', pullRemedy, loadElsewhere] },
     );
   }
   if (uid !== 0) {
     throw new ClusterError(
       'E_IMAGE_BUILD',
       'debootstrap needs root, and mmdebstrap, which works without root, is not installed',
-      { remedies: ['sudo apt-get install mmdebstrap', 'sudo corral image build', pull] },
+      { remedies: ['sudo apt-get install mmdebstrap', 'sudo corral image build', pullRemedy] },
     );
   }
   return { name: 'debootstrap', path: debootstrap };
@@ -85,19 +85,19 @@ export function rootOnBaseReference(packages: readonly string[], base: Base): st
 /** Builds a root image by installing packages on a base image. Throws ClusterError E_IMAGE_BUILD. */
 export async function installOnBase(
   engine: Engine,
-  wanted: {
+  image: {
     readonly packages: readonly string[];
     readonly base: Base;
     readonly reference: string;
   },
-  options: MakeOptions,
+  options: BootstrapOptions,
 ): Promise<void> {
-  const { packages, base, reference } = wanted;
-  const install = `apt-get install -y --no-install-recommends ${packages.join(' ')}`;
+  const { packages, base, reference } = image;
+  const installCommand = `apt-get install -y --no-install-recommends ${packages.join(' ')}`;
   const dockerfile = [
     'ARG BASE',
     'FROM ${BASE} AS packages',
-    `RUN apt-get update && DEBIAN_FRONTEND=noninteractive ${install} && rm -rf /var/lib/apt/lists/*`,
+    `RUN apt-get update && DEBIAN_FRONTEND=noninteractive ${installCommand} && rm -rf /var/lib/apt/lists/*`,
   ].join('\n');
   await buildOnEngine(engine, {
     target: 'packages',
@@ -120,46 +120,50 @@ export async function installOnBase(
 export async function makeRootImage(
   engine: Engine,
   system: RootSystem,
-  maker: Maker,
-  options: MakeOptions,
+  bootstrapper: Maker,
+  options: BootstrapOptions,
 ): Promise<void> {
-  const folder = makeTempDir();
+  const tempDir = makeTempDir();
   // apt downloads as a separate user, which needs access to this directory.
-  chmodSync(folder, 0o755);
+  chmodSync(tempDir, 0o755);
   try {
-    const running =
-      maker.name === 'mmdebstrap'
-        ? startMmdebstrap(maker.path, system, options, folder)
-        : await startDebootstrap(maker.path, system, options, folder);
-    await importImage(engine, system, running, options);
+    const tool =
+      bootstrapper.name === 'mmdebstrap'
+        ? startMmdebstrap(bootstrapper.path, system, options, tempDir)
+        : await startDebootstrap(bootstrapper.path, system, options, tempDir);
+    await importImage(engine, system, tool, options);
   } finally {
-    await removeTempDir(folder);
+    await removeTempDir(tempDir);
   }
 }
 
 function startMmdebstrap(
   program: string,
   system: RootSystem,
-  options: MakeOptions,
-  folder: string,
+  options: BootstrapOptions,
+  tempDir: string,
 ): RunningTool {
-  const exclude = leftOut.map((name) => `--dpkgopt=path-exclude=/usr/share/${name}/*`);
-  const words = [
+  const excludeFlags = excludedShareDirs.map(
+    (name) => `--dpkgopt=path-exclude=/usr/share/${name}/*`,
+  );
+  const args = [
     '--variant=minbase',
     '--format=tar',
-    ...included(system),
-    ...exclude,
+    ...includeFlags(system),
+    ...excludeFlags,
     // Skip fsync. The image is written once and discarded on failure, so no file needs to reach the
     // disk.
     '--dpkgopt=force-unsafe-io',
-    suite,
+    debianSuite,
     '-',
     ...(system.mirror === undefined ? [] : [system.mirror]),
   ];
-  return startTool(maker(options, [`TMPDIR=${folder}`, program, ...words]), { takeStdout: true });
+  return startTool(withSystemPath(options, [`TMPDIR=${tempDir}`, program, ...args]), {
+    takeStdout: true,
+  });
 }
 
-function included({ packages }: RootSystem): readonly string[] {
+function includeFlags({ packages }: RootSystem): readonly string[] {
   return packages.length === 0 ? [] : [`--include=${packages.join(',')}`];
 }
 
@@ -167,31 +171,40 @@ function included({ packages }: RootSystem): readonly string[] {
  * Runs a command with only the system directories on PATH. Package scripts expect Debian's
  * programs, not those that the user has put ahead of them.
  */
-function maker(options: MakeOptions, words: readonly string[]): ToolRequest {
-  return { ...options, program: 'env', words: [`PATH=${systemBinDirs.join(':')}`, ...words] };
+function withSystemPath(options: BootstrapOptions, args: readonly string[]): ToolRequest {
+  return { ...options, program: 'env', words: [`PATH=${systemBinDirs.join(':')}`, ...args] };
 }
 
 async function startDebootstrap(
   program: string,
   system: RootSystem,
-  options: MakeOptions,
-  folder: string,
+  options: BootstrapOptions,
+  tempDir: string,
 ): Promise<RunningTool> {
-  const root = join(folder, 'root');
+  const root = join(tempDir, 'root');
   mkdirSync(root);
-  const words = [
+  const args = [
     '--variant=minbase',
-    ...included(system),
-    suite,
+    ...includeFlags(system),
+    debianSuite,
     root,
     system.mirror ?? defaultMirror,
   ];
-  const made = await startTool(maker(options, [program, ...words])).ended;
-  if (made.code !== 0) throw madeNothing(made, system, options);
-  const exclude = leftOut.map((name) => `--exclude=./usr/share/${name}/*`);
-  const archives = '--exclude=./var/cache/apt/archives/*.deb';
-  const tar = ['--numeric-owner', '--xattrs', ...exclude, archives, '-C', root, '-c', '.'];
-  return startTool({ ...options, program: 'tar', words: tar }, { takeStdout: true });
+  const result = await startTool(withSystemPath(options, [program, ...args])).ended;
+  if (result.code !== 0) throw createBootstrapError(result, system, options);
+  const excludeFlags = excludedShareDirs.map((name) => `--exclude=./usr/share/${name}/*`);
+  const excludeArchives = '--exclude=./var/cache/apt/archives/*.deb';
+  const tarArgs = [
+    '--numeric-owner',
+    '--xattrs',
+    ...excludeFlags,
+    excludeArchives,
+    '-C',
+    root,
+    '-c',
+    '.',
+  ];
+  return startTool({ ...options, program: 'tar', words: tarArgs }, { takeStdout: true });
 }
 
 /**
@@ -202,20 +215,20 @@ async function startDebootstrap(
 async function importImage(
   engine: Engine,
   system: RootSystem,
-  running: RunningTool,
-  options: MakeOptions,
+  tool: RunningTool,
+  options: BootstrapOptions,
 ): Promise<void> {
-  const { stdout } = running;
+  const { stdout } = tool;
   const body = new PassThrough();
   // If the tool produced no output, the stream has no reader to handle its error.
   body.on('error', () => undefined);
-  const end = running.ended.then((ended) => {
-    if (ended.code === 0) body.end();
+  const exited = tool.ended.then((result) => {
+    if (result.code === 0) body.end();
     else body.destroy(new Error('aborted'));
-    return ended;
+    return result;
   });
   const [repo, tag] = rootReference(system).split(':');
-  const imported = (async () => {
+  const importDone = (async () => {
     await once(stdout, 'readable');
     if (stdout.readableLength === 0) {
       stdout.resume();
@@ -232,13 +245,13 @@ async function importImage(
       },
     );
   })();
-  const ended = await end;
-  const error = await imported;
+  const result = await exited;
+  const error = await importDone;
   options.signal?.throwIfAborted();
-  if (ended.code !== 0) throw madeNothing(ended, system, options);
+  if (result.code !== 0) throw createBootstrapError(result, system, options);
   if (error === undefined) return;
-  const why = engineMessage(error);
-  throw buildError(`Docker failed to import the Debian system: ${why}`, why, {
+  const reason = engineMessage(error);
+  throw buildError(`Docker failed to import the Debian system: ${reason}`, reason, {
     cause: error,
     remedies: [
       'docker info  # shows the state of the Docker daemon',
@@ -253,24 +266,28 @@ async function sendImport(
   name: { readonly repo: string | undefined; readonly tag: string | undefined },
 ): Promise<void> {
   const changes = `LABEL ${imageLabel}=${rootName}`;
-  const answer = await engine.docker.importImage(body, { ...name, changes });
-  await followEngine(answer, () => undefined);
+  const response = await engine.docker.importImage(body, { ...name, changes });
+  await followEngine(response, () => undefined);
 }
 
-function madeNothing(ended: ToolEnd, system: RootSystem, options: MakeOptions): Error {
+function createBootstrapError(
+  result: ToolEnd,
+  system: RootSystem,
+  options: BootstrapOptions,
+): Error {
   options.signal?.throwIfAborted();
-  const text = ended.log.join('\n');
+  const text = result.log.join('\n');
   const mirror = system.mirror ?? defaultMirror;
-  const unreachable =
+  const isMirrorUnreachable =
     /resolv|Unable to connect|Could not connect|Failed to fetch|Failed getting|timed out|unreachable/i.test(
       text,
     );
-  const why = unreachable
+  const reason = isMirrorUnreachable
     ? `the Debian mirror ${mirror} cannot be reached`
-    : `bootstrapping Debian failed (exit code ${ended.code ?? 'none'})`;
-  return buildError(`cannot build the node image: ${why}`, text, {
-    details: { log: ended.log },
-    remedies: unreachable
+    : `bootstrapping Debian failed (exit code ${result.code ?? 'none'})`;
+  return buildError(`cannot build the node image: ${reason}`, text, {
+    details: { log: result.log },
+    remedies: isMirrorUnreachable
       ? ['corral image build --mirror URL  # or set http_proxy', loadElsewhere]
       : ['read the output above', 'sudo corral image build  # if user namespaces are disabled'],
   });

@@ -2,7 +2,7 @@
 // CoreOS's unit files and a few others.
 
 /** The CoreOS release that a node imitates. Scripts compare against this version. */
-const release = '1185.3.0';
+const coreosVersion = '1185.3.0';
 
 export const shippedUnits: Readonly<Record<string, string>> = {
   'etcd2.service': `[Unit]
@@ -58,7 +58,7 @@ RestartSec=10s
 [Install]
 WantedBy=multi-user.target
 `,
-  'update-engine.service': standIn('Update Engine', 'shim: use "corral upgrade" to update nodes'),
+  'update-engine.service': shimUnit('Update Engine', 'shim: use "corral upgrade" to update nodes'),
   // /opt/bin comes first on PATH, so a flanneld that the user installs there overrides Corral's.
   'flanneld.service': `[Unit]
 Description=Network fabric for containers
@@ -82,17 +82,17 @@ RestartSec=5s
 [Install]
 WantedBy=multi-user.target
 `,
-  'ntpd.service': standIn('Network Time Service', 'shim: the host manages the clock'),
-  'systemd-timesyncd.service': standIn(
+  'ntpd.service': shimUnit('Network Time Service', 'shim: the host manages the clock'),
+  'systemd-timesyncd.service': shimUnit(
     'Network Time Synchronization',
     'shim: the host manages the clock',
   ),
-  'systemd-resolved.service': standIn(
+  'systemd-resolved.service': shimUnit(
     'Network Name Resolution',
     'shim: /etc/resolv.conf lists the name servers',
   ),
-  'rpcbind.service': standIn('RPC Bind', 'shim: mount network file systems on the host'),
-  'rpc-statd.service': standIn(
+  'rpcbind.service': shimUnit('RPC Bind', 'shim: mount network file systems on the host'),
+  'rpc-statd.service': shimUnit(
     'NFS status monitor for NFSv2/3 locking',
     'shim: mount network file systems on the host',
   ),
@@ -103,27 +103,27 @@ export const shippedFiles: Readonly<Record<string, string>> = {
     'SERVER=https://public.update.core-os.net/v1/update/\nGROUP=stable\n',
   '/etc/os-release': `NAME=CoreOS
 ID=coreos
-VERSION=${release}
-VERSION_ID=${release}
+VERSION=${coreosVersion}
+VERSION_ID=${coreosVersion}
 BUILD_ID=corral
-PRETTY_NAME="CoreOS ${release} (Corral node)"
+PRETTY_NAME="CoreOS ${coreosVersion} (Corral node)"
 `,
   '/etc/lsb-release': `DISTRIB_ID=CoreOS
-DISTRIB_RELEASE=${release}
-DISTRIB_DESCRIPTION="CoreOS ${release} (Corral node)"
+DISTRIB_RELEASE=${coreosVersion}
+DISTRIB_DESCRIPTION="CoreOS ${coreosVersion} (Corral node)"
 `,
-  '/etc/issue': `CoreOS ${release} (Corral node) \\n \\l\n\n`,
-  '/etc/issue.net': `CoreOS ${release} (Corral node)\n`,
-  '/etc/motd': `CoreOS ${release} (Corral node)\n`,
+  '/etc/issue': `CoreOS ${coreosVersion} (Corral node) \\n \\l\n\n`,
+  '/etc/issue.net': `CoreOS ${coreosVersion} (Corral node)\n`,
+  '/etc/motd': `CoreOS ${coreosVersion} (Corral node)\n`,
 };
 
 /**
  * Returns a no-op unit for a service that a node does not need, but that other units wait for or
  * cloud-configs commonly start.
  */
-function standIn(description: string, why: string): string {
+function shimUnit(description: string, explanation: string): string {
   return `[Unit]
-Description=${description} (${why})
+Description=${description} (${explanation})
 
 [Service]
 Type=oneshot

@@ -27,14 +27,14 @@ export const bundlers = ['bundle', 'bundle-plugins', 'compile-program'].map(
  * Returns the nearest directory at or above `startDir` that contains docker/Dockerfile. It also
  * holds the compiled code. Throws ClusterError E_IMAGE_BUILD if there is none.
  */
-export function installationFolder(from: string = import.meta.dirname): string {
-  for (let folder = from; ; folder = dirname(folder)) {
-    if (existsSync(join(folder, 'docker', 'Dockerfile'))) return folder;
-    if (folder === dirname(folder)) {
+export function installationFolder(startDir: string = import.meta.dirname): string {
+  for (let dir = startDir; ; dir = dirname(dir)) {
+    if (existsSync(join(dir, 'docker', 'Dockerfile'))) return dir;
+    if (dir === dirname(dir)) {
       throw new ClusterError(
         'E_IMAGE_BUILD',
         'this installation cannot build images: docker/Dockerfile was ' +
-          `not found in ${from} or its parent directories`,
+          `not found in ${startDir} or its parent directories`,
         { remedies: ['install Corral again', 'corral image load FILE.tar'] },
       );
     }
@@ -42,18 +42,18 @@ export function installationFolder(from: string = import.meta.dirname): string {
 }
 
 /** Returns the Dockerfile, reduced to the stages that `target` needs. */
-export function dockerfileFor(target: ImageTarget, folder: string): string {
-  return stagesFor(readFileSync(join(folder, 'docker', 'Dockerfile'), 'utf8'), target);
+export function dockerfileFor(target: ImageTarget, installDir: string): string {
+  return stagesFor(readFileSync(join(installDir, 'docker', 'Dockerfile'), 'utf8'), target);
 }
 
 /** Returns the files of the build context, except for the programs and the Node binary. */
-export function contextFiles(target: ImageTarget, folder: string): readonly SourceFile[] {
-  const docker = join(folder, 'docker');
+export function contextFiles(target: ImageTarget, installDir: string): readonly SourceFile[] {
+  const dockerDir = join(installDir, 'docker');
   if (target === 'node') {
     return [
-      ...filesBelow(docker, 'node'),
-      ...filesBelow(docker, 'setup-node'),
-      ...shipped().map((file) => ({ ...file, path: `units/${file.path}` })),
+      ...filesBelow(dockerDir, 'node'),
+      ...filesBelow(dockerDir, 'setup-node'),
+      ...shippedSourceFiles().map((file) => ({ ...file, path: `units/${file.path}` })),
       {
         path: 'program-names',
         bytes: Buffer.from(`${programsOf(target).join('\n')}\n`),
@@ -62,26 +62,29 @@ export function contextFiles(target: ImageTarget, folder: string): readonly Sour
     ];
   }
   if (target === 'cli') return [];
-  if (target === 'cluster') return [...filesBelow(docker, 'cluster'), clusterEntry(folder)];
+  if (target === 'cluster')
+    return [...filesBelow(dockerDir, 'cluster'), clusterEntrypoint(installDir)];
   // cloudinit is not a server, so its image has no health check.
-  if (target === 'cloudinit') return entries(target);
-  return [...filesBelow(docker, 'component'), ...entries(target)];
+  if (target === 'cloudinit') return componentEntrypoints(target);
+  return [...filesBelow(dockerDir, 'component'), ...componentEntrypoints(target)];
 }
 
 /**
  * Returns a 12-digit hex hash of the image's inputs. It does not depend on when or where the files
  * were written.
  */
-export function contentHash(target: ImageTarget, folder: string): string {
+export function contentHash(target: ImageTarget, installDir: string): string {
   const hash = createHash('sha256');
   const add = (name: string, bytes: Buffer | string, mode = 0): void => {
     hash.update(`${name}\0${mode.toString(8)}\0${bytes.length}\0`).update(bytes);
   };
   add('node', `${process.version} ${process.arch}`);
-  add('Dockerfile', dockerfileFor(target, folder));
-  if (madeOnRoot(target)) add('packages.txt', readFileSync(join(folder, 'docker', 'packages.txt')));
-  for (const { path, bytes, mode } of contextFiles(target, folder)) add(path, bytes, mode);
-  for (const path of codeFiles(target, folder)) add(path, readFileSync(join(folder, path)));
+  add('Dockerfile', dockerfileFor(target, installDir));
+  if (madeOnRoot(target))
+    add('packages.txt', readFileSync(join(installDir, 'docker', 'packages.txt')));
+  for (const { path, bytes, mode } of contextFiles(target, installDir)) add(path, bytes, mode);
+  for (const path of listCodeFiles(target, installDir))
+    add(path, readFileSync(join(installDir, path)));
   return hash.digest('hex').slice(0, 12);
 }
 
@@ -89,22 +92,24 @@ export function contentHash(target: ImageTarget, folder: string): string {
  * Whether this is the packaged `corral`, which ships prebuilt bundles, as opposed to a clone, which
  * has to build them.
  */
-export function isPackage(folder: string): boolean {
-  return !existsSync(join(folder, 'tools', 'bundle.js'));
+export function isPackage(installDir: string): boolean {
+  return !existsSync(join(installDir, 'tools', 'bundle.js'));
 }
 
 /** Returns the paths of the code files that determine the content of an image. */
-function codeFiles(target: ImageTarget, folder: string): readonly string[] {
-  if (isPackage(folder)) {
-    if (hasInstallation(target)) return compiledFiles(folder, 'dist');
-    return compiledFiles(folder, 'dist/programs').filter((path) =>
+function listCodeFiles(target: ImageTarget, installDir: string): readonly string[] {
+  if (isPackage(installDir)) {
+    if (hasInstallation(target)) return listCompiledFiles(installDir, 'dist');
+    return listCompiledFiles(installDir, 'dist/programs').filter((path) =>
       isOfPrograms(target, path.slice('dist/programs/'.length)),
     );
   }
   return [
     ...bundlers,
     'package-lock.json',
-    ...packagesOf(target, folder).flatMap((name) => compiledFiles(folder, `packages/${name}/dist`)),
+    ...packagesOf(target, installDir).flatMap((name) =>
+      listCompiledFiles(installDir, `packages/${name}/dist`),
+    ),
   ];
 }
 
@@ -114,62 +119,65 @@ export function isOfPrograms(target: ImageTarget, path: string): boolean {
 }
 
 /** Returns the sorted names of the workspace packages whose code is in the image of `target`. */
-export function packagesOf(target: ImageTarget, folder: string): readonly string[] {
+export function packagesOf(target: ImageTarget, installDir: string): readonly string[] {
   const programs = programsOf(target);
   // An image with the installation needs all built-in programs, because `corral` starts them on
   // process nodes.
-  const own = builtinPrograms.filter(
+  const includedPrograms = builtinPrograms.filter(
     ({ name }) => hasInstallation(target) || programs.includes(name),
   );
-  const tools = hasInstallation(target) ? ['cli', 'dashboard'] : [];
-  return withNeeds([...tools, ...own.map((one) => one.package)], folder);
+  const cliPackages = hasInstallation(target) ? ['cli', 'dashboard'] : [];
+  return withDependencies(
+    [...cliPackages, ...includedPrograms.map((program) => program.package)],
+    installDir,
+  );
 }
 
 /** Returns `packages` and the workspace packages that they depend on, sorted. */
-function withNeeds(packages: readonly string[], folder: string): readonly string[] {
-  const found = new Set(packages);
+function withDependencies(packages: readonly string[], installDir: string): readonly string[] {
+  const names = new Set(packages);
   // A Set iterator also visits the entries that are added during the loop.
-  for (const name of found) {
-    const manifest = readFileSync(join(folder, 'packages', name, 'package.json'), 'utf8');
+  for (const name of names) {
+    const manifest = readFileSync(join(installDir, 'packages', name, 'package.json'), 'utf8');
     const { dependencies = {} } = JSON.parse(manifest) as { readonly dependencies?: object };
     for (const dependency of Object.keys(dependencies)) {
-      const [, other] = /^@corral\/(.+)/.exec(dependency) ?? [];
-      if (other !== undefined) found.add(other);
+      const [, packageName] = /^@corral\/(.+)/.exec(dependency) ?? [];
+      if (packageName !== undefined) names.add(packageName);
     }
   }
-  return [...found].sort();
+  return [...names].sort();
 }
 
 /**
  * Returns the Debian packages that `target` needs on top of a minimal system. The cli image needs
  * none, because the minimal shell and utilities are enough.
  */
-export function debianPackages(target: ImageTarget, folder: string): readonly string[] {
+export function debianPackages(target: ImageTarget, installDir: string): readonly string[] {
   if (target !== 'node') return [];
-  const text = readFileSync(join(folder, 'docker', 'packages.txt'), 'utf8');
+  const text = readFileSync(join(installDir, 'docker', 'packages.txt'), 'utf8');
   return text.split('\n').filter((line) => line !== '');
 }
 
 /** Lists the JavaScript files that tsc wrote. The store's bundle is skipped, because it is derived from them. */
-function compiledFiles(folder: string, path: string): string[] {
+function listCompiledFiles(installDir: string, path: string): string[] {
   let entries;
   try {
-    entries = readdirSync(join(folder, path), { withFileTypes: true });
+    entries = readdirSync(join(installDir, path), { withFileTypes: true });
   } catch (error) {
     if (systemErrorCode(error) !== 'ENOENT') throw error;
-    const message = `Corral is not compiled: ${join(folder, path)} does not exist`;
+    const message = `Corral is not compiled: ${join(installDir, path)} does not exist`;
     throw new ClusterError('E_IMAGE_BUILD', message, { remedies: ['npm run build'] });
   }
   return entries
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap((entry) => {
-      const below = `${path}/${entry.name}`;
-      if (!entry.isDirectory()) return /\.[cm]?js$/.test(entry.name) ? [below] : [];
-      return entry.name.startsWith('bundle') ? [] : compiledFiles(folder, below);
+      const entryPath = `${path}/${entry.name}`;
+      if (!entry.isDirectory()) return /\.[cm]?js$/.test(entry.name) ? [entryPath] : [];
+      return entry.name.startsWith('bundle') ? [] : listCompiledFiles(installDir, entryPath);
     });
 }
 
-function shipped(): readonly SourceFile[] {
+function shippedSourceFiles(): readonly SourceFile[] {
   const units = Object.entries(shippedUnits).map(
     ([name, text]) => [`usr/lib/systemd/system/${name}`, text] as const,
   );
@@ -184,13 +192,13 @@ function shipped(): readonly SourceFile[] {
 }
 
 /** Returns the entrypoint script of the cluster image, which runs a whole cluster in one container. */
-function clusterEntry(folder: string): SourceFile {
-  const main = isPackage(folder)
+function clusterEntrypoint(installDir: string): SourceFile {
+  const main = isPackage(installDir)
     ? 'dist/container.js'
     : 'packages/dashboard/dist/container-main.js';
   // Print a message first, because the program takes seconds to load.
-  const told = 'Booting a three-member cluster; this takes a few seconds';
-  const text = `#!/usr/bin/node\nconsole.log('${told}');\nimport('/opt/corral/${main}');\n`;
+  const banner = 'Booting a three-member cluster; this takes a few seconds';
+  const text = `#!/usr/bin/node\nconsole.log('${banner}');\nimport('/opt/corral/${main}');\n`;
   return { path: 'entries/corral-cluster', bytes: Buffer.from(text), mode: 0o755 };
 }
 
@@ -198,7 +206,7 @@ function clusterEntry(folder: string): SourceFile {
  * Returns the scripts that start a component's programs. They are Node scripts because a component
  * image has no shell.
  */
-function entries(target: ImageTarget): readonly SourceFile[] {
+function componentEntrypoints(target: ImageTarget): readonly SourceFile[] {
   return programsOf(target).map((program) => ({
     path: `entries/${program === 'etcd2' ? 'etcd' : program}`,
     bytes: Buffer.from(`#!/usr/bin/node\nimport('/usr/lib/corral/${program}.mjs');\n`),
@@ -208,18 +216,18 @@ function entries(target: ImageTarget): readonly SourceFile[] {
 
 /** Reads the files at or below `path`, in sorted order. The tree is expected to contain no symlinks. */
 export function filesBelow(
-  folder: string,
+  rootDir: string,
   path: string,
-  wanted: (path: string) => boolean = () => true,
+  filter: (path: string) => boolean = () => true,
 ): SourceFile[] {
-  const place = join(folder, path);
-  const found = statSync(place);
-  if (!found.isDirectory()) {
-    if (!wanted(path)) return [];
+  const fullPath = join(rootDir, path);
+  const stats = statSync(fullPath);
+  if (!stats.isDirectory()) {
+    if (!filter(path)) return [];
     // Keep only the executable bit, as Git does, so that the result does not depend on the umask.
-    const mode = (found.mode & 0o100) === 0 ? 0o644 : 0o755;
-    return [{ path, bytes: readFileSync(place), mode }];
+    const mode = (stats.mode & 0o100) === 0 ? 0o644 : 0o755;
+    return [{ path, bytes: readFileSync(fullPath), mode }];
   }
-  const names = readdirSync(place).sort();
-  return names.flatMap((name) => filesBelow(folder, `${path}/${name}`, wanted));
+  const names = readdirSync(fullPath).sort();
+  return names.flatMap((name) => filesBelow(rootDir, `${path}/${name}`, filter));
 }

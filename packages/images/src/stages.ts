@@ -4,20 +4,21 @@
 
 /** Returns the text before the first stage, followed by `target` and the stages that it depends on. */
 export function stagesFor(dockerfile: string, target: string): string {
-  const [head = '', ...rest] = dockerfile.split(/^(?=FROM )/m);
-  const stages = rest.map((text) => {
+  const [preamble = '', ...stageTexts] = dockerfile.split(/^(?=FROM )/m);
+  const stages = stageTexts.map((text) => {
     const [, from = '', name = ''] = /^FROM\s+(\S+)(?:\s+AS\s+(\S+))?/i.exec(text) ?? [];
-    const copied = [...text.matchAll(/--from=(\S+)/g)].map(([, one = '']) => one);
-    return { name, text, needs: [from, ...copied] };
+    const copySources = [...text.matchAll(/--from=(\S+)/g)].map(([, source = '']) => source);
+    return { name, text, needs: [from, ...copySources] };
   });
-  const wanted = new Set([target]);
-  for (const { name, needs } of [...stages].reverse()) {
-    if (wanted.has(name)) for (const need of needs) wanted.add(need);
+  const requiredStages = new Set([target]);
+  for (const { name, needs: dependencies } of [...stages].reverse()) {
+    if (requiredStages.has(name))
+      for (const dependency of dependencies) requiredStages.add(dependency);
   }
   return (
-    head +
+    preamble +
     stages
-      .filter(({ name }) => wanted.has(name))
+      .filter(({ name }) => requiredStages.has(name))
       .map(({ text }) => text)
       .join('')
   );

@@ -41,10 +41,10 @@ export async function inspectImage(
   reference: string,
 ): Promise<InspectedImage | undefined> {
   try {
-    const found = await engine.docker.getImage(reference).inspect();
+    const info = await engine.docker.getImage(reference).inspect();
     // `Labels` is null for an image without labels, although the types say otherwise.
-    const config = found.Config as { readonly Labels?: Record<string, string> | null } | null;
-    return { id: found.Id, bytes: found.Size, labels: config?.Labels ?? {} };
+    const config = info.Config as { readonly Labels?: Record<string, string> | null } | null;
+    return { id: info.Id, bytes: info.Size, labels: config?.Labels ?? {} };
   } catch (error) {
     if (statusOf(error) === 404) return undefined;
     throw error;
@@ -62,8 +62,8 @@ export async function inspectCurrent(
   tag = contentHash(target, installationFolder()),
 ): Promise<InspectedImage | undefined> {
   const repo = repositoryOf(target);
-  const there = await inspectImage(engine, `${repo}:${tag}`);
-  if (there !== undefined) return there;
+  const tagged = await inspectImage(engine, `${repo}:${tag}`);
+  if (tagged !== undefined) return tagged;
   const latest = await inspectImage(engine, `${repo}:latest`);
   if (latest?.labels[contentLabel] !== tag) return undefined;
   await engine.docker.getImage(latest.id).tag({ repo, tag });
@@ -84,14 +84,14 @@ export async function removeNameless(engine: Engine, id: string): Promise<void> 
 
 /** Lists Corral's images, sorted by name and then newest first. */
 export async function listImages(engine: Engine): Promise<readonly StoredImage[]> {
-  const found = await engine.docker.listImages({ filters: { label: [imageLabel] } });
-  const images = found.flatMap((image): StoredImage[] => {
+  const summaries = await engine.docker.listImages({ filters: { label: [imageLabel] } });
+  const images = summaries.flatMap((image): StoredImage[] => {
     const labels = image.Labels as Readonly<Record<string, string>>;
     const name = labels[imageLabel] ?? '';
     const tags = (image.RepoTags as readonly string[] | null) ?? [];
     // Podman prefixes images that did not come from a registry with "localhost/".
-    const own = tags.map((tag) => tag.replace(/^localhost\//, ''));
-    const references = own.filter((tag) => tag.startsWith('corral/')).sort();
+    const localTags = tags.map((tag) => tag.replace(/^localhost\//, ''));
+    const references = localTags.filter((tag) => tag.startsWith('corral/')).sort();
     if (references.length === 0) return [];
     const content = labels[contentLabel];
     return [
@@ -102,13 +102,13 @@ export async function listImages(engine: Engine): Promise<readonly StoredImage[]
         content,
         bytes: image.Size,
         createdAt: new Date(image.Created * 1000).toISOString(),
-        current: content !== undefined && content === currentContent(name),
+        current: content !== undefined && content === currentContentHash(name),
       },
     ];
   });
-  const order = (image: StoredImage): string => `${image.name}\0${image.createdAt}`;
+  const sortKey = (image: StoredImage): string => `${image.name}\0${image.createdAt}`;
   return images.sort((a, b) =>
-    a.name === b.name ? (order(a) < order(b) ? 1 : -1) : order(a) < order(b) ? -1 : 1,
+    a.name === b.name ? (sortKey(a) < sortKey(b) ? 1 : -1) : sortKey(a) < sortKey(b) ? -1 : 1,
   );
 }
 
@@ -119,23 +119,23 @@ export async function listImages(engine: Engine): Promise<readonly StoredImage[]
  */
 export async function removeImages(
   engine: Engine,
-  which: { readonly all: true } | { readonly names: readonly string[] },
+  selection: { readonly all: true } | { readonly names: readonly string[] },
 ): Promise<readonly RemovedImage[]> {
   const images = await listImages(engine);
-  const names = 'all' in which ? undefined : which.names;
+  const names = 'all' in selection ? undefined : selection.names;
   for (const name of names ?? []) {
-    if (images.some((image) => isNamed(image, name))) continue;
+    if (images.some((image) => matchesName(image, name))) continue;
     throw new ClusterError('E_IMAGE_MISSING', `no Corral image is named ${name}`, {
       details: { known: images.flatMap(({ references }) => references) },
       remedies: ['corral image ls  # lists the images'],
     });
   }
-  const chosen = images.filter(
-    (image) => names === undefined || names.some((name) => isNamed(image, name)),
+  const selected = images.filter(
+    (image) => names === undefined || names.some((name) => matchesName(image, name)),
   );
   const ordered = [
-    ...chosen.filter(({ name }) => name !== rootName),
-    ...chosen.filter(({ name }) => name === rootName),
+    ...selected.filter(({ name }) => name !== rootName),
+    ...selected.filter(({ name }) => name === rootName),
   ];
   const removed: RemovedImage[] = [];
   for (const image of ordered) {
@@ -152,18 +152,18 @@ export async function loadImage(
 ): Promise<readonly LoadedImage[]> {
   const references: string[] = [];
   try {
-    const answer = await engine.docker.loadImage(archive);
-    await followEngine(answer, ({ stream = '' }) => {
-      const loaded = /^Loaded image: (\S+)/.exec(stream)?.[1];
-      if (loaded !== undefined) references.push(loaded);
+    const response = await engine.docker.loadImage(archive);
+    await followEngine(response, ({ stream = '' }) => {
+      const reference = /^Loaded image: (\S+)/.exec(stream)?.[1];
+      if (reference !== undefined) references.push(reference);
     });
   } catch (error) {
-    throw notLoaded(engineMessage(error), error);
+    throw createLoadError(engineMessage(error), error);
   }
-  if (references.length === 0) throw notLoaded('it contains no tagged image', undefined);
+  if (references.length === 0) throw createLoadError('it contains no tagged image', undefined);
   const loaded: LoadedImage[] = [];
   for (const reference of references) {
-    loaded.push({ reference, current: await isCurrent(engine, reference) });
+    loaded.push({ reference, current: await isCurrentImage(engine, reference) });
   }
   return loaded;
 }
@@ -172,34 +172,34 @@ export async function loadImage(
  * Whether a loaded image matches the current source tree, by its tag or its label. A match by label
  * also restores the content hash tag that `docker save` omitted.
  */
-async function isCurrent(engine: Engine, reference: string): Promise<boolean> {
+async function isCurrentImage(engine: Engine, reference: string): Promise<boolean> {
   const [, name = '', tag = ''] = /^corral\/([^:]+):(.*)$/.exec(reference) ?? [];
-  const target = imageTargets.find((one) => one === name);
-  const content = currentContent(name);
-  if (target === undefined || content === undefined) return false;
-  if (tag === content) return true;
-  if ((await inspectImage(engine, reference))?.labels[contentLabel] !== content) return false;
+  const target = imageTargets.find((candidate) => candidate === name);
+  const hash = currentContentHash(name);
+  if (target === undefined || hash === undefined) return false;
+  if (tag === hash) return true;
+  if ((await inspectImage(engine, reference))?.labels[contentLabel] !== hash) return false;
   return (await inspectCurrent(engine, target)) !== undefined;
 }
 
-function notLoaded(why: string, cause: unknown): ClusterError {
-  return new ClusterError('E_FAILED', `cannot load an image from the archive: ${why}`, {
+function createLoadError(reason: string, cause: unknown): ClusterError {
+  return new ClusterError('E_FAILED', `cannot load an image from the archive: ${reason}`, {
     cause,
     remedies: ['docker save -o FILE.tar corral/node:latest  # creates a suitable archive'],
   });
 }
 
-function isNamed(image: StoredImage, name: string): boolean {
+function matchesName(image: StoredImage, name: string): boolean {
   return (
     image.name === name ||
-    image.references.some((one) => one === name || one.endsWith(`:${name}`)) ||
+    image.references.some((candidate) => candidate === name || candidate.endsWith(`:${name}`)) ||
     image.id === name
   );
 }
 
 /** Returns `undefined` if `name` is not an image target, or if this installation cannot build images. */
-function currentContent(name: string): string | undefined {
-  const target = imageTargets.find((one) => one === name);
+function currentContentHash(name: string): string | undefined {
+  const target = imageTargets.find((candidate) => candidate === name);
   if (target === undefined) return undefined;
   try {
     return contentHash(target, installationFolder());

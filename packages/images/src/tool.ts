@@ -33,18 +33,18 @@ const killAfterMs = 5_000;
  * and otherwise it goes into the log.
  */
 export function startTool(
-  request: ToolRequest,
+  command: ToolRequest,
   options: { readonly takeStdout: boolean } = { takeStdout: false },
 ): RunningTool {
   const log: string[] = [];
   // Use a separate process group. These tools start child processes, and Ctrl-C must reach them
   // only through this process.
-  const child = spawn(request.program, [...request.words], {
-    ...(request.environment && { env: { ...request.environment } }),
+  const child = spawn(command.program, [...command.words], {
+    ...(command.environment && { env: { ...command.environment } }),
     stdio: ['ignore', 'pipe', 'pipe'],
     detached: true,
   });
-  const kill = (signal: NodeJS.Signals): void => {
+  const killGroup = (signal: NodeJS.Signals): void => {
     try {
       if (child.pid !== undefined) process.kill(-child.pid, signal);
     } catch {
@@ -53,34 +53,34 @@ export function startTool(
   };
   let timer: { cancel(): void } | undefined;
   const abort = (): void => {
-    kill('SIGTERM');
-    timer = systemClock.setTimer(killAfterMs, () => kill('SIGKILL'));
+    killGroup('SIGTERM');
+    timer = systemClock.setTimer(killAfterMs, () => killGroup('SIGKILL'));
   };
-  const take = (stream: Readable): void => {
-    let rest = '';
+  const captureLines = (stream: Readable): void => {
+    let partialLine = '';
     stream.setEncoding('utf8');
     stream.on('data', (text: string) => {
       // A progress line overwrites itself with carriage returns, so only its final state is logged.
-      const lines = (rest + text).split(/\r?\n/);
-      rest = lines.pop() ?? '';
+      const lines = (partialLine + text).split(/\r?\n/);
+      partialLine = lines.pop() ?? '';
       for (const line of lines) {
         log.push(line.slice(line.lastIndexOf('\r') + 1));
         if (log.length > logLinesMax) log.shift();
-        request.onLine?.(line);
+        command.onLine?.(line);
       }
     });
   };
-  take(child.stderr);
-  if (!options.takeStdout) take(child.stdout);
-  const ended = new Promise<ToolEnd>((resolve) => {
+  captureLines(child.stderr);
+  if (!options.takeStdout) captureLines(child.stdout);
+  const exited = new Promise<ToolEnd>((resolve) => {
     child.once('error', (error) => resolve({ code: null, log: [...log, error.message] }));
     child.once('close', (code) => {
-      request.signal?.removeEventListener('abort', abort);
+      command.signal?.removeEventListener('abort', abort);
       timer?.cancel();
       resolve({ code, log });
     });
   });
-  if (request.signal?.aborted === true) abort();
-  else request.signal?.addEventListener('abort', abort, { once: true });
-  return { stdout: child.stdout, ended };
+  if (command.signal?.aborted === true) abort();
+  else command.signal?.addEventListener('abort', abort, { once: true });
+  return { stdout: child.stdout, ended: exited };
 }

@@ -5,7 +5,7 @@ import { pullBase, readBase } from '../src/base.js';
 import { clusterErrorOf } from './errors.js';
 import { FakeEngine } from './fake-engine.js';
 
-const container = {
+const containerRoutes = {
   'GET /images/mine:1/json': { json: { Id: 'sha256:b', Size: 1, Config: { Labels: null } } },
   'POST /containers/create': { status: 201, json: { Id: 'c1' } },
   'DELETE /containers/c1': { status: 204, json: undefined },
@@ -15,7 +15,7 @@ const container = {
  * Counts only the connections to this fake engine, because other tests in this process may have
  * connections too.
  */
-function busyConnections({ engine }: FakeEngine): number {
+function countBusyConnections({ engine }: FakeEngine): number {
   const { port } = new URL(engine.address);
   const hosts = Object.entries(globalAgent.sockets).filter(([name]) => name.includes(`:${port}:`));
   return hosts.flatMap(([, sockets = []]) => sockets).length;
@@ -34,7 +34,7 @@ describe('inspecting a base image', () => {
   });
 
   it('rejects an image without Node and removes the probe container', async () => {
-    await using fake = await FakeEngine.start(container);
+    await using fake = await FakeEngine.start(containerRoutes);
 
     const error = await clusterErrorOf(() => readBase(fake.engine, 'mine:1'));
 
@@ -45,7 +45,7 @@ describe('inspecting a base image', () => {
 
   it('finds Node at the path used by the official images', async () => {
     await using fake = await FakeEngine.start({
-      ...container,
+      ...containerRoutes,
       'HEAD /containers/c1/archive?path=/usr/local/bin/node': { json: undefined },
     });
 
@@ -54,7 +54,7 @@ describe('inspecting a base image', () => {
     expect(base).toEqual({ name: 'mine:1', id: 'sha256:b', node: '/usr/local/bin/node' });
     expect(fake.words.at(-1)).toBe('DELETE /containers/c1');
     // An unread response would keep its connection open, and with it the process.
-    await poll(() => (busyConnections(fake) === 0 ? true : undefined), {
+    await poll(() => (countBusyConnections(fake) === 0 ? true : undefined), {
       clock: systemClock,
       what: 'all responses to be read',
       timeoutMs: 10_000,
@@ -81,8 +81,8 @@ describe('pulling a base image', () => {
   it.each([
     [{ status: 500, json: { message: 'dial tcp: no such host' } }],
     [{ lines: [{ status: 'Pulling' }, { error: 'dial tcp: no such host' }] }],
-  ])('reports the cause and a remedy without a registry for %j', async (answer) => {
-    await using fake = await FakeEngine.start({ 'POST /images/create': answer });
+  ])('reports the cause and a remedy without a registry for %j', async (response) => {
+    await using fake = await FakeEngine.start({ 'POST /images/create': response });
 
     const error = await clusterErrorOf(() => pullBase(fake.engine, 'node:20', {}));
 

@@ -6,24 +6,27 @@ import { expect, it } from 'vitest';
 import { cliTree } from '../src/cli-tree.js';
 import { smallInstallation } from './installation.js';
 
-const root = join(import.meta.dirname, '../../..');
+const repoRoot = join(import.meta.dirname, '../../..');
 
 it('includes the main file of every included library', () => {
-  const { files } = cliTree(root);
-  const held = new Set(files.map(({ path }) => path));
-  const libraries = [...held].filter((path) =>
+  const { files } = cliTree(repoRoot);
+  const includedPaths = new Set(files.map(({ path }) => path));
+  const manifestPaths = [...includedPaths].filter((path) =>
     /node_modules\/(@[^/]+\/)?[^/]+\/package\.json$/.test(path),
   );
 
-  const missing = libraries.flatMap((path) => {
-    const { main } = JSON.parse(readFileSync(join(root, path), 'utf8')) as { main?: string };
-    const folder = join(root, dirname(path));
+  const missing = manifestPaths.flatMap((path) => {
+    const { main } = JSON.parse(readFileSync(join(repoRoot, path), 'utf8')) as { main?: string };
+    const libraryDir = join(repoRoot, dirname(path));
     if (main === undefined || main === '') return [];
-    const entry = relative(root, createRequire(`${folder}/`).resolve(join(folder, main)));
-    return held.has(entry) ? [] : [entry];
+    const entry = relative(
+      repoRoot,
+      createRequire(`${libraryDir}/`).resolve(join(libraryDir, main)),
+    );
+    return includedPaths.has(entry) ? [] : [entry];
   });
 
-  expect(libraries.length).toBeGreaterThan(50);
+  expect(manifestPaths.length).toBeGreaterThan(50);
   expect(missing).toEqual([]);
 });
 

@@ -9,40 +9,40 @@ import type { NodeBinary } from '../src/node-binary.js';
 import { clusterErrorOf } from './errors.js';
 import { smallInstallation } from './installation.js';
 
-type Entry = { readonly mode: number; readonly text: string };
+type TarEntry = { readonly mode: number; readonly text: string };
 
-async function contextOf(options: {
+async function readBuildContext(options: {
   readonly target: ImageTarget;
   readonly folder: string;
   readonly base?: Base;
-}): Promise<ReadonlyMap<string, Entry>> {
-  const { target, folder, base } = options;
-  const bundles = join(folder, 'bundles');
-  mkdirSync(join(bundles, 'programs/etcd2'), { recursive: true });
+}): Promise<ReadonlyMap<string, TarEntry>> {
+  const { target, folder: installDir, base } = options;
+  const bundlesDir = join(installDir, 'bundles');
+  mkdirSync(join(bundlesDir, 'programs/etcd2'), { recursive: true });
   for (const name of ['coreos-cloudinit.mjs', 'etcd2.mjs', 'etcd2/main.cjs']) {
-    writeFileSync(join(bundles, 'programs', name), `// ${name}\n`);
+    writeFileSync(join(bundlesDir, 'programs', name), `// ${name}\n`);
   }
-  writeFileSync(join(folder, 'node'), 'binary');
-  writeFileSync(join(folder, 'libm'), 'library');
+  writeFileSync(join(installDir, 'node'), 'binary');
+  writeFileSync(join(installDir, 'libm'), 'library');
   const binary: NodeBinary = {
-    path: join(folder, 'node'),
-    libraries: [{ path: '/lib/libm.so.6', file: join(folder, 'libm') }],
+    path: join(installDir, 'node'),
+    libraries: [{ path: '/lib/libm.so.6', file: join(installDir, 'libm') }],
   };
   const pack = newPack();
-  const written = writeContext(pack, {
+  const contextWritten = writeContext(pack, {
     target,
-    folder,
-    bundles,
+    folder: installDir,
+    bundles: bundlesDir,
     base,
     binary: base === undefined ? binary : undefined,
   });
-  const entries = new Map<string, Entry>();
+  const entries = new Map<string, TarEntry>();
   for await (const entry of pack.pipe(extract())) {
     let text = entry.header.type === 'symlink' ? entry.header.linkname : '';
     for await (const chunk of entry) text += String(chunk);
     entries.set(entry.header.name, { mode: entry.header.mode, text });
   }
-  await written;
+  await contextWritten;
   return entries;
 }
 
@@ -50,7 +50,7 @@ describe('the build context', () => {
   it('has the files, units, programs and host Node binary for the node image', async () => {
     using installation = smallInstallation();
 
-    const entries = await contextOf({ target: 'node', folder: installation.folder });
+    const entries = await readBuildContext({ target: 'node', folder: installation.folder });
 
     expect(entries.get('node/usr/lib/corral/launch')?.mode).toBe(0o755);
     expect(entries.get('units/usr/lib/systemd/system/fleet.service')?.text).toContain(
@@ -67,7 +67,7 @@ describe('the build context', () => {
   it('has the Node libraries and minimal system files for a component', async () => {
     using installation = smallInstallation();
 
-    const entries = await contextOf({ target: 'etcd2', folder: installation.folder });
+    const entries = await readBuildContext({ target: 'etcd2', folder: installation.folder });
 
     expect(entries.get('libs/lib/libm.so.6')).toEqual({ mode: 0o755, text: 'library' });
     expect(entries.get('libs/etc/passwd')?.text).toMatch(/^root:x:0:0:/);
@@ -78,7 +78,7 @@ describe('the build context', () => {
     using installation = smallInstallation();
     const base = { name: 'node:20', id: 'sha256:b', node: '/usr/local/bin/node' };
 
-    const entries = await contextOf({ target: 'etcd2', folder: installation.folder, base });
+    const entries = await readBuildContext({ target: 'etcd2', folder: installation.folder, base });
 
     expect(entries.get('node-binary/usr/bin/node')?.text).toBe('/usr/local/bin/node');
     expect([...entries.keys()].filter((name) => name.startsWith('libs/'))).toEqual([]);
@@ -87,7 +87,7 @@ describe('the build context', () => {
   it('has the installation without development files for the cli image', async () => {
     using installation = smallInstallation();
 
-    const entries = await contextOf({ target: 'cli', folder: installation.folder });
+    const entries = await readBuildContext({ target: 'cli', folder: installation.folder });
 
     const names = [...entries.keys()].filter((name) => name.startsWith('installation/'));
     expect(names).toContain('installation/packages/cluster/dist/index.js');

@@ -6,7 +6,7 @@ import type { EngineBuild } from '../src/engine-build.js';
 import { clusterErrorOf } from './errors.js';
 import { FakeEngine } from './fake-engine.js';
 
-const build: EngineBuild = {
+const buildOptions: EngineBuild = {
   target: 'node',
   tags: ['corral/node:abc', 'corral/node:latest'],
   labels: { 'io.corral.image': 'node' },
@@ -17,9 +17,9 @@ const build: EngineBuild = {
     return Promise.resolve();
   },
 };
-const tagged = { status: 201, json: undefined };
+const tagResponse = { status: 201, json: undefined };
 
-async function namesIn(tar: Buffer): Promise<readonly string[]> {
+async function listEntryNames(tar: Buffer): Promise<readonly string[]> {
   const names: string[] = [];
   const reader = extract();
   reader.end(tar);
@@ -34,24 +34,24 @@ describe('building an image', () => {
   it('sends the context, target, labels and arguments, and applies all tags', async () => {
     await using fake = await FakeEngine.start({
       'POST /build': { lines: [{ stream: 'Step 1/1 : FROM scratch\n' }, { aux: { ID: 'x' } }] },
-      'POST /images/corral/node:abc/tag': tagged,
+      'POST /images/corral/node:abc/tag': tagResponse,
     });
     const lines: string[] = [];
 
-    await buildOnEngine(fake.engine, { ...build, onLine: (line) => lines.push(line) });
+    await buildOnEngine(fake.engine, { ...buildOptions, onLine: (line) => lines.push(line) });
 
-    const [sent, tag] = fake.asked;
-    expect(sent!.query).toMatchObject({
+    const [buildRequest, tagRequest] = fake.asked;
+    expect(buildRequest!.query).toMatchObject({
       t: 'corral/node:abc',
       target: 'node',
       forcerm: 'true',
       labels: '{"io.corral.image":"node"}',
       buildargs: '{"ROOT":"corral/root:r"}',
     });
-    expect(sent!.query).not.toHaveProperty('pull');
-    expect(await namesIn(sent!.body)).toEqual(['Dockerfile']);
-    expect(tag).toMatchObject({ what: 'POST /images/corral/node:abc/tag' });
-    expect(tag!.query).toEqual({ repo: 'corral/node', tag: 'latest' });
+    expect(buildRequest!.query).not.toHaveProperty('pull');
+    expect(await listEntryNames(buildRequest!.body)).toEqual(['Dockerfile']);
+    expect(tagRequest).toMatchObject({ what: 'POST /images/corral/node:abc/tag' });
+    expect(tagRequest!.query).toEqual({ repo: 'corral/node', tag: 'latest' });
     expect(lines).toEqual(['Step 1/1 : FROM scratch']);
   });
 
@@ -69,7 +69,7 @@ describe('building an image', () => {
       'DELETE /images/0123456789ab': { json: [] },
     });
 
-    const error = await clusterErrorOf(() => buildOnEngine(fake.engine, build));
+    const error = await clusterErrorOf(() => buildOnEngine(fake.engine, buildOptions));
 
     expect(error.code).toBe('E_IMAGE_BUILD');
     expect(error.message).toBe(
@@ -88,7 +88,7 @@ describe('building an image', () => {
       'POST /build': { lines: [{ errorDetail: { message: 'no such stage' } }] },
     });
 
-    const error = await clusterErrorOf(() => buildOnEngine(fake.engine, build));
+    const error = await clusterErrorOf(() => buildOnEngine(fake.engine, buildOptions));
 
     expect(error.message).toBe('building the node image failed: no such stage');
   });
@@ -99,7 +99,7 @@ describe('building an image', () => {
       'GET /images/0123456789ab/json': { json: { RepoTags: ['corral/root:r'] } },
     });
 
-    await clusterErrorOf(() => buildOnEngine(fake.engine, build));
+    await clusterErrorOf(() => buildOnEngine(fake.engine, buildOptions));
 
     expect(fake.words).not.toContain('DELETE /images/0123456789ab');
   });
@@ -109,7 +109,7 @@ describe('building an image', () => {
       'POST /build': { lines: [{ error: 'write /x: no space left on device' }] },
     });
 
-    const error = await clusterErrorOf(() => buildOnEngine(fake.engine, build));
+    const error = await clusterErrorOf(() => buildOnEngine(fake.engine, buildOptions));
 
     expect(error.code).toBe('E_DISK_LOW');
     expect(error.message).toContain('write /x: no space left on device');
@@ -121,7 +121,7 @@ describe('building an image', () => {
     const cause = new ClusterError('E_IMAGE_BUILD', 'no such program');
 
     const error = await clusterErrorOf(() =>
-      buildOnEngine(fake.engine, { ...build, writeContext: () => Promise.reject(cause) }),
+      buildOnEngine(fake.engine, { ...buildOptions, writeContext: () => Promise.reject(cause) }),
     );
 
     expect(error).toBe(cause);
@@ -129,11 +129,14 @@ describe('building an image', () => {
 
   it('rejects with the abort reason when aborted', async () => {
     await using fake = await FakeEngine.start({ 'POST /build': 'no-response' });
-    const giving = new AbortController();
-    const built = buildOnEngine(fake.engine, { ...build, signal: giving.signal });
+    const abortController = new AbortController();
+    const building = buildOnEngine(fake.engine, {
+      ...buildOptions,
+      signal: abortController.signal,
+    });
 
-    giving.abort(new Error('interrupted'));
+    abortController.abort(new Error('interrupted'));
 
-    await expect(built).rejects.toThrow('interrupted');
+    await expect(building).rejects.toThrow('interrupted');
   });
 });

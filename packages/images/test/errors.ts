@@ -2,9 +2,9 @@
 import { ClusterError } from '@corral/kit';
 
 /** Returns the ClusterError that `action` throws. Any other outcome fails the test. */
-export async function clusterErrorOf(work: () => unknown): Promise<ClusterError> {
+export async function clusterErrorOf(action: () => unknown): Promise<ClusterError> {
   try {
-    await work();
+    await action();
   } catch (error) {
     if (error instanceof ClusterError) return error;
     throw error;

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import Docker from 'dockerode';
 import type { Engine } from '../src/engine/engine.js';
 
-export type Asked = {
+export type RecordedRequest = {
   /** The method and path, without the query, such as "POST /build". */
   readonly what: string;
   readonly query: Readonly<Record<string, string>>;
@@ -16,7 +16,7 @@ export type Asked = {
   readonly complete: boolean;
 };
 
-export type Answer =
+export type FakeResponse =
   | { readonly status?: number; readonly json: unknown }
   /** A stream of JSON lines, as sent during a build. */
   | { readonly lines: readonly unknown[] }
@@ -26,7 +26,7 @@ export type Answer =
   | 'disconnect';
 
 export class FakeEngine implements AsyncDisposable {
-  readonly asked: Asked[] = [];
+  readonly asked: RecordedRequest[] = [];
   /** The number of accepted connections, including those without a request. */
   connections = 0;
   readonly engine: Engine;
@@ -48,7 +48,7 @@ export class FakeEngine implements AsyncDisposable {
    * Starts the server. `responses` is keyed by "METHOD /path", optionally followed by "?path=...".
    * Any other request gets a 404.
    */
-  static async start(answers: Readonly<Record<string, Answer>>): Promise<FakeEngine> {
+  static async start(responses: Readonly<Record<string, FakeResponse>>): Promise<FakeEngine> {
     const server = createServer();
     // Disable the idle timeout, so that only the client closes connections.
     server.keepAliveTimeout = 0;
@@ -57,14 +57,14 @@ export class FakeEngine implements AsyncDisposable {
     const fake = new FakeEngine(server, (server.address() as AddressInfo).port);
     server.on('connection', () => (fake.connections += 1));
     server.on('request', (request: IncomingMessage, response: ServerResponse) => {
-      void fake.#take(request, response, answers);
+      void fake.#handleRequest(request, response, responses);
     });
     return fake;
   }
 
   /** The method and path of each recorded request. */
   get words(): readonly string[] {
-    return this.asked.map(({ what }) => what);
+    return this.asked.map(({ what: route }) => route);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -73,14 +73,14 @@ export class FakeEngine implements AsyncDisposable {
     await once(this.#server, 'close');
   }
 
-  async #take(
+  async #handleRequest(
     request: IncomingMessage,
     response: ServerResponse,
-    answers: Readonly<Record<string, Answer>>,
+    responses: Readonly<Record<string, FakeResponse>>,
   ): Promise<void> {
     const url = new URL(request.url ?? '/', 'http://engine');
-    const what = `${request.method ?? ''} ${decodeURIComponent(url.pathname)}`;
-    if (answers[what] === 'disconnect') {
+    const route = `${request.method ?? ''} ${decodeURIComponent(url.pathname)}`;
+    if (responses[route] === 'disconnect') {
       request.socket.destroy();
       return;
     }
@@ -92,16 +92,16 @@ export class FakeEngine implements AsyncDisposable {
       complete = false;
     }
     const query = Object.fromEntries(url.searchParams);
-    this.asked.push({ what, query, body: Buffer.concat(chunks), complete });
-    const answer = answers[`${what}?path=${query['path'] ?? ''}`] ??
-      answers[what] ?? { status: 404, json: { message: `no response for ${what}` } };
-    if (answer === 'no-response' || answer === 'disconnect') return;
-    if ('lines' in answer) {
+    this.asked.push({ what: route, query, body: Buffer.concat(chunks), complete });
+    const reply = responses[`${route}?path=${query['path'] ?? ''}`] ??
+      responses[route] ?? { status: 404, json: { message: `no response for ${route}` } };
+    if (reply === 'no-response' || reply === 'disconnect') return;
+    if ('lines' in reply) {
       response.writeHead(200, { 'content-type': 'application/json' });
-      response.end(answer.lines.map((line) => `${JSON.stringify(line)}\r\n`).join(''));
+      response.end(reply.lines.map((line) => `${JSON.stringify(line)}\r\n`).join(''));
       return;
     }
-    response.writeHead(answer.status ?? 200, { 'content-type': 'application/json' });
-    response.end(answer.json === undefined ? '' : JSON.stringify(answer.json));
+    response.writeHead(reply.status ?? 200, { 'content-type': 'application/json' });
+    response.end(reply.json === undefined ? '' : JSON.stringify(reply.json));
   }
 }

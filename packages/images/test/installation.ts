@@ -11,15 +11,15 @@ export function smallInstallation(): {
   /** Writes a file at `path`, relative to `dir`. */
   readonly put: (path: string, text: string) => void;
 } & Disposable {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-installation-'));
-  const put = (path: string, text: string): void => {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), text);
+  const dir = mkdtempSync(join(tmpdir(), 'corral-installation-'));
+  const writeFile = (path: string, text: string): void => {
+    mkdirSync(dirname(join(dir, path)), { recursive: true });
+    writeFileSync(join(dir, path), text);
   };
-  cpSync(join(installationFolder(), 'docker'), join(folder, 'docker'), { recursive: true });
-  for (const tool of bundlers) put(tool, '// bundles\n');
-  put('package.json', '{}');
-  const lock = {
+  cpSync(join(installationFolder(), 'docker'), join(dir, 'docker'), { recursive: true });
+  for (const tool of bundlers) writeFile(tool, '// bundles\n');
+  writeFile('package.json', '{}');
+  const lockfile = {
     packages: {
       '': {},
       'packages/cli': { bin: { corral: './bin/corral.js' }, dependencies: { yaml: '1' } },
@@ -30,20 +30,24 @@ export function smallInstallation(): {
       'packages/cli/node_modules/yaml': {},
     },
   };
-  put('package-lock.json', JSON.stringify(lock));
-  put('node_modules/yaml/index.js', 'yaml');
-  put('node_modules/yaml/index.d.ts', 'types');
-  put('node_modules/yaml/README.md', 'docs');
-  put('node_modules/vitest/index.js', 'vitest');
-  put('packages/cli/node_modules/yaml/index.js', 'another yaml');
-  put('packages/cli/bin/corral.js', '#!/usr/bin/env node\n');
-  const packages = join(installationFolder(), 'packages');
+  writeFile('package-lock.json', JSON.stringify(lockfile));
+  writeFile('node_modules/yaml/index.js', 'yaml');
+  writeFile('node_modules/yaml/index.d.ts', 'types');
+  writeFile('node_modules/yaml/README.md', 'docs');
+  writeFile('node_modules/vitest/index.js', 'vitest');
+  writeFile('packages/cli/node_modules/yaml/index.js', 'another yaml');
+  writeFile('packages/cli/bin/corral.js', '#!/usr/bin/env node\n');
+  const packagesDir = join(installationFolder(), 'packages');
   for (const name of packageNames(installationFolder())) {
-    put(
+    writeFile(
       `packages/${name}/package.json`,
-      readFileSync(join(packages, name, 'package.json'), 'utf8'),
+      readFileSync(join(packagesDir, name, 'package.json'), 'utf8'),
     );
-    put(`packages/${name}/dist/index.js`, `export const name = '${name}';\n`);
+    writeFile(`packages/${name}/dist/index.js`, `export const name = '${name}';\n`);
   }
-  return { folder, put, [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }) };
+  return {
+    folder: dir,
+    put: writeFile,
+    [Symbol.dispose]: () => rmSync(dir, { recursive: true, force: true }),
+  };
 }

@@ -10,10 +10,13 @@ import { debianPackages, installationFolder } from '../src/sources.js';
 import { clusterErrorOf } from './errors.js';
 import { FakeEngine } from './fake-engine.js';
 
-const folder = installationFolder();
-const system = rootReference({ packages: debianPackages('node', folder), mirror: undefined });
+const installDir = installationFolder();
+const nodeRootImage = rootReference({
+  packages: debianPackages('node', installDir),
+  mirror: undefined,
+});
 
-function emptyFolder(): string {
+function createEmptyDir(): string {
   const path = mkdtempSync(join(tmpdir(), 'corral-tools-'));
   onTestFinished(() => rmSync(path, { recursive: true, force: true }));
   return path;
@@ -21,51 +24,53 @@ function emptyFolder(): string {
 
 it('needs a registry for the node image only without a bootstrap tool or mirror', async () => {
   await using fake = await FakeEngine.start({});
-  const PATH = emptyFolder();
-  const how = { environment: { PATH }, systemFolders: [] };
+  const PATH = createEmptyDir();
+  const options = { environment: { PATH }, systemFolders: [] };
 
-  const without = await lacksMaker(fake.engine, ['node'], folder, how);
-  const withMirror = await lacksMaker(fake.engine, ['node'], folder, {
-    ...how,
+  const withoutTool = await lacksMaker(fake.engine, ['node'], installDir, options);
+  const withMirror = await lacksMaker(fake.engine, ['node'], installDir, {
+    ...options,
     mirror: 'http://m',
   });
   writeFileSync(join(PATH, 'mmdebstrap'), '');
   chmodSync(join(PATH, 'mmdebstrap'), 0o755);
 
-  expect(without).toBe(true);
+  expect(withoutTool).toBe(true);
   // Pulling would ignore the mirror, so the build reports the missing tool instead.
   expect(withMirror).toBe(false);
-  expect(await lacksMaker(fake.engine, ['node'], folder, how)).toBe(false);
+  expect(await lacksMaker(fake.engine, ['node'], installDir, options)).toBe(false);
 });
 
 it('needs no registry for scratch images or when the root image exists', async () => {
   const json = { Id: 'sha256:a', Size: 1, Config: { Labels: {} } };
-  await using fake = await FakeEngine.start({ [`GET /images/${system}/json`]: { json } });
-  const how = { environment: { PATH: emptyFolder() }, systemFolders: [] };
+  await using fake = await FakeEngine.start({ [`GET /images/${nodeRootImage}/json`]: { json } });
+  const options = { environment: { PATH: createEmptyDir() }, systemFolders: [] };
 
-  expect(await lacksMaker(fake.engine, ['etcd2'], folder, how)).toBe(false);
-  expect(await lacksMaker(fake.engine, ['node'], folder, how)).toBe(false);
+  expect(await lacksMaker(fake.engine, ['etcd2'], installDir, options)).toBe(false);
+  expect(await lacksMaker(fake.engine, ['node'], installDir, options)).toBe(false);
   // The cli image needs a different root image, which does not exist.
-  expect(await lacksMaker(fake.engine, ['node', 'cli'], folder, how)).toBe(true);
+  expect(await lacksMaker(fake.engine, ['node', 'cli'], installDir, options)).toBe(true);
 });
 
 it('pulls the default base image without a bootstrap tool, unless pull is false', async () => {
-  const unreachable = 'Get "https://registry-1.docker.io/v2/": no such host';
+  const registryError = 'Get "https://registry-1.docker.io/v2/": no such host';
   await using fake = await FakeEngine.start({
-    'POST /images/create': { lines: [{ error: unreachable }] },
+    'POST /images/create': { lines: [{ error: registryError }] },
   });
-  const how = {
+  const options = {
     targets: ['node'],
-    environment: { PATH: emptyFolder() },
+    environment: { PATH: createEmptyDir() },
     systemFolders: [],
   } as const;
 
-  const asked = await clusterErrorOf(() => buildImages(fake.engine, how));
-  const forbidden = await clusterErrorOf(() => buildImages(fake.engine, { ...how, pull: false }));
+  const pullError = await clusterErrorOf(() => buildImages(fake.engine, options));
+  const noPullError = await clusterErrorOf(() =>
+    buildImages(fake.engine, { ...options, pull: false }),
+  );
 
-  expect(asked.message).toBe(`cannot pull node:24-bookworm-slim: ${unreachable}`);
-  expect(forbidden.message).toContain(
+  expect(pullError.message).toBe(`cannot pull node:24-bookworm-slim: ${registryError}`);
+  expect(noPullError.message).toContain(
     'mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
   );
-  expect(fake.words.filter((words) => words.startsWith('POST'))).toHaveLength(1);
+  expect(fake.words.filter((route) => route.startsWith('POST'))).toHaveLength(1);
 });

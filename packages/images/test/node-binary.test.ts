@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { librariesOf } from '../src/node-binary.js';
 import { clusterErrorOf } from './errors.js';
 
-const official = `	linux-vdso.so.1 (0x00007fc6ca304000)
+const officialLddOutput = `	linux-vdso.so.1 (0x00007fc6ca304000)
 	libdl.so.2 => /lib/x86_64-linux-gnu/libdl.so.2 (0x00007fc6ca2ee000)
 	libstdc++.so.6 => /lib/x86_64-linux-gnu/libstdc++.so.6 (0x00007fc6ca000000)
 	libm.so.6 => /lib/x86_64-linux-gnu/libm.so.6 (0x00007fc6c9f20000)
@@ -14,7 +14,7 @@ const official = `	linux-vdso.so.1 (0x00007fc6ca304000)
 
 describe('parsing the ldd output of the Node binary', () => {
   it('returns the loader and six libraries for a build from nodejs.org', () => {
-    const paths = librariesOf(official, '/usr/bin/node');
+    const paths = librariesOf(officialLddOutput, '/usr/bin/node');
 
     expect(paths).toEqual([
       '/lib/x86_64-linux-gnu/libdl.so.2',
@@ -28,11 +28,11 @@ describe('parsing the ldd output of the Node binary', () => {
   });
 
   it('rejects and names libraries that a minimal Debian lacks', async () => {
-    const debian = `${official}	libuv.so.1 => /lib/x86_64-linux-gnu/libuv.so.1 (0x00007f)
+    const debianLddOutput = `${officialLddOutput}	libuv.so.1 => /lib/x86_64-linux-gnu/libuv.so.1 (0x00007f)
 	libicui18n.so.72 => not found
 `;
 
-    const error = await clusterErrorOf(() => librariesOf(debian, '/usr/bin/node'));
+    const error = await clusterErrorOf(() => librariesOf(debianLddOutput, '/usr/bin/node'));
 
     expect(error.code).toBe('E_IMAGE_BUILD');
     expect(error.exitCode).toBe(5);
@@ -42,9 +42,12 @@ describe('parsing the ldd output of the Node binary', () => {
   });
 
   it('rejects a standard library that is not found', async () => {
-    const broken = official.replace(/libm\.so\.6 => \S+/, 'libm.so.6 => not found');
+    const missingLibmOutput = officialLddOutput.replace(
+      /libm\.so\.6 => \S+/,
+      'libm.so.6 => not found',
+    );
 
-    const error = await clusterErrorOf(() => librariesOf(broken, '/n'));
+    const error = await clusterErrorOf(() => librariesOf(missingLibmOutput, '/n'));
 
     expect(error.details['foreign']).toEqual(['libm.so.6']);
   });

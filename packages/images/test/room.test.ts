@@ -20,7 +20,7 @@ describe('the disk space check', () => {
   it.each([
     ['just enough', 10],
     ['unknown', undefined],
-  ])('passes when the free space is %s', (_what, free) => {
-    expect(() => requireRoom('/x', free, 10)).not.toThrow();
+  ])('passes when the free space is %s', (_label, freeBytes) => {
+    expect(() => requireRoom('/x', freeBytes, 10)).not.toThrow();
   });
 });

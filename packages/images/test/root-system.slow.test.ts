@@ -22,49 +22,49 @@ const environment = { PATH: process.env['PATH'] };
  * Creates a temporary directory with a shell script that fakes mmdebstrap or debootstrap. The
  * directory is deleted when disposed.
  */
-function fakeTool(
+function createFakeTool(
   name: Maker['name'],
   script: string,
 ): { readonly maker: Maker; readonly folder: string } & Disposable {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-tool-'));
-  const path = join(folder, name);
+  const dir = mkdtempSync(join(tmpdir(), 'corral-tool-'));
+  const path = join(dir, name);
   writeFileSync(path, `#!/bin/sh\n${script}\n`);
   chmodSync(path, 0o755);
   return {
     maker: { name, path },
-    folder,
-    [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }),
+    folder: dir,
+    [Symbol.dispose]: () => rmSync(dir, { recursive: true, force: true }),
   };
 }
 
 describe('choosing the bootstrap tool', () => {
   it('prefers mmdebstrap, which works without root', () => {
-    using both = fakeTool('mmdebstrap', '');
-    writeFileSync(join(both.folder, 'debootstrap'), '', { mode: 0o755 });
+    using tool = createFakeTool('mmdebstrap', '');
+    writeFileSync(join(tool.folder, 'debootstrap'), '', { mode: 0o755 });
 
-    const maker = chooseMaker({ PATH: both.folder }, 1000);
+    const bootstrapper = chooseMaker({ PATH: tool.folder }, 1000);
 
-    expect(maker).toEqual({ name: 'mmdebstrap', path: join(both.folder, 'mmdebstrap') });
+    expect(bootstrapper).toEqual({ name: 'mmdebstrap', path: join(tool.folder, 'mmdebstrap') });
   });
 
   it('falls back to debootstrap only for root', async () => {
-    using only = fakeTool('debootstrap', '');
-    const path = { PATH: only.folder };
+    using tool = createFakeTool('debootstrap', '');
+    const toolEnvironment = { PATH: tool.folder };
 
-    const maker = chooseMaker(path, 0, []);
-    const error = await clusterErrorOf(() => chooseMaker(path, 1000, []));
+    const bootstrapper = chooseMaker(toolEnvironment, 0, []);
+    const error = await clusterErrorOf(() => chooseMaker(toolEnvironment, 1000, []));
 
-    expect(maker.name).toBe('debootstrap');
+    expect(bootstrapper.name).toBe('debootstrap');
     expect(error.code).toBe('E_IMAGE_BUILD');
     expect(error.message).toMatch(/^debootstrap needs root/);
     expect(error.remedies).toContain('sudo corral image build');
   });
 
   it('suggests what to install, and alternatives, when neither exists', async () => {
-    using nothing = fakeTool('debootstrap', '');
-    rmSync(join(nothing.folder, 'debootstrap'));
+    using tool = createFakeTool('debootstrap', '');
+    rmSync(join(tool.folder, 'debootstrap'));
 
-    const error = await clusterErrorOf(() => chooseMaker({ PATH: nothing.folder }, 0, []));
+    const error = await clusterErrorOf(() => chooseMaker({ PATH: tool.folder }, 0, []));
 
     expect(error.message).toContain(
       'mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
@@ -96,13 +96,16 @@ describe('the root image reference', () => {
 });
 
 describe('building a root image', () => {
-  const accepts = { 'POST /images/create': { lines: [{ status: 'sha256:1' }] } };
-  const failureOf = (fake: FakeEngine, tool: { readonly maker: Maker }): Promise<ClusterError> =>
+  const importRoutes = { 'POST /images/create': { lines: [{ status: 'sha256:1' }] } };
+  const catchBuildError = (
+    fake: FakeEngine,
+    tool: { readonly maker: Maker },
+  ): Promise<ClusterError> =>
     clusterErrorOf(() => makeRootImage(fake.engine, system, tool.maker, { environment }));
 
   it('imports the output of the tool with the tag and label', async () => {
-    using tool = fakeTool('mmdebstrap', 'echo "$*" >&2; printf system');
-    await using fake = await FakeEngine.start(accepts);
+    using tool = createFakeTool('mmdebstrap', 'echo "$*" >&2; printf system');
+    await using fake = await FakeEngine.start(importRoutes);
     const lines: string[] = [];
 
     await makeRootImage(fake.engine, { ...system, mirror: 'http://m/debian' }, tool.maker, {
@@ -120,38 +123,38 @@ describe('building a root image', () => {
   });
 
   it('does not connect to Docker until the tool produces output', async () => {
-    using tool = fakeTool(
+    using tool = createFakeTool(
       'mmdebstrap',
       'echo making >&2; until [ -e "${0%/*}/made" ]; do sleep 0.01; done; printf system',
     );
-    await using fake = await FakeEngine.start(accepts);
-    let heard = (): void => undefined;
-    const making = new Promise<void>((resolve) => (heard = resolve));
+    await using fake = await FakeEngine.start(importRoutes);
+    let onLine = (): void => undefined;
+    const toolStarted = new Promise<void>((resolve) => (onLine = resolve));
 
-    const made = makeRootImage(fake.engine, system, tool.maker, { environment, onLine: heard });
-    await making;
+    const building = makeRootImage(fake.engine, system, tool.maker, { environment, onLine });
+    await toolStarted;
     // Connections are accepted in order, so after this ping any earlier connection has been counted.
     await fake.engine.docker.ping().catch(() => undefined);
-    const before = fake.connections;
+    const connectionsBeforeOutput = fake.connections;
     writeFileSync(join(tool.folder, 'made'), '');
-    await made;
+    await building;
 
-    expect(before).toBe(1);
+    expect(connectionsBeforeOutput).toBe(1);
     expect(fake.asked.at(-1)?.body.toString()).toBe('system');
   });
 
   it('fails when Docker disconnects while the tool is still writing', async () => {
-    using tool = fakeTool('mmdebstrap', 'head -c 8000000 /dev/zero');
+    using tool = createFakeTool('mmdebstrap', 'head -c 8000000 /dev/zero');
     await using fake = await FakeEngine.start({ 'POST /images/create': 'disconnect' });
 
-    const error = await failureOf(fake, tool);
+    const error = await catchBuildError(fake, tool);
 
     expect(error.message).toContain('Docker failed to import the Debian system');
   });
 
   it('runs the tool with the system PATH instead of that of the user', async () => {
-    using tool = fakeTool('mmdebstrap', 'echo "$PATH" >&2; printf system');
-    await using fake = await FakeEngine.start(accepts);
+    using tool = createFakeTool('mmdebstrap', 'echo "$PATH" >&2; printf system');
+    await using fake = await FakeEngine.start(importRoutes);
     const lines: string[] = [];
 
     await makeRootImage(fake.engine, system, tool.maker, {
@@ -163,8 +166,8 @@ describe('building a root image', () => {
   });
 
   it('archives the directory that debootstrap creates', async () => {
-    using tool = fakeTool('debootstrap', 'mkdir -p "$4/etc"; echo bookworm >"$4/etc/name"');
-    await using fake = await FakeEngine.start(accepts);
+    using tool = createFakeTool('debootstrap', 'mkdir -p "$4/etc"; echo bookworm >"$4/etc/name"');
+    await using fake = await FakeEngine.start(importRoutes);
 
     await makeRootImage(fake.engine, system, tool.maker, { environment });
 
@@ -172,13 +175,13 @@ describe('building a root image', () => {
   });
 
   it('reports the output of a failed tool and aborts the import', async () => {
-    using tool = fakeTool(
+    using tool = createFakeTool(
       'mmdebstrap',
       'printf half; echo "E: no such package: curl" >&2; exit 25',
     );
-    await using fake = await FakeEngine.start(accepts);
+    await using fake = await FakeEngine.start(importRoutes);
 
-    const error = await failureOf(fake, tool);
+    const error = await catchBuildError(fake, tool);
 
     expect(error.code).toBe('E_IMAGE_BUILD');
     expect(error.message).toBe(
@@ -193,51 +196,54 @@ describe('building a root image', () => {
     "W: Temporary failure resolving 'deb.debian.org'",
     'E: Failed getting release file http://deb.debian.org/debian/dists/bookworm/Release',
   ])('reports an unreachable mirror and suggests --mirror for "%s"', async (line) => {
-    using tool = fakeTool('mmdebstrap', `echo "${line}" >&2; exit 25`);
-    await using fake = await FakeEngine.start(accepts);
+    using tool = createFakeTool('mmdebstrap', `echo "${line}" >&2; exit 25`);
+    await using fake = await FakeEngine.start(importRoutes);
 
-    const error = await failureOf(fake, tool);
+    const error = await catchBuildError(fake, tool);
 
     expect(error.message).toContain('mirror http://deb.debian.org/debian cannot be reached');
     expect(error.remedies[0]).toContain('--mirror URL');
   });
 
   it('kills the tool and removes its temporary directory when aborted', async () => {
-    using tool = fakeTool('mmdebstrap', 'echo "$TMPDIR" >"${0%/*}/where"; exec sleep 600');
-    await using fake = await FakeEngine.start(accepts);
-    const giving = new AbortController();
-    const where = join(tool.folder, 'where');
-    const options = { environment, signal: giving.signal };
+    using tool = createFakeTool('mmdebstrap', 'echo "$TMPDIR" >"${0%/*}/where"; exec sleep 600');
+    await using fake = await FakeEngine.start(importRoutes);
+    const abortController = new AbortController();
+    const tmpdirFile = join(tool.folder, 'where');
+    const options = { environment, signal: abortController.signal };
 
-    const made = makeRootImage(fake.engine, system, tool.maker, options);
-    const failed = made.catch((error: unknown) => error);
-    const temporary = await poll(
-      () => (existsSync(where) && readFileSync(where, 'utf8').trim()) || undefined,
+    const building = makeRootImage(fake.engine, system, tool.maker, options);
+    const outcome = building.catch((error: unknown) => error);
+    const tempDir = await poll(
+      () => (existsSync(tmpdirFile) && readFileSync(tmpdirFile, 'utf8').trim()) || undefined,
       { clock: systemClock, what: 'the tool to start', timeoutMs: 20_000 },
     );
-    giving.abort(new Error('interrupted'));
+    abortController.abort(new Error('interrupted'));
 
-    expect(await failed).toMatchObject({ message: 'interrupted' });
-    expect(existsSync(temporary)).toBe(false);
+    expect(await outcome).toMatchObject({ message: 'interrupted' });
+    expect(existsSync(tempDir)).toBe(false);
   });
 
   it('reports the message from Docker when the import fails', async () => {
-    using tool = fakeTool('mmdebstrap', 'printf system');
+    using tool = createFakeTool('mmdebstrap', 'printf system');
     await using fake = await FakeEngine.start({
       'POST /images/create': { lines: [{ error: 'no space left on device' }] },
     });
 
-    const error = await failureOf(fake, tool);
+    const error = await catchBuildError(fake, tool);
 
     expect(error.code).toBe('E_DISK_LOW');
     expect(error.message).toContain('failed to import the Debian system: no space left');
   });
 
   it('reports E_DISK_LOW with cleanup remedies when the disk is full', async () => {
-    using tool = fakeTool('mmdebstrap', 'echo "tar: x: No space left on device" >&2; exit 25');
-    await using fake = await FakeEngine.start(accepts);
+    using tool = createFakeTool(
+      'mmdebstrap',
+      'echo "tar: x: No space left on device" >&2; exit 25',
+    );
+    await using fake = await FakeEngine.start(importRoutes);
 
-    const error = await failureOf(fake, tool);
+    const error = await catchBuildError(fake, tool);
 
     expect(error.code).toBe('E_DISK_LOW');
     expect(error.remedies).toEqual(['corral image rm --all', 'corral gc', 'df -h']);
@@ -249,12 +255,15 @@ describe('installing packages on a base image', () => {
     const base = { name: 'node:20', id: 'sha256:b', node: '/usr/local/bin/node' };
     await using fake = await FakeEngine.start({ 'POST /build': { lines: [] } });
 
-    const wanted = { packages: system.packages, base, reference: 'corral/root:x' };
-    await installOnBase(fake.engine, wanted, { environment: undefined });
+    const image = { packages: system.packages, base, reference: 'corral/root:x' };
+    await installOnBase(fake.engine, image, { environment: undefined });
 
-    const [sent] = fake.asked;
-    expect(sent!.query).toMatchObject({ t: 'corral/root:x', buildargs: '{"BASE":"node:20"}' });
-    expect(sent!.body.toString()).toMatch(
+    const [buildRequest] = fake.asked;
+    expect(buildRequest!.query).toMatchObject({
+      t: 'corral/root:x',
+      buildargs: '{"BASE":"node:20"}',
+    });
+    expect(buildRequest!.body.toString()).toMatch(
       /apt-get install -y --no-install-recommends systemd curl/,
     );
   });

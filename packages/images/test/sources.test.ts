@@ -7,50 +7,63 @@ import { contentHash, contextFiles, debianPackages, installationFolder } from '.
 import { clusterErrorOf } from './errors.js';
 import { smallInstallation } from './installation.js';
 
-const hashes = (folder: string): readonly string[] =>
-  imageTargets.map((target) => contentHash(target, folder));
+const hashAllTargets = (dir: string): readonly string[] =>
+  imageTargets.map((target) => contentHash(target, dir));
 
-const withStore = ['node', 'etcd2', 'discovery-service', 'kv-raft', 'cli', 'cluster'] as const;
+const targetsWithStore = [
+  'node',
+  'etcd2',
+  'discovery-service',
+  'kv-raft',
+  'cli',
+  'cluster',
+] as const;
 
 /** Applies `change` to a test installation, and returns the targets whose content hash changed. */
-function changedBy(change: (put: (path: string, text: string) => void, folder: string) => void): {
+function findAffectedTargets(
+  change: (writeFile: (path: string, readText: string) => void, dir: string) => void,
+): {
   readonly targets: readonly ImageTarget[];
 } {
   using installation = smallInstallation();
-  const before = hashes(installation.folder);
+  const before = hashAllTargets(installation.folder);
   change(installation.put, installation.folder);
-  const after = hashes(installation.folder);
+  const after = hashAllTargets(installation.folder);
   return { targets: imageTargets.filter((_target, i) => before[i] !== after[i]) };
 }
 
 /** Returns the package `name` and all workspace packages that it depends on. */
-function packagesOf(name: string, found = new Set<string>()): ReadonlySet<string> {
-  found.add(name);
+function collectDependencies(name: string, names = new Set<string>()): ReadonlySet<string> {
+  names.add(name);
   const manifest = join(installationFolder(), 'packages', name, 'package.json');
   const { dependencies } = JSON.parse(readFileSync(manifest, 'utf8')) as { dependencies: object };
   for (const dependency of Object.keys(dependencies)) {
-    const [, other] = /^@corral\/(.+)/.exec(dependency) ?? [];
-    if (other !== undefined && !found.has(other)) packagesOf(other, found);
+    const [, packageName] = /^@corral\/(.+)/.exec(dependency) ?? [];
+    if (packageName !== undefined && !names.has(packageName))
+      collectDependencies(packageName, names);
   }
-  return found;
+  return names;
 }
 
 describe('the content hash of an image', () => {
   it('is twelve hex digits, independent of file location and modification time', () => {
-    using one = smallInstallation();
-    using other = smallInstallation();
-    utimesSync(join(other.folder, 'docker/setup-node'), 1, 1);
+    using original = smallInstallation();
+    using copy = smallInstallation();
+    utimesSync(join(copy.folder, 'docker/setup-node'), 1, 1);
 
-    const [first, second] = [hashes(one.folder), hashes(other.folder)];
+    const [originalHashes, copyHashes] = [
+      hashAllTargets(original.folder),
+      hashAllTargets(copy.folder),
+    ];
 
-    expect(first).toEqual(second);
-    expect(new Set(first).size).toBe(imageTargets.length);
-    for (const hash of first) expect(hash).toMatch(/^[0-9a-f]{12}$/);
+    expect(originalHashes).toEqual(copyHashes);
+    expect(new Set(originalHashes).size).toBe(imageTargets.length);
+    for (const hash of originalHashes) expect(hash).toMatch(/^[0-9a-f]{12}$/);
   });
 
   it.each<[string, string, readonly ImageTarget[]]>([
-    ['the code of the store', 'packages/raft/dist/index.js', withStore],
-    ['a nested file of a package', 'packages/kv-raft/dist/disk/wal.js', withStore],
+    ['the code of the store', 'packages/raft/dist/index.js', targetsWithStore],
+    ['a nested file of a package', 'packages/kv-raft/dist/disk/wal.js', targetsWithStore],
     [
       'the proxy',
       'packages/proxy/dist/index.js',
@@ -71,18 +84,20 @@ describe('the content hash of an image', () => {
       'docker/component/usr/lib/corral/health.mjs',
       ['etcd2', 'discovery-service', 'coreos-cloudinit', 'proxy', 'kv-raft'],
     ],
-  ])('changes for exactly the images that contain %s', (_what, path, targets) => {
-    const changed = changedBy((put) => put(path, '{"packages":{}}\n'));
+  ])('changes for exactly the images that contain %s', (_label, path, targets) => {
+    const affected = findAffectedTargets((writeFile) => writeFile(path, '{"packages":{}}\n'));
 
-    expect(changed.targets).toEqual(targets);
+    expect(affected.targets).toEqual(targets);
   });
 
-  it.each([...packagesOf('cli')])(
+  it.each([...collectDependencies('cli')])(
     'changes for the cli image when its dependency %s changes',
     (name) => {
-      const changed = changedBy((put) => put(`packages/${name}/dist/index.js`, 'other\n'));
+      const affected = findAffectedTargets((writeFile) =>
+        writeFile(`packages/${name}/dist/index.js`, 'other\n'),
+      );
 
-      expect(changed.targets).toContain('cli');
+      expect(affected.targets).toContain('cli');
     },
   );
 
@@ -90,18 +105,20 @@ describe('the content hash of an image', () => {
     ['type declarations', 'packages/raft/dist/index.d.ts'],
     ['the bundle of the store', 'packages/kv-raft/dist/bundle/main.js'],
     ['documentation', 'docker/README.md'],
-  ])('does not change with %s', (_what, path) => {
-    const changed = changedBy((put) => put(path, 'other\n'));
+  ])('does not change with %s', (_label, path) => {
+    const affected = findAffectedTargets((writeFile) => writeFile(path, 'other\n'));
 
-    expect(changed.targets).toEqual([]);
+    expect(affected.targets).toEqual([]);
   });
 
   it('depends on the executable bit but on no other mode bit', () => {
     const path = 'docker/node/usr/lib/systemd/system/sshd.socket';
-    const group = changedBy((_put, folder) => chmodSync(join(folder, path), 0o664));
-    const executable = changedBy((_put, folder) => chmodSync(join(folder, path), 0o755));
+    const groupWritable = findAffectedTargets((_writeFile, dir) =>
+      chmodSync(join(dir, path), 0o664),
+    );
+    const executable = findAffectedTargets((_writeFile, dir) => chmodSync(join(dir, path), 0o755));
 
-    expect([group.targets, executable.targets]).toEqual([[], ['node']]);
+    expect([groupWritable.targets, executable.targets]).toEqual([[], ['node']]);
   });
 
   it('throws when a package is not compiled', async () => {
@@ -120,10 +137,10 @@ describe('the inputs of an image', () => {
   it('finds the installation in a parent directory, or throws', async () => {
     using installation = smallInstallation();
 
-    const found = installationFolder(join(installation.folder, 'packages/cluster/dist'));
+    const installDir = installationFolder(join(installation.folder, 'packages/cluster/dist'));
     const error = await clusterErrorOf(() => installationFolder('/'));
 
-    expect(found).toBe(installation.folder);
+    expect(installDir).toBe(installation.folder);
     expect(error.code).toBe('E_IMAGE_BUILD');
     expect(error.remedies).toContain('corral image load FILE.tar');
   });
@@ -131,12 +148,12 @@ describe('the inputs of an image', () => {
   it('includes the unit files and os-release in the node image', () => {
     const files = contextFiles('node', installationFolder());
 
-    const text = (path: string): string =>
+    const readText = (path: string): string =>
       files.find((file) => file.path === path)!.bytes.toString();
-    expect(text('units/usr/lib/systemd/system/etcd2.service')).toMatch(
+    expect(readText('units/usr/lib/systemd/system/etcd2.service')).toMatch(
       /^Type=notify\nNotifyAccess=all\nStateDirectory=etcd2\n/m,
     );
-    expect(text('units/etc/os-release')).toMatch(/^VERSION_ID=[0-9.]+$/m);
+    expect(readText('units/etc/os-release')).toMatch(/^VERSION_ID=[0-9.]+$/m);
     const init = files.find((file) => file.path === 'node/usr/lib/corral/node-init')!;
     expect(init.mode).toBe(0o755);
   });

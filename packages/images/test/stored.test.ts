@@ -6,45 +6,51 @@ import { contentHash, installationFolder } from '../src/sources.js';
 import { clusterErrorOf } from './errors.js';
 import { FakeEngine } from './fake-engine.js';
 
-function image(name: string, tags: readonly string[] | null, more: object = {}): unknown {
+function imageSummary(
+  name: string,
+  tags: readonly string[] | null,
+  overrides: object = {},
+): unknown {
   return {
     Id: `sha256:${name}`,
     RepoTags: tags,
     Labels: { 'io.corral.image': name, 'io.corral.image.content': 'old' },
     Size: 1000,
     Created: 1_700_000_000,
-    ...more,
+    ...overrides,
   };
 }
 
-const current = contentHash('node', installationFolder());
-const listed = {
+const currentHash = contentHash('node', installationFolder());
+const listRoutes = {
   'GET /images/json': {
     json: [
-      image('root', ['corral/root:r1']),
-      image('node', ['corral/node:old'], { Created: 1_600_000_000 }),
-      image('node', [`corral/node:${current}`, 'corral/node:latest'], {
-        Labels: { 'io.corral.image': 'node', 'io.corral.image.content': current },
+      imageSummary('root', ['corral/root:r1']),
+      imageSummary('node', ['corral/node:old'], { Created: 1_600_000_000 }),
+      imageSummary('node', [`corral/node:${currentHash}`, 'corral/node:latest'], {
+        Labels: { 'io.corral.image': 'node', 'io.corral.image.content': currentHash },
       }),
-      image('etcd2', ['corral/etcd2:latest']),
+      imageSummary('etcd2', ['corral/etcd2:latest']),
       // These two are not Corral's: a user's image derived from the node image, and the leftover of
       // a failed build.
-      image('node', ['mine:1']),
-      image('node', null),
+      imageSummary('node', ['mine:1']),
+      imageSummary('node', null),
     ],
   },
 };
-const removed = { status: 200, json: [] };
+const deleteResponse = { status: 200, json: [] };
 
 describe('listing images', () => {
   it('sorts Corral images by name and age, and marks the current one', async () => {
-    await using fake = await FakeEngine.start(listed);
+    await using fake = await FakeEngine.start(listRoutes);
 
     const images = await listImages(fake.engine);
 
-    expect(images.map(({ references, current: is }) => [references.join(' '), is])).toEqual([
+    expect(
+      images.map(({ references, current: isCurrent }) => [references.join(' '), isCurrent]),
+    ).toEqual([
       ['corral/etcd2:latest', false],
-      [`corral/node:${current} corral/node:latest`, true],
+      [`corral/node:${currentHash} corral/node:latest`, true],
       ['corral/node:old', false],
       ['corral/root:r1', false],
     ]);
@@ -58,25 +64,32 @@ describe('removing images', () => {
     ['a target', 'etcd2', ['corral/etcd2:latest']],
     ['a tag', 'old', ['corral/node:old']],
     ['a reference', 'corral/node:old', ['corral/node:old']],
-    ['one of two tags', current, [`corral/node:${current}`, 'corral/node:latest']],
-  ])('removes an image by %s', async (_what, name, references) => {
-    const answers = references.map((one) => [`DELETE /images/${one}`, removed] as const);
-    await using fake = await FakeEngine.start({ ...listed, ...Object.fromEntries(answers) });
+    ['one of two tags', currentHash, [`corral/node:${currentHash}`, 'corral/node:latest']],
+  ])('removes an image by %s', async (_label, name, references) => {
+    const deleteRoutes = references.map(
+      (reference) => [`DELETE /images/${reference}`, deleteResponse] as const,
+    );
+    await using fake = await FakeEngine.start({
+      ...listRoutes,
+      ...Object.fromEntries(deleteRoutes),
+    });
 
-    const gone = await removeImages(fake.engine, { names: [name] });
+    const removedImages = await removeImages(fake.engine, { names: [name] });
 
-    expect(gone).toEqual([{ references, bytes: 1000 }]);
-    expect(fake.words.slice(1)).toEqual(references.map((one) => `DELETE /images/${one}`));
+    expect(removedImages).toEqual([{ references, bytes: 1000 }]);
+    expect(fake.words.slice(1)).toEqual(
+      references.map((reference) => `DELETE /images/${reference}`),
+    );
   });
 
   it('removes root images last and ignores images that are already gone', async () => {
-    await using fake = await FakeEngine.start(listed);
+    await using fake = await FakeEngine.start(listRoutes);
 
     await removeImages(fake.engine, { all: true });
 
     expect(fake.words.slice(1)).toEqual([
       'DELETE /images/corral/etcd2:latest',
-      `DELETE /images/corral/node:${current}`,
+      `DELETE /images/corral/node:${currentHash}`,
       'DELETE /images/corral/node:latest',
       'DELETE /images/corral/node:old',
       'DELETE /images/corral/root:r1',
@@ -84,7 +97,7 @@ describe('removing images', () => {
   });
 
   it('rejects an unknown name before removing anything', async () => {
-    await using fake = await FakeEngine.start(listed);
+    await using fake = await FakeEngine.start(listRoutes);
 
     const error = await clusterErrorOf(() => removeImages(fake.engine, { names: ['old', 'mine'] }));
 
@@ -97,7 +110,7 @@ describe('removing images', () => {
   it('reports the message from Docker when a container uses the image', async () => {
     const message = 'conflict: image is being used by running container abc';
     await using fake = await FakeEngine.start({
-      ...listed,
+      ...listRoutes,
       'DELETE /images/corral/etcd2:latest': { status: 409, json: { message } },
     });
 
@@ -111,7 +124,7 @@ describe('removing images', () => {
 
 describe('loading an archive', () => {
   /** Returns the responses of a Docker daemon that loads corral/node:latest with the content hash `content`. */
-  const loads = (content: string): Parameters<typeof FakeEngine.start>[0] => {
+  const loadRoutes = (content: string): Parameters<typeof FakeEngine.start>[0] => {
     const labels = { 'io.corral.image': 'node', 'io.corral.image.content': content };
     return {
       'POST /images/load': { lines: [{ stream: 'Loaded image: corral/node:latest\n' }] },
@@ -126,7 +139,7 @@ describe('loading an archive', () => {
       'POST /images/load': {
         lines: [
           { status: 'Loading layer' },
-          { stream: `Loaded image: corral/node:${current}\n` },
+          { stream: `Loaded image: corral/node:${currentHash}\n` },
           { stream: 'Loaded image: corral/node:old\n' },
         ],
       },
@@ -135,7 +148,7 @@ describe('loading an archive', () => {
     const loaded = await loadImage(fake.engine, Readable.from([Buffer.from('tar')]));
 
     expect(loaded).toEqual([
-      { reference: `corral/node:${current}`, current: true },
+      { reference: `corral/node:${currentHash}`, current: true },
       { reference: 'corral/node:old', current: false },
     ]);
     expect(fake.asked[0]!.body.toString()).toBe('tar');
@@ -143,7 +156,7 @@ describe('loading an archive', () => {
 
   it('restores the content hash tag of a current image saved as latest', async () => {
     await using fake = await FakeEngine.start({
-      ...loads(current),
+      ...loadRoutes(currentHash),
       'POST /images/i1/tag': { status: 201, json: undefined },
     });
 
@@ -152,12 +165,12 @@ describe('loading an archive', () => {
     expect(loaded).toEqual([{ reference: 'corral/node:latest', current: true }]);
     expect(fake.asked.at(-1)).toMatchObject({
       what: 'POST /images/i1/tag',
-      query: { repo: 'corral/node', tag: current },
+      query: { repo: 'corral/node', tag: currentHash },
     });
   });
 
   it('does not retag an image from another source tree', async () => {
-    await using fake = await FakeEngine.start(loads('other'));
+    await using fake = await FakeEngine.start(loadRoutes('other'));
 
     const loaded = await loadImage(fake.engine, Readable.from([Buffer.from('tar')]));
 
@@ -172,13 +185,15 @@ describe('loading an archive', () => {
       [{ stream: 'Loaded image ID: sha256:1\n' }],
       'contains no tagged image',
     ],
-  ])('suggests docker save for input that %s', async (_what, lines, why) => {
+  ])('suggests docker save for input that %s', async (_label, lines, reason) => {
     await using fake = await FakeEngine.start({ 'POST /images/load': { lines } });
 
     const error = await clusterErrorOf(() => loadImage(fake.engine, Readable.from(['x'])));
 
     expect(error.code).toBe('E_FAILED');
-    expect(error.message).toMatch(new RegExp(`^cannot load an image from the archive: .*${why}`));
+    expect(error.message).toMatch(
+      new RegExp(`^cannot load an image from the archive: .*${reason}`),
+    );
     expect(error.remedies[0]).toContain('docker save');
   });
 });

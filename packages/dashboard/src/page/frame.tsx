@@ -32,17 +32,17 @@ const views: readonly View[] = [
   { hash: 'cloud-config', title: 'Cloud-config', Content: CloudConfig },
 ];
 
-const view = signal(viewOf(location.hash));
+const currentView = signal(findView(location.hash));
 
 export function Frame() {
   useEffect(() => {
-    const follow = (): void => {
-      view.value = viewOf(location.hash);
+    const onHashChange = (): void => {
+      currentView.value = findView(location.hash);
     };
-    addEventListener('hashchange', follow);
-    return () => removeEventListener('hashchange', follow);
+    addEventListener('hashchange', onHashChange);
+    return () => removeEventListener('hashchange', onHashChange);
   }, []);
-  const { Content, title } = view.value;
+  const { Content, title } = currentView.value;
   return (
     <>
       <header>
@@ -50,7 +50,7 @@ export function Frame() {
         <Navigation />
       </header>
       <Verdict />
-      {view.value !== overview && <ErrorLine error={refusal.value} />}
+      {currentView.value !== overview && <ErrorLine error={refusal.value} />}
       <main aria-label={title}>
         <Content />
       </main>
@@ -69,20 +69,20 @@ function Brand() {
 function Navigation() {
   return (
     <nav aria-label="Views">
-      {views.map((one) => (
+      {views.map((view) => (
         <a
-          key={one.hash}
-          href={`#${one.hash}`}
-          aria-current={one === view.value ? 'page' : undefined}
+          key={view.hash}
+          href={`#${view.hash}`}
+          aria-current={view === currentView.value ? 'page' : undefined}
         >
-          {one.title}
+          {view.title}
         </a>
       ))}
     </nav>
   );
 }
 
-function viewOf(hash: string): View {
+function findView(hash: string): View {
   return views.find((view) => `#${view.hash}` === hash) ?? overview;
 }
 

@@ -11,48 +11,48 @@ import { keepSteps } from './orders/steps.js';
 import { events, lost, now, takeNews } from './common/state.js';
 import { tabTitle } from './verdict/verdict.js';
 
-let waiting: ClusterNews[] = [];
+let pendingUpdates: ClusterNews[] = [];
 /** Updates are collected for this long before they are rendered. The delay is too short to notice. */
-const gatherMs = 40;
+const batchDelayMs = 40;
 /**
  * A reload delivers thousands of updates at once. While they keep arriving, a batch is extended to
  * at most this many delays, which saves renders.
  */
-const roundsMax = 10;
+const batchRoundsMax = 10;
 
-function gather(known: number, rounds: number): void {
+function scheduleFlush(previousCount: number, rounds: number): void {
   setTimeout(() => {
-    if (waiting.length > known + 100 && rounds < roundsMax) {
-      gather(waiting.length, rounds + 1);
+    if (pendingUpdates.length > previousCount + 100 && rounds < batchRoundsMax) {
+      scheduleFlush(pendingUpdates.length, rounds + 1);
       return;
     }
-    const news = waiting;
-    waiting = [];
-    takeNews(news);
-  }, gatherMs);
+    const updates = pendingUpdates;
+    pendingUpdates = [];
+    takeNews(updates);
+  }, batchDelayMs);
 }
 
 follow(() => `api/v1/events?after=${events.value.at(-1)?.id ?? 0}`, {
   onOpen: () => (lost.value = null),
   onMessage(json) {
-    if (waiting.length === 0) gather(0, 1);
-    waiting.push(JSON.parse(json) as ClusterNews);
+    if (pendingUpdates.length === 0) scheduleFlush(0, 1);
+    pendingUpdates.push(JSON.parse(json) as ClusterNews);
   },
   onLost: (reason) => (lost.value = reason),
 });
 
 /** A hidden tab polls the status at this interval, so that its title keeps showing the verdict. */
-const hiddenMs = 10_000;
+const hiddenPollIntervalMs = 10_000;
 
 const isHidden = (): boolean => document.hidden;
 
-async function askUnseen(): Promise<void> {
+async function pollWhileHidden(): Promise<void> {
   if (!isHidden()) return;
   try {
-    const answer = await ask<Standing>('api/v1/status');
+    const response = await ask<Standing>('api/v1/status');
     // If the tab became visible during the request, the event stream delivers newer data.
     if (!isHidden()) return;
-    takeNews([{ kind: 'status', ...answer }]);
+    takeNews([{ kind: 'status', ...response }]);
     lost.value = null;
   } catch (reason) {
     if (isHidden()) lost.value = reason;
@@ -64,8 +64,8 @@ const tick = (): void => {
 };
 tick();
 setInterval(tick, 1_000);
-void askUnseen();
-setInterval(() => void askUnseen(), hiddenMs);
+void pollWhileHidden();
+setInterval(() => void pollWhileHidden(), hiddenPollIntervalMs);
 keepSteps(sessionStorage);
 effect(() => {
   document.title = tabTitle.value;

@@ -24,10 +24,10 @@ export type StreamOptions = {
 };
 
 /** A periodic comment line keeps the connection open, and detects clients that have gone away. */
-const commentMs = 15_000;
+const keepAliveIntervalMs = 15_000;
 const retryMs = 1_000;
-const unreadMax = 20_000;
-const unreadLengthMax = 4 * 1024 * 1024;
+const queuedMessagesMax = 20_000;
+const queuedLengthMax = 4 * 1024 * 1024;
 
 /**
  * Streams the messages from `subscribe` until the client disconnects. An error is sent as a final
@@ -36,52 +36,52 @@ const unreadLengthMax = 4 * 1024 * 1024;
 export function sendEvents(
   reply: FastifyReply,
   { clock, whenFull }: StreamOptions,
-  follow: (signal: AbortSignal) => AsyncIterable<Message>,
+  subscribe: (signal: AbortSignal) => AsyncIterable<Message>,
 ): FastifyReply {
-  const gone = new AbortController();
-  const unread = new Unread();
-  const timer = clock.every(commentMs, () => unread.comment());
+  const controller = new AbortController();
+  const queue = new SendQueue();
+  const timer = clock.every(keepAliveIntervalMs, () => queue.comment());
   reply.raw.once('close', () => {
     timer.cancel();
-    gone.abort(new Error('the client disconnected'));
-    unread.end();
+    controller.abort(new Error('the client disconnected'));
+    queue.end();
   });
-  void fill(unread, whenFull, follow(gone.signal));
+  void fillQueue(queue, whenFull, subscribe(controller.signal));
   return reply
     .type('text/event-stream; charset=utf-8')
     .header('X-Accel-Buffering', 'no')
-    .send(Readable.from(unread.texts(), { objectMode: false }));
+    .send(Readable.from(queue.texts(), { objectMode: false }));
 }
 
-async function fill(
-  unread: Unread,
+async function fillQueue(
+  queue: SendQueue,
   whenFull: StreamOptions['whenFull'],
   messages: AsyncIterable<Message>,
 ): Promise<void> {
   try {
     for await (const message of messages) {
-      if (unread.isFull && whenFull === 'wait') await unread.room();
-      if (unread.isFull || unread.hasEnded) break;
-      unread.add(message);
+      if (queue.isFull && whenFull === 'wait') await queue.room();
+      if (queue.isFull || queue.hasEnded) break;
+      queue.add(message);
     }
   } catch (error) {
-    unread.refuse(error);
+    queue.refuse(error);
   }
-  unread.end();
+  queue.end();
 }
 
-class Unread {
+class SendQueue {
   /**
    * The unsent chunks, in order. A replaceable message is stored under its coalescing key, and any
    * other under a sequence number.
    */
-  readonly #texts = new Map<string | number, string>();
-  #added = 0;
+  readonly #chunks = new Map<string | number, string>();
+  #lastKey = 0;
   /** The total length of all queued chunks. */
   #length = 0;
   hasEnded = false;
   #wake: () => void = () => undefined;
-  #onRoom: () => void = () => undefined;
+  #onDrain: () => void = () => undefined;
 
   constructor() {
     // Send something right away, so that the stream opens before the first message.
@@ -89,24 +89,24 @@ class Unread {
   }
 
   get isFull(): boolean {
-    return this.#texts.size >= unreadMax || this.#length >= unreadLengthMax;
+    return this.#chunks.size >= queuedMessagesMax || this.#length >= queuedLengthMax;
   }
 
   /** Resolves when the queue is empty or the stream has ended. */
   async room(): Promise<void> {
     if (this.hasEnded) return;
     await new Promise<void>((resolve) => {
-      this.#onRoom = resolve;
+      this.#onDrain = resolve;
     });
   }
 
   add({ data, id, replaces }: Message): void {
-    const number = id === undefined ? '' : `id: ${id}\n`;
-    this.#push(`${number}data: ${JSON.stringify(data)}\n\n`, replaces);
+    const idLine = id === undefined ? '' : `id: ${id}\n`;
+    this.#push(`${idLine}data: ${JSON.stringify(data)}\n\n`, replaces);
   }
 
   comment(): void {
-    if (this.#texts.size === 0) this.#push(':\n\n');
+    if (this.#chunks.size === 0) this.#push(':\n\n');
   }
 
   refuse(error: unknown): void {
@@ -117,33 +117,33 @@ class Unread {
   end(): void {
     this.hasEnded = true;
     this.#wake();
-    this.#onRoom();
+    this.#onDrain();
   }
 
   async *texts(): AsyncGenerator<string> {
     for (;;) {
       // A Map iterator also visits entries that are added during the iteration.
-      for (const [key, text] of this.#texts) {
-        this.#drop(key);
+      for (const [key, text] of this.#chunks) {
+        this.#remove(key);
         yield text;
       }
       if (this.hasEnded) return;
-      this.#onRoom();
+      this.#onDrain();
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
     }
   }
 
-  #push(text: string, key: string | number = (this.#added += 1)): void {
-    this.#drop(key);
-    this.#texts.set(key, text);
+  #push(text: string, key: string | number = (this.#lastKey += 1)): void {
+    this.#remove(key);
+    this.#chunks.set(key, text);
     this.#length += text.length;
     this.#wake();
   }
 
-  #drop(key: string | number): void {
-    this.#length -= this.#texts.get(key)?.length ?? 0;
-    this.#texts.delete(key);
+  #remove(key: string | number): void {
+    this.#length -= this.#chunks.get(key)?.length ?? 0;
+    this.#chunks.delete(key);
   }
 }

@@ -19,8 +19,8 @@ export async function startFailNextFront(options: {
   readonly kinds: readonly FailureOrder['kind'][];
 }): Promise<{ readonly url: string; close(): Promise<void> }> {
   const { requests, kinds } = options;
-  const page = new URL(options.page);
-  const token = page.pathname.replaceAll('/', '');
+  const dashboardUrl = new URL(options.page);
+  const token = dashboardUrl.pathname.replaceAll('/', '');
   const settings = {
     schemaController: noSchemaController,
     forceCloseConnections: true,
@@ -32,19 +32,23 @@ export async function startFailNextFront(options: {
   app.addHook('onRequest', (request, reply, done) => {
     if (request.is404) {
       const { method, url: path, headers } = request.raw;
-      const passed = httpRequest(page, { method, path, headers, agent: false }, (answer) => {
-        reply.raw.writeHead(answer.statusCode ?? 0, answer.headers).flushHeaders();
-        pipeline(answer, reply.raw, () => undefined);
-      });
-      passed.on('error', () => reply.raw.destroy());
-      request.raw.pipe(passed);
+      const upstreamRequest = httpRequest(
+        dashboardUrl,
+        { method, path, headers, agent: false },
+        (response) => {
+          reply.raw.writeHead(response.statusCode ?? 0, response.headers).flushHeaders();
+          pipeline(response, reply.raw, () => undefined);
+        },
+      );
+      upstreamRequest.on('error', () => reply.raw.destroy());
+      request.raw.pipe(upstreamRequest);
       reply.hijack();
     }
     done();
   });
   app.register(
-    (below, _options, done) => {
-      failNextRoutes(below, { requests }, kinds);
+    (scope, _options, done) => {
+      failNextRoutes(scope, { requests }, kinds);
       done();
     },
     { prefix: '/:token' },

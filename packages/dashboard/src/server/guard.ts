@@ -7,32 +7,36 @@ import { securityHeaders } from '@corral/validator';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { refuse, refuseRequest } from './refusals.js';
 
-const reading = ['GET', 'HEAD'];
+const safeMethods = ['GET', 'HEAD'];
 
 export function guard(
   app: FastifyInstance,
-  { token, hasAnyName = false }: { readonly token: string; readonly hasAnyName?: boolean },
+  {
+    token,
+    hasAnyName: allowsAnyHost = false,
+  }: { readonly token: string; readonly hasAnyName?: boolean },
 ): void {
-  const expected = digest(token);
+  const expectedDigest = digest(token);
   // The command that prints the URL with the token. The all-in-one container has the dashboard but
   // no CLI.
-  const remedy = hasAnyName ? 'docker logs CONTAINER' : 'corral open';
-  const lost = `this URL does not contain the cluster's current token: run ${remedy} to get the correct URL`;
-  const cure = (): string => `use the URL that ${remedy} prints`;
+  const remedy = allowsAnyHost ? 'docker logs CONTAINER' : 'corral open';
+  const staleUrlMessage = `this URL does not contain the cluster's current token: run ${remedy} to get the correct URL`;
+  const getAdvice = (): string => `use the URL that ${remedy} prints`;
   app.addHook('onRequest', async (request, reply) => {
     reply.headers(securityHeaders);
-    const names = hasAnyName ? [request.hostname] : [];
-    const foreign = checkHostAndOrigin(request.headers, names, cure) ?? foreignWrite(request);
-    if (foreign !== undefined) {
-      await refuseRequest(reply, 403, foreign);
+    const allowedHosts = allowsAnyHost ? [request.hostname] : [];
+    const rejection =
+      checkHostAndOrigin(request.headers, allowedHosts, getAdvice) ?? checkFetchSite(request);
+    if (rejection !== undefined) {
+      await refuseRequest(reply, 403, rejection);
       return;
     }
-    const [, given = ''] = request.url.split(/[/?]/, 2);
+    const [, requestToken = ''] = request.url.split(/[/?]/, 2);
     // Compare digests, which have a fixed length, so that the comparison takes constant time.
-    if (timingSafeEqual(digest(given), expected)) return;
+    if (timingSafeEqual(digest(requestToken), expectedDigest)) return;
     if (request.headers.accept?.includes('text/html') === true) {
-      await reply.code(404).type('text/plain; charset=utf-8').send(`${lost}\n`);
-    } else await refuseRequest(reply, 404, lost, [remedy]);
+      await reply.code(404).type('text/plain; charset=utf-8').send(`${staleUrlMessage}\n`);
+    } else await refuseRequest(reply, 404, staleUrlMessage, [remedy]);
   });
   app.setNotFoundHandler((request, reply) => {
     const path = request.url.replace(/^\/[^/?]*|\?.*/g, '');
@@ -55,9 +59,9 @@ export function takeEmptyBodies(app: FastifyInstance): void {
  * Returns an error message for a cross-origin write. Browsers send `Sec-Fetch-Site` even when they
  * omit `Origin` (see Fetch Metadata).
  */
-function foreignWrite({ method, headers }: FastifyRequest): string | undefined {
+function checkFetchSite({ method, headers }: FastifyRequest): string | undefined {
   const site = headers['sec-fetch-site'];
-  if (reading.includes(method) || site === undefined) return undefined;
+  if (safeMethods.includes(method) || site === undefined) return undefined;
   return ['same-origin', 'none'].includes(site)
     ? undefined
     : 'cross-origin requests are not allowed';

@@ -5,7 +5,7 @@ import type { PageIdle } from '@corral/cluster';
 import type { Clock, Timer } from '@corral/kit';
 
 /** The subset of `process` that is used here. */
-export type Parent = {
+export type ParentChannel = {
   on(event: 'message', listener: (message: unknown, handle: unknown) => void): unknown;
   readonly send?: ((message: PageIdle) => unknown) | undefined;
 };
@@ -16,35 +16,35 @@ export type Parent = {
  */
 export function serveHandedOver(
   server: Server,
-  parent: Parent,
+  parent: ParentChannel,
   { clock, idleMs }: { readonly clock: Clock; readonly idleMs: number },
 ): void {
-  let taken = 0;
-  let open = 0;
+  let receivedCount = 0;
+  let openCount = 0;
   let timer: Timer | undefined;
-  const rest = (): void => {
+  const resetIdleTimer = (): void => {
     timer?.cancel();
-    if (open > 0) return;
+    if (openCount > 0) return;
     timer = clock.setTimer(idleMs, () => {
-      parent.send?.({ idleAfter: taken });
-      rest();
+      parent.send?.({ idleAfter: receivedCount });
+      resetIdleTimer();
     });
   };
   parent.on('message', (message, handle) => {
     if (message !== 'connection') return;
-    taken += 1;
+    receivedCount += 1;
     // The handle is undefined if the client disconnected while the socket was in transit.
     const socket = handle as Socket | undefined;
     if (socket !== undefined) {
-      open += 1;
+      openCount += 1;
       socket.once('close', () => {
-        open -= 1;
-        rest();
+        openCount -= 1;
+        resetIdleTimer();
       });
       server.emit('connection', socket);
       socket.resume();
     }
-    rest();
+    resetIdleTimer();
   });
-  rest();
+  resetIdleTimer();
 }

@@ -16,18 +16,18 @@ type LogContext = {
 
 type Query = Readonly<Record<string, string | readonly string[] | undefined>>;
 
-const followPauseMs = 250;
+const followPollIntervalMs = 250;
 
 export function logRoutes(app: FastifyInstance, context: LogContext): void {
   app.get('/api/v1/logs', async (request, reply) => {
-    const options = await readQuery(request.query as Query, context);
+    const options = await parseQuery(request.query as Query, context);
     return sendEvents(reply, { clock: context.clock, whenFull: 'wait' }, (signal) =>
-      lines(options, context, signal),
+      streamLines(options, context, signal),
     );
   });
 }
 
-async function* lines(
+async function* streamLines(
   options: UnitLogsOptions,
   { source, clock }: LogContext,
   signal: AbortSignal,
@@ -39,26 +39,26 @@ async function* lines(
       const lines = await logs.next();
       // A line without a timestamp has an unknown age, so `since` does not filter it out.
       for (const line of lines) {
-        if (line.time === '' || line.time >= since) yield messageOf(line);
+        if (line.time === '' || line.time >= since) yield toMessage(line);
       }
       if (lines.length > 0) continue;
       if (!options.follow) break;
-      await clock.sleep(followPauseMs, { signal }).catch(() => undefined);
+      await clock.sleep(followPollIntervalMs, { signal }).catch(() => undefined);
       if (signal.aborted) return;
     }
-    for (const line of logs.remainder()) yield messageOf(line);
+    for (const line of logs.remainder()) yield toMessage(line);
   } finally {
     logs.close();
   }
 }
 
 /** Picks the public fields. Journal lines have further fields that only the journal reader uses. */
-function messageOf({ node, text, time }: LogLine): Message {
+function toMessage({ node, text, time }: LogLine): Message {
   return { data: { node, text, time } };
 }
 
 /** Throws a `ClusterError` with code E_USAGE or E_UNKNOWN_NODE if the query is invalid. */
-async function readQuery(
+async function parseQuery(
   { node, unit = 'etcd2', since, tail, follow }: Query,
   { source, environment }: LogContext,
 ): Promise<UnitLogsOptions> {
@@ -72,25 +72,25 @@ async function readQuery(
   return {
     unit,
     nodes: nodes.length === 0 ? undefined : nodes.map(({ name }) => name),
-    since: since === undefined ? undefined : timeOf(since),
-    last: tail === undefined ? undefined : { count: countOf(tail) },
+    since: since === undefined ? undefined : parseSince(since),
+    last: tail === undefined ? undefined : { count: parseTail(tail) },
     follow: follow !== undefined && follow !== '0' && follow !== 'false',
     environment,
   };
 }
 
-function countOf(given: string | readonly string[]): number {
-  if (typeof given === 'string' && /^\d{1,9}$/.test(given)) return Number(given);
-  const shown = JSON.stringify(given).slice(0, 100);
-  throw new ClusterError('E_USAGE', `tail=${shown} is not a number of lines`);
+function parseTail(value: string | readonly string[]): number {
+  if (typeof value === 'string' && /^\d{1,9}$/.test(value)) return Number(value);
+  const quoted = JSON.stringify(value).slice(0, 100);
+  throw new ClusterError('E_USAGE', `tail=${quoted} is not a number of lines`);
 }
 
-function timeOf(given: string | readonly string[]): string {
-  const time = new Date(String(given));
+function parseSince(value: string | readonly string[]): string {
+  const time = new Date(String(value));
   if (!Number.isNaN(time.getTime())) return time.toISOString();
-  const shown = JSON.stringify(given).slice(0, 100);
+  const quoted = JSON.stringify(value).slice(0, 100);
   throw new ClusterError(
     'E_USAGE',
-    `since=${shown} is not a timestamp such as 2026-01-31T12:00:00Z`,
+    `since=${quoted} is not a timestamp such as 2026-01-31T12:00:00Z`,
   );
 }

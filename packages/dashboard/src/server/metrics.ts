@@ -6,16 +6,16 @@ import { DurationHistogram, exponentialBuckets, renderMetricFamily } from '@corr
 import type { FastifyInstance } from 'fastify';
 import type { Source } from './source.js';
 
-const answerLimitMs = 1_000;
+const requestTimeoutMs = 1_000;
 
 export function metricRoutes(app: FastifyInstance, source: Source): void {
-  const failovers = new Failovers(source);
+  const failovers = new FailoverHistogram(source);
   app.get('/metrics', async (_request, reply) => {
     const { nodes } = await source.status({ units: false });
-    const [members] = await Promise.all([Promise.all(nodes.map(figuresOf)), failovers.learn()]);
+    const [members] = await Promise.all([Promise.all(nodes.map(scrapeNode)), failovers.learn()]);
     const lines = [
       '# HELP corral_node_up Whether the node is running.',
-      ...renderMetricFamily('corral_node_up', 'gauge', nodes.map(upOf)),
+      ...renderMetricFamily('corral_node_up', 'gauge', nodes.map(toUpSample)),
       ...failovers.render(),
       ...mergeMetrics(members.flat()),
     ];
@@ -23,44 +23,46 @@ export function metricRoutes(app: FastifyInstance, source: Source): void {
   });
 }
 
-function upOf({ name, role, state }: NodeStatus): readonly [string, number] {
+function toUpSample({ name, role, state }: NodeStatus): readonly [string, number] {
   return [`node="${name}",role="${role}"`, state === 'running' ? 1 : 0];
 }
 
 /** Fetches a node's metrics. Returns an empty list if the node does not respond. */
-async function figuresOf({
+async function scrapeNode({
   name: node,
   state,
   clientUrls: [url],
-}: NodeStatus): Promise<readonly NodeFigures[]> {
+}: NodeStatus): Promise<readonly NodeMetrics[]> {
   if (state !== 'running' || url === undefined) return [];
   try {
-    const answer = await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(answerLimitMs) });
-    return answer.ok ? [{ node, text: await answer.text() }] : [];
+    const response = await fetch(`${url}/metrics`, {
+      signal: AbortSignal.timeout(requestTimeoutMs),
+    });
+    return response.ok ? [{ node, text: await response.text() }] : [];
   } catch {
     return [];
   }
 }
 
 /** A histogram of the time without a leader, for each leader change in the daemon's event history. */
-class Failovers {
+class FailoverHistogram {
   readonly #source: Source;
   readonly #durations = new DurationHistogram(
     exponentialBuckets(0.01, 12),
     'corral_failover_seconds',
   );
-  #last = 0;
+  #lastEventId = 0;
 
   constructor(source: Source) {
     this.#source = source;
   }
 
   async learn(): Promise<void> {
-    const { events } = await this.#source.events(this.#last);
+    const { events } = await this.#source.events(this.#lastEventId);
     // Filter again, because a concurrent scrape may have counted these events during the await.
-    const news = events.filter(({ id }) => id > this.#last);
-    this.#last = lastIdOf(news, this.#last);
-    for (const event of news) {
+    const newEvents = events.filter(({ id }) => id > this.#lastEventId);
+    this.#lastEventId = lastIdOf(newEvents, this.#lastEventId);
+    for (const event of newEvents) {
       if (event.kind === 'election' && event.waitedMs !== null) this.#durations.add(event.waitedMs);
     }
   }
@@ -73,44 +75,47 @@ class Failovers {
   }
 }
 
-type Family = { head: Map<string, string>; samples: string[] };
+type MetricFamily = { head: Map<string, string>; samples: string[] };
 
-export type NodeFigures = { readonly node: string; readonly text: string };
+export type NodeMetrics = { readonly node: string; readonly text: string };
 
 /**
  * Merges the metrics of several nodes. Each metric family appears once with its HELP and TYPE
  * lines, followed by every node's samples with a `node` label added.
  */
-export function mergeMetrics(members: readonly NodeFigures[]): readonly string[] {
-  const families = new Map<string, Family>();
-  const familyOf = (name: string): Family => {
-    const found = families.get(name) ?? { head: new Map<string, string>(), samples: [] };
-    families.set(name, found);
-    return found;
+export function mergeMetrics(members: readonly NodeMetrics[]): readonly string[] {
+  const families = new Map<string, MetricFamily>();
+  const getFamily = (name: string): MetricFamily => {
+    const family = families.get(name) ?? { head: new Map<string, string>(), samples: [] };
+    families.set(name, family);
+    return family;
   };
   for (const { node, text } of members) {
     // A histogram's samples follow its TYPE line, and their names have suffixes such as `_bucket`.
-    let current = '';
+    let currentFamily = '';
     for (const line of text.split('\n')) {
-      const [, kind, described] = /^# (HELP|TYPE) ([\w:]+) /.exec(line) ?? [];
-      if (kind !== undefined && described !== undefined) {
-        current = described;
-        const { head } = familyOf(described);
-        if (!head.has(kind)) head.set(kind, line);
+      const [, kind, familyName] = /^# (HELP|TYPE) ([\w:]+) /.exec(line) ?? [];
+      if (kind !== undefined && familyName !== undefined) {
+        currentFamily = familyName;
+        const { head: metadata } = getFamily(familyName);
+        if (!metadata.has(kind)) metadata.set(kind, line);
         continue;
       }
       const [, name, labels = '', value] =
         /^([\w:]+)(?:\{(.*)\})?[ \t]+([-+\d.]\S*|NaN|Inf)/.exec(line) ?? [];
       if (name === undefined || value === undefined) continue;
-      const isPart = name.startsWith(current) && parts.includes(name.slice(current.length));
-      const more = labels === '' ? '' : `,${labels.replace(/,\s*$/, '')}`;
-      familyOf(isPart ? current : name).samples.push(`${name}{node="${node}"${more}} ${value}`);
+      const isInCurrentFamily =
+        name.startsWith(currentFamily) && sampleSuffixes.includes(name.slice(currentFamily.length));
+      const extraLabels = labels === '' ? '' : `,${labels.replace(/,\s*$/, '')}`;
+      getFamily(isInCurrentFamily ? currentFamily : name).samples.push(
+        `${name}{node="${node}"${extraLabels}} ${value}`,
+      );
     }
   }
-  return [...families.values()].flatMap(({ head, samples }) => [
-    ...['HELP', 'TYPE'].flatMap((kind) => head.get(kind) ?? []),
+  return [...families.values()].flatMap(({ head: metadata, samples }) => [
+    ...['HELP', 'TYPE'].flatMap((kind) => metadata.get(kind) ?? []),
     ...samples,
   ]);
 }
 
-const parts = ['', '_bucket', '_sum', '_count'];
+const sampleSuffixes = ['', '_bucket', '_sum', '_count'];

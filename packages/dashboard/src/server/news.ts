@@ -11,10 +11,10 @@ import type { Source } from './source.js';
 export function newsRoutes(app: FastifyInstance, source: Source, clock: Clock): void {
   app.get('/api/v1/status', () => standing(source));
   app.get('/api/v1/events', (request, reply) => {
-    const after = lastEvent(request);
+    const after = parseLastEventId(request);
     // The daemon's stream cannot be paused, so a slow client is disconnected.
     const options = { clock, whenFull: 'end' } as const;
-    return sendEvents(reply, options, (signal) => messages(source.watch({ after, signal })));
+    return sendEvents(reply, options, (signal) => toMessages(source.watch({ after, signal })));
   });
 }
 
@@ -23,10 +23,11 @@ export async function standing(source: Source): Promise<Standing> {
   return { status, faults };
 }
 
-async function* messages(news: AsyncIterable<ClusterNews>): AsyncGenerator<Message> {
-  for await (const one of news) {
-    if (one.kind === 'event') yield { data: one, id: one.resume ?? one.event.id };
-    else yield one.kind === 'missed' ? { data: one } : { data: one, replaces: one.kind };
+async function* toMessages(updates: AsyncIterable<ClusterNews>): AsyncGenerator<Message> {
+  for await (const update of updates) {
+    if (update.kind === 'event') yield { data: update, id: update.resume ?? update.event.id };
+    else
+      yield update.kind === 'missed' ? { data: update } : { data: update, replaces: update.kind };
   }
 }
 
@@ -34,10 +35,10 @@ async function* messages(news: AsyncIterable<ClusterNews>): AsyncGenerator<Messa
  * Returns the event ID to resume after. The header takes precedence, because a reconnecting browser
  * sends Last-Event-ID but reuses the original URL.
  */
-function lastEvent({ headers, query }: FastifyRequest): number | undefined {
-  const given = headers['last-event-id'] ?? (query as { readonly after?: unknown }).after;
-  if (given === undefined || given === '') return undefined;
-  if (typeof given === 'string' && /^\d{1,15}$/.test(given)) return Number(given);
-  const shown = JSON.stringify(given).slice(0, 100);
-  throw new ClusterError('E_USAGE', `after=${shown} is not an event ID`);
+function parseLastEventId({ headers, query }: FastifyRequest): number | undefined {
+  const value = headers['last-event-id'] ?? (query as { readonly after?: unknown }).after;
+  if (value === undefined || value === '') return undefined;
+  if (typeof value === 'string' && /^\d{1,15}$/.test(value)) return Number(value);
+  const quoted = JSON.stringify(value).slice(0, 100);
+  throw new ClusterError('E_USAGE', `after=${quoted} is not an event ID`);
 }

@@ -11,9 +11,9 @@ import {
 
 type Schema = Readonly<Record<string, unknown>>;
 
-const text = { type: 'string' };
-const whole = { type: 'integer' };
-const amount = { type: 'number', minimum: 0 };
+const string = { type: 'string' };
+const integer = { type: 'integer' };
+const nonNegativeNumber = { type: 'number', minimum: 0 };
 const time = { type: 'string', format: 'date-time' };
 const wallTime = { type: 'integer', description: 'Unix time in milliseconds.' };
 const role = { enum: ['central', 'worker'] };
@@ -24,48 +24,48 @@ export const orNull = (schema: Schema): Schema => ({ anyOf: [schema, { type: 'nu
 const list = (items: Schema): Schema => ({ type: 'array', items });
 
 /** Builds an object schema. Every property is required unless its name ends in `?`. */
-function fields(described: Readonly<Record<string, Schema>>): Schema {
-  const names = Object.keys(described);
+function objectSchema(properties: Readonly<Record<string, Schema>>): Schema {
+  const names = Object.keys(properties);
   return {
     type: 'object',
     properties: Object.fromEntries(
-      Object.entries(described).map(([name, schema]) => [name.replace('?', ''), schema]),
+      Object.entries(properties).map(([name, schema]) => [name.replace('?', ''), schema]),
     ),
     required: names.filter((name) => !name.endsWith('?')),
   };
 }
 
-const kind = (...words: readonly string[]): Schema => ({ enum: words });
+const kind = (...values: readonly string[]): Schema => ({ enum: values });
 const links = { ...list(ref('Link')), minItems: 1 };
 
 /** Returns the schema property for one of a link fault's numeric parameters, such as its delay. */
-function measured(name: keyof typeof measures): readonly [string, Schema] {
+function toMeasureProperty(name: keyof typeof measures): readonly [string, Schema] {
   const { isOptional, max } = measures[name];
-  const schema = max === undefined ? amount : { ...amount, maximum: max };
+  const schema = max === undefined ? nonNegativeNumber : { ...nonNegativeNumber, maximum: max };
   return [isOptional === true ? `${name}?` : name, schema];
 }
 
 export const schemas: Readonly<Record<string, Schema>> = {
   Refusal: {
-    ...fields({ id: text, message: text, remedies: list(text) }),
+    ...objectSchema({ id: string, message: string, remedies: list(string) }),
     description: 'An error. `remedies` lists suggested fixes and commands, the most likely first.',
   },
-  Standing: fields({ status: ref('ClusterStatus'), faults: list(ref('FaultRecord')) }),
+  Standing: objectSchema({ status: ref('ClusterStatus'), faults: list(ref('FaultRecord')) }),
   ClusterStatus: {
-    ...fields({
+    ...objectSchema({
       schema: { const: 1 },
-      name: text,
+      name: string,
       runtime: { enum: ['process', 'docker'] },
       state: { enum: ['healthy', 'degraded', 'no-quorum', 'stopped'] },
       tolerates: {
-        ...whole,
+        ...integer,
         description: 'How many central nodes can fail without loss of quorum.',
       },
-      leader: orNull(text),
-      discovery: orNull(fields({ url: text, token: text, size: whole })),
+      leader: orNull(string),
+      discovery: orNull(objectSchema({ url: string, token: string, size: integer })),
       nodes: list(ref('NodeStatus')),
       'alarms?': {
-        ...list(fields({ alarm: text, memberId: text, node: orNull(text) })),
+        ...list(objectSchema({ alarm: string, memberId: string, node: orNull(string) })),
         description:
           'Active alarms of the v3 API, such as NOSPACE. While there is one, `state` is not `healthy`.',
       },
@@ -73,16 +73,16 @@ export const schemas: Readonly<Record<string, Schema>> = {
     }),
     description: 'The same object that `corral status -o json` prints.',
   },
-  NodeStatus: fields({
-    name: text,
+  NodeStatus: objectSchema({
+    name: string,
     role,
     state: nodeState,
-    address: text,
-    clientUrls: list(text),
-    peerUrls: list(text),
-    memberId: orNull(text),
+    address: string,
+    clientUrls: list(string),
+    peerUrls: list(string),
+    memberId: orNull(string),
     'doorUrls?': {
-      ...list(text),
+      ...list(string),
       description:
         'Client proxy URLs for applications on this machine. Faults on `client` links affect connections to these URLs.',
     },
@@ -95,81 +95,86 @@ export const schemas: Readonly<Record<string, Schema>> = {
       description:
         'The member has not had quorum since it started, and does not serve clients yet.',
     },
-    pid: orNull(whole),
-    container: orNull(text),
-    hostname: text,
-    root: orNull(text),
+    pid: orNull(integer),
+    container: orNull(string),
+    hostname: string,
+    root: orNull(string),
     raft: orNull(
-      fields({
+      objectSchema({
         role: { enum: ['leader', 'follower', 'candidate'] },
-        term: whole,
-        commit: whole,
-        applied: whole,
+        term: integer,
+        commit: integer,
+        applied: integer,
       }),
     ),
     units: list({ type: 'object' }),
     faults: {
-      ...list(text),
+      ...list(string),
       description: 'Active faults, such as kill, pause, stop, no-leader, cut:n1>n2, slow:n1>n2.',
     },
     dev: { type: 'object' },
   }),
   Link: {
-    ...fields({ from: text, to: text }),
+    ...objectSchema({ from: string, to: string }),
     description:
       'The traffic from one node to another. `client` stands for the applications on this machine.',
   },
   FaultSpec: {
     oneOf: [
-      fields({ kind: kind(...nodeFaultKinds), node: text }),
-      fields({ kind: kind(...wholeFaultKinds) }),
+      objectSchema({ kind: kind(...nodeFaultKinds), node: string }),
+      objectSchema({ kind: kind(...wholeFaultKinds) }),
       ...linkFaultKinds.map((name) => {
-        const amounts = Object.fromEntries(linkFaults[name].measures.map(measured));
-        return fields({ kind: kind(name), links, ...amounts });
+        const amounts = Object.fromEntries(linkFaults[name].measures.map(toMeasureProperty));
+        return objectSchema({ kind: kind(name), links, ...amounts });
       }),
     ],
   },
-  FaultRecord: fields({ id: whole, spec: ref('FaultSpec'), since: time, until: orNull(time) }),
-  FaultOrder: fields({
+  FaultRecord: objectSchema({
+    id: integer,
+    spec: ref('FaultSpec'),
+    since: time,
+    until: orNull(time),
+  }),
+  FaultOrder: objectSchema({
     spec: ref('FaultSpec'),
     'forMs?': {
-      ...whole,
+      ...integer,
       minimum: 0,
       description: 'Heal the fault automatically after this many milliseconds.',
     },
   }),
   HealTarget: {
-    ...fields({ 'id?': whole, 'node?': text }),
+    ...objectSchema({ 'id?': integer, 'node?': string }),
     description:
       '`id` heals one fault, and `node` heals all faults that affect that node. With neither, all faults are healed.',
   },
-  FailureOrder: fields({
+  FailureOrder: objectSchema({
     name: {
-      ...text,
+      ...string,
       description:
         'The request name, as `corral try` prints it. `*` matches any text: `Put /jobs/*`.',
     },
     kind: { enum: requestFailureKinds },
     'count?': {
-      ...whole,
+      ...integer,
       minimum: 1,
       description: 'Inject the fault into the Nth matching request, counted from now. Default: 1.',
     },
   }),
   NextFailure: {
-    ...fields({
-      id: whole,
-      name: text,
+    ...objectSchema({
+      id: integer,
+      name: string,
       kind: { enum: requestFailureKinds },
-      count: whole,
+      count: integer,
       hit: {
-        ...orNull(fields({ request: text, answer: orNull(text) })),
+        ...orNull(objectSchema({ request: string, answer: orNull(string) })),
         description:
           'The request that the fault was injected into, and the response from etcd, if known.',
       },
-      problem: { ...orNull(text), description: 'Why the fault could not be injected.' },
+      problem: { ...orNull(string), description: 'Why the fault could not be injected.' },
       unwatched: {
-        ...whole,
+        ...integer,
         description:
           'The number of open client connections that the fault cannot affect, because they were opened too early.',
       },
@@ -178,85 +183,102 @@ export const schemas: Readonly<Record<string, Schema>> = {
   },
   ClusterNews: {
     oneOf: [
-      fields({
+      objectSchema({
         kind: kind('status'),
         status: ref('ClusterStatus'),
         faults: list(ref('FaultRecord')),
       }),
-      fields({ kind: kind('event'), event: ref('ClusterEvent'), 'resume?': whole }),
-      fields({ kind: kind('rates'), rates: ref('Rates') }),
+      objectSchema({ kind: kind('event'), event: ref('ClusterEvent'), 'resume?': integer }),
+      objectSchema({ kind: kind('rates'), rates: ref('Rates') }),
       {
-        ...fields({ kind: kind('missed'), first: whole }),
+        ...objectSchema({ kind: kind('missed'), first: integer }),
         description: 'Events before `first` are no longer retained.',
       },
     ],
   },
   ClusterEvent: {
-    ...fields({
-      id: whole,
+    ...objectSchema({
+      id: integer,
       at: wallTime,
-      'tookMs?': { ...amount, description: 'Milliseconds from `at` until the action completed.' },
-      kind: text,
+      'tookMs?': {
+        ...nonNegativeNumber,
+        description: 'Milliseconds from `at` until the action completed.',
+      },
+      kind: string,
     }),
     oneOf: [
-      fields({ kind: kind('fault'), fault: orNull(whole), spec: ref('FaultSpec') }),
-      fields({ kind: kind('healed'), fault: whole, spec: ref('FaultSpec') }),
-      fields({
+      objectSchema({ kind: kind('fault'), fault: orNull(integer), spec: ref('FaultSpec') }),
+      objectSchema({ kind: kind('healed'), fault: integer, spec: ref('FaultSpec') }),
+      objectSchema({
         kind: kind('order'),
-        node: text,
+        node: string,
         action: { enum: ['start', 'stop', 'restart', 'reboot'] },
       }),
-      fields({ kind: kind('member'), node: text, role, change: { enum: ['added', 'removed'] } }),
-      fields({ kind: kind('node'), node: text, state: nodeState }),
-      fields({
+      objectSchema({
+        kind: kind('member'),
+        node: string,
+        role,
+        change: { enum: ['added', 'removed'] },
+      }),
+      objectSchema({ kind: kind('node'), node: string, state: nodeState }),
+      objectSchema({
         kind: kind('election'),
-        term: whole,
-        leader: text,
-        before: orNull(text),
-        waitedMs: { ...orNull(amount), description: 'Milliseconds without a leader.' },
+        term: integer,
+        leader: string,
+        before: orNull(string),
+        waitedMs: { ...orNull(nonNegativeNumber), description: 'Milliseconds without a leader.' },
         steps: list(
-          fields({
+          objectSchema({
             at: wallTime,
-            node: text,
-            'about?': text,
+            node: string,
+            'about?': string,
             did: { enum: ['lost-leader', 'stood', 'voted', 'won'] },
           }),
         ),
       }),
-      fields({ kind: kind('rollout'), text }),
+      objectSchema({ kind: kind('rollout'), text: string }),
     ],
   },
-  Rates: fields({
+  Rates: objectSchema({
     at: wallTime,
-    writesPerSecond: amount,
-    writeMs: orNull(fields({ p50: amount, p99: amount })),
+    writesPerSecond: nonNegativeNumber,
+    writeMs: orNull(objectSchema({ p50: nonNegativeNumber, p99: nonNegativeNumber })),
   }),
-  LogLine: fields({ node: text, text, time: { ...text, description: 'ISO 8601; may be empty.' } }),
-  FleetStatus: fields({
-    nodes: list(text),
+  LogLine: objectSchema({
+    node: string,
+    text: string,
+    time: { ...string, description: 'ISO 8601; may be empty.' },
+  }),
+  FleetStatus: objectSchema({
+    nodes: list(string),
     units: list(
-      fields({
-        name: text,
+      objectSchema({
+        name: string,
         wanted: { enum: ['inactive', 'loaded', 'launched'] },
-        places: list(fields({ node: text, active: text, sub: text })),
-        'why?': text,
+        places: list(objectSchema({ node: string, active: string, sub: string })),
+        'why?': string,
       }),
     ),
   }),
   Locks: list(
-    fields({
-      group: text,
-      max: whole,
-      problem: orNull(text),
+    objectSchema({
+      group: string,
+      max: integer,
+      problem: orNull(string),
       holders: list(
-        fields({ id: text, node: orNull(text), since: orNull(time), reason: orNull(text) }),
+        objectSchema({
+          id: string,
+          node: orNull(string),
+          since: orNull(time),
+          reason: orNull(string),
+        }),
       ),
     }),
   ),
-  Discovery: fields({
-    url: text,
-    token: text,
-    size: whole,
-    seats: list(fields({ id: text, name: text, url: text })),
+  Discovery: objectSchema({
+    url: string,
+    token: string,
+    size: integer,
+    seats: list(objectSchema({ id: string, name: string, url: string })),
   }),
 };

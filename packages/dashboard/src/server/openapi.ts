@@ -5,52 +5,56 @@ import { orNull, ref, schemas } from './openapi-schemas.js';
 type Schema = Readonly<Record<string, unknown>>;
 type Operation = Readonly<Record<string, unknown>>;
 
-const path = (name: string, schema: Schema = { type: 'string' }): Schema => ({
+const pathParameter = (name: string, schema: Schema = { type: 'string' }): Schema => ({
   name,
   in: 'path',
   required: true,
   schema,
 });
-const query = (name: string, description: string, schema: Schema = { type: 'string' }): Schema => ({
+const queryParameter = (
+  name: string,
+  description: string,
+  schema: Schema = { type: 'string' },
+): Schema => ({
   name,
   in: 'query',
   description,
   schema,
 });
-const typed = (type: string, schema: Schema): Schema => ({ content: { [type]: { schema } } });
-const json = (schema: Schema): Schema => typed('application/json', schema);
+const content = (type: string, schema: Schema): Schema => ({ content: { [type]: { schema } } });
+const json = (schema: Schema): Schema => content('application/json', schema);
 const text = { type: 'string' };
-const whole = { type: 'integer' };
+const integer = { type: 'integer' };
 
-const refused = { description: 'Error.', ...json(ref('Refusal')) };
+const errorResponse = { description: 'Error.', ...json(ref('Refusal')) };
 
-function operation(summary: string, answer: Schema, more: Operation = {}): Operation {
-  const responses = { 200: { description: 'Success.', ...answer }, default: refused };
-  return { summary, ...more, responses };
+function operation(summary: string, response: Schema, extra: Operation = {}): Operation {
+  const responses = { 200: { description: 'Success.', ...response }, default: errorResponse };
+  return { summary, ...extra, responses };
 }
 
 /** Describes a route that sends server-sent events, each with JSON as its `data`. */
-function stream(summary: string, message: string, more: Operation): Operation {
+function streamOperation(summary: string, message: string, extra: Operation): Operation {
   const description =
     `Server-sent events. The data of each message is a ${message} as JSON. ` +
     'If the stream ends with an error, its last message has the type `refusal` and contains the reason.';
-  return operation(summary, typed('text/event-stream', text), { description, ...more });
+  return operation(summary, content('text/event-stream', text), { description, ...extra });
 }
 
-const keys = (method: string): Operation => ({
+const v2KeysOperation = (method: string): Operation => ({
   summary: `Forward a ${method} request to the etcd v2 keys API of a member`,
   description:
     'The request and the response are the same as for /v2/keys, including parameters, status and headers. `wait=true` waits for a change.',
   responses: { default: { description: 'The response from etcd.', ...json({ type: 'object' }) } },
 });
-const ofKeys = {
-  get: keys('GET'),
-  put: keys('PUT'),
-  post: keys('POST'),
-  delete: keys('DELETE'),
+const v2KeysOperations = {
+  get: v2KeysOperation('GET'),
+  put: v2KeysOperation('PUT'),
+  post: v2KeysOperation('POST'),
+  delete: v2KeysOperation('DELETE'),
 };
 
-const ofV3 = (root: string): Operation => ({
+const v3Operation = (root: string): Operation => ({
   summary: `Forward a request to ${root} of the etcd v3 API of a member`,
   description:
     'The request and the response use the JSON format of etcd: keys and values are base64-encoded.',
@@ -58,20 +62,24 @@ const ofV3 = (root: string): Operation => ({
 });
 
 const paths: Readonly<Record<string, Operation>> = {
-  '/': { get: operation('Get the dashboard', typed('text/html', text)) },
+  '/': { get: operation('Get the dashboard', content('text/html', text)) },
   '/metrics': {
-    get: operation('Get the Prometheus metrics of all nodes', typed('text/plain', text)),
+    get: operation('Get the Prometheus metrics of all nodes', content('text/plain', text)),
   },
   '/api/v1/openapi.json': { get: operation('Get this OpenAPI document', json({ type: 'object' })) },
   '/api/v1/status': {
     get: operation('Get the cluster status and the active faults', json(ref('Standing'))),
   },
   '/api/v1/events': {
-    get: stream('Stream status changes and cluster events', 'ClusterNews', {
+    get: streamOperation('Stream status changes and cluster events', 'ClusterNews', {
       parameters: [
-        query('after', 'Start after the event with this ID. 0 returns all retained events.', {
-          type: 'integer',
-        }),
+        queryParameter(
+          'after',
+          'Start after the event with this ID. 0 returns all retained events.',
+          {
+            type: 'integer',
+          },
+        ),
         { name: 'Last-Event-ID', in: 'header', description: 'Same as `after`.', schema: text },
       ],
     }),
@@ -100,47 +108,52 @@ const paths: Readonly<Record<string, Operation>> = {
   '/api/v1/fail-next/{id}': {
     get: operation('Get the state of a request fault', json(ref('NextFailure')), {
       parameters: [
-        path('id', whole),
-        query(
+        pathParameter('id', integer),
+        queryParameter(
           'waitMs',
           'Wait up to this many milliseconds for `hit` or `problem` to be set. Default: 0. Maximum: 600000.',
-          whole,
+          integer,
         ),
       ],
     }),
   },
   '/api/v1/nodes/{name}/{action}': {
     post: operation('Start, stop, restart or reboot a node', json(ref('Standing')), {
-      parameters: [path('name'), path('action', { enum: ['start', 'stop', 'restart', 'reboot'] })],
-    }),
-  },
-  '/api/v1/logs': {
-    get: stream('Stream the log of a unit', 'LogLine', {
       parameters: [
-        query('node', 'A node name or a role. Repeatable. Default: all nodes.', {
-          type: 'array',
-          items: text,
-        }),
-        query('unit', 'The unit name. Default: etcd2.'),
-        query('since', 'Omit lines older than this time, in ISO 8601.'),
-        query(
-          'tail',
-          'The number of most recent lines needed from each node. Earlier lines may be omitted.',
-        ),
-        query('follow', 'Set to 1 to keep streaming new lines.'),
+        pathParameter('name'),
+        pathParameter('action', { enum: ['start', 'stop', 'restart', 'reboot'] }),
       ],
     }),
   },
-  '/api/v1/keys': ofKeys,
+  '/api/v1/logs': {
+    get: streamOperation('Stream the log of a unit', 'LogLine', {
+      parameters: [
+        queryParameter('node', 'A node name or a role. Repeatable. Default: all nodes.', {
+          type: 'array',
+          items: text,
+        }),
+        queryParameter('unit', 'The unit name. Default: etcd2.'),
+        queryParameter('since', 'Omit lines older than this time, in ISO 8601.'),
+        queryParameter(
+          'tail',
+          'The number of most recent lines needed from each node. Earlier lines may be omitted.',
+        ),
+        queryParameter('follow', 'Set to 1 to keep streaming new lines.'),
+      ],
+    }),
+  },
+  '/api/v1/keys': v2KeysOperations,
   '/api/v1/keys/{path}': {
-    parameters: [{ ...path('path'), description: 'The key. May contain slashes.' }],
-    ...ofKeys,
+    parameters: [{ ...pathParameter('path'), description: 'The key. May contain slashes.' }],
+    ...v2KeysOperations,
   },
   '/api/v1/v3/kv/{path}': {
-    parameters: [{ ...path('path'), description: 'range, put, deleterange, txn or compaction.' }],
-    post: ofV3('/v3/kv'),
+    parameters: [
+      { ...pathParameter('path'), description: 'range, put, deleterange, txn or compaction.' },
+    ],
+    post: v3Operation('/v3/kv'),
   },
-  '/api/v1/v3/watch': { post: ofV3('/v3/watch') },
+  '/api/v1/v3/watch': { post: v3Operation('/v3/watch') },
   '/api/v1/fleet': {
     get: operation(
       'List the fleet units; null if fleet is not running',
@@ -157,7 +170,7 @@ const paths: Readonly<Record<string, Operation>> = {
     ),
   },
   '/cloud-config/': {
-    get: operation('Get the cloud-config validator page', typed('text/html', text)),
+    get: operation('Get the cloud-config validator page', content('text/html', text)),
   },
   '/cloud-config/health': {
     get: operation('Check that the validator is up', json({ type: 'object' })),
@@ -167,7 +180,7 @@ const paths: Readonly<Record<string, Operation>> = {
       'Validate a cloud-config, and return the findings and its plan',
       json({ type: 'object' }),
       {
-        requestBody: { required: true, ...typed('*/*', text) },
+        requestBody: { required: true, ...content('*/*', text) },
       },
     ),
   },
@@ -176,7 +189,7 @@ const paths: Readonly<Record<string, Operation>> = {
       'Validate a cloud-config, and return the findings in the format of the CoreOS validator',
       json({ type: 'object' }),
       {
-        requestBody: { required: true, ...typed('*/*', text) },
+        requestBody: { required: true, ...content('*/*', text) },
       },
     ),
   },

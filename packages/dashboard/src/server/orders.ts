@@ -14,20 +14,23 @@ const actions: readonly NodeAction[] = ['start', 'stop', 'restart', 'reboot'];
 
 export function orderRoutes(app: FastifyInstance, source: Source): void {
   app.post('/api/v1/faults', async ({ body }) => {
-    const { spec, ...options } = readOrder(body);
+    const { spec, ...options } = parseFaultRequest(body);
     return (await source.inject(spec, options)) ?? null;
   });
   app.post('/api/v1/heal', async ({ body }) => {
-    await source.heal(readTarget(body));
+    await source.heal(parseHealTarget(body));
     return standing(source);
   });
   app.post('/api/v1/nodes/:name/:action', async ({ params }) => {
-    const { name, action: word } = params as { readonly name: string; readonly action: string };
-    const action = actions.find((one) => one === word);
+    const { name, action: requestedAction } = params as {
+      readonly name: string;
+      readonly action: string;
+    };
+    const action = actions.find((candidate) => candidate === requestedAction);
     if (action === undefined) {
       throw new ClusterError(
         'E_USAGE',
-        `unknown node action "${word}": expected one of ${actions.join(', ')}`,
+        `unknown node action "${requestedAction}": expected one of ${actions.join(', ')}`,
       );
     }
     await source.act(name, action);
@@ -35,7 +38,7 @@ export function orderRoutes(app: FastifyInstance, source: Source): void {
   });
 }
 
-function readOrder(body: unknown): FaultOrder {
+function parseFaultRequest(body: unknown): FaultOrder {
   const { spec, forMs } = fieldsOf(body, '{"spec":{"kind":"kill","node":"n1"},"forMs":5000}');
   return {
     spec: readFault(spec),
@@ -44,10 +47,11 @@ function readOrder(body: unknown): FaultOrder {
 }
 
 /** Parses the body of a heal request. A request without a body heals all faults. */
-function readTarget(body: unknown): HealTarget {
+function parseHealTarget(body: unknown): HealTarget {
   if (body === undefined || body === null) return {};
   const { id, node } = fieldsOf(body, '{"id":1}, {"node":"n1"} or {}');
-  if (node !== undefined && typeof node !== 'string') throw refused('node', 'a node name');
+  if (node !== undefined && typeof node !== 'string')
+    throw invalidFieldError('node', 'a node name');
   return {
     ...(id === undefined ? {} : { id: count('id', id) }),
     ...(node === undefined ? {} : { node }),
@@ -61,9 +65,9 @@ export function fieldsOf(body: unknown, example: string): Fields {
 
 export function count(name: string, value: unknown): number {
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
-  throw refused(name, 'a non-negative integer');
+  throw invalidFieldError(name, 'a non-negative integer');
 }
 
-function refused(name: string, needed: string): ClusterError {
-  return new ClusterError('E_CONFIG', `"${name}" must be ${needed}`);
+function invalidFieldError(name: string, expected: string): ClusterError {
+  return new ClusterError('E_CONFIG', `"${name}" must be ${expected}`);
 }

@@ -8,25 +8,25 @@ import type { FastifyInstance } from 'fastify';
 import type { Discovery, Locks } from './wire.js';
 import type { Source } from './source.js';
 
-const answerLimitMs = 1_000;
+const requestTimeoutMs = 1_000;
 
 export function panelRoutes(app: FastifyInstance, source: Source, clock: Clock): void {
   app.get('/api/v1/fleet', async () => {
     const status = await source.fleet().status();
     return status.nodes.length + status.units.length === 0 ? null : status;
   });
-  app.get('/api/v1/locks', () => locks(source, clock));
-  app.get('/api/v1/discovery', async () => (await discovery(source)) ?? null);
+  app.get('/api/v1/locks', () => readLocks(source, clock));
+  app.get('/api/v1/discovery', async () => (await readDiscovery(source)) ?? null);
 }
 
-async function locks(source: Source, clock: Clock): Promise<Locks> {
-  const etcd = await source.client({ role: 'central', timeoutMs: answerLimitMs });
+async function readLocks(source: Source, clock: Clock): Promise<Locks> {
+  const etcd = await source.client({ role: 'central', timeoutMs: requestTimeoutMs });
   try {
     const groups = await listLockGroups(etcd);
     return await Promise.all(
       groups.map((group) => {
         const lock = new RebootLock({ etcd, group, clock, prng: randomPrng() });
-        return lockOf(group, lock, source.plan.nodes);
+        return readLock(group, lock, source.plan.nodes);
       }),
     );
   } catch (error) {
@@ -39,7 +39,7 @@ async function locks(source: Source, clock: Clock): Promise<Locks> {
   }
 }
 
-async function lockOf(
+async function readLock(
   group: string,
   lock: RebootLock,
   nodes: Source['plan']['nodes'],
@@ -49,11 +49,11 @@ async function lockOf(
     return {
       group,
       max,
-      holders: holders.map(({ id, note }) => ({
+      holders: holders.map(({ id, note: info }) => ({
         id,
         node: nodes.find(({ machineId }) => machineId === id)?.name ?? null,
-        since: note === undefined ? null : new Date(note.since).toISOString(),
-        reason: note?.reason ?? null,
+        since: info === undefined ? null : new Date(info.since).toISOString(),
+        reason: info?.reason ?? null,
       })),
       problem,
     };
@@ -64,20 +64,20 @@ async function lockOf(
 }
 
 /** Returns undefined if the cluster was bootstrapped without a discovery token. */
-async function discovery(source: Source): Promise<Discovery | undefined> {
+async function readDiscovery(source: Source): Promise<Discovery | undefined> {
   const { discovery: service } = await source.status({ units: false });
   if (service === null) return undefined;
   const { url, token, size } = service;
-  const asked = `${url.replace(/\/$/, '')}/${token}`;
-  const answer = await fetch(asked, { signal: AbortSignal.timeout(answerLimitMs) }).catch(
+  const tokenUrl = `${url.replace(/\/$/, '')}/${token}`;
+  const response = await fetch(tokenUrl, { signal: AbortSignal.timeout(requestTimeoutMs) }).catch(
     (error: unknown) => {
-      const message = `the discovery service is not responding at ${asked}: ${errorMessage(error)}`;
+      const message = `the discovery service is not responding at ${tokenUrl}: ${errorMessage(error)}`;
       throw new ClusterError('E_TIMEOUT', message, { cause: error });
     },
   );
-  const { node } = (await answer.json()) as { readonly node?: TokenNode };
-  const seats = [...(node?.nodes ?? [])].sort((a, b) => a.createdIndex - b.createdIndex);
-  return { url, token, size, seats: seats.map(seatOf) };
+  const { node } = (await response.json()) as { readonly node?: TokenNode };
+  const registrations = [...(node?.nodes ?? [])].sort((a, b) => a.createdIndex - b.createdIndex);
+  return { url, token, size, seats: registrations.map(parseRegistration) };
 }
 
 type TokenNode = {
@@ -89,8 +89,12 @@ type TokenNode = {
 };
 
 /** A member registers as `name=url`, or as `name=url,name=url` if it has several URLs. */
-function seatOf({ key, value }: { readonly key: string; readonly value: string }) {
-  const [first = ''] = value.split(',');
-  const at = first.indexOf('=');
-  return { id: key.replace(/^.*\//, ''), name: first.slice(0, at), url: first.slice(at + 1) };
+function parseRegistration({ key, value }: { readonly key: string; readonly value: string }) {
+  const [firstPeer = ''] = value.split(',');
+  const separatorIndex = firstPeer.indexOf('=');
+  return {
+    id: key.replace(/^.*\//, ''),
+    name: firstPeer.slice(0, separatorIndex),
+    url: firstPeer.slice(separatorIndex + 1),
+  };
 }

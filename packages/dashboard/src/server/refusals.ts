@@ -7,7 +7,7 @@ import type { Refusal } from './wire.js';
 /** The size limit for JSON bodies. Key requests are streamed to a member, which has its own limit. */
 export const bodyBytesMax = 2 * 1024 * 1024;
 
-const statuses: Partial<Readonly<Record<ClusterErrorCode, number>>> = {
+const statusByErrorCode: Partial<Readonly<Record<ClusterErrorCode, number>>> = {
   E_USAGE: 400,
   E_CONFIG: 400,
   E_UNKNOWN_CLUSTER: 404,
@@ -24,7 +24,7 @@ const statuses: Partial<Readonly<Record<ClusterErrorCode, number>>> = {
 export function refusalOf(error: unknown): { readonly status: number; readonly refusal: Refusal } {
   if (error instanceof ClusterError) {
     const { code: id, message, remedies } = error;
-    return { status: statuses[id] ?? 500, refusal: { id, message, remedies } };
+    return { status: statusByErrorCode[id] ?? 500, refusal: { id, message, remedies } };
   }
   // Other errors normally come from Fastify, for example for a body that is too large or not JSON.
   const { statusCode: status = 500 } = error as Partial<FastifyError>;
@@ -37,8 +37,8 @@ export function refusalOf(error: unknown): { readonly status: number; readonly r
 }
 
 export function refuse(reply: FastifyReply, error: unknown): FastifyReply {
-  const { status, refusal } = refusalOf(error);
-  return reply.code(status).send(refusal);
+  const { status, refusal: body } = refusalOf(error);
+  return reply.code(status).send(body);
 }
 
 /** Rejects a request that is forbidden or names something that does not exist. */

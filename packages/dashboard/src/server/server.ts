@@ -43,7 +43,7 @@ export type RunningDashboard = {
 };
 
 // The dashboard embeds the validator in an iframe.
-const policy = buildContentSecurityPolicy(page, ["frame-src 'self'"]);
+const contentSecurityPolicy = buildContentSecurityPolicy(page, ["frame-src 'self'"]);
 
 /**
  * Starts the dashboard on its own listening socket. The daemon's child process in main.ts receives
@@ -55,9 +55,9 @@ export async function startDashboard(
   const { token, host = '127.0.0.1', port = 0 } = options;
   const app = dashboardServer(options);
   await app.listen({ host, port });
-  const { port: listening } = app.server.address() as AddressInfo;
+  const { port: boundPort } = app.server.address() as AddressInfo;
   return {
-    url: `http://${bracketHost(host)}:${listening}/${token}/`,
+    url: `http://${bracketHost(host)}:${boundPort}/${token}/`,
     close: () => app.close(),
   };
 }
@@ -85,22 +85,22 @@ export function dashboardServer(
   takeEmptyBodies(app);
   app.get('/:token', (_request, reply) => reply.redirect(`/${token}/`, 308));
   app.register(
-    (below, _options, done) => {
-      below.get('/', { prefixTrailingSlash: 'slash' }, (_request, reply) =>
+    (scope, _options, done) => {
+      scope.get('/', { prefixTrailingSlash: 'slash' }, (_request, reply) =>
         reply
           .type('text/html; charset=utf-8')
-          .header('Content-Security-Policy', policy)
+          .header('Content-Security-Policy', contentSecurityPolicy)
           .send(page.html),
       );
-      newsRoutes(below, source, clock);
-      orderRoutes(below, source);
-      failNextRoutes(below, source);
-      keyRoutes(below, source);
-      logRoutes(below, { source, clock, environment });
-      panelRoutes(below, source, clock);
-      metricRoutes(below, source);
-      openapiRoutes(below, token);
-      below.register(validatorRoutes, { prefix: '/cloud-config' });
+      newsRoutes(scope, source, clock);
+      orderRoutes(scope, source);
+      failNextRoutes(scope, source);
+      keyRoutes(scope, source);
+      logRoutes(scope, { source, clock, environment });
+      panelRoutes(scope, source, clock);
+      metricRoutes(scope, source);
+      openapiRoutes(scope, token);
+      scope.register(validatorRoutes, { prefix: '/cloud-config' });
       done();
     },
     { prefix: '/:token' },

@@ -16,7 +16,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
   let server: RunningDashboard;
   let page: Page;
   /** Requests to other origins, and console or page errors. */
-  const wrong: string[] = [];
+  const problems: string[] = [];
 
   beforeAll(async () => {
     browser = await chromium.launch(browserOptions);
@@ -26,28 +26,29 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     source = new FakeSource();
     source.at = Date.now() - 10_000;
     server = await startDashboard({ source, token: 'fake', port: 0 });
-    page = await open();
+    page = await openDashboard();
   });
   afterEach(async () => {
     await page.context().close();
     await server.close();
-    expect(wrong.splice(0)).toEqual([]);
+    expect(problems.splice(0)).toEqual([]);
   });
 
-  async function open(options: Parameters<Browser['newPage']>[0] = {}): Promise<Page> {
+  async function openDashboard(options: Parameters<Browser['newPage']>[0] = {}): Promise<Page> {
     const permissions = ['clipboard-read', 'clipboard-write'];
-    const opened = await browser.newPage({ permissions, ...options });
-    opened.on('request', (request) => {
+    const newPage = await browser.newPage({ permissions, ...options });
+    newPage.on('request', (request) => {
       const url = request.url();
-      if (!url.startsWith(new URL(server.url).origin) && !url.startsWith('data:')) wrong.push(url);
+      if (!url.startsWith(new URL(server.url).origin) && !url.startsWith('data:'))
+        problems.push(url);
     });
-    opened.on('console', (message) => {
-      if (message.type() === 'error') wrong.push(`${message.text()} ${message.location().url}`);
+    newPage.on('console', (message) => {
+      if (message.type() === 'error') problems.push(`${message.text()} ${message.location().url}`);
     });
-    opened.on('pageerror', ({ message }) => wrong.push(message));
-    await opened.goto(server.url);
-    await verdict('Healthy, can lose 1', opened).waitFor();
-    return opened;
+    newPage.on('pageerror', ({ message }) => problems.push(message));
+    await newPage.goto(server.url);
+    await verdict('Healthy, can lose 1', newPage).waitFor();
+    return newPage;
   }
 
   const setHidden = (isHidden: boolean) =>
@@ -55,8 +56,9 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
       Object.defineProperty(document, 'hidden', { value, configurable: true });
       document.dispatchEvent(new Event('visibilitychange'));
     }, isHidden);
-  const verdict = (text: string, on = page) => on.getByRole('status').filter({ hasText: text });
-  const told = (text: string) => page.locator('.events').getByText(text);
+  const verdict = (text: string, target = page) =>
+    target.getByRole('status').filter({ hasText: text });
+  const eventEntry = (text: string) => page.locator('.events').getByText(text);
   const button = (name: string) => page.getByRole('button', { name, exact: true });
   const node = (name: string) => page.getByRole('option', { name: new RegExp(`^${name} `) });
 
@@ -64,8 +66,8 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     await button('Kill the leader').click();
 
     await verdict('Degraded: n1 killed').waitFor();
-    await told('n2 became leader, term 3').waitFor();
-    await told('n1 was killed. n2 lost contact with it').waitFor();
+    await eventEntry('n2 became leader, term 3').waitFor();
+    await eventEntry('n1 was killed. n2 lost contact with it').waitFor();
     expect(await node('n1').getAttribute('aria-label')).toBe('n1 killed');
     await page.getByRole('group', { name: 'Equivalent command' }).getByText('Copy').click();
     await page.getByText('Copied').waitFor();
@@ -121,7 +123,9 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
   it('injects faults on client links when the cluster has client proxies', async () => {
     expect(await node('client').count()).toBe(0);
     const { nodes } = await source.status();
-    source.change({ nodes: nodes.map((one) => ({ ...one, doorUrls: [`http://${one.name}`] })) });
+    source.change({
+      nodes: nodes.map((member) => ({ ...member, doorUrls: [`http://${member.name}`] })),
+    });
     await node('client').hover();
     await page.mouse.down();
     await node('n2').hover();
@@ -144,14 +148,14 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     const alert = page.getByRole('alert');
     await alert.getByText('no packets to lose').waitFor();
     expect(await alert.locator('code').allTextContents()).toEqual(remedies);
-    expect(wrong.splice(0)).toEqual([expect.stringContaining('409')]);
+    expect(problems.splice(0)).toEqual([expect.stringContaining('409')]);
   });
 
   it('keeps events and recorded actions across a reload', async () => {
     await button('Kill the leader').click();
-    await told('n2 became leader, term 3').waitFor();
+    await eventEntry('n2 became leader, term 3').waitFor();
     await page.reload();
-    await told('n2 became leader, term 3').waitFor();
+    await eventEntry('n2 became leader, term 3').waitFor();
     await button('Save as a test').click();
 
     const text = await page.locator('.test-file pre').textContent();
@@ -163,14 +167,14 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     await server.close();
     await page.getByRole('alert').getByText('The cluster is not responding').waitFor();
     expect(await verdict('Healthy').count()).toBe(0);
-    wrong.splice(0);
+    problems.splice(0);
     await source.inject({ kind: 'kill', node: 'n1' });
     server = await startDashboard({ source, token: 'fake', port });
 
     await verdict('Degraded: n1 killed').waitFor();
-    await told('n2 became leader, term 3').waitFor();
+    await eventEntry('n2 became leader, term 3').waitFor();
     expect(await page.getByRole('alert').count()).toBe(0);
-    wrong.splice(0);
+    problems.splice(0);
   });
 
   it('suggests corral open and stops reconnecting after the token changes', async () => {
@@ -182,32 +186,32 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     const alert = page.getByRole('alert');
     await alert.getByText("does not contain the cluster's current token").waitFor();
     expect(await alert.locator('code').allTextContents()).toEqual(['corral open']);
-    const asked: string[] = [];
-    page.on('request', (request) => asked.push(request.url()));
+    const requestedUrls: string[] = [];
+    page.on('request', (request) => requestedUrls.push(request.url()));
     await page.clock.runFor(10_000);
-    expect(asked).toEqual([]);
-    wrong.splice(0);
+    expect(requestedUrls).toEqual([]);
+    problems.splice(0);
   });
 
   it('closes the event stream while the tab is hidden, and resumes afterward', async () => {
-    const watchersAre = (count: number): Promise<unknown> =>
+    const waitForWatchers = (count: number): Promise<unknown> =>
       poll(() => source.watchers === count || undefined, {
         clock: systemClock,
         what: `${count} watchers`,
         timeoutMs: 10_000,
       });
     source.tell({ kind: 'rollout', text: 'seen' });
-    await told('seen').waitFor();
+    await eventEntry('seen').waitFor();
     await setHidden(true);
-    await watchersAre(0);
+    await waitForWatchers(0);
     for (const text of ['forgotten', 'remembered']) source.tell({ kind: 'rollout', text });
     source.told.splice(0, 2);
     await setHidden(false);
 
-    await told('remembered').waitFor();
-    await told('Some events before this one are no longer retained.').waitFor();
+    await eventEntry('remembered').waitFor();
+    await eventEntry('Some events before this one are no longer retained.').waitFor();
     expect(await page.locator('.event').count()).toBe(2);
-    await watchersAre(1);
+    await waitForWatchers(1);
   });
 
   it('shows the cluster health in the title of a background tab', async () => {
@@ -224,7 +228,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
       await page.mouse.down({ clickCount });
       await page.mouse.up({ clickCount });
       // Let the first click take effect before the second one.
-      await told('n2 became leader, term 3').waitFor();
+      await eventEntry('n2 became leader, term 3').waitFor();
     }
     await button('Heal all').click();
     await verdict('Healthy').waitFor();
@@ -243,29 +247,34 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
   });
 
   it('escapes HTML in event text', async () => {
-    const bad = '<img src=x onerror="document.title=1">';
-    source.tell({ kind: 'rollout', text: bad });
+    const markup = '<img src=x onerror="document.title=1">';
+    source.tell({ kind: 'rollout', text: markup });
 
-    await told(bad).waitFor();
+    await eventEntry(markup).waitFor();
     expect(await page.locator('img').count()).toBe(0);
   });
 
   it('has no serious accessibility violations and fits a phone screen', async () => {
     // The page's Content-Security-Policy would block the injected axe script.
-    const judged = await open({ bypassCSP: true, viewport: { width: 360, height: 740 } });
-    await judged.evaluate(axe.source);
+    const auditedPage = await openDashboard({
+      bypassCSP: true,
+      viewport: { width: 360, height: 740 },
+    });
+    await auditedPage.evaluate(axe.source);
     await source.inject({ kind: 'kill', node: 'n1' });
     await source.inject({ kind: 'pause', node: 'w1' }).catch(() => undefined);
-    await judged.getByRole('button', { name: 'Heal all' }).waitFor();
+    await auditedPage.getByRole('button', { name: 'Heal all' }).waitFor();
     for (const colorScheme of ['light', 'dark'] as const) {
-      await judged.emulateMedia({ colorScheme });
-      const { violations } = await judged.evaluate(() => window.axe.run());
+      await auditedPage.emulateMedia({ colorScheme });
+      const { violations } = await auditedPage.evaluate(() => window.axe.run());
       const serious = violations.filter(({ impact }) => /serious|critical/.test(impact ?? ''));
-      const found = serious.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`));
-      expect(found, colorScheme).toEqual([]);
+      const descriptions = serious.flatMap(({ id, nodes }) =>
+        nodes.map(({ html }) => `${id}: ${html}`),
+      );
+      expect(descriptions, colorScheme).toEqual([]);
     }
-    expect(await judged.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
-    await judged.context().close();
+    expect(await auditedPage.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
+    await auditedPage.context().close();
   });
 
   it('uses little CPU per update with 60 nodes and 10,000 events', async () => {
@@ -275,28 +284,28 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     await server.close();
     server = await startDashboard({ source, token: 'fake', port: 0 });
     await page.goto(server.url);
-    await told(`n1 became leader, term ${longPastTerm}`).waitFor();
+    await eventEntry(`n1 became leader, term ${longPastTerm}`).waitFor();
     await button('All').click();
     const devtools = await page.context().newCDPSession(page);
     // Measure CPU time, which other processes on the machine do not inflate.
     await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
-    const workedMs = async (): Promise<number> => {
+    const cpuTimeMs = async (): Promise<number> => {
       const { metrics } = await devtools.send('Performance.getMetrics');
       return (metrics.find(({ name }) => name === 'TaskDuration')?.value ?? NaN) * 1_000;
     };
 
-    const before = await workedMs();
+    const startMs = await cpuTimeMs();
     const rounds = 10;
     for (let round = 0; round < rounds; round += 1) {
       source.rates({ writesPerSecond: round, writeMs: { p50: 1, p99: 4 } });
       source.change({ tolerates: round });
       source.at = Date.now();
       source.tell({ kind: 'rollout', text: `round ${round}` });
-      await told(`round ${round}`).waitFor();
+      await eventEntry(`round ${round}`).waitFor();
     }
-    const perRound = ((await workedMs()) - before) / rounds;
+    const cpuMsPerRound = ((await cpuTimeMs()) - startMs) / rounds;
 
-    expect(perRound).toBeGreaterThan(0);
-    expect(perRound).toBeLessThan(50);
+    expect(cpuMsPerRound).toBeGreaterThan(0);
+    expect(cpuMsPerRound).toBeLessThan(50);
   });
 });

@@ -44,9 +44,9 @@ const cases: readonly (readonly [Order, string])[] = [
 ];
 
 describe('formatCommand', () => {
-  it.each(cases)('formats the command for %j', (order, words) => {
-    expect(commandOf(order, 'default')).toBe(`corral ${words}`);
-    expect(commandOf(order, 'demo')).toBe(`corral ${words} -n demo`);
+  it.each(cases)('formats the command for %j', (action, args) => {
+    expect(commandOf(action, 'default')).toBe(`corral ${args}`);
+    expect(commandOf(action, 'demo')).toBe(`corral ${args} -n demo`);
   });
 
   it('joins two commands to slow a link in both directions', () => {
@@ -62,21 +62,21 @@ describe('formatCommand', () => {
     // The CLI depends on the dashboard, so it is imported dynamically and without its types.
     const name = '@corral/cli';
     const { runCommand } = (await import(name)) as { runCommand: RunCommand };
-    for (const [order] of cases) {
-      const [, ...words] = commandOf(order, 'none').split(' ');
-      let said = '';
-      const add = (text: string) => (said += text);
-      const code = await runCommand(words, {
+    for (const [action] of cases) {
+      const [, ...args] = commandOf(action, 'none').split(' ');
+      let output = '';
+      const appendOutput = (text: string) => (output += text);
+      const code = await runCommand(args, {
         home,
         folder: home,
         environment: {},
         signal: new AbortController().signal,
-        streams: { stdout: add, stderr: add },
+        streams: { stdout: appendOutput, stderr: appendOutput },
         terminal: { colour: {}, width: 80 },
       });
       // The CLI parses all arguments before it looks up the cluster, so "no such cluster" shows
       // that they were valid.
-      expect({ code, said }).toEqual({
+      expect({ code, said: output }).toEqual({
         code: 3,
         said: expect.stringContaining('"none"') as string,
       });
@@ -84,4 +84,4 @@ describe('formatCommand', () => {
   });
 });
 
-type RunCommand = (words: readonly string[], context: object) => Promise<number>;
+type RunCommand = (args: readonly string[], context: object) => Promise<number>;

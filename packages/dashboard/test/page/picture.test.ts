@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { layoutOf } from '../../src/page/picture/layout.js';
 import { brokenLinks } from '../../src/page/picture/links.js';
 
-const names = (letter: string, count: number): readonly string[] =>
+const createNames = (letter: string, count: number): readonly string[] =>
   Array.from({ length: count }, (_, i) => `${letter}${i + 1}`);
 
 describe('computeLayout', () => {
@@ -20,15 +20,19 @@ describe('computeLayout', () => {
   ])(
     'keeps %i central nodes and %i workers apart in a width of %i pixels',
     (central, workers, width) => {
-      const { height, places } = layoutOf(names('n', central), names('w', workers), width);
-      const all = [...places.values()];
+      const { height, places: positions } = layoutOf(
+        createNames('n', central),
+        createNames('w', workers),
+        width,
+      );
+      const points = [...positions.values()];
 
-      expect(all).toHaveLength(central + workers);
-      for (const [index, a] of all.entries()) {
+      expect(points).toHaveLength(central + workers);
+      for (const [index, a] of points.entries()) {
         expect(a.x).toBeGreaterThanOrEqual(28);
         expect(a.x).toBeLessThanOrEqual(width - 28);
         expect(a.y).toBeLessThanOrEqual(height - 20);
-        for (const b of all.slice(index + 1)) {
+        for (const b of points.slice(index + 1)) {
           expect(Math.hypot(a.x - b.x, a.y - b.y)).toBeGreaterThan(56);
         }
       }
@@ -37,7 +41,7 @@ describe('computeLayout', () => {
 });
 
 describe('findFaultyLinks', () => {
-  const faultsOf = (...specs: readonly Fault[]): readonly FaultRecord[] =>
+  const toRecords = (...specs: readonly Fault[]): readonly FaultRecord[] =>
     specs.map((spec, id) => ({ id, spec, since: '', until: null }));
   const slow = {
     kind: 'slow',
@@ -48,7 +52,7 @@ describe('findFaultyLinks', () => {
 
   it('merges both directions into one link when they have the same fault', () => {
     const cut = { kind: 'cut', links: linksBetween(['n2'], ['n1', 'n3']) } as const;
-    const links = brokenLinks(faultsOf(cut), []);
+    const links = brokenLinks(toRecords(cut), []);
 
     expect(links.map(({ from, to, isMutual }) => [from, to, isMutual])).toEqual([
       ['n1', 'n2', true],
@@ -57,7 +61,7 @@ describe('findFaultyLinks', () => {
   });
 
   it('shows a no-leader fault as cuts between all central nodes', () => {
-    const links = brokenLinks(faultsOf({ kind: 'no-leader' }), ['n1', 'n2', 'n3']);
+    const links = brokenLinks(toRecords({ kind: 'no-leader' }), ['n1', 'n2', 'n3']);
 
     expect(links.map(({ from, to, kind }) => `${from}-${to} ${kind}`)).toEqual([
       'n1-n2 cut',
@@ -68,10 +72,10 @@ describe('findFaultyLinks', () => {
 
   it('keeps directions with different faults apart, and shows the worse fault', () => {
     const oneWay = { kind: 'cut', links: [{ from: 'n2', to: 'n1' }] } as const;
-    const words = (...specs: readonly Fault[]): readonly string[] =>
-      brokenLinks(faultsOf(...specs), []).map((link) => `${link.from}>${link.to} ${link.words}`);
+    const describeLinks = (...specs: readonly Fault[]): readonly string[] =>
+      brokenLinks(toRecords(...specs), []).map((link) => `${link.from}>${link.to} ${link.words}`);
 
-    expect(words(slow, oneWay)).toEqual(['n1>n2 slow, 80 ms', 'n2>n1 cut']);
-    expect(words({ ...oneWay, links: slow.links }, slow)).toEqual(['n1>n2 cut']);
+    expect(describeLinks(slow, oneWay)).toEqual(['n1>n2 slow, 80 ms', 'n2>n1 cut']);
+    expect(describeLinks({ ...oneWay, links: slow.links }, slow)).toEqual(['n1>n2 cut']);
   });
 });

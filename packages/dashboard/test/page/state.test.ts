@@ -9,20 +9,20 @@ beforeEach(() => {
   rates.value = [];
 });
 
-const event = (id: number): ClusterNews => {
-  const added: ClusterEvent = { id, at: id, kind: 'order', node: 'n1', action: 'start' };
-  return { kind: 'event', event: added };
+const eventUpdate = (id: number): ClusterNews => {
+  const clusterEvent: ClusterEvent = { id, at: id, kind: 'order', node: 'n1', action: 'start' };
+  return { kind: 'event', event: clusterEvent };
 };
 
 it('ignores events that are resent after a reconnection', () => {
-  takeNews([event(1), event(2)]);
-  takeNews([event(1), event(2), event(3)]);
+  takeNews([eventUpdate(1), eventUpdate(2)]);
+  takeNews([eventUpdate(1), eventUpdate(2), eventUpdate(3)]);
 
   expect(events.value.map(({ id }) => id)).toEqual([1, 2, 3]);
 });
 
 it('ignores an election that a restarted cluster resends with a new ID', () => {
-  const elected = (id: number, term: number): ClusterNews => ({
+  const electionUpdate = (id: number, term: number): ClusterNews => ({
     kind: 'event',
     event: {
       id,
@@ -35,24 +35,28 @@ it('ignores an election that a restarted cluster resends with a new ID', () => {
       steps: [],
     },
   });
-  takeNews([elected(1, 2)]);
-  takeNews([elected(100, 2), elected(101, 3)]);
+  takeNews([electionUpdate(1, 2)]);
+  takeNews([electionUpdate(100, 2), electionUpdate(101, 3)]);
 
   expect(events.value.map(({ id }) => id)).toEqual([1, 101]);
 });
 
 it('sorts events by time, not by arrival', () => {
-  const late = event(4) as Extract<ClusterNews, { readonly kind: 'event' }>;
-  takeNews([event(1), event(3)]);
-  takeNews([{ ...late, event: { ...late.event, at: 2 } }]);
+  const delayedUpdate = eventUpdate(4) as Extract<ClusterNews, { readonly kind: 'event' }>;
+  takeNews([eventUpdate(1), eventUpdate(3)]);
+  takeNews([{ ...delayedUpdate, event: { ...delayedUpdate.event, at: 2 } }]);
 
   expect(events.value.map(({ id }) => id)).toEqual([1, 4, 3]);
 });
 
 it('breaks the chart line where samples are missing', () => {
-  const told = [1_000, 2_000, 60_000].map((at) => ({ at, writesPerSecond: at, writeMs: null }));
+  const samples = [1_000, 2_000, 60_000].map((timestamp) => ({
+    at: timestamp,
+    writesPerSecond: timestamp,
+    writeMs: null,
+  }));
 
-  expect(seriesOf(told, ({ writesPerSecond }) => writesPerSecond)).toEqual([
+  expect(seriesOf(samples, ({ writesPerSecond }) => writesPerSecond)).toEqual([
     [1, 2, 2.001, 60],
     [1_000, 2_000, null, 60_000],
   ]);

@@ -10,8 +10,10 @@ import { statusOf } from './support/status.js';
 
 type Election = Extract<ClusterEvent, { readonly kind: 'election' }>;
 
-function eventsOf(...all: readonly (readonly [at: number, Happening])[]): readonly ClusterEvent[] {
-  return all.map(([at, happening], index) => ({ ...happening, id: 100 + index, at }));
+function createEvents(
+  ...entries: readonly (readonly [at: number, Happening])[]
+): readonly ClusterEvent[] {
+  return entries.map(([at, eventData], index) => ({ ...eventData, id: 100 + index, at }));
 }
 
 const steps: readonly ElectionStep[] = [
@@ -29,19 +31,19 @@ const election: Happening = {
   waitedMs: 33,
   steps,
 };
-const story = (events: readonly ClusterEvent[]): string =>
+const describeLast = (events: readonly ClusterEvent[]): string =>
   storyOf(events.at(-1) as Election, events);
 
 describe('describeElection', () => {
   it('names the cause, the candidate, the voters and the write delay', () => {
-    const events = eventsOf(
+    const events = createEvents(
       [500, { kind: 'fault', fault: 1, spec: { kind: 'pause', node: 'n3' } }],
       [600, { kind: 'healed', fault: 1, spec: { kind: 'pause', node: 'n3' } }],
       [1_000, { kind: 'fault', fault: 2, spec: { kind: 'kill', node: 'n2' } }],
       [1_033, election],
     );
 
-    expect(story(events)).toBe(
+    expect(describeLast(events)).toBe(
       'n2 was killed. n1 and n3 lost contact with it after 17 ms. n1 campaigned and n3 voted for it. ' +
         'Writes waited for 33 ms.',
     );
@@ -54,37 +56,41 @@ describe('describeElection', () => {
       { ...election, id: 2, at: 1_033 },
     ];
 
-    expect(story(events)).toMatch(/^n2 was killed\. n1 and n3 lost contact with it after 17 ms\. /);
+    expect(describeLast(events)).toMatch(
+      /^n2 was killed\. n1 and n3 lost contact with it after 17 ms\. /,
+    );
   });
 
   it('ignores causes from before the previous election', () => {
-    const events = eventsOf(
+    const events = createEvents(
       [500, { kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n2' } }],
       [600, { ...election, leader: 'n2', before: 'n1' }],
       [1_033, election],
     );
 
-    expect(story(events)).toMatch(/^n1 and n3 lost contact with n2\. /);
+    expect(describeLast(events)).toMatch(/^n1 and n3 lost contact with n2\. /);
   });
 
   it('describes competing candidates and repeated campaigns', () => {
-    const stood = (at: number, node: string): ElectionStep => ({ at, node, did: 'stood' });
+    const campaign = (at: number, node: string): ElectionStep => ({ at, node, did: 'stood' });
     const vote: ElectionStep = { at: 10, node: 'n3', did: 'voted', about: 'n1' };
     const contested: Happening = {
       ...election,
-      steps: [stood(1, 'n3'), stood(2, 'n1'), stood(9, 'n1'), vote],
+      steps: [campaign(1, 'n3'), campaign(2, 'n1'), campaign(9, 'n1'), vote],
     };
 
-    expect(story(eventsOf([1_033, contested]))).toBe(
+    expect(describeLast(createEvents([1_033, contested]))).toBe(
       'n3 campaigned and lost; n1 campaigned twice and won with votes from n3. Writes waited for 33 ms.',
     );
   });
 
   it('omits details that were not recorded', () => {
-    const bare: Happening = { ...election, waitedMs: null, steps: [] };
+    const sparseElection: Happening = { ...election, waitedMs: null, steps: [] };
 
-    expect(story(eventsOf([1_033, bare]))).toBe('n1 became leader in term 8.');
-    expect(story(eventsOf([1_033, { ...bare, before: null }]))).toBe('n1 was elected in term 8.');
+    expect(describeLast(createEvents([1_033, sparseElection]))).toBe('n1 became leader in term 8.');
+    expect(describeLast(createEvents([1_033, { ...sparseElection, before: null }]))).toBe(
+      'n1 was elected in term 8.',
+    );
   });
 });
 
@@ -104,15 +110,15 @@ describe('fault descriptions', () => {
       ...(['n1 ⇄ n3 loses 30%', 'The link between n1 and n3 was made lossy'] as const),
     ],
     [{ kind: 'discovery' }, 'discovery service down', 'The discovery service was taken down'],
-  ])('gives %j a title and a sentence', (spec, title, told) => {
+  ])('gives %j a title and a sentence', (spec, title, description) => {
     expect(faultTitle(spec)).toBe(title);
-    const [event] = eventsOf([1, { kind: 'fault', fault: 1, spec }]);
-    expect(titleOf(event!)).toBe(told);
+    const [event] = createEvents([1, { kind: 'fault', fault: 1, spec }]);
+    expect(titleOf(event!)).toBe(description);
   });
 });
 
 describe('buildHeadline', () => {
-  const whole = statusOf({ central: 3 });
+  const healthy = statusOf({ central: 3 });
   const since = '2026-01-01T00:00:00Z';
   const kill = (id: number, node: string): FaultRecord => ({
     id,
@@ -120,32 +126,40 @@ describe('buildHeadline', () => {
     since,
     until: null,
   });
-  const without = (...names: readonly string[]) =>
-    whole.nodes.map((node) =>
+  const withKilledNodes = (...names: readonly string[]) =>
+    healthy.nodes.map((node) =>
       names.includes(node.name) ? { ...node, state: 'killed' as const, raft: null } : node,
     );
-  const headline = (...[status, faults = []]: Parameters<typeof standingOf>): string => {
-    const { title, rest } = headlineOf(standingOf(status, faults), Date.parse(since) + 12_000);
-    return `${title}${rest}`;
+  const headline = (...[status, faults = []]: Parameters<typeof toStatusResponse>): string => {
+    const { title, rest: suffix } = headlineOf(
+      toStatusResponse(status, faults),
+      Date.parse(since) + 12_000,
+    );
+    return `${title}${suffix}`;
   };
-  const standingOf = (status: typeof whole, faults: readonly FaultRecord[] = []) => ({
+  const toStatusResponse = (status: typeof healthy, faults: readonly FaultRecord[] = []) => ({
     status,
     faults,
   });
 
   it("states the cluster's health and names the missing nodes", () => {
-    expect(headline(whole)).toBe('Healthy, can lose 1 of 3 central nodes');
-    const degraded = { ...whole, state: 'degraded', tolerates: 0, nodes: without('n2') } as const;
+    expect(headline(healthy)).toBe('Healthy, can lose 1 of 3 central nodes');
+    const degraded = {
+      ...healthy,
+      state: 'degraded',
+      tolerates: 0,
+      nodes: withKilledNodes('n2'),
+    } as const;
     expect(headline(degraded, [kill(1, 'n2')])).toBe('Degraded: n2 killed');
   });
 
   it('names an alarm, or a member that is waiting for quorum', () => {
     const alarms = ['a1', 'b2'].map((memberId) => ({ alarm: 'NOSPACE', memberId, node: null }));
-    expect(headline({ ...whole, state: 'degraded', alarms })).toBe('Degraded: alarm NOSPACE');
-    const nodes = without('n2', 'n3').map((node) =>
+    expect(headline({ ...healthy, state: 'degraded', alarms })).toBe('Degraded: alarm NOSPACE');
+    const nodes = withKilledNodes('n2', 'n3').map((node) =>
       node.name === 'n1' ? { ...node, waitsForQuorum: true as const } : node,
     );
-    expect(headline({ ...whole, state: 'no-quorum', leader: null, nodes })).toBe(
+    expect(headline({ ...healthy, state: 'no-quorum', leader: null, nodes })).toBe(
       'No quorum: n1 waiting, n2 killed, n3 killed',
     );
   });
@@ -157,8 +171,13 @@ describe('buildHeadline', () => {
       since,
       until: null,
     };
-    const lost = { ...whole, state: 'no-quorum', leader: null, nodes: without('n2') } as const;
-    expect(headline(lost, [kill(1, 'n2'), cut])).toBe('No quorum: n2 killed, n3 cut off');
+    const noQuorum = {
+      ...healthy,
+      state: 'no-quorum',
+      leader: null,
+      nodes: withKilledNodes('n2'),
+    } as const;
+    expect(headline(noQuorum, [kill(1, 'n2'), cut])).toBe('No quorum: n2 killed, n3 cut off');
 
     const slow: FaultRecord = {
       id: 3,
@@ -166,6 +185,8 @@ describe('buildHeadline', () => {
       until: null,
       spec: { kind: 'slow', links: [{ from: 'n1', to: 'n3' }], delayMs: 80, jitterMs: 0 },
     };
-    expect(headline({ ...whole, state: 'degraded' }, [slow])).toBe('Degraded: n1 → n3 slow, 80 ms');
+    expect(headline({ ...healthy, state: 'degraded' }, [slow])).toBe(
+      'Degraded: n1 → n3 slow, 80 ms',
+    );
   });
 });

@@ -15,7 +15,7 @@ it('generates a test that passes on a real cluster', { timeout: 120_000 }, () =>
   const degraded: Moment = { leader: 'n1', state: 'degraded' };
   const n2Leads: Moment = { leader: 'n2', state: 'degraded' };
   const cut = { kind: 'cut', links: linksBetween(['n2'], ['n3']) } as const;
-  const orders: readonly Omit<Step, 'at'>[] = [
+  const recorded: readonly Omit<Step, 'at'>[] = [
     { order: { kind: 'fault', spec: cut }, before: healthy, fault: 1 },
     { order: { kind: 'heal', target: { id: 1 } }, before: degraded, fault: null },
     { order: { kind: 'fault', spec: { kind: 'kill', node: 'n1' } }, before: healthy, fault: 2 },
@@ -26,18 +26,18 @@ it('generates a test that passes on a real cluster', { timeout: 120_000 }, () =>
       fault: null,
     },
   ];
-  const steps = orders.map((step) => ({ ...step, at: 0 }));
-  const folder = mkdtempSync(join(tmpdir(), 'corral-by-hand-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  writeFileSync(join(folder, testFileName), testFileOf(statusOf({ central: 3 }), steps, n2Leads));
+  const steps = recorded.map((step) => ({ ...step, at: 0 }));
+  const dir = mkdtempSync(join(tmpdir(), 'corral-by-hand-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  writeFileSync(join(dir, testFileName), testFileOf(statusOf({ central: 3 }), steps, n2Leads));
   const { resolve } = createRequire(import.meta.url);
   const alias = { 'corral/vitest': resolve('@corral/cluster/vitest') };
   const config = `export default ${JSON.stringify({ resolve: { alias } })};\n`;
-  writeFileSync(join(folder, 'vitest.config.mjs'), config);
+  writeFileSync(join(dir, 'vitest.config.mjs'), config);
 
   const vitest = join(resolve('vitest/package.json'), '../vitest.mjs');
   const { status, stdout, stderr } = spawnSync(process.execPath, [vitest, 'run'], {
-    cwd: folder,
+    cwd: dir,
     encoding: 'utf8',
   });
 

@@ -7,9 +7,9 @@ import { testFileOf } from '../../src/page/record/test-file.js';
 import { statusOf } from './support/status.js';
 
 const n1Leads: Moment = { leader: 'n1', state: 'healthy' };
-const isHampered: Moment = { leader: 'n1', state: 'degraded' };
-const step = (order: Order, before: Moment, fault: number | null = null): Step => ({
-  order,
+const degraded: Moment = { leader: 'n1', state: 'degraded' };
+const createStep = (action: Order, before: Moment, fault: number | null = null): Step => ({
+  order: action,
   before,
   fault,
   at: 0,
@@ -17,8 +17,8 @@ const step = (order: Order, before: Moment, fault: number | null = null): Step =
 
 it('targets the current leader and waits for the recorded cluster states', () => {
   const steps = [
-    step({ kind: 'fault', spec: { kind: 'kill', node: 'n1' } }, n1Leads, 1),
-    step({ kind: 'heal', target: { id: 1 } }, { leader: 'n2', state: 'degraded' }),
+    createStep({ kind: 'fault', spec: { kind: 'kill', node: 'n1' } }, n1Leads, 1),
+    createStep({ kind: 'heal', target: { id: 1 } }, { leader: 'n2', state: 'degraded' }),
   ];
   const text = testFileOf(statusOf({ central: 3 }), steps, { leader: 'n2', state: 'healthy' });
 
@@ -51,9 +51,17 @@ it('targets the current leader and waits for the recorded cluster states', () =>
 
 it('refers to central nodes by role and to workers by name', () => {
   const steps = [
-    step({ kind: 'fault', spec: { kind: 'cut', links: linksBetween(['n2'], ['n3']) } }, n1Leads, 1),
-    step({ kind: 'act', node: 'w1', action: 'stop' }, isHampered),
-    step({ kind: 'isolate', node: 'n1', others: ['n2', 'n3', 'w1'], forMs: 5_000 }, isHampered, 2),
+    createStep(
+      { kind: 'fault', spec: { kind: 'cut', links: linksBetween(['n2'], ['n3']) } },
+      n1Leads,
+      1,
+    ),
+    createStep({ kind: 'act', node: 'w1', action: 'stop' }, degraded),
+    createStep(
+      { kind: 'isolate', node: 'n1', others: ['n2', 'n3', 'w1'], forMs: 5_000 },
+      degraded,
+      2,
+    ),
   ];
   const status = statusOf({ central: 3, workers: 1 });
   const text = testFileOf(status, steps, {
@@ -101,8 +109,8 @@ it('refers to central nodes by role and to workers by name', () => {
 
 it("keeps a fault's duration, and skips healing a fault injected elsewhere", () => {
   const steps = [
-    step({ kind: 'fault', spec: { kind: 'no-leader' }, forMs: 5_000 }, n1Leads, 1),
-    step({ kind: 'heal', target: { id: 9 } }, n1Leads),
+    createStep({ kind: 'fault', spec: { kind: 'no-leader' }, forMs: 5_000 }, n1Leads, 1),
+    createStep({ kind: 'heal', target: { id: 9 } }, n1Leads),
   ];
   const text = testFileOf(statusOf({ central: 3 }), steps, n1Leads);
 

@@ -6,16 +6,23 @@ import type { Item } from '../../src/page/timeline/lanes.js';
 import { moved, ticksOf, zoomed } from '../../src/page/timeline/stretch.js';
 
 let events: ClusterEvent[] = [];
-const add = (at: number, happening: Happening): void => {
-  events = [...events, { ...happening, id: events.length + 1, at }];
+const addEvent = (timestamp: number, eventData: Happening): void => {
+  events = [...events, { ...eventData, id: events.length + 1, at: timestamp }];
 };
 const kill = (node: string) => ({ kind: 'kill', node }) as const;
 
 describe('buildLanes', () => {
   events = [];
-  add(10, { kind: 'election', term: 1, leader: 'n1', before: null, waitedMs: null, steps: [] });
-  add(100, { kind: 'fault', fault: 1, spec: kill('n1') });
-  add(130, {
+  addEvent(10, {
+    kind: 'election',
+    term: 1,
+    leader: 'n1',
+    before: null,
+    waitedMs: null,
+    steps: [],
+  });
+  addEvent(100, { kind: 'fault', fault: 1, spec: kill('n1') });
+  addEvent(130, {
     kind: 'election',
     term: 2,
     leader: 'n2',
@@ -23,10 +30,10 @@ describe('buildLanes', () => {
     waitedMs: 30,
     steps: [{ at: 120, node: 'n2', did: 'stood' }],
   });
-  add(150, { kind: 'fault', fault: 2, spec: kill('n3') });
-  add(200, { kind: 'healed', fault: 1, spec: kill('n1') });
-  add(300, { kind: 'fault', fault: 3, spec: kill('n1') });
-  add(310, { kind: 'order', node: 'w1', action: 'restart' });
+  addEvent(150, { kind: 'fault', fault: 2, spec: kill('n3') });
+  addEvent(200, { kind: 'healed', fault: 1, spec: kill('n1') });
+  addEvent(300, { kind: 'fault', fault: 3, spec: kill('n1') });
+  addEvent(310, { kind: 'order', node: 'w1', action: 'restart' });
   const lanes = lanesOf(events, { inForce: [2], hasLeader: true });
   const spans = (lane: number, layer = 0): readonly string[] =>
     lanes[lane]?.layers[layer]?.map(({ text, from, to }) => `${text} ${from}-${to}`) ?? [];
@@ -37,16 +44,16 @@ describe('buildLanes', () => {
   });
 
   it('shows an open-ended gap while there is no leader', () => {
-    const [leadership] = lanesOf(events, { inForce: [2], hasLeader: false });
-    const gap = leadership?.layers[1]?.at(-1);
+    const [leaderLane] = lanesOf(events, { inForce: [2], hasLeader: false });
+    const gap = leaderLane?.layers[1]?.at(-1);
     expect(gap).toMatchObject({ text: 'writes are waiting', from: 310, to: Infinity });
   });
 
   it('starts the gap only after a stop fault has completed', () => {
     const spec = { kind: 'stop', node: 'n2' } as const;
-    const stopped = { kind: 'fault', fault: 4, spec, id: 99, at: 400, tookMs: 200 } as const;
-    const [leadership] = lanesOf([...events, stopped], { inForce: [4], hasLeader: false });
-    expect(leadership?.layers[1]?.at(-1)).toMatchObject({ text: 'writes are waiting', from: 600 });
+    const stopFault = { kind: 'fault', fault: 4, spec, id: 99, at: 400, tookMs: 200 } as const;
+    const [leaderLane] = lanesOf([...events, stopFault], { inForce: [4], hasLeader: false });
+    expect(leaderLane?.layers[1]?.at(-1)).toMatchObject({ text: 'writes are waiting', from: 600 });
   });
 
   it("shows each fault's span, with overlapping faults in separate rows", () => {
@@ -66,21 +73,27 @@ describe('buildLanes', () => {
 });
 
 describe('layOutBoxes', () => {
-  const item = (from: number, to = from): Item => ({
+  const createItem = (from: number, to = from): Item => ({
     from,
     to,
     look: 'fault',
     text: '',
     event: from,
   });
-  const seen = (items: readonly Item[]) =>
+  const layOut = (items: readonly Item[]) =>
     boxesOf(items, { from: 1_000, to: 2_000 }, { width: 500, now: 1_800 }).map(
       ({ x, width, count }) => [x, width, count],
     );
 
   it('clips boxes to the visible range and enforces a minimum width', () => {
     expect(
-      seen([item(0, 500), item(900, 1_200), item(1_500), item(1_900, 9_000), item(3_000)]),
+      layOut([
+        createItem(0, 500),
+        createItem(900, 1_200),
+        createItem(1_500),
+        createItem(1_900, 9_000),
+        createItem(3_000),
+      ]),
     ).toEqual([
       [0, 100, 1],
       [250, 5, 1],
@@ -89,16 +102,16 @@ describe('layOutBoxes', () => {
   });
 
   it('ends an open-ended item at the current time', () => {
-    expect(seen([item(1_400, Infinity)])).toEqual([[200, 200, 1]]);
+    expect(layOut([createItem(1_400, Infinity)])).toEqual([[200, 200, 1]]);
   });
 
   it('merges items that are too close together', () => {
-    const dense = Array.from({ length: 10_000 }, (_, i) => item(1_000 + i / 10));
-    const boxes = seen(dense);
+    const dense = Array.from({ length: 10_000 }, (_, i) => createItem(1_000 + i / 10));
+    const boxes = layOut(dense);
 
     expect(boxes).toHaveLength(1);
     expect(boxes[0]?.[2]).toBe(10_000);
-    expect(seen([item(1_000, 1_400), item(1_401), item(1_402)])).toEqual([
+    expect(layOut([createItem(1_000, 1_400), createItem(1_401), createItem(1_402)])).toEqual([
       [0, 200, 1],
       [200.5, 5.5, 2],
     ]);
@@ -113,17 +126,17 @@ describe('time range', () => {
 
   it('places ticks at round times, more precisely for shorter ranges', () => {
     const from = new Date(2026, 0, 1, 12, 0, 0, 250).getTime();
-    const texts = (length: number) =>
+    const tickLabels = (length: number) =>
       ticksOf({ from, to: from + length }, 400).map(({ text }) => text);
 
-    expect(texts(200)).toEqual([
+    expect(tickLabels(200)).toEqual([
       '12:00:00.250',
       '12:00:00.300',
       '12:00:00.350',
       '12:00:00.400',
       '12:00:00.450',
     ]);
-    expect(texts(60_000)).toEqual(['12:00:15', '12:00:30', '12:00:45', '12:01:00']);
-    expect(texts(4 * 3_600_000)).toEqual(['13:00', '14:00', '15:00', '16:00']);
+    expect(tickLabels(60_000)).toEqual(['12:00:15', '12:00:30', '12:00:45', '12:01:00']);
+    expect(tickLabels(4 * 3_600_000)).toEqual(['13:00', '14:00', '15:00', '16:00']);
   });
 });

@@ -9,9 +9,10 @@ import { sendEvents } from '../../src/server/event-stream.js';
 it('pauses the source when the queued messages reach the length limit', async () => {
   const raw = new EventEmitter();
   const reply = { raw, type: () => reply, header: () => reply, send: () => reply };
-  let told = 0;
+  let yieldedCount = 0;
   async function* messages() {
-    for (; told < 1_000; told += 1) yield await Promise.resolve({ data: 'x'.repeat(65_536) });
+    for (; yieldedCount < 1_000; yieldedCount += 1)
+      yield await Promise.resolve({ data: 'x'.repeat(65_536) });
   }
 
   sendEvents(
@@ -22,5 +23,5 @@ it('pauses the source when the queued messages reach the length limit', async ()
   await setImmediate();
   raw.emit('close');
 
-  expect(told).toBe(64);
+  expect(yieldedCount).toBe(64);
 });

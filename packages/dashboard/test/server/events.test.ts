@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => server.close());
 
-const isWatched = (watchers: number) =>
+const waitForWatchers = (watchers: number) =>
   poll(() => (source.watchers === watchers ? true : undefined), {
     clock: systemClock,
     what: `${watchers} watchers`,
@@ -36,21 +36,21 @@ it('sends the current status first, then events and status changes', async () =>
   });
 
   await source.inject({ kind: 'kill', node: 'n1' });
-  const told = [await nextOf(events), await nextOf(events), await nextOf(events)];
-  expect(told).toMatchObject([
+  const received = [await nextOf(events), await nextOf(events), await nextOf(events)];
+  expect(received).toMatchObject([
     { id: '1', data: { kind: 'event', event: { id: 1, kind: 'fault', fault: 1 } } },
     { id: undefined, data: { kind: 'status', status: { leader: 'n2' } } },
     { id: '2', data: { kind: 'event', event: { kind: 'election', leader: 'n2', before: 'n1' } } },
   ]);
 
   await events.return();
-  await isWatched(0);
+  await waitForWatchers(0);
 });
 
 it.each([
   ['the query string', '?after=1', {}],
   ['Last-Event-ID, which overrides the query string', '?after=0', { 'last-event-id': '1' }],
-])('resumes after the event ID in %s', async (_where, query, headers) => {
+])('resumes after the event ID in %s', async (_label, query, headers) => {
   const events = readEvents(`${url}${query}`, headers);
   await nextOf(events);
 
@@ -84,27 +84,27 @@ it('sends the error as the last message when the daemon exits', async () => {
 });
 
 it('coalesces status updates for a slow client but delivers every event', async () => {
-  const large = new FakeSource({ workers: 57 });
-  const other = await startDashboard({ source: large, token: 'secret', clock });
-  onTestFinished(() => other.close());
-  const events = readEvents(`${other.url}api/v1/events`);
+  const largeSource = new FakeSource({ workers: 57 });
+  const largeServer = await startDashboard({ source: largeSource, token: 'secret', clock });
+  onTestFinished(() => largeServer.close());
+  const events = readEvents(`${largeServer.url}api/v1/events`);
   await nextOf(events);
   const rounds = 2_000;
   for (let round = 1; round <= rounds; round += 1) {
-    large.change({ timings: { total: round, steps: [] } });
-    if (round % 100 === 0) large.tell({ kind: 'rollout', text: `round ${round}` });
+    largeSource.change({ timings: { total: round, steps: [] } });
+    if (round % 100 === 0) largeSource.tell({ kind: 'rollout', text: `round ${round}` });
     // Yield to the event loop, so that the server can write.
     await new Promise(setImmediate);
   }
 
-  const news: ClusterNews[] = [];
-  const isLast = (one: ClusterNews | undefined) =>
-    one?.kind === 'event' && one.event.id === rounds / 100;
-  while (!isLast(news.at(-1))) news.push((await nextOf(events)).data as ClusterNews);
+  const updates: ClusterNews[] = [];
+  const isLast = (update: ClusterNews | undefined) =>
+    update?.kind === 'event' && update.event.id === rounds / 100;
+  while (!isLast(updates.at(-1))) updates.push((await nextOf(events)).data as ClusterNews);
   await events.return();
 
-  expect(news.filter(({ kind }) => kind === 'status').length).toBeLessThan(rounds / 2);
-  expect(news.flatMap((one) => (one.kind === 'event' ? [one.event.id] : []))).toEqual(
+  expect(updates.filter(({ kind }) => kind === 'status').length).toBeLessThan(rounds / 2);
+  expect(updates.flatMap((update) => (update.kind === 'event' ? [update.event.id] : []))).toEqual(
     Array.from({ length: rounds / 100 }, (_, index) => index + 1),
   );
 });

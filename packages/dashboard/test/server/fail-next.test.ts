@@ -8,7 +8,7 @@ import { FakeSource } from '../support/fake-source.js';
 
 const source = new FakeSource();
 const headers = { 'content-type': 'application/json' };
-const order = { name: 'Put /jobs/*', kind: 'answer-lost' };
+const faultRequest = { name: 'Put /jobs/*', kind: 'answer-lost' };
 
 let server: RunningDashboard;
 beforeAll(async () => {
@@ -18,33 +18,33 @@ afterAll(() => server.close());
 
 async function call(
   method: string,
-  rest: string,
-  sent?: object,
+  suffix: string,
+  payload?: object,
 ): Promise<readonly [number, unknown]> {
-  const asked = { method, headers, ...(sent && { body: JSON.stringify(sent) }) };
-  const { status, body } = await rawFetch(`${server.url}api/v1/fail-next${rest}`, asked);
+  const init = { method, headers, ...(payload && { body: JSON.stringify(payload) }) };
+  const { status, body } = await rawFetch(`${server.url}api/v1/fail-next${suffix}`, init);
   return [status, JSON.parse(body)];
 }
 
 it('returns a fault ID and reports the fault as undone after DELETE', async () => {
-  const asked = await call('POST', '', order);
+  const created = await call('POST', '', faultRequest);
   // This request has a content type but no body.
-  const [takenBack] = await call('DELETE', '');
-  const later = await call('GET', '/1?waitMs=1000');
+  const [deleteStatus] = await call('DELETE', '');
+  const polled = await call('GET', '/1?waitMs=1000');
 
-  expect(asked).toMatchObject([200, { id: 1, ...order, count: 1, problem: null }]);
-  expect(takenBack).toBe(200);
-  expect(later).toMatchObject([200, { id: 1, hit: null, problem: 'undone' }]);
+  expect(created).toMatchObject([200, { id: 1, ...faultRequest, count: 1, problem: null }]);
+  expect(deleteStatus).toBe(200);
+  expect(polled).toMatchObject([200, { id: 1, hit: null, problem: 'undone' }]);
 });
 
 it.each([
-  [{ ...order, name: '' }, '"name" must be'],
-  [{ ...order, kind: 'killed-after' }, '"kind" must be one of answer-lost, '],
-  [{ ...order, count: 0 }, '"count" must be 1 or more'],
-])('rejects the invalid body %j', async (sent, words) => {
-  expect(await call('POST', '', sent)).toMatchObject([
+  [{ ...faultRequest, name: '' }, '"name" must be'],
+  [{ ...faultRequest, kind: 'killed-after' }, '"kind" must be one of answer-lost, '],
+  [{ ...faultRequest, count: 0 }, '"count" must be 1 or more'],
+])('rejects the invalid body %j', async (payload, expectedMessage) => {
+  expect(await call('POST', '', payload)).toMatchObject([
     400,
-    { message: expect.stringContaining(words) as unknown },
+    { message: expect.stringContaining(expectedMessage) as unknown },
   ]);
 });
 
@@ -53,21 +53,25 @@ it.each([
   ['/first', 404],
   ['/1?waitMs=soon', 400],
   ['/1?waitMs=600001', 400],
-])('responds to GET fail-next%s with status %i', async (rest, status) => {
-  expect((await call('GET', rest))[0]).toBe(status);
+])('responds to GET fail-next%s with status %i', async (suffix, status) => {
+  expect((await call('GET', suffix))[0]).toBe(status);
 });
 
 it('rejects a body over 2 MiB on both servers, naming the limit', async () => {
   const { requests } = source;
-  const front = await startFailNextFront({ page: server.url, requests, kinds: ['answer-lost'] });
-  onTestFinished(() => front.close());
+  const failNextServer = await startFailNextFront({
+    page: server.url,
+    requests,
+    kinds: ['answer-lost'],
+  });
+  onTestFinished(() => failNextServer.close());
   const post = async (url: string, length: number): Promise<unknown> => {
     const body = '{}'.padEnd(length);
     const response = await rawFetch(`${url}api/v1/fail-next`, { method: 'POST', headers, body });
     return [response.status, JSON.parse(response.body)];
   };
 
-  for (const { url } of [server, front]) {
+  for (const { url } of [server, failNextServer]) {
     expect(await post(url, 2 * 1024 * 1024)).toMatchObject([400, { id: 'E_CONFIG' }]);
     expect(await post(url, 2 * 1024 * 1024 + 1)).toMatchObject([
       413,

@@ -6,8 +6,8 @@ import { rawFetch } from '@corral/kit/testing';
 import { FakeSource } from '../support/fake-source.js';
 
 const source = new FakeSource();
-const kill = JSON.stringify({ spec: { kind: 'kill', node: 'n1' } });
-const json = { 'content-type': 'application/json' };
+const killBody = JSON.stringify({ spec: { kind: 'kill', node: 'n1' } });
+const jsonHeaders = { 'content-type': 'application/json' };
 
 let server: RunningDashboard;
 beforeAll(async () => {
@@ -54,8 +54,8 @@ describe('request validation', () => {
     ['marked as cross-site', { 'sec-fetch-site': 'cross-site' }],
     ['from another port of the host', { 'sec-fetch-site': 'same-site' }],
     ['with an unknown Host header', { host: 'evil.example', origin: 'http://evil.example' }],
-  ])('rejects a write %s', async (_which, headers) => {
-    const options = { method: 'POST', headers: { ...json, ...headers }, body: kill };
+  ])('rejects a write %s', async (_label, headers) => {
+    const options = { method: 'POST', headers: { ...jsonHeaders, ...headers }, body: killBody };
     const { status } = await rawFetch(`${server.url}api/v1/faults`, options);
 
     expect(status).toBe(403);
@@ -76,35 +76,39 @@ describe('request validation', () => {
     const container = await startDashboard({ source, token: 'secret', hasAnyName: true });
     const headers = { host: 'etcd.test:8080' };
 
-    const known = await rawFetch(`${container.url}api/v1/status`, { headers });
-    const foreign = await rawFetch(`${container.url}api/v1/status`, {
+    const accepted = await rawFetch(`${container.url}api/v1/status`, { headers });
+    const crossOrigin = await rawFetch(`${container.url}api/v1/status`, {
       headers: { ...headers, origin: 'http://evil.example' },
     });
     const validator = await rawFetch(`${container.url}cloud-config/`, { headers });
-    const lost = await rawFetch(`${new URL(container.url).origin}/wrong/`, { headers });
+    const wrongToken = await rawFetch(`${new URL(container.url).origin}/wrong/`, { headers });
     await container.close();
 
-    expect([known.status, foreign.status, validator.status]).toEqual([200, 403, 200]);
+    expect([accepted.status, crossOrigin.status, validator.status]).toEqual([200, 403, 200]);
     // The container has no CLI, so the hint cannot be `corral open`.
-    expect(lost.body).toContain('docker logs');
+    expect(wrongToken.body).toContain('docker logs');
   });
 
   it.each([
-    ['plain text, which needs no CORS preflight', { 'content-type': 'text/plain' }, kill, 415],
+    ['plain text, which needs no CORS preflight', { 'content-type': 'text/plain' }, killBody, 415],
     ['form data', { 'content-type': 'application/x-www-form-urlencoded' }, 'spec=1', 415],
-    ['invalid JSON', json, '{', 400],
-    ['more than 2 MiB', json, `"${'x'.repeat(2 * 1024 * 1024)}"`, 413],
-  ])('rejects a body of %s', async (_what, headers, body, expected) => {
-    const answer = await rawFetch(`${server.url}api/v1/faults`, { method: 'POST', headers, body });
+    ['invalid JSON', jsonHeaders, '{', 400],
+    ['more than 2 MiB', jsonHeaders, `"${'x'.repeat(2 * 1024 * 1024)}"`, 413],
+  ])('rejects a body of %s', async (_label, headers, body, expected) => {
+    const response = await rawFetch(`${server.url}api/v1/faults`, {
+      method: 'POST',
+      headers,
+      body,
+    });
 
-    expect(answer.status).toBe(expected);
-    expect(JSON.parse(answer.body)).toMatchObject({ id: 'E_USAGE' });
+    expect(response.status).toBe(expected);
+    expect(JSON.parse(response.body)).toMatchObject({ id: 'E_USAGE' });
     expect(await source.faults()).toEqual([]);
   });
 
   it("accepts a write from the dashboard's own origin", async () => {
     const headers = {
-      ...json,
+      ...jsonHeaders,
       origin: `http://127.0.0.1:${port()}`,
       'sec-fetch-site': 'same-origin',
     };

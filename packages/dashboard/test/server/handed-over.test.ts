@@ -6,7 +6,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { serveHandedOver } from '../../src/server/handed-over.js';
 
-class Parent extends EventEmitter<{ message: [unknown, unknown] }> {
+class FakeParent extends EventEmitter<{ message: [unknown, unknown] }> {
   readonly told: unknown[] = [];
 
   send(message: unknown): void {
@@ -14,16 +14,16 @@ class Parent extends EventEmitter<{ message: [unknown, unknown] }> {
   }
 }
 
-const silent = () =>
+const createIdleSocket = () =>
   new Duplex({ read: () => undefined, write: (_chunk, _encoding, done) => done() });
 
 it('reports the connection count after each minute without an open connection', async () => {
-  const parent = new Parent();
+  const parent = new FakeParent();
   const clock = new ManualClock();
   serveHandedOver(createServer(), parent, { clock, idleMs: 60_000 });
 
   await clock.advance(59_000);
-  const socket = silent();
+  const socket = createIdleSocket();
   parent.emit('message', 'connection', socket);
   await clock.advance(600_000);
   expect(parent.told).toEqual([]);

@@ -63,8 +63,8 @@ it('reports node states, failovers and the metrics of running members', async ()
   expect(lines).toContain('corral_failover_seconds_count 1');
   expect(body).toMatch(/^etcd_server_has_leader\{node="n3"\} 1$/m);
   expect(body).not.toMatch(/^etcd_.*node="n1"/m);
-  const heads = lines.filter((line) => line.startsWith('# TYPE'));
-  expect(new Set(heads).size).toBe(heads.length);
+  const typeLines = lines.filter((line) => line.startsWith('# TYPE'));
+  expect(new Set(typeLines).size).toBe(typeLines.length);
 });
 
 it('counts a failover whose cause has a higher event ID', async () => {
@@ -92,19 +92,20 @@ describe('Grafana dashboard', () => {
   const names = readFileSync(join(root, 'packages/kv-raft/test/metric-names.txt'), 'utf8')
     .split('\n')
     .filter((name) => /^\w/.test(name));
-  const known = [...names, 'corral_node_up', 'corral_failover_seconds'];
+  const exportedNames = [...names, 'corral_node_up', 'corral_failover_seconds'];
 
   it.each(panels.map((panel) => [panel.title, panel] as const))(
     'queries only existing metrics in the panel %s',
     (_title, { datasource, targets = [] }) => {
-      const asked = targets.flatMap(
+      const queriedNames = targets.flatMap(
         ({ expr }) => expr.match(/\b(corral|etcd|process|os)_\w+/g) ?? [],
       );
 
       expect(datasource).toEqual({ type: 'prometheus', uid: '${source}' });
-      expect(asked.length).toBeGreaterThanOrEqual(targets.length);
+      expect(queriedNames.length).toBeGreaterThanOrEqual(targets.length);
       expect(targets).not.toEqual([]);
-      for (const name of asked) expect(known).toContain(name.replace(/_(bucket|sum|count)$/, ''));
+      for (const name of queriedNames)
+        expect(exportedNames).toContain(name.replace(/_(bucket|sum|count)$/, ''));
     },
   );
 });

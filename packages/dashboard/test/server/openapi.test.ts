@@ -9,11 +9,11 @@ import { rawFetch } from '@corral/kit/testing';
 import { FakeSource } from '../support/fake-source.js';
 import { addStore } from '../support/fake-store.js';
 
-type Described = {
+type OpenApiDocument = {
   readonly paths: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   readonly components: { readonly schemas: Readonly<Record<string, unknown>> };
 };
-type Checker = {
+type Ajv = {
   addSchema(schema: unknown, key: string): void;
   validate(schema: unknown, value: unknown): boolean;
   errorsText(): string;
@@ -22,17 +22,19 @@ type Checker = {
 /** Load the copy of Ajv that Fastify depends on. */
 const { Ajv2020 } = createRequire(
   createRequire(createRequire(import.meta.url).resolve('fastify')).resolve('@fastify/ajv-compiler'),
-)('ajv/dist/2020.js') as { readonly Ajv2020: new (options: unknown) => Checker };
+)('ajv/dist/2020.js') as { readonly Ajv2020: new (options: unknown) => Ajv };
 
 const source = new FakeSource();
 
 let store: { close(): Promise<void> };
 let server: RunningDashboard;
-let described: Described;
+let document: OpenApiDocument;
 beforeAll(async () => {
   store = await addStore(source);
   server = await startDashboard({ source, token: 'secret' });
-  described = JSON.parse((await rawFetch(`${server.url}api/v1/openapi.json`)).body) as Described;
+  document = JSON.parse(
+    (await rawFetch(`${server.url}api/v1/openapi.json`)).body,
+  ) as OpenApiDocument;
 });
 afterAll(async () => {
   await server.close();
@@ -49,19 +51,19 @@ it('documents exactly the routes that the server has', async () => {
     // This route only redirects to the dashboard.
     .filter(({ url }) => url !== '/:token')
     .flatMap(({ method, url }) =>
-      [method].flat().map((one) => {
+      [method].flat().map((verb) => {
         const path = url.replace('/:token', '').replace('*', ':path');
-        return `${one} ${path.replace(/:(\w+)/g, '{$1}')}`;
+        return `${verb} ${path.replace(/:(\w+)/g, '{$1}')}`;
       }),
     );
-  const named = Object.entries(described.paths).flatMap(([path, operations]) =>
+  const documented = Object.entries(document.paths).flatMap(([path, operations]) =>
     Object.keys(operations)
       .filter((name) => name !== 'parameters')
       .map((method) => `${method.toUpperCase()} ${path}`),
   );
 
   expect(served.length).toBeGreaterThan(20);
-  expect(named.sort()).toEqual(served.sort());
+  expect(documented.sort()).toEqual(served.sort());
 });
 
 it('has schemas that match the real responses', async () => {
@@ -72,23 +74,23 @@ it('has schemas that match the real responses', async () => {
     nodes: ['w1'],
     units: [{ name: 'web.service', wanted: 'launched', places: [], why: 'no match' }],
   };
-  const checker = new Ajv2020({ strict: false, validateFormats: false });
-  checker.addSchema(described, 'api');
-  const check = (name: string, value: unknown): void => {
-    const isRight = checker.validate({ $ref: `api#/components/schemas/${name}` }, value);
-    expect(isRight, `${name}: ${checker.errorsText()}`).toBe(true);
+  const ajv = new Ajv2020({ strict: false, validateFormats: false });
+  ajv.addSchema(document, 'api');
+  const expectValid = (name: string, value: unknown): void => {
+    const isValid = ajv.validate({ $ref: `api#/components/schemas/${name}` }, value);
+    expect(isValid, `${name}: ${ajv.errorsText()}`).toBe(true);
   };
   const get = async (path: string): Promise<unknown> =>
     JSON.parse((await rawFetch(`${server.url}api/v1/${path}`)).body);
 
-  check('Standing', await get('status'));
-  check('FleetStatus', await get('fleet'));
-  check('Locks', await get('locks'));
-  check('Discovery', await get('discovery'));
-  check('Refusal', await get('nothing'));
-  for (const event of source.told) check('ClusterNews', { kind: 'event', event });
+  expectValid('Standing', await get('status'));
+  expectValid('FleetStatus', await get('fleet'));
+  expectValid('Locks', await get('locks'));
+  expectValid('Discovery', await get('discovery'));
+  expectValid('Refusal', await get('nothing'));
+  for (const event of source.told) expectValid('ClusterNews', { kind: 'event', event });
   expect(source.told.map(({ kind }) => kind)).toContain('election');
 
-  const wrong = { kind: 'event', event: { ...source.told[0], fault: 'one' } };
-  expect(checker.validate({ $ref: 'api#/components/schemas/ClusterNews' }, wrong)).toBe(false);
+  const invalidUpdate = { kind: 'event', event: { ...source.told[0], fault: 'one' } };
+  expect(ajv.validate({ $ref: 'api#/components/schemas/ClusterNews' }, invalidUpdate)).toBe(false);
 });

@@ -10,7 +10,7 @@ import { addStore } from '../support/fake-store.js';
 import { nextOf, readEvents } from '../support/read-events.js';
 
 const source = new FakeSource();
-const form = { 'content-type': 'application/x-www-form-urlencoded' };
+const formHeaders = { 'content-type': 'application/x-www-form-urlencoded' };
 
 let store: { close(): Promise<void> };
 let server: RunningDashboard;
@@ -23,63 +23,71 @@ afterAll(async () => {
   await store.close();
 });
 
-const api = (path: string) => `${server.url}api/v1/${path}`;
-const jsonOf = async (path: string): Promise<unknown> =>
-  JSON.parse((await rawFetch(api(path))).body);
+const apiUrl = (path: string) => `${server.url}api/v1/${path}`;
+const getJson = async (path: string): Promise<unknown> =>
+  JSON.parse((await rawFetch(apiUrl(path))).body);
 
 describe('keys proxy', () => {
   it("forwards reads and writes with the member's status and headers", async () => {
-    const put = await rawFetch(api('keys/a%20b/c?prevExist=false'), {
+    const put = await rawFetch(apiUrl('keys/a%20b/c?prevExist=false'), {
       method: 'PUT',
-      headers: form,
+      headers: formHeaders,
       body: 'value=one%26two&ttl=100',
     });
-    const got = await rawFetch(api('keys/a%20b/c'));
-    const missing = await rawFetch(api('keys/none'));
+    const read = await rawFetch(apiUrl('keys/a%20b/c'));
+    const missing = await rawFetch(apiUrl('keys/none'));
 
     expect(put.status).toBe(201);
-    expect(JSON.parse(got.body)).toMatchObject({ node: { key: '/a b/c', value: 'one&two' } });
-    expect(Number(got.headers['x-etcd-index'])).toBeGreaterThan(0);
-    expect(got.headers['x-content-type-options']).toBe('nosniff');
+    expect(JSON.parse(read.body)).toMatchObject({ node: { key: '/a b/c', value: 'one&two' } });
+    expect(Number(read.headers['x-etcd-index'])).toBeGreaterThan(0);
+    expect(read.headers['x-content-type-options']).toBe('nosniff');
     expect(missing.status).toBe(404);
     expect(JSON.parse(missing.body)).toMatchObject({ errorCode: 100, cause: '/none' });
   });
 
   it("sends a watch's index header before the first event", async () => {
-    const gone = new AbortController();
-    const watched = await fetch(api('keys/watched?wait=true'), { signal: gone.signal });
-    expect(watched.headers.get('x-etcd-index')).toMatch(/^\d+$/);
+    const controller = new AbortController();
+    const watchResponse = await fetch(apiUrl('keys/watched?wait=true'), {
+      signal: controller.signal,
+    });
+    expect(watchResponse.headers.get('x-etcd-index')).toMatch(/^\d+$/);
 
-    await rawFetch(api('keys/watched'), { method: 'PUT', headers: form, body: 'value=seen' });
+    await rawFetch(apiUrl('keys/watched'), {
+      method: 'PUT',
+      headers: formHeaders,
+      body: 'value=seen',
+    });
 
-    expect(await watched.json()).toMatchObject({ action: 'set', node: { value: 'seen' } });
+    expect(await watchResponse.json()).toMatchObject({ action: 'set', node: { value: 'seen' } });
   });
 
   it("cancels the member's watch when the client disconnects", async () => {
-    const watchers = async (): Promise<string | undefined> =>
+    const readWatcherCount = async (): Promise<string | undefined> =>
       /^etcd_store_watchers\{node="n1"\} (\d+)$/m.exec(
         (await rawFetch(`${server.url}metrics`)).body,
       )?.[1];
-    const until = (count: string) =>
-      poll(async () => ((await watchers()) === count ? true : undefined), {
+    const waitForWatchers = (count: string) =>
+      poll(async () => ((await readWatcherCount()) === count ? true : undefined), {
         clock: systemClock,
         what: `${count} watchers`,
         timeoutMs: 10_000,
       });
-    const gone = new AbortController();
+    const controller = new AbortController();
     // Keep a reference to the response and read it below. Node cancels a response that is garbage
     // collected.
-    const watched = await fetch(api('keys/never?wait=true'), { signal: gone.signal });
-    await until('1');
-    gone.abort();
+    const watchResponse = await fetch(apiUrl('keys/never?wait=true'), {
+      signal: controller.signal,
+    });
+    await waitForWatchers('1');
+    controller.abort();
 
-    await expect(watched.text()).rejects.toThrow('aborted');
-    await until('0');
+    await expect(watchResponse.text()).rejects.toThrow('aborted');
+    await waitForWatchers('0');
   });
 
   it('rejects a path that escapes from the keys API', async () => {
     const path = '/secret/api/v1/keys/%2e./../v2/members';
-    const { status } = await rawFetch(api('keys'), { path });
+    const { status } = await rawFetch(apiUrl('keys'), { path });
 
     expect(status).toBe(404);
   });
@@ -93,18 +101,18 @@ describe('logs route', () => {
   });
 
   it('streams the lines of all nodes since a given time, then ends', async () => {
-    const ofJournal = { ...line('n1', 3), cursor: 's=1' };
-    source.logLines.push(line('n1', 2), line('n2', 1), ofJournal);
-    const texts: unknown[] = [];
-    for await (const { data } of readEvents(api('logs?since=2026-01-01T12:00:02Z'))) {
-      texts.push(data);
+    const journalLine = { ...line('n1', 3), cursor: 's=1' };
+    source.logLines.push(line('n1', 2), line('n2', 1), journalLine);
+    const received: unknown[] = [];
+    for await (const { data } of readEvents(apiUrl('logs?since=2026-01-01T12:00:02Z'))) {
+      received.push(data);
     }
 
-    expect(texts).toEqual([line('n1', 2), line('n1', 3)]);
+    expect(received).toEqual([line('n1', 2), line('n1', 3)]);
   });
 
   it('follows the log of one node', async () => {
-    const events = readEvents(api('logs?node=n2&follow=1'));
+    const events = readEvents(apiUrl('logs?node=n2&follow=1'));
     expect(await nextOf(events)).toMatchObject({ data: line('n2', 1) });
     source.logLines.push(line('n1', 4), line('n2', 5));
 
@@ -113,15 +121,15 @@ describe('logs route', () => {
   });
 
   it('delivers a log that is larger than the send queue', async () => {
-    const long = new FakeSource();
-    long.logLines.push(...Array.from({ length: 50_000 }, () => line('n3', 6)));
-    const other = await startDashboard({ source: long, token: 'secret' });
+    const verboseSource = new FakeSource();
+    verboseSource.logLines.push(...Array.from({ length: 50_000 }, () => line('n3', 6)));
+    const otherServer = await startDashboard({ source: verboseSource, token: 'secret' });
     let count = 0;
-    for await (const { type } of readEvents(`${other.url}api/v1/logs`)) {
+    for await (const { type } of readEvents(`${otherServer.url}api/v1/logs`)) {
       expect(type).toBe('message');
       count += 1;
     }
-    await other.close();
+    await otherServer.close();
 
     expect(count).toBe(50_000);
   });
@@ -133,36 +141,36 @@ describe('logs route', () => {
     ['unit=a&unit=b', 400, 'E_USAGE'],
     ['unit=../n2/etcd2', 400, 'E_USAGE'],
   ])('rejects the query %s', async (query, status, id) => {
-    const answer = await rawFetch(api(`logs?${query}`));
+    const response = await rawFetch(apiUrl(`logs?${query}`));
 
-    expect(answer.status).toBe(status);
-    expect(JSON.parse(answer.body)).toMatchObject({ id });
+    expect(response.status).toBe(status);
+    expect(JSON.parse(response.body)).toMatchObject({ id });
   });
 });
 
 it('returns the fleet units, or null if fleet is not running', async () => {
-  expect(await jsonOf('fleet')).toBeNull();
+  expect(await getJson('fleet')).toBeNull();
 
   source.fleetStatus = {
     nodes: ['w1'],
     units: [{ name: 'web.service', wanted: 'launched', places: [] }],
   };
-  expect(await jsonOf('fleet')).toEqual(source.fleetStatus);
+  expect(await getJson('fleet')).toEqual(source.fleetStatus);
 });
 
 it("lists each group's reboot lock with the nodes that hold it", async () => {
   const etcd = await source.client();
-  const lockOf = (group: string) =>
+  const createLock = (group: string) =>
     new RebootLock({ etcd, group, clock: systemClock, prng: randomPrng() });
   const machineId = source.plan.nodes[1]!.machineId;
-  await lockOf('').lock(machineId, 'an update');
-  await lockOf('rack 1').setMax(2);
-  await lockOf('rack 1').lock('somebody', 'by hand');
+  await createLock('').lock(machineId, 'an update');
+  await createLock('rack 1').setMax(2);
+  await createLock('rack 1').lock('somebody', 'by hand');
   await etcd.keys.set('/coreos.com/updateengine/rebootlock/groups/broken/semaphore', 'no JSON');
   etcd.close();
 
   const since = expect.any(String) as unknown;
-  expect(await jsonOf('locks')).toEqual([
+  expect(await getJson('locks')).toEqual([
     {
       group: '',
       max: 1,
@@ -185,7 +193,7 @@ it("lists each group's reboot lock with the nodes that hold it", async () => {
 });
 
 it("lists the discovery token's members in registration order", async () => {
-  expect(await jsonOf('discovery')).toMatchObject({
+  expect(await getJson('discovery')).toMatchObject({
     token: 'a1b2',
     size: 3,
     seats: [
@@ -197,15 +205,15 @@ it("lists the discovery token's members in registration order", async () => {
 });
 
 it('responds 503 for keys and locks when no member is reachable', async () => {
-  const none = new FakeSource();
-  none.useStore(await connectionRefusedUrl());
-  const other = await startDashboard({ source: none, token: 'secret' });
-  const answers = await Promise.all(
-    ['keys/a', 'locks'].map((path) => rawFetch(`${other.url}api/v1/${path}`)),
+  const unreachableSource = new FakeSource();
+  unreachableSource.useStore(await connectionRefusedUrl());
+  const otherServer = await startDashboard({ source: unreachableSource, token: 'secret' });
+  const responses = await Promise.all(
+    ['keys/a', 'locks'].map((path) => rawFetch(`${otherServer.url}api/v1/${path}`)),
   );
-  await other.close();
+  await otherServer.close();
 
-  for (const { status, body } of answers) {
+  for (const { status, body } of responses) {
     expect(status).toBe(503);
     expect(JSON.parse(body)).toMatchObject({ id: 'E_NO_QUORUM' });
   }

@@ -32,15 +32,15 @@ afterAll(async () => {
   rmSync(home, { recursive: true });
 });
 
-const standing = async (): Promise<Standing> =>
+const getStatus = async (): Promise<Standing> =>
   JSON.parse((await rawFetch(`${url}api/v1/status`)).body) as Standing;
 
-async function post(path: string, order: unknown): Promise<unknown> {
+async function post(path: string, payload: unknown): Promise<unknown> {
   const headers = { 'content-type': 'application/json' };
-  const body = JSON.stringify(order);
-  const answer = await rawFetch(`${url}api/v1/${path}`, { method: 'POST', headers, body });
-  expect(answer.status, answer.body).toBe(200);
-  return JSON.parse(answer.body);
+  const body = JSON.stringify(payload);
+  const response = await rawFetch(`${url}api/v1/${path}`, { method: 'POST', headers, body });
+  expect(response.status, response.body).toBe(200);
+  return JSON.parse(response.body);
 }
 
 /** Reads the events after ID `after`, up to and including the first one of `kind`, and then disconnects. */
@@ -48,28 +48,28 @@ async function eventsUntil(
   kind: ClusterEvent['kind'],
   after: number,
 ): Promise<readonly ClusterEvent[]> {
-  const seen: ClusterEvent[] = [];
+  const events: ClusterEvent[] = [];
   for await (const { id, data } of readEvents(`${url}api/v1/events?after=${after}`)) {
-    const news = data as ClusterNews;
-    if (news.kind !== 'event') continue;
-    expect(id).toBe(String(news.event.id));
-    seen.push(news.event);
-    if (news.event.kind === kind) break;
+    const update = data as ClusterNews;
+    if (update.kind !== 'event') continue;
+    expect(id).toBe(String(update.event.id));
+    events.push(update.event);
+    if (update.event.kind === kind) break;
   }
-  return seen;
+  return events;
 }
 
 it('kills and heals the leader, and loses no events across reconnections', async () => {
-  const form = { 'content-type': 'application/x-www-form-urlencoded' };
+  const formHeaders = { 'content-type': 'application/x-www-form-urlencoded' };
   const put = await rawFetch(`${url}api/v1/keys/kept`, {
     method: 'PUT',
-    headers: form,
+    headers: formHeaders,
     body: 'value=1',
   });
   expect(put.status).toBe(201);
-  const [begin] = await eventsUntil('election', 0);
-  const leader = (await standing()).status.leader!;
-  expect(begin).toMatchObject({ kind: 'election', leader, before: null });
+  const [initialElection] = await eventsUntil('election', 0);
+  const leader = (await getStatus()).status.leader!;
+  expect(initialElection).toMatchObject({ kind: 'election', leader, before: null });
 
   const spec = { kind: 'kill', node: leader } as const;
   expect(await post('faults', { spec: { kind: 'kill', node: 'leader' } })).toMatchObject({
@@ -77,22 +77,22 @@ it('kills and heals the leader, and loses no events across reconnections', async
     spec,
     until: null,
   });
-  const first = await eventsUntil('fault', begin!.id);
-  const second = await eventsUntil('election', first.at(-1)!.id);
+  const untilFault = await eventsUntil('fault', initialElection!.id);
+  const untilElection = await eventsUntil('election', untilFault.at(-1)!.id);
 
-  expect(first.at(-1)).toMatchObject({ kind: 'fault', fault: 1, spec });
-  expect(second.at(-1)).toMatchObject({ kind: 'election', before: leader });
+  expect(untilFault.at(-1)).toMatchObject({ kind: 'fault', fault: 1, spec });
+  expect(untilElection.at(-1)).toMatchObject({ kind: 'election', before: leader });
 
   const healed = (await post('heal', {})) as Standing;
   expect(healed.faults).toEqual([]);
-  const isHealthy = async () => ((await standing()).status.state === 'healthy' ? true : undefined);
+  const isHealthy = async () => ((await getStatus()).status.state === 'healthy' ? true : undefined);
   await poll(isHealthy, { clock: systemClock, what: 'a healthy cluster', timeoutMs: 20_000 });
-  const all = await eventsUntil('healed', begin!.id);
-  const told = [...first, ...second].map(({ id }) => id);
-  expect(all.map(({ id }) => id).slice(0, told.length)).toEqual(told);
+  const replayed = await eventsUntil('healed', initialElection!.id);
+  const receivedIds = [...untilFault, ...untilElection].map(({ id }) => id);
+  expect(replayed.map(({ id }) => id).slice(0, receivedIds.length)).toEqual(receivedIds);
 
-  const got = await rawFetch(`${url}api/v1/keys/kept`);
-  expect(JSON.parse(got.body)).toMatchObject({ node: { value: '1' } });
+  const read = await rawFetch(`${url}api/v1/keys/kept`);
+  expect(JSON.parse(read.body)).toMatchObject({ node: { value: '1' } });
 });
 
 it('serves the metrics of all members and the failover histogram', async () => {
@@ -112,12 +112,12 @@ it("serves a member's log and the discovery token's registrations", async () => 
 
   expect(lines.length).toBeGreaterThan(10);
   expect(lines[0]).toMatchObject({ node: 'n1', text: expect.any(String) as unknown });
-  const { seats } = JSON.parse(body) as Discovery;
-  expect(seats.map(({ name }) => name).sort()).toEqual(['n1', 'n2', 'n3']);
+  const { seats: registrations } = JSON.parse(body) as Discovery;
+  expect(registrations.map(({ name }) => name).sort()).toEqual(['n1', 'n2', 'n3']);
 });
 
 it('rejects a fault request from another origin', async () => {
-  const before = await cluster.faults();
+  const faultsBefore = await cluster.faults();
   const { status } = await rawFetch(`${url}api/v1/faults`, {
     method: 'POST',
     headers: { 'content-type': 'application/json', origin: 'http://127.0.0.2' },
@@ -125,5 +125,5 @@ it('rejects a fault request from another origin', async () => {
   });
 
   expect(status).toBe(403);
-  expect(await cluster.faults()).toEqual(before);
+  expect(await cluster.faults()).toEqual(faultsBefore);
 });

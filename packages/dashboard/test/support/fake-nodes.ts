@@ -3,7 +3,7 @@
 import type { ClusterStatus, Fault, FaultRecord, NodeStatus } from '@corral/cluster';
 import { blockedLinks } from '@corral/trials/faults';
 
-type Verdict = Pick<ClusterStatus, 'nodes' | 'leader' | 'state' | 'tolerates'>;
+type ClusterHealth = Pick<ClusterStatus, 'nodes' | 'leader' | 'state' | 'tolerates'>;
 
 export function fakeNode(name: string, role: NodeStatus['role'], index: number): NodeStatus {
   const address = `10.77.1.${index + 11}`;
@@ -34,55 +34,59 @@ export function fakeNode(name: string, role: NodeStatus['role'], index: number):
  * majority takes over.
  */
 export function settledNodes(
-  before: Pick<ClusterStatus, 'nodes' | 'leader'>,
+  previous: Pick<ClusterStatus, 'nodes' | 'leader'>,
   faults: readonly FaultRecord[],
-): Verdict {
-  const nodes = before.nodes.map((node) => withFaults(node, faults));
+): ClusterHealth {
+  const nodes = previous.nodes.map((node) => withFaults(node, faults));
   const central = nodes.filter(({ role }) => role === 'central');
-  const up = central.filter(({ state }) => state === 'running');
+  const running = central.filter(({ state }) => state === 'running');
   const majority = Math.floor(central.length / 2) + 1;
-  const heardBy = (one: NodeStatus) => up.filter((other) => hears(one, other, faults));
-  const able = up.filter((node) => heardBy(node).length >= majority);
-  const leader = able.find(({ name }) => name === before.leader) ?? able[0];
-  const followers = leader === undefined ? [] : heardBy(leader);
-  const terms = before.nodes.map(({ raft }) => raft?.term ?? 0);
-  const hasNew = leader !== undefined && leader.name !== before.leader;
-  const term = Math.max(...terms) + (hasNew ? 1 : 0);
+  const reachablePeers = (member: NodeStatus) =>
+    running.filter((other) => canReach(member, other, faults));
+  const electable = running.filter((node) => reachablePeers(node).length >= majority);
+  const leader = electable.find(({ name }) => name === previous.leader) ?? electable[0];
+  const followers = leader === undefined ? [] : reachablePeers(leader);
+  const terms = previous.nodes.map(({ raft }) => raft?.term ?? 0);
+  const hasNewLeader = leader !== undefined && leader.name !== previous.leader;
+  const term = Math.max(...terms) + (hasNewLeader ? 1 : 0);
 
-  const raftOf = (node: NodeStatus): NodeStatus['raft'] => {
-    if (!up.includes(node)) return null;
+  const getRaftStatus = (node: NodeStatus): NodeStatus['raft'] => {
+    if (!running.includes(node)) return null;
     const role = node === leader ? 'leader' : followers.includes(node) ? 'follower' : 'candidate';
     return { role, term, commit: 40, applied: 40 };
   };
-  const isWhole =
+  const isHealthy =
     followers.length === central.length &&
-    nodes.every(({ state, faults: words }) => state === 'running' && words.length === 0);
+    nodes.every(({ state, faults: labels }) => state === 'running' && labels.length === 0);
   return {
-    nodes: nodes.map((node) => ({ ...node, raft: raftOf(node) })),
+    nodes: nodes.map((node) => ({ ...node, raft: getRaftStatus(node) })),
     leader: leader?.name ?? null,
-    state: leader === undefined ? 'no-quorum' : isWhole ? 'healthy' : 'degraded',
+    state: leader === undefined ? 'no-quorum' : isHealthy ? 'healthy' : 'degraded',
     tolerates: Math.max(0, followers.length - majority),
   };
 }
 
-function hears(one: NodeStatus, other: NodeStatus, faults: readonly FaultRecord[]): boolean {
-  const pair = [one.name, other.name];
+function canReach(member: NodeStatus, other: NodeStatus, faults: readonly FaultRecord[]): boolean {
+  const names = [member.name, other.name];
   return !faults
     .flatMap(({ spec }) => blockedLinks(spec))
-    .some(({ from, to }) => from !== to && pair.includes(from) && pair.includes(to));
+    .some(({ from, to }) => from !== to && names.includes(from) && names.includes(to));
 }
 
 function withFaults(node: NodeStatus, faults: readonly FaultRecord[]): NodeStatus {
-  const ends = { kill: 'killed', pause: 'paused', stop: 'stopped' } as const;
-  const words = faults.flatMap(({ spec }) => wordsOf(spec, node.name));
-  const end = words.find((word) => word in ends) as keyof typeof ends | undefined;
-  const wasEnded = node.faults.some((word) => word in ends);
-  const state = end !== undefined ? ends[end] : wasEnded ? 'running' : node.state;
-  return { ...node, state, faults: [...new Set(words)] };
+  const stateByFault = { kill: 'killed', pause: 'paused', stop: 'stopped' } as const;
+  const labels = faults.flatMap(({ spec }) => toFaultLabels(spec, node.name));
+  const nodeFault = labels.find((label) => label in stateByFault) as
+    | keyof typeof stateByFault
+    | undefined;
+  const hadNodeFault = node.faults.some((label) => label in stateByFault);
+  const state =
+    nodeFault !== undefined ? stateByFault[nodeFault] : hadNodeFault ? 'running' : node.state;
+  return { ...node, state, faults: [...new Set(labels)] };
 }
 
 /** Returns the labels under which a node's status lists the fault. */
-function wordsOf(spec: Fault, node: string): readonly string[] {
+function toFaultLabels(spec: Fault, node: string): readonly string[] {
   if ('node' in spec) return spec.node === node ? [spec.kind] : [];
   if (!('links' in spec)) return [];
   return spec.links

@@ -44,24 +44,24 @@ export class FakeSource implements Source {
   /** All request faults by ID, both pending and finished. */
   readonly failures = new Map<number, NextFailure>();
   readonly requests: Source['requests'] = {
-    fail: (order) => {
+    fail: (request) => {
       const id = this.failures.size + 1;
-      const failure = { id, ...order, hit: null, problem: null, unwatched: 0 };
-      this.failures.set(id, failure);
-      return Promise.resolve(failure);
+      const requestFault = { id, ...request, hit: null, problem: null, unwatched: 0 };
+      this.failures.set(id, requestFault);
+      return Promise.resolve(requestFault);
     },
     look: (id) => Promise.resolve(this.failures.get(id)),
     forget: () => {
-      for (const [id, failure] of this.failures) {
-        this.failures.set(id, { ...failure, problem: 'undone' });
+      for (const [id, requestFault] of this.failures) {
+        this.failures.set(id, { ...requestFault, problem: 'undone' });
       }
       return Promise.resolve();
     },
   };
   #status: ClusterStatus;
   #faults: readonly FaultRecord[] = [];
-  #lastFault = 0;
-  readonly #listeners = new Set<(news: ClusterNews | Error) => void>();
+  #lastFaultId = 0;
+  readonly #listeners = new Set<(update: ClusterNews | Error) => void>();
 
   constructor({ central = 3, workers = 2 } = {}) {
     const nodes = Array.from({ length: central + workers }, (_, index) =>
@@ -69,7 +69,7 @@ export class FakeSource implements Source {
         ? fakeNode(`n${index + 1}`, 'central', index)
         : fakeNode(`w${index - central + 1}`, 'worker', index),
     );
-    this.plan = planOf(this.name, nodes);
+    this.plan = createPlan(this.name, nodes);
     this.#status = {
       schema: 1,
       name: this.name,
@@ -97,55 +97,55 @@ export class FakeSource implements Source {
     spec: Fault,
     { forMs = 0 }: { readonly forMs?: number } = {},
   ): Promise<FaultRecord | undefined> {
-    for (const name of nodesOf(spec)) this.#node(name);
+    for (const name of nodesOf(spec)) this.#findNode(name);
     if (spec.kind === 'reset') {
       this.tell({ kind: 'fault', fault: null, spec });
       return undefined;
     }
-    const id = (this.#lastFault += 1);
+    const id = (this.#lastFaultId += 1);
     const since = new Date(this.at).toISOString();
     const until = forMs === 0 ? null : new Date(this.at + forMs).toISOString();
     const record = { id, spec, since, until };
     this.#faults = [...this.#faults, record];
     this.tell({ kind: 'fault', fault: id, spec });
-    this.#settle();
+    this.#recomputeStatus();
     return Promise.resolve(record);
   }
 
   heal({ id, node }: HealTarget = {}): Promise<ClusterStatus> {
-    const isMeant = (fault: FaultRecord): boolean =>
+    const matches = (fault: FaultRecord): boolean =>
       (id === undefined || fault.id === id) &&
       (node === undefined || nodesOf(fault.spec).includes(node));
-    const ended = this.#faults.filter(isMeant);
-    this.#faults = this.#faults.filter((fault) => !ended.includes(fault));
-    for (const fault of ended) this.tell({ kind: 'healed', fault: fault.id, spec: fault.spec });
-    this.#settle();
+    const healed = this.#faults.filter(matches);
+    this.#faults = this.#faults.filter((fault) => !healed.includes(fault));
+    for (const fault of healed) this.tell({ kind: 'healed', fault: fault.id, spec: fault.spec });
+    this.#recomputeStatus();
     return this.status();
   }
 
   async act(name: string, action: NodeAction): Promise<ClusterStatus> {
-    const acted = {
-      ...this.#node(name),
+    const updatedNode = {
+      ...this.#findNode(name),
       state: action === 'stop' ? 'stopped' : 'running',
     } as const;
-    const nodes = this.#status.nodes.map((node) => (node.name === name ? acted : node));
+    const nodes = this.#status.nodes.map((node) => (node.name === name ? updatedNode : node));
     this.#status = { ...this.#status, nodes };
     this.tell({ kind: 'order', node: name, action });
-    this.#settle();
+    this.#recomputeStatus();
     return this.status();
   }
 
   async *watch({ after, signal }: WatchOptions = {}) {
-    const unread: (ClusterNews | Error)[] = [{ kind: 'status', ...this.#standing() }];
-    const known = after === undefined ? [] : this.told.filter(({ id }) => id > after);
-    const first = this.told[0]?.id ?? 1;
-    if (after !== undefined && after > 0 && after < first - 1) {
-      unread.push({ kind: 'missed', first });
+    const queue: (ClusterNews | Error)[] = [{ kind: 'status', ...this.#snapshot() }];
+    const backlog = after === undefined ? [] : this.told.filter(({ id }) => id > after);
+    const firstId = this.told[0]?.id ?? 1;
+    if (after !== undefined && after > 0 && after < firstId - 1) {
+      queue.push({ kind: 'missed', first: firstId });
     }
-    unread.push(...known.map((event) => ({ kind: 'event', event }) as const));
+    queue.push(...backlog.map((event) => ({ kind: 'event', event }) as const));
     let wake = (): void => undefined;
-    const listener = (news: ClusterNews | Error): void => {
-      unread.push(news);
+    const listener = (update: ClusterNews | Error): void => {
+      queue.push(update);
       wake();
     };
     const onAbort = (): void => wake();
@@ -153,10 +153,10 @@ export class FakeSource implements Source {
     signal?.addEventListener('abort', onAbort);
     try {
       while (signal?.aborted !== true) {
-        const news = unread.shift();
-        if (news instanceof Error) throw news;
-        if (news === undefined) await new Promise<void>((resolve) => (wake = resolve));
-        else yield news;
+        const update = queue.shift();
+        if (update instanceof Error) throw update;
+        if (update === undefined) await new Promise<void>((resolve) => (wake = resolve));
+        else yield update;
       }
     } finally {
       this.#listeners.delete(listener);
@@ -170,7 +170,7 @@ export class FakeSource implements Source {
   }
 
   resolve(target: string): Promise<NodeStatus> {
-    return Promise.resolve().then(() => this.#node(target));
+    return Promise.resolve().then(() => this.#findNode(target));
   }
 
   client({ timeoutMs = 10_000 }: ClientOptions = {}): Promise<EtcdClient> {
@@ -194,11 +194,11 @@ export class FakeSource implements Source {
       node: name,
       loggedUnits: () => Promise.resolve(['etcd2.service']),
       log: () => {
-        let read = 0;
+        let position = 0;
         const next = (): Promise<readonly LogLine[]> => {
-          const fresh = lines.slice(read);
-          read = lines.length;
-          return Promise.resolve(fresh.filter(({ node }) => node === name));
+          const newLines = lines.slice(position);
+          position = lines.length;
+          return Promise.resolve(newLines.filter(({ node }) => node === name));
         };
         return {
           seen: true,
@@ -213,60 +213,60 @@ export class FakeSource implements Source {
   }
 
   /** Records an event and sends it to all watchers. */
-  tell(happening: Happening): ClusterEvent {
-    const event = { ...happening, id: (this.told.at(-1)?.id ?? 0) + 1, at: this.at };
+  tell(eventData: Happening): ClusterEvent {
+    const event = { ...eventData, id: (this.told.at(-1)?.id ?? 0) + 1, at: this.at };
     this.told.push(event);
-    this.#say({ kind: 'event', event });
+    this.#broadcast({ kind: 'event', event });
     return event;
   }
 
   rates(rates: Omit<Rates, 'at'>): void {
-    this.#say({ kind: 'rates', rates: { at: this.at, ...rates } });
+    this.#broadcast({ kind: 'rates', rates: { at: this.at, ...rates } });
   }
 
   /** Merges `status` into the current status and notifies the watchers. */
   change(status: Partial<ClusterStatus>): void {
     this.#status = { ...this.#status, ...status };
-    this.#say({ kind: 'status', ...this.#standing() });
+    this.#broadcast({ kind: 'status', ...this.#snapshot() });
   }
 
   /** Fails all watches, as if the daemon had exited. */
   end(): void {
-    this.#say(new ClusterError('E_KEEPER_GONE', 'no keeper runs for the cluster "fake"'));
+    this.#broadcast(new ClusterError('E_KEEPER_GONE', 'no keeper runs for the cluster "fake"'));
   }
 
-  #say(news: ClusterNews | Error): void {
-    for (const listener of this.#listeners) listener(news);
+  #broadcast(update: ClusterNews | Error): void {
+    for (const listener of this.#listeners) listener(update);
   }
 
-  #standing() {
+  #snapshot() {
     return { status: this.#status, faults: this.#faults };
   }
 
-  #node(name: string): NodeStatus {
+  #findNode(name: string): NodeStatus {
     const { nodes } = this.#status;
-    const node = nodes.find((one) => one.name === name);
+    const node = nodes.find((candidate) => candidate.name === name);
     if (node !== undefined) return node;
-    const names = nodes.map((one) => one.name).join(' ');
+    const names = nodes.map((candidate) => candidate.name).join(' ');
     throw new ClusterError('E_UNKNOWN_NODE', `no node "${name}" in "fake". Nodes: ${names}`);
   }
 
-  #settle(): void {
-    const before = this.#status.leader;
-    const settled = settledNodes(this.#status, this.#faults);
-    this.change(settled);
-    const { leader, nodes } = settled;
-    if (leader === null || leader === before) return;
+  #recomputeStatus(): void {
+    const previousLeader = this.#status.leader;
+    const health = settledNodes(this.#status, this.#faults);
+    this.change(health);
+    const { leader, nodes } = health;
+    if (leader === null || leader === previousLeader) return;
     const follower = nodes.find(({ raft }) => raft?.role === 'follower')?.name ?? leader;
-    const lost = before === null ? {} : { about: before };
+    const lostLeader = previousLeader === null ? {} : { about: previousLeader };
     this.tell({
       kind: 'election',
       term: nodes.find(({ name }) => name === leader)?.raft?.term ?? 0,
       leader,
-      before,
+      before: previousLeader,
       waitedMs: 21,
       steps: [
-        { at: this.at, node: leader, did: 'lost-leader', ...lost },
+        { at: this.at, node: leader, did: 'lost-leader', ...lostLeader },
         { at: this.at + 9, node: leader, did: 'stood' },
         { at: this.at + 14, node: follower, did: 'voted', about: leader },
         { at: this.at + 21, node: leader, did: 'won' },
@@ -275,7 +275,7 @@ export class FakeSource implements Source {
   }
 }
 
-function planOf(name: string, nodes: readonly NodeStatus[]): ClusterPlan {
+function createPlan(name: string, nodes: readonly NodeStatus[]): ClusterPlan {
   return {
     schema: 1,
     name,

@@ -22,12 +22,12 @@ export async function* readEvents(
     const messages = text.split('\n\n');
     text = messages.pop() ?? '';
     for (const message of messages) {
-      const fieldOf = (name: string) => new RegExp(`^${name}: ?(.*)$`, 'm').exec(message)?.[1];
-      const data = fieldOf('data');
+      const getField = (name: string) => new RegExp(`^${name}: ?(.*)$`, 'm').exec(message)?.[1];
+      const data = getField('data');
       if (message.startsWith(':')) yield { id: undefined, type: 'comment', data: null };
       if (data === undefined) continue;
-      const type = fieldOf('event') ?? 'message';
-      yield { id: fieldOf('id'), type, data: JSON.parse(data) as unknown };
+      const type = getField('event') ?? 'message';
+      yield { id: getField('id'), type, data: JSON.parse(data) as unknown };
     }
   }
 }

@@ -3,16 +3,16 @@
 import { Module, createRequire } from 'node:module';
 import type Docker from 'dockerode';
 
-const unused = ['docker-modem/lib/ssh.js', 'dockerode/lib/session.js'];
+const unusedModules = ['docker-modem/lib/ssh.js', 'dockerode/lib/session.js'];
 
 export function loadClient(): typeof Docker {
-  const ours = createRequire(import.meta.url);
-  const theirs = createRequire(ours.resolve('dockerode'));
-  for (const name of unused) {
-    const path = theirs.resolve(name);
-    const empty = new Module(path);
-    empty.loaded = true;
-    ours.cache[path] ??= empty;
+  const localRequire = createRequire(import.meta.url);
+  const dockerodeRequire = createRequire(localRequire.resolve('dockerode'));
+  for (const name of unusedModules) {
+    const path = dockerodeRequire.resolve(name);
+    const stub = new Module(path);
+    stub.loaded = true;
+    localRequire.cache[path] ??= stub;
   }
-  return ours('dockerode') as typeof Docker;
+  return localRequire('dockerode') as typeof Docker;
 }

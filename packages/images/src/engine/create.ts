@@ -7,17 +7,20 @@ export function createContainer(
   { docker }: { readonly docker: Docker },
   { name, ...body }: Docker.ContainerCreateOptions,
 ): Promise<Docker.Container> {
-  return docker.createContainer(sent(name === undefined ? {} : { name }, body));
+  return docker.createContainer(splitQueryAndBody(name === undefined ? {} : { name }, body));
 }
 
 export function createNetwork(
   { docker }: { readonly docker: Docker },
   body: Docker.NetworkCreateOptions,
 ): Promise<Docker.Network> {
-  return docker.createNetwork(sent({}, body));
+  return docker.createNetwork(splitQueryAndBody({}, body));
 }
 
 /** Builds dockerode's form for separate query and body parameters, which its types do not declare. */
-function sent<T extends object>(address: Readonly<Record<string, string>>, body: Partial<T>): T {
-  return { _query: address, _body: body } as unknown as T;
+function splitQueryAndBody<T extends object>(
+  query: Readonly<Record<string, string>>,
+  body: Partial<T>,
+): T {
+  return { _query: query, _body: body } as unknown as T;
 }

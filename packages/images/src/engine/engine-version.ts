@@ -13,7 +13,7 @@ export type Versions = {
 type Modem = {
   dial(
     options: object,
-    callback: (error: Error | null, answer: IncomingMessage | null) => void,
+    callback: (error: Error | null, response: IncomingMessage | null) => void,
   ): void;
 };
 
@@ -22,15 +22,15 @@ type Modem = {
  * daemon run programs, so it is only the fallback for other engines.
  */
 export async function askVersions(docker: Docker): Promise<Versions> {
-  const { server, 'api-version': apiVersion } = await headersOfPing(docker.modem as Modem);
+  const { server, 'api-version': apiVersion } = await fetchPingHeaders(docker.modem as Modem);
   const version = /^Docker\/(\S+)/.exec(String(server))?.[1];
   if (version !== undefined && typeof apiVersion === 'string')
     return { version, apiVersion, isPodman: false };
-  const whole = await docker.version();
+  const versionInfo = await docker.version();
   // An engine may omit `Components`, although the types say otherwise.
-  const parts = (whole.Components as typeof whole.Components | undefined) ?? [];
-  const isPodman = parts.some(({ Name: name }) => name === 'Podman Engine');
-  return { version: whole.Version, apiVersion: whole.ApiVersion, isPodman };
+  const components = (versionInfo.Components as typeof versionInfo.Components | undefined) ?? [];
+  const isPodman = components.some(({ Name: name }) => name === 'Podman Engine');
+  return { version: versionInfo.Version, apiVersion: versionInfo.ApiVersion, isPodman };
 }
 
 /**
@@ -41,14 +41,14 @@ export async function askOldestApi(docker: Docker): Promise<string | undefined> 
   return (await docker.version()).MinAPIVersion;
 }
 
-function headersOfPing(modem: Modem): Promise<IncomingMessage['headers']> {
+function fetchPingHeaders(modem: Modem): Promise<IncomingMessage['headers']> {
   const statusCodes = { 200: true, 404: true };
   return new Promise((resolve, reject) => {
     const options = { path: '/_ping', method: 'GET', isStream: true, statusCodes };
-    modem.dial(options, (error, answer) => {
+    modem.dial(options, (error, response) => {
       if (error !== null) reject(error);
       // An unread response would keep its connection open.
-      resolve(answer?.resume().headers ?? {});
+      resolve(response?.resume().headers ?? {});
     });
   });
 }

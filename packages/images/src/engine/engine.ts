@@ -36,14 +36,14 @@ export type Engine = {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-type Attempt = EnginePlace & { readonly error: Error };
+type FailedAttempt = EnginePlace & { readonly error: Error };
 
 /** The remedy suggested to users who have no usable Docker daemon. */
 export const withoutEngine = 'corral up --runtime process  # does not need Docker';
 
 /** The first API version with private cgroup namespaces (Docker 20.10). */
-const apiMin = '1.41';
-const answerMs = 5_000;
+const apiVersionMin = '1.41';
+const connectTimeoutMs = 5_000;
 
 /**
  * Connects to a Docker daemon. Like the Docker CLI, it tries only DOCKER_HOST or the selected
@@ -51,17 +51,17 @@ const answerMs = 5_000;
  * Throws ClusterError E_NO_DOCKER, E_DOCKER_PERMISSION or E_DOCKER_OLD.
  */
 export async function connectEngine(environment: Environment): Promise<Engine> {
-  const places = placesToTry(environment);
-  const attempts: Attempt[] = [];
-  for (const place of places) {
+  const endpoints = placesToTry(environment);
+  const attempts: FailedAttempt[] = [];
+  for (const endpoint of endpoints) {
     try {
-      return await connectTo(place);
+      return await connectTo(endpoint);
     } catch (error) {
       if (error instanceof ClusterError) throw error;
-      attempts.push({ ...place, error: error as Error });
+      attempts.push({ ...endpoint, error: error as Error });
     }
   }
-  throw noEngine(attempts, environment);
+  throw createConnectError(attempts, environment);
 }
 
 /**
@@ -108,16 +108,17 @@ async function connectTo({ address, settings }: EnginePlace): Promise<Engine> {
   const { loadClient } = await import('./client.js');
   const DockerClient = loadClient();
   // Only the first request has a timeout. Later ones may take as long as they need.
-  const connection = connectionOf(address, settings);
-  const asking = new DockerClient({ ...connection, timeout: answerMs });
-  const versions = await askVersions(asking);
+  const connection = connectionOptions(address, settings);
+  const probeClient = new DockerClient({ ...connection, timeout: connectTimeoutMs });
+  const versions = await askVersions(probeClient);
   const { version, apiVersion, isPodman } = versions;
-  checkAge(address, versions);
+  checkMinVersion(address, versions);
   // Always send an API version. Without one, the daemon uses its newest version and reports the
   // request as deprecated.
-  const spoken = settings?.['DOCKER_API_VERSION'] ?? apiVersion;
-  if (spoken !== apiVersion) checkChosen(spoken, versions, await askOldestApi(asking));
-  const docker = new DockerClient({ ...connection, version: `v${spoken}` });
+  const requestedApiVersion = settings?.['DOCKER_API_VERSION'] ?? apiVersion;
+  if (requestedApiVersion !== apiVersion)
+    checkRequestedApiVersion(requestedApiVersion, versions, await askOldestApi(probeClient));
+  const docker = new DockerClient({ ...connection, version: `v${requestedApiVersion}` });
   return {
     docker,
     address,
@@ -129,12 +130,12 @@ async function connectTo({ address, settings }: EnginePlace): Promise<Engine> {
   };
 }
 
-function checkAge(address: string, { version, apiVersion }: Versions): void {
-  if (compareVersions(apiVersion, apiMin) < 0) {
+function checkMinVersion(address: string, { version, apiVersion }: Versions): void {
+  if (compareVersions(apiVersion, apiVersionMin) < 0) {
     throw new ClusterError(
       'E_DOCKER_OLD',
       `the Docker daemon at ${address} is version ${version} (API ${apiVersion}), but Corral ` +
-        `needs 20.10 (API ${apiMin}) or later for private cgroup namespaces`,
+        `needs 20.10 (API ${apiVersionMin}) or later for private cgroup namespaces`,
       { remedies: ['upgrade Docker', withoutEngine] },
     );
   }
@@ -144,20 +145,25 @@ function checkAge(address: string, { version, apiVersion }: Versions): void {
  * Validates DOCKER_API_VERSION. Otherwise the daemon would reject every later request, with a
  * message that does not mention the variable.
  */
-function checkChosen(chosen: string, versions: Versions, oldest = apiMin): void {
+function checkRequestedApiVersion(
+  requested: string,
+  versions: Versions,
+  daemonMin = apiVersionMin,
+): void {
   const { version, apiVersion, isPodman } = versions;
-  const refuse = (why: string): never => {
-    throw new ClusterError('E_DOCKER_OLD', `DOCKER_API_VERSION=${chosen}: ${why}`, {
+  const reject = (reason: string): never => {
+    throw new ClusterError('E_DOCKER_OLD', `DOCKER_API_VERSION=${requested}: ${reason}`, {
       remedies: [`set DOCKER_API_VERSION=${apiVersion}, which this daemon supports`, withoutEngine],
     });
   };
-  if (!/^\d+(\.\d+)+$/.test(chosen)) refuse(`not a valid API version (example: ${apiVersion})`);
-  if (compareVersions(oldest, apiMin) > 0 && compareVersions(chosen, oldest) < 0)
-    refuse(`Docker ${version} supports ${oldest} or later`);
-  if (compareVersions(chosen, apiMin) < 0) refuse(`Corral needs ${apiMin} or later`);
+  if (!/^\d+(\.\d+)+$/.test(requested)) reject(`not a valid API version (example: ${apiVersion})`);
+  if (compareVersions(daemonMin, apiVersionMin) > 0 && compareVersions(requested, daemonMin) < 0)
+    reject(`Docker ${version} supports ${daemonMin} or later`);
+  if (compareVersions(requested, apiVersionMin) < 0)
+    reject(`Corral needs ${apiVersionMin} or later`);
   // Podman is not known to reject a newer API version.
-  if (!isPodman && compareVersions(chosen, apiVersion) > 0)
-    refuse(`Docker ${version} supports ${apiVersion} at most`);
+  if (!isPodman && compareVersions(requested, apiVersion) > 0)
+    reject(`Docker ${version} supports ${apiVersion} at most`);
 }
 
 /** Whether `address` is a Unix socket or a loopback address. */
@@ -167,35 +173,42 @@ function isLocalAddress(address: string): boolean {
 }
 
 /** Returns dockerode options with every field set, because dockerode fills in missing ones from DOCKER_HOST. */
-function connectionOf(address: string, settings: EngineSettings = {}): Docker.DockerOptions {
-  const plain = { protocol: 'http', ca: '', cert: '', key: '', pathPrefix: '' } as const;
+function connectionOptions(address: string, settings: EngineSettings = {}): Docker.DockerOptions {
+  const defaults = { protocol: 'http', ca: '', cert: '', key: '', pathPrefix: '' } as const;
   if (address.startsWith('unix://')) {
-    return { ...plain, host: '', port: '', socketPath: address.slice('unix://'.length) };
+    return { ...defaults, host: '', port: '', socketPath: address.slice('unix://'.length) };
   }
   const url = new URL(address.replace(/^tcp:/, 'http:'));
   const isVerified = settings['DOCKER_TLS_VERIFY'] !== undefined;
   const isTls = isVerified || settings['DOCKER_TLS'] !== undefined;
   const port = url.port === '' ? (isTls ? 2376 : 2375) : Number(url.port);
-  const place = { ...plain, host: unbracketHost(url.hostname), port };
-  if (!isTls) return place;
-  const folder = settings['DOCKER_CERT_PATH'] ?? '';
-  const read = (name: string): string => {
-    const file = join(folder, name);
-    return folder !== '' && existsSync(file) ? readDockerFile(file) : '';
+  const tcpOptions = { ...defaults, host: unbracketHost(url.hostname), port };
+  if (!isTls) return tcpOptions;
+  const certDir = settings['DOCKER_CERT_PATH'] ?? '';
+  const readPem = (name: string): string => {
+    const file = join(certDir, name);
+    return certDir !== '' && existsSync(file) ? readDockerFile(file) : '';
   };
-  const keys = { ca: read('ca.pem'), cert: read('cert.pem'), key: read('key.pem') };
+  const tlsFiles = { ca: readPem('ca.pem'), cert: readPem('cert.pem'), key: readPem('key.pem') };
   const agent = isVerified ? {} : { agent: new Agent({ rejectUnauthorized: false }) };
-  return { ...place, ...keys, ...agent, protocol: 'https' };
+  return { ...tcpOptions, ...tlsFiles, ...agent, protocol: 'https' };
 }
 
-function noEngine(attempts: readonly Attempt[], environment: Environment): ClusterError {
+function createConnectError(
+  attempts: readonly FailedAttempt[],
+  environment: Environment,
+): ClusterError {
   const tried = [
-    ...(attempts.some(({ rule }) => rule === 'DOCKER_HOST') ? [] : ['DOCKER_HOST (unset)']),
-    ...attempts.map((one) => `${one.rule} ${one.address} (${reasonOf(one)})`),
+    ...(attempts.some(({ rule: source }) => source === 'DOCKER_HOST')
+      ? []
+      : ['DOCKER_HOST (unset)']),
+    ...attempts.map(
+      (attempt) => `${attempt.rule} ${attempt.address} (${describeFailure(attempt)})`,
+    ),
   ].join(' · ');
-  const forbidden = attempts.find(({ error }) => systemErrorCode(error) === 'EACCES');
-  if (forbidden !== undefined) {
-    const path = forbidden.address.replace(/^unix:\/\//, '');
+  const deniedAttempt = attempts.find(({ error }) => systemErrorCode(error) === 'EACCES');
+  if (deniedAttempt !== undefined) {
+    const path = deniedAttempt.address.replace(/^unix:\/\//, '');
     const user = environment['USER'] ?? String(currentUserId());
     return new ClusterError(
       'E_DOCKER_PERMISSION',
@@ -210,7 +223,7 @@ function noEngine(attempts: readonly Attempt[], environment: Environment): Clust
       },
     );
   }
-  const isContext = attempts.some(({ rule }) => rule.startsWith('context '));
+  const isContext = attempts.some(({ rule: source }) => source.startsWith('context '));
   return new ClusterError('E_NO_DOCKER', `cannot connect to a Docker daemon. Tried: ${tried}`, {
     details: { tried },
     remedies: [
@@ -221,12 +234,14 @@ function noEngine(attempts: readonly Attempt[], environment: Environment): Clust
   });
 }
 
-function reasonOf({ address, settings = {}, error }: Attempt): string {
+function describeFailure({ address, settings = {}, error }: FailedAttempt): string {
   const code = systemErrorCode(error) ?? errorMessage(error);
   if (code !== 'ECONNRESET') return code;
-  const late = `no response within ${answerMs / 1000} s`;
-  const isPlain = !address.startsWith('unix:') && settings['DOCKER_CERT_PATH'] === undefined;
-  return isPlain ? `${late}; if the daemon requires TLS, set DOCKER_TLS_VERIFY=1` : late;
+  const timeoutMessage = `no response within ${connectTimeoutMs / 1000} s`;
+  const isPlainTcp = !address.startsWith('unix:') && settings['DOCKER_CERT_PATH'] === undefined;
+  return isPlainTcp
+    ? `${timeoutMessage}; if the daemon requires TLS, set DOCKER_TLS_VERIFY=1`
+    : timeoutMessage;
 }
 
 function describeOwner(path: string): string {
@@ -237,9 +252,9 @@ function describeOwner(path: string): string {
 
 /** Compares versions such as 1.41 numerically, so that 1.9 is older than 1.41. */
 function compareVersions(a: string, b: string): number {
-  const [left, right] = [a, b].map((text) => text.split('.').map(Number));
+  const [partsA, partsB] = [a, b].map((text) => text.split('.').map(Number));
   for (let i = 0; i < 2; i += 1) {
-    const difference = (left?.[i] ?? 0) - (right?.[i] ?? 0);
+    const difference = (partsA?.[i] ?? 0) - (partsB?.[i] ?? 0);
     if (difference !== 0) return difference;
   }
   return 0;

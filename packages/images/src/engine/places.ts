@@ -24,8 +24,8 @@ export type EnginePlace = {
  */
 export type EngineSettings = Readonly<Record<string, string>>;
 
-const knownAddress = /^(unix:\/\/\/|tcp:\/\/[^/]|http:\/\/[^/])/;
-const knownForms = 'only unix:// and tcp:// are supported';
+const supportedAddressPattern = /^(unix:\/\/\/|tcp:\/\/[^/]|http:\/\/[^/])/;
+const supportedSchemesMessage = 'only unix:// and tcp:// are supported';
 
 /**
  * Returns the endpoints to try, in order. Throws ClusterError E_NO_DOCKER if the selected host or
@@ -35,32 +35,32 @@ export function placesToTry(
   environment: Environment,
   home: string = homeDirectory(),
 ): readonly EnginePlace[] {
-  const given = outerDockerHost(environment);
-  if (given !== '') {
-    if (knownAddress.test(given)) {
-      const settings = settingsOf(environment, given, home);
-      return [{ rule: 'DOCKER_HOST', address: given, settings }];
+  const dockerHost = outerDockerHost(environment);
+  if (dockerHost !== '') {
+    if (supportedAddressPattern.test(dockerHost)) {
+      const settings = readSettings(environment, dockerHost, home);
+      return [{ rule: 'DOCKER_HOST', address: dockerHost, settings }];
     }
-    throw new ClusterError('E_NO_DOCKER', `DOCKER_HOST=${given}: ${knownForms}`, {
+    throw new ClusterError('E_NO_DOCKER', `DOCKER_HOST=${dockerHost}: ${supportedSchemesMessage}`, {
       remedies: ['unset DOCKER_HOST', 'export DOCKER_HOST=unix:///var/run/docker.sock'],
     });
   }
-  const chosen = chosenContext(environment, home);
-  if (chosen !== undefined) return [chosen];
-  const runtimeFolder = environment['XDG_RUNTIME_DIR'] ?? `/run/user/${currentUserId()}`;
-  const places = [
+  const contextEndpoint = selectedContextEndpoint(environment, home);
+  if (contextEndpoint !== undefined) return [contextEndpoint];
+  const runtimeDir = environment['XDG_RUNTIME_DIR'] ?? `/run/user/${currentUserId()}`;
+  const sockets = [
     { rule: 'socket', address: 'unix:///var/run/docker.sock' },
-    { rule: 'rootless socket', address: `unix://${join(runtimeFolder, 'docker.sock')}` },
+    { rule: 'rootless socket', address: `unix://${join(runtimeDir, 'docker.sock')}` },
   ];
-  const settings = settingsOf(environment, '', home);
-  return places.map((place) => ({ ...place, settings }));
+  const settings = readSettings(environment, '', home);
+  return sockets.map((socket) => ({ ...socket, settings }));
 }
 
 /**
  * Returns the connection settings in `environment`, or `undefined` if there are none. TLS settings
  * apply only to TCP addresses.
  */
-function settingsOf(
+function readSettings(
   environment: Environment,
   address: string,
   home: string,
@@ -83,51 +83,59 @@ function settingsOf(
  * Returns the endpoint of the context selected by DOCKER_CONTEXT or `docker context use`, or
  * `undefined` for the default context.
  */
-function chosenContext(environment: Environment, home: string): EnginePlace | undefined {
-  const folder = environment['DOCKER_CONFIG'] || join(home, '.docker');
-  const name = environment['DOCKER_CONTEXT'] || currentContext(folder) || 'default';
+function selectedContextEndpoint(environment: Environment, home: string): EnginePlace | undefined {
+  const configDir = environment['DOCKER_CONFIG'] || join(home, '.docker');
+  const name = environment['DOCKER_CONTEXT'] || readCurrentContext(configDir) || 'default';
   if (name === 'default') return undefined;
-  const by = environment['DOCKER_CONTEXT'] ? 'DOCKER_CONTEXT' : 'docker context use';
-  const refuse = (why: string): never => {
-    throw new ClusterError('E_NO_DOCKER', `the Docker context "${name}" (${by}) ${why}`, {
-      details: { context: name },
-      remedies: ['choose another context: docker context use default', 'use --runtime process'],
-    });
+  const selectedBy = environment['DOCKER_CONTEXT'] ? 'DOCKER_CONTEXT' : 'docker context use';
+  const reject = (reason: string): never => {
+    throw new ClusterError(
+      'E_NO_DOCKER',
+      `the Docker context "${name}" (${selectedBy}) ${reason}`,
+      {
+        details: { context: name },
+        remedies: ['choose another context: docker context use default', 'use --runtime process'],
+      },
+    );
   };
   const id = createHash('sha256').update(name).digest('hex');
-  const file = join(folder, 'contexts', 'meta', id, 'meta.json');
-  const { Host: address = '', SkipTLSVerify: isUnverified = false } = readEndpoint(file, refuse);
-  if (!knownAddress.test(address)) refuse(`points to ${address || 'no address'}: ${knownForms}`);
-  const certificates = join(folder, 'contexts', 'tls', id, 'docker');
-  const tls = existsSync(certificates) && {
+  const file = join(configDir, 'contexts', 'meta', id, 'meta.json');
+  const { Host: address = '', SkipTLSVerify: isUnverified = false } = readContextEndpoint(
+    file,
+    reject,
+  );
+  if (!supportedAddressPattern.test(address))
+    reject(`points to ${address || 'no address'}: ${supportedSchemesMessage}`);
+  const certDir = join(configDir, 'contexts', 'tls', id, 'docker');
+  const tls = existsSync(certDir) && {
     [isUnverified ? 'DOCKER_TLS' : 'DOCKER_TLS_VERIFY']: '1',
-    DOCKER_CERT_PATH: certificates,
+    DOCKER_CERT_PATH: certDir,
   };
   const version = environment['DOCKER_API_VERSION'];
   const settings = { ...(version && { DOCKER_API_VERSION: version }), ...tls };
-  const hasAny = Object.keys(settings).length > 0;
-  return { rule: `context "${name}"`, address, settings: hasAny ? settings : undefined };
+  const hasSettings = Object.keys(settings).length > 0;
+  return { rule: `context "${name}"`, address, settings: hasSettings ? settings : undefined };
 }
 
-type Endpoint = { readonly Host?: string; readonly SkipTLSVerify?: boolean };
+type ContextEndpoint = { readonly Host?: string; readonly SkipTLSVerify?: boolean };
 
-function readEndpoint(file: string, refuse: (why: string) => never): Endpoint {
+function readContextEndpoint(file: string, reject: (reason: string) => never): ContextEndpoint {
   try {
     const meta = JSON.parse(readDockerFile(file)) as {
-      readonly Endpoints?: { readonly docker?: Endpoint };
+      readonly Endpoints?: { readonly docker?: ContextEndpoint };
     };
     return meta.Endpoints?.docker ?? {};
   } catch (error) {
     if (error instanceof ClusterError) throw error;
     const isMissing = systemErrorCode(error) === 'ENOENT';
-    return refuse(isMissing ? 'does not exist' : `cannot be read from ${file}`);
+    return reject(isMissing ? 'does not exist' : `cannot be read from ${file}`);
   }
 }
 
 /** Returns the context selected in config.json. Like Docker, it treats an unreadable file as no configuration. */
-function currentContext(folder: string): string | undefined {
+function readCurrentContext(configDir: string): string | undefined {
   try {
-    const text = readDockerFile(join(folder, 'config.json'));
+    const text = readDockerFile(join(configDir, 'config.json'));
     return (JSON.parse(text) as { readonly currentContext?: string }).currentContext;
   } catch (error) {
     // Do not ignore an oversized file, which may be valid and select another daemon.

@@ -14,24 +14,24 @@ const podman = { Version: '4.3.1', ApiVersion: '1.41', Components: [{ Name: 'Pod
  * Starts a fake engine on a Unix socket and returns its address. Unlike Podman, Docker identifies
  * itself in the Server header of each response.
  */
-async function engineOf(
+async function startFakeEngine(
   version: typeof docker29 | typeof podman,
-  asked: string[] = [],
+  requests: string[] = [],
 ): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-engine-'));
-  const own = version === podman ? {} : { server: `Docker/${version.Version} (linux)` };
+  const dir = mkdtempSync(join(tmpdir(), 'corral-engine-'));
+  const serverHeader = version === podman ? {} : { server: `Docker/${version.Version} (linux)` };
   const server = createServer((request, response) => {
-    asked.push(request.url ?? '');
-    response.writeHead(200, { ...own, 'api-version': version.ApiVersion });
+    requests.push(request.url ?? '');
+    response.writeHead(200, { ...serverHeader, 'api-version': version.ApiVersion });
     response.end(JSON.stringify(version));
   });
-  await new Promise<void>((resolve) => void server.listen(join(folder, 'socket'), resolve));
+  await new Promise<void>((resolve) => void server.listen(join(dir, 'socket'), resolve));
   onTestFinished(() => {
     server.closeAllConnections();
     server.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   });
-  return `unix://${folder}/socket`;
+  return `unix://${dir}/socket`;
 }
 
 it.each([
@@ -40,12 +40,15 @@ it.each([
   ['1.24', 'Docker 29.0.0 supports 1.44 or later'],
   ['1.53', 'Docker 29.0.0 supports 1.52 at most'],
   ['latest', 'not a valid API version (example: 1.52)'],
-])('rejects API version %s and suggests a supported one', async (chosen, why) => {
-  const environment = { DOCKER_HOST: await engineOf(docker29), DOCKER_API_VERSION: chosen };
+])('rejects API version %s and suggests a supported one', async (requested, reason) => {
+  const environment = {
+    DOCKER_HOST: await startFakeEngine(docker29),
+    DOCKER_API_VERSION: requested,
+  };
 
   await expect(connectEngine(environment)).rejects.toMatchObject({
     code: 'E_DOCKER_OLD',
-    message: `DOCKER_API_VERSION=${chosen}: ${why}`,
+    message: `DOCKER_API_VERSION=${requested}: ${reason}`,
     remedies: ['set DOCKER_API_VERSION=1.52, which this daemon supports', expect.any(String)],
   });
 });
@@ -55,16 +58,19 @@ it.each([
   ['1.52', docker29],
   ['1.41', { ...docker29, MinAPIVersion: '1.40' }],
   ['1.44', podman],
-])('accepts API version %s for %j', async (chosen, version) => {
-  const environment = { DOCKER_HOST: await engineOf(version), DOCKER_API_VERSION: chosen };
+])('accepts API version %s for %j', async (requested, version) => {
+  const environment = {
+    DOCKER_HOST: await startFakeEngine(version),
+    DOCKER_API_VERSION: requested,
+  };
 
   expect(await connectEngine(environment)).toMatchObject({ version: version.Version });
 });
 
 it('sends only a ping when DOCKER_API_VERSION is unset', async () => {
-  const asked: string[] = [];
+  const requests: string[] = [];
 
-  await connectEngine({ DOCKER_HOST: await engineOf(docker29, asked) });
+  await connectEngine({ DOCKER_HOST: await startFakeEngine(docker29, requests) });
 
-  expect(asked).toEqual(['/_ping']);
+  expect(requests).toEqual(['/_ping']);
 });

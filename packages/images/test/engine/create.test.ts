@@ -3,18 +3,22 @@ import { expect, it } from 'vitest';
 import { createContainer, createNetwork } from '../../src/engine/create.js';
 import { FakeEngine } from '../fake-engine.js';
 
-const secret = { 'io.corral.node-plan': 'passwd: $6$salt' };
+const secretLabels = { 'io.corral.node-plan': 'passwd: $6$salt' };
 
 it('creates a container with only its name in the URL', async () => {
   await using fake = await FakeEngine.start({
     'POST /containers/create': { status: 201, json: { Id: 'c1' } },
   });
 
-  const made = await createContainer(fake.engine, { name: 'n1', Image: 'i', Labels: secret });
+  const container = await createContainer(fake.engine, {
+    name: 'n1',
+    Image: 'i',
+    Labels: secretLabels,
+  });
 
-  expect(made.id).toBe('c1');
+  expect(container.id).toBe('c1');
   expect(fake.asked[0]!.query).toEqual({ name: 'n1' });
-  expect(JSON.parse(fake.asked[0]!.body.toString())).toEqual({ Image: 'i', Labels: secret });
+  expect(JSON.parse(fake.asked[0]!.body.toString())).toEqual({ Image: 'i', Labels: secretLabels });
 });
 
 it('creates a network with all options in the body', async () => {
@@ -22,9 +26,9 @@ it('creates a network with all options in the body', async () => {
     'POST /networks/create': { status: 201, json: { Id: 'w1' } },
   });
 
-  const made = await createNetwork(fake.engine, { Name: 'x', Labels: secret });
+  const network = await createNetwork(fake.engine, { Name: 'x', Labels: secretLabels });
 
-  expect(made.id).toBe('w1');
+  expect(network.id).toBe('w1');
   expect(fake.asked[0]!.query).toEqual({});
-  expect(JSON.parse(fake.asked[0]!.body.toString())).toEqual({ Name: 'x', Labels: secret });
+  expect(JSON.parse(fake.asked[0]!.body.toString())).toEqual({ Name: 'x', Labels: secretLabels });
 });

@@ -12,35 +12,35 @@ import { placesToTry } from '../../src/engine/places.js';
  * Creates a directory with a sparse file that is one byte too large. Returns the directory and the
  * expected error message.
  */
-function withOversized(name: string) {
-  const directory = mkdtempSync(join(tmpdir(), 'corral-docker-files-'));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const file = join(directory, name);
+function createOversizedFile(name: string) {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-docker-files-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  const file = join(dir, name);
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, '');
   truncateSync(file, 16 * 1024 * 1024 + 1);
-  return { directory, message: `cannot read ${file}: larger than the limit of 16 MiB` };
+  return { directory: dir, message: `cannot read ${file}: larger than the limit of 16 MiB` };
 }
 
 it('rejects an oversized config.json instead of falling back to another daemon', () => {
-  const { directory, message } = withOversized('config.json');
+  const { directory: dir, message } = createOversizedFile('config.json');
 
-  expect(() => placesToTry({ DOCKER_CONFIG: directory })).toThrow(message);
+  expect(() => placesToTry({ DOCKER_CONFIG: dir })).toThrow(message);
 });
 
 it('rejects an oversized context file', () => {
   const id = createHash('sha256').update('big').digest('hex');
-  const { directory, message } = withOversized(`contexts/meta/${id}/meta.json`);
+  const { directory: dir, message } = createOversizedFile(`contexts/meta/${id}/meta.json`);
 
-  expect(() => placesToTry({ DOCKER_CONFIG: directory, DOCKER_CONTEXT: 'big' })).toThrow(message);
+  expect(() => placesToTry({ DOCKER_CONFIG: dir, DOCKER_CONTEXT: 'big' })).toThrow(message);
 });
 
 it('rejects an oversized certificate', async () => {
-  const { directory, message } = withOversized('ca.pem');
+  const { directory: dir, message } = createOversizedFile('ca.pem');
   const environment = {
     DOCKER_HOST: (await connectionRefusedUrl()).replace('http:', 'tcp:'),
     DOCKER_TLS_VERIFY: '1',
-    DOCKER_CERT_PATH: directory,
+    DOCKER_CERT_PATH: dir,
   };
 
   await expect(connectEngine(environment)).rejects.toMatchObject({ code: 'E_NO_DOCKER', message });

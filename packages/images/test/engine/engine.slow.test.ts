@@ -14,26 +14,32 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { connectEngine } from '../../src/engine/engine.js';
 import { placesToTry } from '../../src/engine/places.js';
 
-function folder(): string {
-  const made = mkdtempSync(join(tmpdir(), 'corral-engine-'));
-  onTestFinished(() => rmSync(made, { recursive: true, force: true }));
-  return made;
+function createTempDir(): string {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-engine-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  return dir;
 }
 
 /** Returns a handler that serves `responses` by URL suffix, such as "/version", and records the requested URLs. */
-function answering(answers: Record<string, unknown>, asked: string[] = []): RequestListener {
+function createHandler(
+  responses: Record<string, unknown>,
+  requests: string[] = [],
+): RequestListener {
   return (request, response) => {
-    asked.push(request.url ?? '');
-    const found = Object.entries(answers).find(([route]) => request.url?.endsWith(route));
-    response.writeHead(found === undefined ? 404 : 200, { 'content-type': 'application/json' });
-    response.end(JSON.stringify(found?.[1] ?? { message: 'no such page' }));
+    requests.push(request.url ?? '');
+    const match = Object.entries(responses).find(([route]) => request.url?.endsWith(route));
+    response.writeHead(match === undefined ? 404 : 200, { 'content-type': 'application/json' });
+    response.end(JSON.stringify(match?.[1] ?? { message: 'no such page' }));
   };
 }
 
 /** Starts a fake Docker daemon on a Unix socket and returns its address. */
-async function fakeEngine(answers: Record<string, unknown>, asked?: string[]): Promise<string> {
-  const path = join(folder(), 'docker.sock');
-  const server = createServer(answering(answers, asked));
+async function startFakeEngine(
+  responses: Record<string, unknown>,
+  requests?: string[],
+): Promise<string> {
+  const path = join(createTempDir(), 'docker.sock');
+  const server = createServer(createHandler(responses, requests));
   await new Promise<void>((resolve) => void server.listen(path, resolve));
   onTestFinished(() => {
     server.closeAllConnections();
@@ -46,24 +52,24 @@ async function fakeEngine(answers: Record<string, unknown>, asked?: string[]): P
  * Starts a fake Docker daemon that requires TLS and a client certificate. Returns the environment
  * variables with its address and certificates.
  */
-async function tlsEngine(answers: Record<string, unknown>): Promise<Record<string, string>> {
-  const certificates = folder();
+async function startTlsEngine(responses: Record<string, unknown>): Promise<Record<string, string>> {
+  const certDir = createTempDir();
   const hosts = ['127.0.0.1'];
-  const { authority, server: own } = issueCertificates({
+  const { authority, server: serverKeys } = issueCertificates({
     authorityName: 'an engine',
     hosts,
     now: Date.now(),
   });
-  const files = { 'ca.pem': authority, 'cert.pem': own.cert, 'key.pem': own.key };
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(certificates, name), text);
-  const known = new Set<Socket>();
-  const mutual = { ca: authority, requestCert: true, rejectUnauthorized: false };
-  const server = createTlsServer({ ...own, ...mutual }, (request, response) => {
-    answering(known.has(request.socket) ? answers : {})(request, response);
+  const files = { 'ca.pem': authority, 'cert.pem': serverKeys.cert, 'key.pem': serverKeys.key };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(certDir, name), text);
+  const authenticatedSockets = new Set<Socket>();
+  const mutualTlsOptions = { ca: authority, requestCert: true, rejectUnauthorized: false };
+  const server = createTlsServer({ ...serverKeys, ...mutualTlsOptions }, (request, response) => {
+    createHandler(authenticatedSockets.has(request.socket) ? responses : {})(request, response);
   });
   server.on('secureConnection', (socket) => {
     // The peer certificate is an empty object if the client sent none.
-    if (Object.keys(socket.getPeerCertificate()).length > 0) known.add(socket);
+    if (Object.keys(socket.getPeerCertificate()).length > 0) authenticatedSockets.add(socket);
   });
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => {
@@ -71,16 +77,16 @@ async function tlsEngine(answers: Record<string, unknown>): Promise<Record<strin
     server.close();
   });
   const { port } = server.address() as AddressInfo;
-  return { DOCKER_HOST: `tcp://127.0.0.1:${port}`, DOCKER_CERT_PATH: certificates };
+  return { DOCKER_HOST: `tcp://127.0.0.1:${port}`, DOCKER_CERT_PATH: certDir };
 }
 
 /** Creates a home directory with a Docker context named "far". */
-function homeWithContext(host = 'unix:///far.sock'): string {
-  const home = folder();
+function createHomeWithContext(host = 'unix:///far.sock'): string {
+  const home = createTempDir();
   const id = createHash('sha256').update('far').digest('hex');
-  const meta = join(home, '.docker/contexts/meta', id);
-  mkdirSync(meta, { recursive: true });
-  writeFileSync(join(meta, 'meta.json'), `{"Endpoints":{"docker":{"Host":"${host}"}}}`);
+  const metaDir = join(home, '.docker/contexts/meta', id);
+  mkdirSync(metaDir, { recursive: true });
+  writeFileSync(join(metaDir, 'meta.json'), `{"Endpoints":{"docker":{"Host":"${host}"}}}`);
   return home;
 }
 
@@ -92,33 +98,33 @@ describe('choosing Docker endpoints', () => {
   });
 
   it('uses the default and rootless sockets if nothing is selected', () => {
-    const home = homeWithContext();
+    const home = createHomeWithContext();
     const environment = { XDG_RUNTIME_DIR: '/run/me', DOCKER_CONTEXT: '' };
 
-    const addresses = placesToTry(environment, home).map((one) => one.address);
+    const addresses = placesToTry(environment, home).map((endpoint) => endpoint.address);
 
     expect(addresses).toEqual(['unix:///var/run/docker.sock', 'unix:///run/me/docker.sock']);
   });
 
   it('uses only the context selected in config.json', () => {
-    const home = homeWithContext();
+    const home = createHomeWithContext();
     writeFileSync(join(home, '.docker/config.json'), '{"currentContext":"far"}');
 
-    const places = placesToTry({ XDG_RUNTIME_DIR: '/run/me' }, home);
+    const endpoints = placesToTry({ XDG_RUNTIME_DIR: '/run/me' }, home);
 
-    expect(places).toEqual([{ rule: 'context "far"', address: 'unix:///far.sock' }]);
+    expect(endpoints).toEqual([{ rule: 'context "far"', address: 'unix:///far.sock' }]);
   });
 
   it('uses the certificates of a context', () => {
-    const home = homeWithContext('tcp://127.0.0.1:2376');
+    const home = createHomeWithContext('tcp://127.0.0.1:2376');
     const id = createHash('sha256').update('far').digest('hex');
-    const certificates = join(home, '.docker/contexts/tls', id, 'docker');
-    mkdirSync(certificates, { recursive: true });
+    const certDir = join(home, '.docker/contexts/tls', id, 'docker');
+    mkdirSync(certDir, { recursive: true });
 
-    const [place] = placesToTry({ DOCKER_CONTEXT: 'far' }, home);
+    const [endpoint] = placesToTry({ DOCKER_CONTEXT: 'far' }, home);
 
-    const settings = { DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: certificates };
-    expect(place).toMatchObject({ address: 'tcp://127.0.0.1:2376', settings });
+    const settings = { DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: certDir };
+    expect(endpoint).toMatchObject({ address: 'tcp://127.0.0.1:2376', settings });
   });
 
   it.each([
@@ -129,30 +135,36 @@ describe('choosing Docker endpoints', () => {
       'the Docker context "far" (DOCKER_CONTEXT) points to ssh://h: only unix:// and tcp:// are supported',
     ],
   ])('rejects the unusable context %s with host %s', (name, host, message) => {
-    expect(() => placesToTry({ DOCKER_CONTEXT: name }, homeWithContext(host))).toThrow(
+    expect(() => placesToTry({ DOCKER_CONTEXT: name }, createHomeWithContext(host))).toThrow(
       expect.objectContaining({ code: 'E_NO_DOCKER', message }),
     );
   });
 
   it('uses the context in DOCKER_CONTEXT without a config.json', () => {
-    const places = placesToTry({ DOCKER_CONTEXT: 'far' }, homeWithContext());
+    const endpoints = placesToTry({ DOCKER_CONTEXT: 'far' }, createHomeWithContext());
 
-    expect(places).toEqual([{ rule: 'context "far"', address: 'unix:///far.sock' }]);
+    expect(endpoints).toEqual([{ rule: 'context "far"', address: 'unix:///far.sock' }]);
   });
 
   it('skips a daemon inside a node that corral env has selected', () => {
-    const inside = 'tcp://127.0.0.1:23308';
+    const nodeEngine = 'tcp://127.0.0.1:23308';
 
-    const ours = placesToTry({ DOCKER_HOST: inside, CORRAL_NODE_ENGINE: inside }, '/none');
-    const theirs = placesToTry({ DOCKER_HOST: 'tcp://h:1', CORRAL_NODE_ENGINE: inside }, '/none');
-    const before = placesToTry(
-      { DOCKER_HOST: inside, CORRAL_NODE_ENGINE: inside, CORRAL_OUTER_ENGINE: 'tcp://h:2' },
+    const withoutOuter = placesToTry(
+      { DOCKER_HOST: nodeEngine, CORRAL_NODE_ENGINE: nodeEngine },
+      '/none',
+    );
+    const overridden = placesToTry(
+      { DOCKER_HOST: 'tcp://h:1', CORRAL_NODE_ENGINE: nodeEngine },
+      '/none',
+    );
+    const withOuter = placesToTry(
+      { DOCKER_HOST: nodeEngine, CORRAL_NODE_ENGINE: nodeEngine, CORRAL_OUTER_ENGINE: 'tcp://h:2' },
       '/none',
     );
 
-    expect(ours.map(({ rule }) => rule)).not.toContain('DOCKER_HOST');
-    expect(before).toEqual([{ rule: 'DOCKER_HOST', address: 'tcp://h:2' }]);
-    expect(theirs).toEqual([{ rule: 'DOCKER_HOST', address: 'tcp://h:1' }]);
+    expect(withoutOuter.map(({ rule: source }) => source)).not.toContain('DOCKER_HOST');
+    expect(withOuter).toEqual([{ rule: 'DOCKER_HOST', address: 'tcp://h:2' }]);
+    expect(overridden).toEqual([{ rule: 'DOCKER_HOST', address: 'tcp://h:1' }]);
   });
 
   it('rejects an unsupported scheme and names the supported ones', () => {
@@ -166,7 +178,7 @@ describe('connecting to a Docker daemon', () => {
   const version = { Version: '20.10.24', ApiVersion: '1.41' };
 
   it('reports the address and version of the daemon', async () => {
-    const address = await fakeEngine({ '/version': version, '/info': { CgroupVersion: '2' } });
+    const address = await startFakeEngine({ '/version': version, '/info': { CgroupVersion: '2' } });
 
     const engine = await connectEngine({ DOCKER_HOST: address });
 
@@ -175,44 +187,50 @@ describe('connecting to a Docker daemon', () => {
   });
 
   it('uses the API version of the daemon unless DOCKER_API_VERSION is set', async () => {
-    const asked: string[] = [];
-    const newer = { Version: '28.2.2', ApiVersion: '1.50' };
-    const address = await fakeEngine({ '/version': newer, '/info': {} }, asked);
+    const requests: string[] = [];
+    const newerVersion = { Version: '28.2.2', ApiVersion: '1.50' };
+    const address = await startFakeEngine({ '/version': newerVersion, '/info': {} }, requests);
 
-    for (const chosen of [{}, { DOCKER_API_VERSION: '1.44' }]) {
-      const { docker } = await connectEngine({ DOCKER_HOST: address, ...chosen });
+    for (const environment of [{}, { DOCKER_API_VERSION: '1.44' }]) {
+      const { docker } = await connectEngine({ DOCKER_HOST: address, ...environment });
       await docker.info();
     }
-    const old = connectEngine({ DOCKER_HOST: address, DOCKER_API_VERSION: '1.24' });
+    const oldApiAttempt = connectEngine({ DOCKER_HOST: address, DOCKER_API_VERSION: '1.24' });
 
-    expect(asked.filter((path) => path.endsWith('/info'))).toEqual(['/v1.50/info', '/v1.44/info']);
-    await expect(old).rejects.toMatchObject({
+    expect(requests.filter((path) => path.endsWith('/info'))).toEqual([
+      '/v1.50/info',
+      '/v1.44/info',
+    ]);
+    await expect(oldApiAttempt).rejects.toMatchObject({
       code: 'E_DOCKER_OLD',
       message: 'DOCKER_API_VERSION=1.24: Corral needs 1.41 or later',
     });
   });
 
   it('connects over TLS and can reconnect with the returned settings', async () => {
-    const chosen = { ...(await tlsEngine({ '/version': version })), DOCKER_TLS_VERIFY: '1' };
+    const environment = {
+      ...(await startTlsEngine({ '/version': version })),
+      DOCKER_TLS_VERIFY: '1',
+    };
 
-    const { address, settings } = await connectEngine(chosen);
-    const again = await connectEngine({ ...settings, DOCKER_HOST: address });
+    const { address, settings } = await connectEngine(environment);
+    const reconnected = await connectEngine({ ...settings, DOCKER_HOST: address });
 
-    expect((await again.docker.version()).Version).toBe('20.10.24');
+    expect((await reconnected.docker.version()).Version).toBe('20.10.24');
   });
 
   it('explains missing TLS settings and an untrusted certificate', async () => {
-    const chosen = await tlsEngine({ '/version': version });
-    const other = await tlsEngine({ '/version': version });
-    const { DOCKER_CERT_PATH } = other;
+    const environment = await startTlsEngine({ '/version': version });
+    const otherEnvironment = await startTlsEngine({ '/version': version });
+    const { DOCKER_CERT_PATH } = otherEnvironment;
 
-    await expect(connectEngine(chosen)).rejects.toMatchObject({
+    await expect(connectEngine(environment)).rejects.toMatchObject({
       message: expect.stringContaining(
         'if the daemon requires TLS, set DOCKER_TLS_VERIFY=1',
       ) as string,
     });
     await expect(
-      connectEngine({ ...chosen, DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH }),
+      connectEngine({ ...environment, DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH }),
     ).rejects.toMatchObject({
       message: expect.stringContaining('(SELF_SIGNED_CERT_IN_CHAIN)') as string,
     });
@@ -221,25 +239,25 @@ describe('connecting to a Docker daemon', () => {
   it('detects Podman', async () => {
     const components = [{ Name: 'Podman Engine', Version: '4.3.1' }];
     const podman = { Version: '4.3.1', ApiVersion: '1.41', Components: components };
-    const address = await fakeEngine({ '/version': podman });
+    const address = await startFakeEngine({ '/version': podman });
 
     expect(await connectEngine({ DOCKER_HOST: address })).toMatchObject({ isPodman: true });
   });
 
   it('ignores DOCKER_HOST in process.env in favor of the given environment', async () => {
-    const address = await fakeEngine({ '/version': version });
+    const address = await startFakeEngine({ '/version': version });
     vi.stubEnv('DOCKER_HOST', await connectionRefusedUrl());
     onTestFinished(() => void vi.unstubAllEnvs());
 
     const engine = await connectEngine({ DOCKER_HOST: address });
-    const asked = await engine.docker.version();
+    const response = await engine.docker.version();
 
-    expect(asked.Version).toBe('20.10.24');
+    expect(response.Version).toBe('20.10.24');
   });
 
   it('reports E_DOCKER_OLD with the required version for an old daemon', async () => {
-    const old = { Version: '19.03.1', ApiVersion: '1.40' };
-    const address = await fakeEngine({ '/version': old, '/info': {} });
+    const oldVersion = { Version: '19.03.1', ApiVersion: '1.40' };
+    const address = await startFakeEngine({ '/version': oldVersion, '/info': {} });
 
     await expect(connectEngine({ DOCKER_HOST: address })).rejects.toMatchObject({
       code: 'E_DOCKER_OLD',
@@ -250,7 +268,7 @@ describe('connecting to a Docker daemon', () => {
   });
 
   it('reports E_NO_DOCKER with the address and cause for a missing socket', async () => {
-    const path = join(folder(), 'none.sock');
+    const path = join(createTempDir(), 'none.sock');
 
     await expect(connectEngine({ DOCKER_HOST: `unix://${path}` })).rejects.toMatchObject({
       code: 'E_NO_DOCKER',
@@ -272,27 +290,27 @@ describe('connecting to a Docker daemon', () => {
  * Runs `script` in Node and returns its output. If the tests run as root, it runs as the user
  * nobody, so that file permissions apply.
  */
-function asNobody(script: string): string {
-  const words = ['--input-type=module', '-e', script];
+function runAsNobody(script: string): string {
+  const args = ['--input-type=module', '-e', script];
   const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
-  return execFileSync(process.execPath, words, { ...user, env: {}, cwd: '/' }).toString();
+  return execFileSync(process.execPath, args, { ...user, env: {}, cwd: '/' }).toString();
 }
 
 it('reports E_DOCKER_PERMISSION with the owner of an inaccessible socket', () => {
-  const closed = folder();
-  const path = join(closed, 'docker.sock');
+  const dir = createTempDir();
+  const path = join(dir, 'docker.sock');
   writeFileSync(path, '');
   chmodSync(path, 0o000);
-  chmodSync(closed, 0o755);
-  const main = join(import.meta.dirname, '../../dist/engine/engine.js');
+  chmodSync(dir, 0o755);
+  const modulePath = join(import.meta.dirname, '../../dist/engine/engine.js');
 
-  const told = asNobody(
-    `import { connectEngine } from ${JSON.stringify(main)};
+  const output = runAsNobody(
+    `import { connectEngine } from ${JSON.stringify(modulePath)};
      const error = await connectEngine({ DOCKER_HOST: 'unix://${path}', USER: 'ada' }).catch((e) => e);
      console.log(JSON.stringify([error.code, error.message, error.remedies[0]]));`,
   );
 
-  const [code, message, remedy] = JSON.parse(told) as string[];
+  const [code, message, remedy] = JSON.parse(output) as string[];
   expect(code).toBe('E_DOCKER_PERMISSION');
   expect(message).toMatch(
     /docker\.sock exists \(owner \d+:\d+, mode 00\), but ada has no permission to use it/,

@@ -35,7 +35,7 @@ export function gone(): Refused {
  */
 export async function ask<T>(
   path: string,
-  { method = 'GET', body, signal }: AskOptions = {},
+  { method = 'GET', body, signal }: CallOptions = {},
 ): Promise<T> {
   let response: Response;
   try {
@@ -50,12 +50,12 @@ export async function ask<T>(
     signal?.throwIfAborted();
     throw gone();
   }
-  const answer = (await response.json()) as unknown;
-  if (!response.ok) throw new Refused(answer as Refusal);
-  return answer as T;
+  const result = (await response.json()) as unknown;
+  if (!response.ok) throw new Refused(result as Refusal);
+  return result as T;
 }
 
-type AskOptions = {
+type CallOptions = {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly body?: unknown;
   readonly signal?: AbortSignal;

@@ -6,7 +6,7 @@ import { pageClock } from './clock.js';
 
 const retryMs = 1_000;
 
-export type Listener = {
+export type StreamListener = {
   readonly onOpen: () => void;
   readonly onMessage: (json: string) => void;
   /**
@@ -21,48 +21,48 @@ export type Listener = {
  * unsubscribes. `getPath` is called for every connection, because the browser's automatic
  * reconnection would restart the stream at its original position.
  */
-export function follow(pathOf: () => string, listener: Listener): () => void {
+export function follow(getPath: () => string, listener: StreamListener): () => void {
   return whileSeen(() => {
     let source: EventSource;
-    let retry: ReturnType<typeof pageClock.setTimer> | undefined;
+    let retryTimer: ReturnType<typeof pageClock.setTimer> | undefined;
     let isOpen = false;
-    let isOver = false;
-    const end = (): void => {
-      isOver = true;
-      retry?.cancel();
+    let isStopped = false;
+    const stop = (): void => {
+      isStopped = true;
+      retryTimer?.cancel();
       source.close();
     };
     // EventSource does not expose the error response, so a separate request finds the reason.
-    const explain = async (): Promise<void> => {
-      const reason = await reasonOfLoss();
-      if (reason === undefined || isOpen || isOver) return;
+    const reportFailure = async (): Promise<void> => {
+      const reason = await diagnoseConnection();
+      if (reason === undefined || isOpen || isStopped) return;
       listener.onLost(reason);
-      if (reason.id === 'E_USAGE') end();
+      if (reason.id === 'E_USAGE') stop();
     };
     const connect = (): void => {
-      let refusal: Refused | undefined;
+      let serverError: Refused | undefined;
       let wasOpen = false;
-      source = new EventSource(pathOf());
+      source = new EventSource(getPath());
       source.onopen = () => {
         wasOpen = isOpen = true;
         listener.onOpen();
       };
       source.onmessage = ({ data }: MessageEvent<string>) => listener.onMessage(data);
       source.addEventListener('refusal', ({ data }: MessageEvent<string>) => {
-        refusal = new Refused(JSON.parse(data) as Refusal);
+        serverError = new Refused(JSON.parse(data) as Refusal);
       });
       source.onerror = () => {
         source.close();
         isOpen = false;
-        retry = pageClock.setTimer(retryMs, connect);
-        if (refusal !== undefined) listener.onLost(refusal);
+        retryTimer = pageClock.setTimer(retryMs, connect);
+        if (serverError !== undefined) listener.onLost(serverError);
         // An interrupted stream usually resumes on the next attempt, so only a failure to connect
         // is reported.
-        else if (!wasOpen) void explain();
+        else if (!wasOpen) void reportFailure();
       };
     };
     connect();
-    return end;
+    return stop;
   });
 }
 
@@ -70,7 +70,7 @@ export function follow(pathOf: () => string, listener: Listener): () => void {
  * Requests the status to find out why a stream cannot connect. Returns undefined if the server
  * responds normally. The server rejects a URL from before the cluster's last start.
  */
-async function reasonOfLoss(): Promise<Refused | undefined> {
+async function diagnoseConnection(): Promise<Refused | undefined> {
   try {
     await ask('api/v1/status');
     return undefined;
@@ -83,16 +83,16 @@ async function reasonOfLoss(): Promise<Refused | undefined> {
  * Calls `start` whenever the tab becomes visible, and the cleanup function that it returned
  * whenever the tab is hidden.
  */
-export function whileSeen(begin: () => () => void): () => void {
-  let end: (() => void) | undefined;
-  const look = (): void => {
-    end?.();
-    end = document.hidden ? undefined : begin();
+export function whileSeen(start: () => () => void): () => void {
+  let stop: (() => void) | undefined;
+  const onVisibilityChange = (): void => {
+    stop?.();
+    stop = document.hidden ? undefined : start();
   };
-  look();
-  document.addEventListener('visibilitychange', look);
+  onVisibilityChange();
+  document.addEventListener('visibilitychange', onVisibilityChange);
   return () => {
-    end?.();
-    document.removeEventListener('visibilitychange', look);
+    stop?.();
+    document.removeEventListener('visibilitychange', onVisibilityChange);
   };
 }

@@ -17,17 +17,17 @@ export type ButtonProps = {
   readonly pressed?: boolean;
 };
 
-export function Button({ children, look = 'plain', ...props }: ButtonProps) {
+export function Button({ children, look: variant = 'plain', ...props }: ButtonProps) {
   const [isBusy, setBusy] = useState(false);
-  const isSlow = useRef(false);
+  const isAsync = useRef(false);
   const press = async ({ detail: clicks }: MouseEvent): Promise<void> => {
     // Ignore the second click of a double click, or "Kill the leader" could kill the next leader too.
-    if (isBusy || (isSlow.current && clicks > 1)) return;
+    if (isBusy || (isAsync.current && clicks > 1)) return;
     setBusy(true);
     try {
-      const done = props.onPress();
-      isSlow.current = done instanceof Promise;
-      await done;
+      const result = props.onPress();
+      isAsync.current = result instanceof Promise;
+      await result;
     } catch (error) {
       if (props.onError === undefined) throw error;
       props.onError(error);
@@ -38,7 +38,7 @@ export function Button({ children, look = 'plain', ...props }: ButtonProps) {
   return (
     <button
       type="button"
-      class={`button ${look}`}
+      class={`button ${variant}`}
       disabled={props.disabled}
       aria-busy={isBusy}
       aria-label={props.label}
@@ -53,14 +53,14 @@ export function Button({ children, look = 'plain', ...props }: ButtonProps) {
 /** Tracks an element's width or height. The value is `initial` until the element is rendered. */
 export function useSize(
   element: RefObject<HTMLElement | null>,
-  side: 'clientWidth' | 'clientHeight',
-  first = 0,
+  dimension: 'clientWidth' | 'clientHeight',
+  initial = 0,
 ): ReadonlySignal<number> {
-  const size = useSignal(first);
+  const size = useSignal(initial);
   useLayoutEffect(() => {
     const { current } = element;
     if (current === null) return undefined;
-    const observer = new ResizeObserver(() => (size.value = current[side]));
+    const observer = new ResizeObserver(() => (size.value = current[dimension]));
     observer.observe(current);
     return () => observer.disconnect();
   }, []);
@@ -93,7 +93,7 @@ export function Waiting({ error }: { readonly error: unknown }) {
 }
 
 /** Shows a shell command with a copy button. `title` says what the command does. */
-export function Command({ title, text }: CommandProps) {
+export function Command({ title, text }: CopyableCommandProps) {
   return (
     <div role="group" aria-label={title}>
       <p class="aside">{title}:</p>
@@ -105,10 +105,10 @@ export function Command({ title, text }: CommandProps) {
   );
 }
 
-type CommandProps = { readonly title: string; readonly text: string };
+type CopyableCommandProps = { readonly title: string; readonly text: string };
 
 /** Copies `text` to the clipboard, and then changes its label to "Copied". */
-export function Copy({ text, children = 'Copy' }: CopyProps) {
+export function Copy({ text, children = 'Copy' }: CopyButtonProps) {
   const [copied, setCopied] = useState('');
   return (
     <Button
@@ -123,4 +123,4 @@ export function Copy({ text, children = 'Copy' }: CopyProps) {
   );
 }
 
-type CopyProps = { readonly text: string; readonly children?: string };
+type CopyButtonProps = { readonly text: string; readonly children?: string };

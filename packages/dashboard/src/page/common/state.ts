@@ -24,21 +24,22 @@ export const lost = signal<unknown>(null);
  * Applies a batch of updates with a single render. Skips duplicate events, which can arrive after a
  * reconnection.
  */
-export function takeNews(news: readonly ClusterNews[]): void {
+export function takeNews(updates: readonly ClusterNews[]): void {
   const newEvents: ClusterEvent[] = [];
   const newRates: Rates[] = [];
-  const known = new Set(events.value.map(({ id }) => id));
+  const knownIds = new Set(events.value.map(({ id }) => id));
   // A restarted cluster reads its old elections from the logs and gives them new IDs, so elections
   // are also deduplicated by term and leader.
-  const elections = new Set(events.value.map(electionOf));
+  const elections = new Set(events.value.map(electionKey));
   batch(() => {
-    for (const one of news) {
-      if (one.kind === 'status') standing.value = { status: one.status, faults: one.faults };
-      else if (one.kind === 'rates') newRates.push(one.rates);
-      else if (one.kind === 'missed') gaps.value = [...gaps.value, one.first];
-      else if (!known.has(one.event.id) && !elections.has(electionOf(one.event) ?? '')) {
-        newEvents.push(one.event);
-        known.add(one.event.id);
+    for (const update of updates) {
+      if (update.kind === 'status')
+        standing.value = { status: update.status, faults: update.faults };
+      else if (update.kind === 'rates') newRates.push(update.rates);
+      else if (update.kind === 'missed') gaps.value = [...gaps.value, update.first];
+      else if (!knownIds.has(update.event.id) && !elections.has(electionKey(update.event) ?? '')) {
+        newEvents.push(update.event);
+        knownIds.add(update.event.id);
       }
     }
     if (newEvents.length > 0) {
@@ -48,7 +49,7 @@ export function takeNews(news: readonly ClusterNews[]): void {
   });
 }
 
-function electionOf(event: ClusterEvent): string | undefined {
+function electionKey(event: ClusterEvent): string | undefined {
   return event.kind === 'election' ? `${event.term} ${event.leader}` : undefined;
 }
 

@@ -15,51 +15,55 @@ export type ChartProps = {
   readonly valueOf: (rates: Rates) => number | null;
 };
 
-export function Chart({ colour, valueOf }: ChartProps) {
-  const frame = useRef<HTMLDivElement>(null);
+export function Chart({ colour: colorName, valueOf: getValue }: ChartProps) {
+  const container = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
-    const { current } = frame;
+    const { current } = container;
     if (current === null) return undefined;
-    const data = (): uPlot.AlignedData => seriesOf(rates.value, valueOf);
-    const dark = matchMedia('(prefers-color-scheme: dark)');
+    const data = (): uPlot.AlignedData => seriesOf(rates.value, getValue);
+    const darkModeQuery = matchMedia('(prefers-color-scheme: dark)');
     let chart: uPlot | undefined;
     const draw = (): void => {
       chart?.destroy();
-      chart = new uPlot(optionsOf(current, colour), data(), current);
+      chart = new uPlot(buildChartOptions(current, colorName), data(), current);
     };
     const stop = effect(() => {
-      const known = data();
-      chart?.setData(known);
+      const series = data();
+      chart?.setData(series);
     });
     const observer = new ResizeObserver(() => {
       if (chart === undefined) draw();
       else chart.setSize({ width: current.clientWidth, height });
     });
     observer.observe(current);
-    dark.addEventListener('change', draw);
+    darkModeQuery.addEventListener('change', draw);
     return () => {
       stop();
       observer.disconnect();
-      dark.removeEventListener('change', draw);
+      darkModeQuery.removeEventListener('change', draw);
       chart?.destroy();
     };
-  }, [colour, valueOf]);
-  return <div class="chart" ref={frame} aria-hidden="true" />;
+  }, [colorName, getValue]);
+  return <div class="chart" ref={container} aria-hidden="true" />;
 }
 
-function optionsOf(frame: HTMLElement, colour: string): uPlot.Options {
-  const style = getComputedStyle(frame);
-  const read = (name: string): string => {
+function buildChartOptions(container: HTMLElement, colorName: string): uPlot.Options {
+  const style = getComputedStyle(container);
+  const resolveColor = (name: string): string => {
     // A canvas does not support CSS light-dark(), so resolve the variable through the computed style.
-    frame.style.color = `var(--${name})`;
+    container.style.color = `var(--${name})`;
     const { color } = style;
-    frame.style.color = '';
+    container.style.color = '';
     return color;
   };
-  const [quiet, line, ink] = [read('quiet'), read('line'), read(colour)];
-  const axis = { stroke: quiet, font: `12px ${style.fontFamily}`, ticks: { show: false } };
+  const [axisColor, gridColor, seriesColor] = [
+    resolveColor('quiet'),
+    resolveColor('line'),
+    resolveColor(colorName),
+  ];
+  const axis = { stroke: axisColor, font: `12px ${style.fontFamily}`, ticks: { show: false } };
   return {
-    width: frame.clientWidth,
+    width: container.clientWidth,
     height,
     legend: { show: false },
     cursor: { show: false },
@@ -73,16 +77,16 @@ function optionsOf(frame: HTMLElement, colour: string): uPlot.Options {
         size: 24,
         space: 80,
         grid: { show: false },
-        values: (_, all) => all.map((at) => clockTime(at * 1_000)),
+        values: (_, ticks) => ticks.map((seconds) => clockTime(seconds * 1_000)),
       },
-      { ...axis, size: 44, space: 28, grid: { stroke: line, width: 1 } },
+      { ...axis, size: 44, space: 28, grid: { stroke: gridColor, width: 1 } },
     ],
     series: [
       {},
       {
-        stroke: ink,
+        stroke: seriesColor,
         width: 2,
-        fill: `color-mix(in srgb, ${ink} 12%, transparent)`,
+        fill: `color-mix(in srgb, ${seriesColor} 12%, transparent)`,
         points: { show: false },
       },
     ],

@@ -17,12 +17,13 @@ const lastFailover = computed(() =>
 
 export function Figures() {
   const failover = lastFailover.value;
-  const last = rates.value.at(-1);
-  const current = last !== undefined && now.value - last.at < freshMs ? last : undefined;
-  const delay = current?.writeMs ?? null;
+  const latestSample = rates.value.at(-1);
+  const current =
+    latestSample !== undefined && now.value - latestSample.at < freshMs ? latestSample : undefined;
+  const latency = current?.writeMs ?? null;
   return (
     <section class="card figures" aria-label="Metrics">
-      <Figure
+      <Metric
         title="Last failover"
         value={failover === undefined ? undefined : duration(failover.waitedMs ?? 0)}
         more={
@@ -31,55 +32,56 @@ export function Figures() {
             : `Writes waited until ${failover.leader} became the leader (${momentText(failover.at, now.value)}).`
         }
       />
-      <Figure
+      <Metric
         title="Writes per second"
-        value={current === undefined ? undefined : rounded(current.writesPerSecond)}
+        value={current === undefined ? undefined : formatNumber(current.writesPerSecond)}
         more={
           current === undefined ? 'No member has reported its write count in the last 10 s.' : ''
         }
       />
-      <Chart colour="accent" valueOf={writesOf} />
-      <Figure
+      <Chart colour="accent" valueOf={getWriteRate} />
+      <Metric
         title="Median write latency"
-        value={delay === null ? undefined : `${rounded(delay.p50)} ms`}
+        value={latency === null ? undefined : `${formatNumber(latency.p50)} ms`}
         more={
-          delay === null
+          latency === null
             ? 'No writes at the moment.'
-            : `99th percentile (charted below): ${rounded(delay.p99)} ms`
+            : `99th percentile (charted below): ${formatNumber(latency.p99)} ms`
         }
       />
-      {hasDelays.value && <Chart colour="warning" valueOf={delayOf} />}
+      {hasLatencyData.value && <Chart colour="warning" valueOf={getLatencyP99} />}
     </section>
   );
 }
 
 /** Whether the latency chart has a line to draw, which takes two consecutive samples with writes. */
-const hasDelays = computed(() =>
+const hasLatencyData = computed(() =>
   rates.value.some(
-    ({ writeMs }, index, all) => writeMs !== null && (all[index - 1]?.writeMs ?? null) !== null,
+    ({ writeMs }, index, samples) =>
+      writeMs !== null && (samples[index - 1]?.writeMs ?? null) !== null,
   ),
 );
 
-const writesOf = ({ writesPerSecond }: Rates): number => writesPerSecond;
-const delayOf = ({ writeMs }: Rates): number | null => writeMs?.p99 ?? null;
+const getWriteRate = ({ writesPerSecond }: Rates): number => writesPerSecond;
+const getLatencyP99 = ({ writeMs }: Rates): number | null => writeMs?.p99 ?? null;
 
-type FigureProps = {
+type MetricProps = {
   readonly title: string;
   readonly value: string | undefined;
   readonly more: string;
 };
 
-function Figure({ title, value, more }: FigureProps) {
+function Metric({ title, value, more: detail }: MetricProps) {
   return (
     <div class="figure-box">
       <h3>{title}</h3>
       {value !== undefined && <p class="large">{value}</p>}
-      {more !== '' && <p class="aside">{more}</p>}
+      {detail !== '' && <p class="aside">{detail}</p>}
     </div>
   );
 }
 
-function rounded(value: number): string {
+function formatNumber(value: number): string {
   return value >= 100
     ? Math.round(value).toLocaleString('en')
     : String(Number(value.toPrecision(2)));

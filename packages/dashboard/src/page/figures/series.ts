@@ -3,7 +3,7 @@ import type { Rates } from '@corral/cluster';
 
 /** Samples arrive about once a second. A sample older than this is stale. */
 export const freshMs = 10_000;
-const shortestSeconds = 60;
+const timeRangeMinSeconds = 60;
 
 export type Series = [seconds: number[], values: (number | null)[]];
 
@@ -13,19 +13,19 @@ export type Series = [seconds: number[], values: (number | null)[]];
  */
 export function seriesOf(
   rates: readonly Rates[],
-  valueOf: (rates: Rates) => number | null,
+  getValue: (rates: Rates) => number | null,
 ): Series {
   const series: Series = [[], []];
   const [seconds, values] = series;
-  let last = Infinity;
-  for (const one of rates) {
-    if (one.at - last > freshMs) {
-      seconds.push((last + 1) / 1_000);
+  let previousTime = Infinity;
+  for (const sample of rates) {
+    if (sample.at - previousTime > freshMs) {
+      seconds.push((previousTime + 1) / 1_000);
       values.push(null);
     }
-    seconds.push(one.at / 1_000);
-    values.push(valueOf(one));
-    last = one.at;
+    seconds.push(sample.at / 1_000);
+    values.push(getValue(sample));
+    previousTime = sample.at;
   }
   return series;
 }
@@ -36,5 +36,5 @@ export function seriesOf(
  */
 export function timesOf(seconds: ArrayLike<number>, nowMs: number): [number, number] {
   const last = seconds[seconds.length - 1] ?? nowMs / 1_000;
-  return [Math.min(seconds[0] ?? last, last - shortestSeconds), last];
+  return [Math.min(seconds[0] ?? last, last - timeRangeMinSeconds), last];
 }

@@ -7,28 +7,28 @@ import { percentOf } from '@corral/cluster/words';
 import type { Order } from './order.js';
 
 /** Returns one shell command line. It joins several commands with `&&` if no single command performs the action. */
-export function commandOf(order: Order, cluster: string): string {
-  const corral = (...words: readonly string[]): string =>
-    `corral ${words.map(shellQuote).join(' ')}${nameFlag(cluster)}`;
-  switch (order.kind) {
+export function commandOf(action: Order, cluster: string): string {
+  const corral = (...args: readonly string[]): string =>
+    `corral ${args.map(shellQuote).join(' ')}${nameFlag(cluster)}`;
+  switch (action.kind) {
     case 'fault':
-      return faultWords(order.spec)
-        .map((words) => corral('fault', ...words, ...duration(order.forMs)))
+      return toFaultArgs(action.spec)
+        .map((args) => corral('fault', ...args, ...durationFlag(action.forMs)))
         .join(' && ');
     case 'isolate':
-      return corral('fault', 'isolate', order.node, ...duration(order.forMs));
+      return corral('fault', 'isolate', action.node, ...durationFlag(action.forMs));
     case 'act':
-      return corral('node', order.action, order.node);
+      return corral('node', action.action, action.node);
     case 'heal': {
-      const { id, node } = order.target;
+      const { id, node } = action.target;
       return corral('fault', 'heal', id === undefined ? (node ?? '--all') : String(id));
     }
     default:
-      return order satisfies never;
+      return action satisfies never;
   }
 }
 
-function faultWords(spec: Fault): readonly (readonly string[])[] {
+function toFaultArgs(spec: Fault): readonly (readonly string[])[] {
   if ('node' in spec) return [[spec.kind, spec.node]];
   if (!('links' in spec)) return [wholeFaults[spec.kind].command];
   if (spec.kind !== 'cut') {
@@ -40,21 +40,21 @@ function faultWords(spec: Fault): readonly (readonly string[])[] {
 }
 
 function measureFlags(spec: LinkFault): readonly string[] {
-  const all = measuresOf(spec);
-  const more = all.filter(([, amount]) => amount > 0);
+  const amounts = measuresOf(spec);
+  const nonZero = amounts.filter(([, amount]) => amount > 0);
   // The command requires at least one flag, so keep the first if all amounts are zero.
-  return (more.length === 0 ? all.slice(0, 1) : more).flatMap(([name, amount]) => {
+  return (nonZero.length === 0 ? amounts.slice(0, 1) : nonZero).flatMap(([name, amount]) => {
     const { flag, value } = measures[name];
-    const words = {
+    const formatted = {
       duration: `${amount}ms`,
       rate: `${(amount * 8) / 1000}kbit`,
       percent: percentOf(amount),
     };
-    return [`--${flag}`, words[value]];
+    return [`--${flag}`, formatted[value]];
   });
 }
 
-function duration(forMs: number | undefined): readonly string[] {
+function durationFlag(forMs: number | undefined): readonly string[] {
   if (forMs === undefined || forMs === 0) return [];
   return ['--for', forMs % 1000 === 0 ? `${forMs / 1000}s` : `${forMs}ms`];
 }

@@ -12,16 +12,16 @@ import { requestOf } from './order.js';
 export const refusal = signal<unknown>(null);
 
 /** Resolves when the action has completed or failed. A failure is stored in `actionError`. */
-export async function give(order: Order): Promise<void> {
+export async function give(action: Order): Promise<void> {
   const before = standing.value?.status;
   if (before === undefined) return;
   refusal.value = null;
-  const { path, body } = requestOf(order);
+  const { path, body } = requestOf(action);
   try {
-    const answer = await ask<FaultRecord | null>(path, { method: 'POST', body });
-    const isFault = order.kind === 'fault' || order.kind === 'isolate';
-    const fault = isFault ? (answer?.id ?? null) : null;
-    const step = { order, before: momentOf(before), fault, at: pageClock.wallTime() };
+    const record = await ask<FaultRecord | null>(path, { method: 'POST', body });
+    const isFault = action.kind === 'fault' || action.kind === 'isolate';
+    const fault = isFault ? (record?.id ?? null) : null;
+    const step = { order: action, before: momentOf(before), fault, at: pageClock.wallTime() };
     steps.value = [...steps.value, step];
   } catch (error) {
     refusal.value = error;

@@ -2,22 +2,22 @@
 import { endsOf, select } from '../picture/selection.js';
 import { standing } from '../common/state.js';
 
-type LinkEndProps = {
+type LinkTargetSelectProps = {
   readonly from: string;
   /** The link's target. Undefined while the node itself is selected. */
   readonly to?: string;
 };
 
-export function LinkEnd({ from, to = '' }: LinkEndProps) {
+export function LinkEnd({ from, to = '' }: LinkTargetSelectProps) {
   return (
     <label>
       Link from {from} to{' '}
       <select
-        ref={keepFocus}
+        ref={restoreFocus}
         value={to}
         onChange={({ currentTarget: { value } }) => {
           // Switching between a node and a link replaces the whole form, which would lose the focus.
-          takesFocus = value === '' || to === '';
+          shouldRestoreFocus = value === '' || to === '';
           select(value === '' ? { kind: 'node', name: from } : { kind: 'link', from, to: value });
         }}
       >
@@ -33,10 +33,10 @@ export function LinkEnd({ from, to = '' }: LinkEndProps) {
 }
 
 /** Set when the dropdown in use is about to be replaced, so that its replacement gets the focus. */
-let takesFocus = false;
+let shouldRestoreFocus = false;
 
-function keepFocus(field: HTMLSelectElement | null): void {
-  if (field === null || !takesFocus) return;
-  takesFocus = false;
+function restoreFocus(field: HTMLSelectElement | null): void {
+  if (field === null || !shouldRestoreFocus) return;
+  shouldRestoreFocus = false;
   field.focus();
 }

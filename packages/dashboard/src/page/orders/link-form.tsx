@@ -24,27 +24,27 @@ export function LinkForm({ from, to }: { readonly from: string; readonly to: str
         </Button>
       </div>
       <LinkEnd from={from} to={to} />
-      <Direction from={from} oneWay={oneWay} />
+      <DirectionChoice from={from} oneWay={oneWay} />
       <div class="effect">
         {(['cut', 'refuse'] as const).map((kind) => (
-          <Button key={kind} onPress={inject({ kind, links })}>
+          <Button key={kind} onPress={createInjectHandler({ kind, links })}>
             {linkFaults[kind].button}
           </Button>
         ))}
       </div>
-      <Slow links={links} />
-      <Lose links={links} />
+      <SlowLinkControls links={links} />
+      <PacketLossControls links={links} />
     </>
   );
 }
 
-function inject(spec: Fault) {
+function createInjectHandler(spec: Fault) {
   return () => give({ kind: 'fault', spec, forMs: forMs.value });
 }
 
 type DirectionProps = { readonly from: string; readonly oneWay: Signal<boolean> };
 
-function Direction({ from, oneWay }: DirectionProps) {
+function DirectionChoice({ from, oneWay }: DirectionProps) {
   return (
     <fieldset class="choice">
       <legend>Direction</legend>
@@ -63,16 +63,16 @@ function Direction({ from, oneWay }: DirectionProps) {
   );
 }
 
-type EffectProps = { readonly links: readonly LinkName[] };
+type LinkControlsProps = { readonly links: readonly LinkName[] };
 
-function Slow({ links }: EffectProps) {
+function SlowLinkControls({ links }: LinkControlsProps) {
   const delayMs = useSignal(100);
   const rateMbit = useSignal('');
   const rate = Number(rateMbit.value);
   return (
     <div class="effect">
       <Button
-        onPress={inject({
+        onPress={createInjectHandler({
           kind: 'slow',
           links,
           delayMs: delayMs.value,
@@ -83,7 +83,7 @@ function Slow({ links }: EffectProps) {
         {linkFaults.slow.button}
       </Button>
       <label>
-        <Amount value={delayMs} max={60_000} /> ms
+        <NumberInput value={delayMs} max={60_000} /> ms
       </label>
       <label>
         <input
@@ -100,21 +100,23 @@ function Slow({ links }: EffectProps) {
   );
 }
 
-function Lose({ links }: EffectProps) {
+function PacketLossControls({ links }: LinkControlsProps) {
   const percent = useSignal(30);
   return (
     <div class="effect">
-      <Button onPress={inject({ kind: 'drop', links, lossRatio: percent.value / 100 })}>
+      <Button
+        onPress={createInjectHandler({ kind: 'drop', links, lossRatio: percent.value / 100 })}
+      >
         {linkFaults.drop.button}
       </Button>
       <label>
-        <Amount value={percent} max={100} /> % of packets
+        <NumberInput value={percent} max={100} /> % of packets
       </label>
     </div>
   );
 }
 
-function Amount({ value, max }: { readonly value: Signal<number>; readonly max: number }) {
+function NumberInput({ value, max }: { readonly value: Signal<number>; readonly max: number }) {
   return (
     <input
       type="number"

@@ -15,25 +15,30 @@ export type Order =
   | { readonly kind: 'act'; readonly node: string; readonly action: NodeAction }
   | { readonly kind: 'heal'; readonly target: HealTarget };
 
-export type Request = { readonly path: string; readonly body?: unknown };
+export type ApiRequest = { readonly path: string; readonly body?: unknown };
 
-export function requestOf(order: Order): Request {
-  switch (order.kind) {
+export function requestOf(action: Order): ApiRequest {
+  switch (action.kind) {
     case 'fault':
-      return { path: 'api/v1/faults', body: { spec: order.spec, ...timed(order) } };
+      return { path: 'api/v1/faults', body: { spec: action.spec, ...durationField(action) } };
     case 'isolate': {
-      const links = linksBetween([order.node], order.others);
-      return { path: 'api/v1/faults', body: { spec: { kind: 'cut', links }, ...timed(order) } };
+      const links = linksBetween([action.node], action.others);
+      return {
+        path: 'api/v1/faults',
+        body: { spec: { kind: 'cut', links }, ...durationField(action) },
+      };
     }
     case 'act':
-      return { path: `api/v1/nodes/${encodeURIComponent(order.node)}/${order.action}` };
+      return { path: `api/v1/nodes/${encodeURIComponent(action.node)}/${action.action}` };
     case 'heal':
-      return { path: 'api/v1/heal', body: order.target };
+      return { path: 'api/v1/heal', body: action.target };
     default:
-      return order satisfies never;
+      return action satisfies never;
   }
 }
 
-function timed({ forMs }: { readonly forMs?: number | undefined }): { readonly forMs?: number } {
+function durationField({ forMs }: { readonly forMs?: number | undefined }): {
+  readonly forMs?: number;
+} {
   return forMs === undefined ? {} : { forMs };
 }

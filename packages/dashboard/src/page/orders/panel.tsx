@@ -17,24 +17,25 @@ import { LinkForm } from './link-form.js';
 import { steps } from './steps.js';
 
 /** The default duration of a leader outage. Long enough for applications to notice. */
-const usualOutageMs = 5_000;
+const defaultOutageMs = 5_000;
 
 export function OrderPanel() {
-  const known = standing.value;
-  if (known === null) return null;
-  const { nodes } = known.status;
-  const chosen = selection.value;
-  const node = chosen?.kind === 'node' ? nodes.find(({ name }) => name === chosen.name) : undefined;
+  const cluster = standing.value;
+  if (cluster === null) return null;
+  const { nodes } = cluster.status;
+  const selected = selection.value;
+  const node =
+    selected?.kind === 'node' ? nodes.find(({ name }) => name === selected.name) : undefined;
   return (
     <section class="card orders" aria-label="Inject and heal faults">
-      {chosen?.kind === 'link' ? (
-        <LinkForm key={chosen.from} from={chosen.from} to={chosen.to} />
-      ) : chosen?.name === client && node === undefined ? (
-        <ClientOrders />
+      {selected?.kind === 'link' ? (
+        <LinkForm key={selected.from} from={selected.from} to={selected.to} />
+      ) : selected?.name === client && node === undefined ? (
+        <ClientActions />
       ) : node === undefined ? (
-        <LeaderOrders />
+        <LeaderActions />
       ) : (
-        <NodeOrders node={node} />
+        <NodeActions node={node} />
       )}
       <Lasting />
       <ErrorLine error={refusal.value} />
@@ -44,9 +45,9 @@ export function OrderPanel() {
   );
 }
 
-function LeaderOrders() {
+function LeaderActions() {
   const leader = standing.value?.status.leader ?? null;
-  const outageMs = forMs.value ?? usualOutageMs;
+  const outageMs = forMs.value ?? defaultOutageMs;
   return (
     <>
       <h2>Inject a fault</h2>
@@ -54,7 +55,7 @@ function LeaderOrders() {
         <Button
           look="main"
           disabled={leader === null}
-          onPress={() => leader !== null && breakNode('kill', leader)}
+          onPress={() => leader !== null && injectNodeFault('kill', leader)}
         >
           Kill the leader
         </Button>
@@ -75,13 +76,14 @@ function LeaderOrders() {
   );
 }
 
-function NodeOrders({ node }: { readonly node: NodeStatus }) {
-  const known = standing.value;
+function NodeActions({ node }: { readonly node: NodeStatus }) {
+  const cluster = standing.value;
   const { name, state } = node;
-  const condition = known === null ? undefined : conditionsOf(known, now.peek()).get(name);
+  const condition = cluster === null ? undefined : conditionsOf(cluster, now.peek()).get(name);
   const isRunning = state === 'running';
-  const isBroken = known?.faults.some(({ spec }) => nodesOf(spec).includes(name));
-  const act = (action: NodeAction) => () => give({ kind: 'act', node: name, action });
+  const hasFault = cluster?.faults.some(({ spec }) => nodesOf(spec).includes(name));
+  const createActionHandler = (action: NodeAction) => () =>
+    give({ kind: 'act', node: name, action });
   return (
     <>
       <div class="title">
@@ -95,7 +97,7 @@ function NodeOrders({ node }: { readonly node: NodeStatus }) {
         {nodeFaultKinds
           .filter((kind) => nodeFaults[kind].button !== undefined)
           .map((kind) => (
-            <Button key={kind} disabled={!isRunning} onPress={() => breakNode(kind, name)}>
+            <Button key={kind} disabled={!isRunning} onPress={() => injectNodeFault(kind, name)}>
               {nodeFaults[kind].button}
             </Button>
           ))}
@@ -103,7 +105,7 @@ function NodeOrders({ node }: { readonly node: NodeStatus }) {
           Isolate
         </Button>
         <Button
-          disabled={isBroken !== true}
+          disabled={hasFault !== true}
           onPress={() => give({ kind: 'heal', target: { node: name } })}
         >
           Heal
@@ -111,14 +113,14 @@ function NodeOrders({ node }: { readonly node: NodeStatus }) {
       </div>
       <div class="buttons">
         {isRunning ? (
-          <Button onPress={act('stop')}>Stop</Button>
+          <Button onPress={createActionHandler('stop')}>Stop</Button>
         ) : (
-          <Button onPress={act('start')}>Start</Button>
+          <Button onPress={createActionHandler('start')}>Start</Button>
         )}
-        <Button disabled={!isRunning} onPress={act('restart')}>
+        <Button disabled={!isRunning} onPress={createActionHandler('restart')}>
           Restart
         </Button>
-        <Button disabled={!isRunning} onPress={act('reboot')}>
+        <Button disabled={!isRunning} onPress={createActionHandler('reboot')}>
           Reboot
         </Button>
       </div>
@@ -131,9 +133,9 @@ function NodeOrders({ node }: { readonly node: NodeStatus }) {
  * The actions for `clientEndpoint`, which stands for the applications on the host. Only link faults
  * apply to it.
  */
-function ClientOrders() {
+function ClientActions() {
   const faults = standing.value?.faults ?? [];
-  const isBroken = faults.some(
+  const hasFault = faults.some(
     ({ spec }) =>
       'links' in spec && spec.links.some(({ from, to }) => from === client || to === client),
   );
@@ -149,7 +151,7 @@ function ClientOrders() {
       <div class="buttons">
         <Button onPress={() => isolate(client)}>Isolate</Button>
         <Button
-          disabled={!isBroken}
+          disabled={!hasFault}
           onPress={() => give({ kind: 'heal', target: { node: client } })}
         >
           Heal
@@ -160,7 +162,7 @@ function ClientOrders() {
   );
 }
 
-function breakNode(kind: NodeFaultKind, node: string): Promise<void> {
+function injectNodeFault(kind: NodeFaultKind, node: string): Promise<void> {
   return give({ kind: 'fault', spec: { kind, node }, forMs: forMs.value });
 }
 
@@ -172,14 +174,14 @@ function isolate(node: string): Promise<void> {
 
 /** Shows the CLI command that is equivalent to the last action. */
 function LastCommand() {
-  const last = steps.value.at(-1);
+  const lastStep = steps.value.at(-1);
   const name = standing.value?.status.name;
-  if (last === undefined || name === undefined) return null;
-  return <Command title="Equivalent command" text={commandOf(last.order, name)} />;
+  if (lastStep === undefined || name === undefined) return null;
+  return <Command title="Equivalent command" text={commandOf(lastStep.order, name)} />;
 }
 
 /** `corral fault ls` and the timeline show the faults beyond this limit. */
-const shownMax = 8;
+const visibleFaultsMax = 8;
 
 /** Lists the active faults, each with a Heal button. */
 function FaultList() {
@@ -189,7 +191,7 @@ function FaultList() {
     <div>
       <h3>Active faults</h3>
       <ul class="faults">
-        {faults.slice(0, shownMax).map(({ id, spec, until }) => (
+        {faults.slice(0, visibleFaultsMax).map(({ id, spec, until }) => (
           <li key={id}>
             <span>{faultTitle(spec)}</span>
             {until !== null && (
@@ -205,7 +207,9 @@ function FaultList() {
           </li>
         ))}
       </ul>
-      {faults.length > shownMax && <p class="aside">and {faults.length - shownMax} more</p>}
+      {faults.length > visibleFaultsMax && (
+        <p class="aside">and {faults.length - visibleFaultsMax} more</p>
+      )}
     </div>
   );
 }

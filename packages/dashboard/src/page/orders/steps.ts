@@ -20,7 +20,7 @@ export type Step = {
   readonly at: number;
 };
 
-const key = 'corral-steps';
+const storageKeyPrefix = 'corral-steps';
 
 export const steps = signal<readonly Step[]>([]);
 
@@ -29,14 +29,15 @@ export const steps = signal<readonly Step[]>([]);
  * another cluster may have used the same address.
  */
 export function keepSteps(storage: Storage): void {
-  let isRead = false;
+  let isLoaded = false;
   effect(() => {
     const name = standing.value?.status.name;
     if (name === undefined) return;
-    const kept = isRead ? null : storage.getItem(`${key}-${name}`);
-    isRead = true;
-    if (kept === null) storage.setItem(`${key}-${name}`, JSON.stringify(steps.value));
-    else steps.value = JSON.parse(kept) as readonly Step[];
+    const stored = isLoaded ? null : storage.getItem(`${storageKeyPrefix}-${name}`);
+    isLoaded = true;
+    if (stored === null)
+      storage.setItem(`${storageKeyPrefix}-${name}`, JSON.stringify(steps.value));
+    else steps.value = JSON.parse(stored) as readonly Step[];
   });
 }
 

@@ -1,15 +1,15 @@
 // The discovery panel, which lists the slots of the cluster's discovery token in registration order.
 import type { ClusterStatus } from '@corral/cluster';
-import type { Discovery as DiscoveryAnswer } from '../../server/wire.js';
+import type { Discovery as DiscoveryResponse } from '../../server/wire.js';
 import { Empty, ErrorLine, Waiting } from '../common/pieces.js';
 import { standing } from '../common/state.js';
 import { Fact } from './fact.js';
 import { useAnswer } from './use-answer.js';
 
 export function Discovery() {
-  const { value: found, error } = useAnswer<DiscoveryAnswer | null>('api/v1/discovery');
-  if (found === undefined) return <Waiting error={error} />;
-  if (found === null) {
+  const { value: discovery, error } = useAnswer<DiscoveryResponse | null>('api/v1/discovery');
+  if (discovery === undefined) return <Waiting error={error} />;
+  if (discovery === null) {
     return (
       <Empty>
         This cluster has no discovery token: its members are listed statically in their
@@ -17,15 +17,15 @@ export function Discovery() {
       </Empty>
     );
   }
-  const { url, token, size, seats } = found;
-  const missing = missingFrom(found, standing.value?.status.nodes ?? []);
-  const taken = Math.min(size, seats.length);
+  const { url, token, size, seats: registrations } = discovery;
+  const missing = missingFrom(discovery, standing.value?.status.nodes ?? []);
+  const registeredCount = Math.min(size, registrations.length);
   return (
     <section class="panel">
       <h2>
-        {taken === size
+        {registeredCount === size
           ? `All ${size} members have registered`
-          : `${taken} of ${size} members have registered`}
+          : `${registeredCount} of ${size} members have registered`}
       </h2>
       {missing.length > 0 && (
         <p class="notice">
@@ -48,16 +48,18 @@ export function Discovery() {
             </tr>
           </thead>
           <tbody>
-            {seatsOf(found).map(({ number, name = 'free', url: address = '', isLate }) => (
-              <tr key={number}>
-                <td>{number}</td>
-                <td>{name}</td>
-                <td>
-                  {address}
-                  {isLate && ' (registered after the cluster was full, so it runs as a proxy)'}
-                </td>
-              </tr>
-            ))}
+            {seatsOf(discovery).map(
+              ({ number, name = 'free', url: address = '', isLate: isSurplus }) => (
+                <tr key={number}>
+                  <td>{number}</td>
+                  <td>{name}</td>
+                  <td>
+                    {address}
+                    {isSurplus && ' (registered after the cluster was full, so it runs as a proxy)'}
+                  </td>
+                </tr>
+              ),
+            )}
           </tbody>
         </table>
       </div>
@@ -65,7 +67,7 @@ export function Discovery() {
   );
 }
 
-export type Seat = {
+export type Slot = {
   /** The slot number, starting at 1. */
   readonly number: number;
   /** The member's name, or undefined for a free slot. */
@@ -75,20 +77,23 @@ export type Seat = {
   readonly isLate: boolean;
 };
 
-export function seatsOf({ size, seats }: Pick<DiscoveryAnswer, 'size' | 'seats'>): readonly Seat[] {
-  return Array.from({ length: Math.max(size, seats.length) }, (_, index) => {
-    const { name, url } = seats[index] ?? {};
+export function seatsOf({
+  size,
+  seats: registrations,
+}: Pick<DiscoveryResponse, 'size' | 'seats'>): readonly Slot[] {
+  return Array.from({ length: Math.max(size, registrations.length) }, (_, index) => {
+    const { name, url } = registrations[index] ?? {};
     return { number: index + 1, name, url, isLate: index >= size };
   });
 }
 
 /** Returns the names of the central nodes that have not registered and are expected to take the free slots. */
 export function missingFrom(
-  { size, seats }: Pick<DiscoveryAnswer, 'size' | 'seats'>,
+  { size, seats: registrations }: Pick<DiscoveryResponse, 'size' | 'seats'>,
   nodes: readonly Pick<ClusterStatus['nodes'][number], 'name' | 'role'>[],
 ): readonly string[] {
-  if (seats.length >= size) return [];
-  const registered = new Set(seats.map(({ name }) => name));
+  if (registrations.length >= size) return [];
+  const registered = new Set(registrations.map(({ name }) => name));
   return nodes
     .filter(({ name, role }) => role === 'central' && !registered.has(name))
     .map(({ name }) => name);

@@ -1,9 +1,9 @@
 // One name and value in a description list.
 import type { ComponentChildren } from 'preact';
 
-type FactProps = { readonly name: string; readonly children: ComponentChildren };
+type PropertyProps = { readonly name: string; readonly children: ComponentChildren };
 
-export function Fact({ name, children }: FactProps) {
+export function Fact({ name, children }: PropertyProps) {
   return (
     <div>
       <dt>{name}</dt>

@@ -31,7 +31,7 @@ function Lock({ group, max, holders, problem }: LockList[number]) {
   return (
     <section class="card stack">
       <h2>{group === '' ? 'Machines without a group' : `Group ${group}`}</h2>
-      <p>{problem ?? stateOf(max, holders.length)}</p>
+      <p>{problem ?? describeLock(max, holders.length)}</p>
       {holders.map(({ id, node, since, reason }) => (
         <div key={id}>
           <p>
@@ -41,7 +41,7 @@ function Lock({ group, max, holders, problem }: LockList[number]) {
           </p>
           <Command
             title="If the machine will not come back, release its lock with"
-            text={release(group, id)}
+            text={formatUnlockCommand(group, id)}
           />
         </div>
       ))}
@@ -49,16 +49,19 @@ function Lock({ group, max, holders, problem }: LockList[number]) {
   );
 }
 
-function stateOf(max: number, held: number): string {
+function describeLock(max: number, holderCount: number): string {
   const machines = max === 1 ? 'One machine' : `${max} machines`;
-  if (held === 0) return `No machine holds the lock. ${machines} may reboot at a time.`;
-  return `${held} of ${max} reboot slots in use${held < max ? '' : ': other machines must wait'}.`;
+  if (holderCount === 0) return `No machine holds the lock. ${machines} may reboot at a time.`;
+  return `${holderCount} of ${max} reboot slots in use${holderCount < max ? '' : ': other machines must wait'}.`;
 }
 
 /** Formats the command that releases machine `id`'s lock. It can run on any running node. */
-function release(group: string, id: string): string {
+function formatUnlockCommand(group: string, id: string): string {
   const nodes = standing.value?.status.nodes ?? [];
-  const helper = nodes.find(({ role, state }) => role === 'central' && state === 'running');
-  const which = group === '' ? '' : ` -group ${shellQuote(group)}`;
-  return corral(`exec ${helper?.name ?? 'n1'}`, `-- locksmithctl${which} unlock ${shellQuote(id)}`);
+  const runningNode = nodes.find(({ role, state }) => role === 'central' && state === 'running');
+  const groupFlag = group === '' ? '' : ` -group ${shellQuote(group)}`;
+  return corral(
+    `exec ${runningNode?.name ?? 'n1'}`,
+    `-- locksmithctl${groupFlag} unlock ${shellQuote(id)}`,
+  );
 }

@@ -5,40 +5,40 @@ import { ask } from '../common/ask.js';
 import { pageClock } from '../common/clock.js';
 import { whileSeen } from '../common/follow.js';
 
-const everyMs = 2_000;
+const pollIntervalMs = 2_000;
 
-export type Answer<T> = {
+export type PollResult<T> = {
   /** The last successful response, or undefined before the first one. */
   readonly value: T | undefined;
   /** The error from the last request, if it failed. */
   readonly error: unknown;
 };
 
-export function useAnswer<T>(path: string): Answer<T> {
-  const answer = useSignal<Answer<T>>({ value: undefined, error: undefined });
+export function useAnswer<T>(path: string): PollResult<T> {
+  const result = useSignal<PollResult<T>>({ value: undefined, error: undefined });
   useEffect(
     () =>
       whileSeen(() => {
-        const gone = new AbortController();
-        const { signal } = gone;
+        const controller = new AbortController();
+        const { signal } = controller;
         let timer: ReturnType<typeof pageClock.setTimer> | undefined;
-        const look = async (): Promise<void> => {
+        const poll = async (): Promise<void> => {
           try {
             const value = await ask<T>(path, { signal });
-            answer.value = { value, error: undefined };
+            result.value = { value, error: undefined };
           } catch (error) {
             if (signal.aborted) return;
-            answer.value = { value: answer.value.value, error };
+            result.value = { value: result.value.value, error };
           }
-          if (!signal.aborted) timer = pageClock.setTimer(everyMs, () => void look());
+          if (!signal.aborted) timer = pageClock.setTimer(pollIntervalMs, () => void poll());
         };
-        void look();
+        void poll();
         return () => {
-          gone.abort();
+          controller.abort();
           timer?.cancel();
         };
       }),
     [path],
   );
-  return answer.value;
+  return result.value;
 }

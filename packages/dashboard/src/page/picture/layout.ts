@@ -11,41 +11,41 @@ export type Layout = {
  * The space for a central node with its two lines of text. `workerCell` is the same for a worker,
  * which has one line.
  */
-const cell = { width: 132, height: 116 };
+const centralCell = { width: 132, height: 116 };
 const workerCell = { width: 84, height: 72 };
-const top = 48;
+const topMargin = 48;
 /** On a wide page, up to this many workers are placed beside the ring. More workers go in rows below it. */
-const besideMax = 4;
+const sideWorkersMax = 4;
 
 export function layoutOf(
   central: readonly string[],
   workers: readonly string[],
   width: number,
 ): Layout {
-  const ring = ringOf(central, width);
-  const reach = ring.rx + cell.width / 2 + workerCell.width;
-  if (workers.length > 0 && workers.length <= besideMax && width / 2 > reach) {
-    const x = Math.min(width / 2 - workerCell.width / 2, ring.rx + cell.width);
+  const ring = layOutRing(central, width);
+  const requiredHalfWidth = ring.rx + centralCell.width / 2 + workerCell.width;
+  if (workers.length > 0 && workers.length <= sideWorkersMax && width / 2 > requiredHalfWidth) {
+    const x = Math.min(width / 2 - workerCell.width / 2, ring.rx + centralCell.width);
     return {
       height: ring.end,
-      places: new Map([...ring.places, ...beside(workers, ring, width, x)]),
+      places: new Map([...ring.places, ...placeBesideRing(workers, ring, width, x)]),
     };
   }
   const columns = Math.max(1, Math.floor(width / workerCell.width));
   const rows = Math.ceil(workers.length / columns);
   // Balance the rows, instead of filling them and leaving a short last row.
   const perRow = Math.ceil(workers.length / Math.max(1, rows));
-  const below = workers.map((name, index) => {
+  const workerPositions = workers.map((name, index) => {
     const row = Math.floor(index / perRow);
-    const inRow = Math.min(perRow, workers.length - row * perRow);
-    const step = Math.min(width / inRow, rows === 1 ? 160 : workerCell.width);
-    const x = Math.round(width / 2 + ((index % perRow) - (inRow - 1) / 2) * step);
+    const rowLength = Math.min(perRow, workers.length - row * perRow);
+    const step = Math.min(width / rowLength, rows === 1 ? 160 : workerCell.width);
+    const x = Math.round(width / 2 + ((index % perRow) - (rowLength - 1) / 2) * step);
     const y = Math.round(ring.end + workerCell.height * (row + 0.4));
     return [name, { x, y }] as const;
   });
   return {
     height: Math.round(ring.end + rows * workerCell.height),
-    places: new Map([...ring.places, ...below]),
+    places: new Map([...ring.places, ...workerPositions]),
   };
 }
 
@@ -62,33 +62,41 @@ type Ring = {
  * Places the nodes on an ellipse that is as wide as they need, within the page width. On a narrow
  * page the ellipse gets taller instead.
  */
-function ringOf(names: readonly string[], width: number): Ring {
+function layOutRing(names: readonly string[], width: number): Ring {
   const count = names.length;
-  const needed = (count * cell.width) / Math.PI;
-  const rx = count === 1 ? 0 : Math.min((width - cell.width) / 2, Math.max(190, needed / 1.2));
-  const ry = count === 1 ? 0 : Math.max(112, (needed * needed) / (3.4 * rx));
-  const middle = top + ry;
-  const places = names.map((name, index) => {
+  const requiredDiameter = (count * centralCell.width) / Math.PI;
+  const rx =
+    count === 1
+      ? 0
+      : Math.min((width - centralCell.width) / 2, Math.max(190, requiredDiameter / 1.2));
+  const ry = count === 1 ? 0 : Math.max(112, (requiredDiameter * requiredDiameter) / (3.4 * rx));
+  const centerY = topMargin + ry;
+  const positions = names.map((name, index) => {
     const angle = (index / count) * 2 * Math.PI - Math.PI / 2;
     const x = Math.round(width / 2 + rx * Math.cos(angle));
-    return [name, { x, y: Math.round(middle + ry * Math.sin(angle)) }] as const;
+    return [name, { x, y: Math.round(centerY + ry * Math.sin(angle)) }] as const;
   });
-  const lowest = Math.max(top, ...places.map(([, { y }]) => y));
-  return { rx, middle, end: lowest + cell.height - top + 8, places };
+  const lowestY = Math.max(topMargin, ...positions.map(([, { y }]) => y));
+  return {
+    rx,
+    middle: centerY,
+    end: lowestY + centralCell.height - topMargin + 8,
+    places: positions,
+  };
 }
 
 /** Places the workers alternately to the left and the right of the ring. */
-function beside(
+function placeBesideRing(
   workers: readonly string[],
-  { middle }: Ring,
+  { middle: centerY }: Ring,
   width: number,
   distance: number,
 ): readonly (readonly [string, Place])[] {
   return workers.map((name, index) => {
     const isLeft = index % 2 === 0;
-    const inColumn = Math.ceil((workers.length - (isLeft ? 0 : 1)) / 2);
-    const row = Math.floor(index / 2) - (inColumn - 1) / 2;
+    const columnLength = Math.ceil((workers.length - (isLeft ? 0 : 1)) / 2);
+    const row = Math.floor(index / 2) - (columnLength - 1) / 2;
     const x = Math.round(width / 2 + (isLeft ? -distance : distance));
-    return [name, { x, y: Math.round(middle + row * 2 * workerCell.height) }] as const;
+    return [name, { x, y: Math.round(centerY + row * 2 * workerCell.height) }] as const;
   });
 }

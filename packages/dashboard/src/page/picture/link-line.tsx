@@ -7,13 +7,13 @@ import { select } from './selection.js';
 /** A line stops this far from the center of a node. */
 const nodeRadius = 34;
 /** The sideways offset that separates the two directions of a link when they have different faults. */
-const apart = 7;
+const directionOffset = 7;
 
 export function Wire({ a, b }: { readonly a: Place; readonly b: Place }) {
   return <line class="wire" x1={a.x} y1={a.y} x2={b.x} y2={b.y} />;
 }
 
-export type BrokenWireProps = {
+export type FaultyLinkLineProps = {
   readonly link: BrokenLink;
   readonly from: Place;
   readonly to: Place;
@@ -21,24 +21,28 @@ export type BrokenWireProps = {
   readonly isLabelled: boolean;
 };
 
-export function BrokenWire({ link, from, to, isLabelled }: BrokenWireProps) {
-  const { kind, isMutual, label, words } = link;
+export function BrokenWire({ link, from, to, isLabelled: showLabel }: FaultyLinkLineProps) {
+  const { kind, isMutual, label, words: description } = link;
   const length = Math.hypot(to.x - from.x, to.y - from.y);
   if (length < 2 * nodeRadius) return null;
   const [dx, dy] = [(to.x - from.x) / length, (to.y - from.y) / length];
-  const side = isMutual ? 0 : apart;
-  const at = (along: number): Place => ({
-    x: from.x + dx * along - dy * side,
-    y: from.y + dy * along + dx * side,
+  const offset = isMutual ? 0 : directionOffset;
+  const pointAt = (distance: number): Place => ({
+    x: from.x + dx * distance - dy * offset,
+    y: from.y + dy * distance + dx * offset,
   });
-  const [start, end, middle] = [at(nodeRadius), at(length - nodeRadius), at(length / 2)];
+  const [start, end, middle] = [
+    pointAt(nodeRadius),
+    pointAt(length - nodeRadius),
+    pointAt(length / 2),
+  ];
   const angle = (Math.atan2(dy, dx) * 180) / Math.PI;
   return (
     <g
       class={`broken ${kind}`}
       onClick={() => select({ kind: 'link', from: link.from, to: link.to })}
     >
-      <title>{`${link.from} ${isMutual ? '⇄' : '→'} ${link.to}: ${words}`}</title>
+      <title>{`${link.from} ${isMutual ? '⇄' : '→'} ${link.to}: ${description}`}</title>
       <line x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
       {!isMutual && (
         <path
@@ -48,7 +52,7 @@ export function BrokenWire({ link, from, to, isLabelled }: BrokenWireProps) {
         />
       )}
       <g transform={`translate(${middle.x} ${middle.y})`}>
-        {label === '' || !isLabelled ? (
+        {label === '' || !showLabel ? (
           <>
             <circle r={8} />
             <path

@@ -16,14 +16,14 @@ export type BrokenLink = {
 };
 
 /** If a link has several faults, the kind that comes first here masks the others. */
-const order = ['cut', 'refuse', 'drop', 'slow'] as const;
+const kindsBySeverity = ['cut', 'refuse', 'drop', 'slow'] as const;
 
 /** Returns the links that the faults affect. A `no-leader` fault is drawn as cuts between all `central` nodes. */
 export function brokenLinks(
   faults: readonly FaultRecord[],
   central: readonly string[],
 ): readonly BrokenLink[] {
-  const directed = new Map<string, BrokenLink>();
+  const directedLinks = new Map<string, BrokenLink>();
   for (const record of faults) {
     const spec: Fault =
       record.spec.kind === 'no-leader' ? { kind: 'cut', links: linksAmong(central) } : record.spec;
@@ -36,15 +36,26 @@ export function brokenLinks(
           ? percentOf(spec.lossRatio)
           : '';
     for (const { from, to } of spec.links) {
-      const known = directed.get(`${from}>${to}`);
-      if (known !== undefined && order.indexOf(known.kind) <= order.indexOf(kind)) continue;
-      const words = effectOf(spec);
-      directed.set(`${from}>${to}`, { from, to, isMutual: false, kind, label, words });
+      const existing = directedLinks.get(`${from}>${to}`);
+      if (
+        existing !== undefined &&
+        kindsBySeverity.indexOf(existing.kind) <= kindsBySeverity.indexOf(kind)
+      )
+        continue;
+      const description = effectOf(spec);
+      directedLinks.set(`${from}>${to}`, {
+        from,
+        to,
+        isMutual: false,
+        kind,
+        label,
+        words: description,
+      });
     }
   }
-  return [...directed.values()].flatMap((link) => {
-    const back = directed.get(`${link.to}>${link.from}`);
-    if (back?.kind !== link.kind || back.label !== link.label) return [link];
+  return [...directedLinks.values()].flatMap((link) => {
+    const reverse = directedLinks.get(`${link.to}>${link.from}`);
+    if (reverse?.kind !== link.kind || reverse.label !== link.label) return [link];
     return link.from < link.to ? [{ ...link, isMutual: true }] : [];
   });
 }

@@ -18,7 +18,7 @@ export type NodeShapeProps = {
 };
 
 const hexagon = 'M0-31 27-15.5V15.5L0 31-27 15.5V-15.5Z';
-const signs: Readonly<Partial<Record<Condition, string>>> = {
+const conditionIcons: Readonly<Partial<Record<Condition, string>>> = {
   killed: 'M-3.5-3.5 3.5 3.5M3.5-3.5-3.5 3.5',
   paused: 'M-2.5-4V4M2.5-4V4',
   stopped: 'M-3-3H3V3H-3Z',
@@ -28,18 +28,18 @@ const signs: Readonly<Partial<Record<Condition, string>>> = {
   unresponsive: 'M0-4V1M0 4V4.2',
 };
 
-export function NodeShape({ node, place, condition, lag, isSelected }: NodeShapeProps) {
+export function NodeShape({ node, place: position, condition, lag, isSelected }: NodeShapeProps) {
   const { name, role, raft } = node;
   const isLeader = raft?.role === 'leader' && condition !== 'cut off';
   const isWorker = role === 'worker';
-  const sign = signs[condition];
-  const look = condition.replaceAll(' ', '-');
-  const lines = linesOf(node, condition, lag);
+  const icon = conditionIcons[condition];
+  const conditionClass = condition.replaceAll(' ', '-');
+  const lines = formatCaption(node, condition, lag);
   return (
     <g
       id={`node-${name}`}
-      class={`node ${look} ${isLeader ? 'leader' : ''}`}
-      transform={`translate(${place.x} ${place.y})`}
+      class={`node ${conditionClass} ${isLeader ? 'leader' : ''}`}
+      transform={`translate(${position.x} ${position.y})`}
       role="option"
       aria-selected={isSelected}
       aria-label={[name, ...lines].join(' ')}
@@ -56,10 +56,10 @@ export function NodeShape({ node, place, condition, lag, isSelected }: NodeShape
       <text class="name" dy="0.35em">
         {`${name} `}
       </text>
-      {sign !== undefined && (
+      {icon !== undefined && (
         <g class="sign" transform={isWorker ? 'translate(26 -14)' : 'translate(19 -19)'}>
           <circle r={9} />
-          <path d={sign} />
+          <path d={icon} />
         </g>
       )}
       {lines.map((line, index) => (
@@ -78,12 +78,12 @@ export function NodeShape({ node, place, condition, lag, isSelected }: NodeShape
 type ClientShapeProps = Pick<NodeShapeProps, 'place' | 'isSelected'> & { readonly name: string };
 
 /** Draws the applications on the host, which appear in the diagram like a node. */
-export function ClientShape({ name, place, isSelected }: ClientShapeProps) {
+export function ClientShape({ name, place: position, isSelected }: ClientShapeProps) {
   return (
     <g
       id={`node-${name}`}
       class="node client"
-      transform={`translate(${place.x} ${place.y})`}
+      transform={`translate(${position.x} ${position.y})`}
       role="option"
       aria-selected={isSelected}
       aria-label={`${name} local apps`}
@@ -101,11 +101,15 @@ export function ClientShape({ name, place, isSelected }: ClientShapeProps) {
 }
 
 /** Returns the lines of text below a node. Screen readers get the same text. */
-function linesOf(node: NodeStatus, condition: Condition, lag: number | null): readonly string[] {
+function formatCaption(
+  node: NodeStatus,
+  condition: Condition,
+  lag: number | null,
+): readonly string[] {
   const { role, raft } = node;
   const state = condition === 'well' ? roleOf(node) : condition;
   if (role === 'worker' || raft === null) return [state];
-  const behind = lag === null || lag === 0 ? '' : ` · ${lag.toLocaleString('en')} behind`;
-  const log = `index ${raft.applied.toLocaleString('en')}${behind}`;
-  return [`${state} · term ${raft.term}`, log];
+  const lagText = lag === null || lag === 0 ? '' : ` · ${lag.toLocaleString('en')} behind`;
+  const indexText = `index ${raft.applied.toLocaleString('en')}${lagText}`;
+  return [`${state} · term ${raft.term}`, indexText];
 }

@@ -16,59 +16,65 @@ import { ClientShape, NodeShape } from './node-shape.js';
 import { endsOf, isSelected, select, selection } from './selection.js';
 
 /** In a larger cluster, only faulty links and the links of the selected node are drawn. */
-const allLinksMax = 12;
-const labelledMax = 12;
+const fullMeshNodesMax = 12;
+const labeledLinksMax = 12;
 
-type Drawn = { readonly from: string; readonly to: Place };
+type DragLine = { readonly from: string; readonly to: Place };
 
 export function Picture() {
-  const frame = useRef<HTMLDivElement>(null);
-  const width = useSize(frame, 'clientWidth');
+  const container = useRef<HTMLDivElement>(null);
+  const width = useSize(container, 'clientWidth');
   return (
-    <div class="picture" ref={frame}>
+    <div class="picture" ref={container}>
       {width.value > 0 && <Nodes width={width.value} />}
     </div>
   );
 }
 
 function Nodes({ width }: { readonly width: number }) {
-  const line = useSignal<Drawn | null>(null);
-  const known = standing.value;
-  const { nodes } = known?.status ?? { nodes: [] };
-  const names = (role: NodeStatus['role']): readonly string[] =>
+  const dragLine = useSignal<DragLine | null>(null);
+  const cluster = standing.value;
+  const { nodes } = cluster?.status ?? { nodes: [] };
+  const namesWithRole = (role: NodeStatus['role']): readonly string[] =>
     nodes.filter((node) => node.role === role).map(({ name }) => name);
-  const ends = endsOf(known?.status);
-  const clients = ends.slice(nodes.length);
-  const { height, places } = useMemo(
-    () => layoutOf(names('central'), [...clients, ...names('worker')], width),
-    [ends.join(' '), width],
+  const endpoints = endsOf(cluster?.status);
+  const clients = endpoints.slice(nodes.length);
+  const { height, places: positions } = useMemo(
+    () => layoutOf(namesWithRole('central'), [...clients, ...namesWithRole('worker')], width),
+    [endpoints.join(' '), width],
   );
-  if (known === null) return null;
-  const conditions = conditionsOf(known, now.peek());
+  if (cluster === null) return null;
+  const conditions = conditionsOf(cluster, now.peek());
   const committed = committedOf(nodes);
-  const chosen = selection.value;
-  const start = line.value === null ? undefined : places.get(line.value.from);
+  const selected = selection.value;
+  const start = dragLine.value === null ? undefined : positions.get(dragLine.value.from);
 
   return (
-    <svg width={width} height={height} {...drawing(line)}>
-      <Links places={places} />
-      {line.value !== null && start !== undefined && (
-        <line class="drawn" x1={start.x} y1={start.y} x2={line.value.to.x} y2={line.value.to.y} />
+    <svg width={width} height={height} {...createDragHandlers(dragLine)}>
+      <Links places={positions} />
+      {dragLine.value !== null && start !== undefined && (
+        <line
+          class="drawn"
+          x1={start.x}
+          y1={start.y}
+          x2={dragLine.value.to.x}
+          y2={dragLine.value.to.y}
+        />
       )}
       <g
         role="listbox"
         aria-label="Nodes"
         tabindex={0}
-        aria-activedescendant={chosen?.kind === 'node' ? `node-${chosen.name}` : undefined}
-        onKeyDown={(event) => stepOn(event, ends)}
+        aria-activedescendant={selected?.kind === 'node' ? `node-${selected.name}` : undefined}
+        onKeyDown={(event) => handleSelectionKey(event, endpoints)}
       >
         {nodes.map((node) => (
           <NodeShape
             key={node.name}
             node={node}
-            place={places.get(node.name) ?? { x: 0, y: 0 }}
+            place={positions.get(node.name) ?? { x: 0, y: 0 }}
             condition={conditions.get(node.name) ?? 'well'}
-            lag={lagOf(node, committed)}
+            lag={computeLag(node, committed)}
             isSelected={isSelected(node.name)}
           />
         ))}
@@ -76,7 +82,7 @@ function Nodes({ width }: { readonly width: number }) {
           <ClientShape
             key={name}
             name={name}
-            place={places.get(name) ?? { x: 0, y: 0 }}
+            place={positions.get(name) ?? { x: 0, y: 0 }}
             isSelected={isSelected(name)}
           />
         ))}
@@ -86,85 +92,90 @@ function Nodes({ width }: { readonly width: number }) {
 }
 
 /** Arrow keys select the next or previous node, and Escape clears the selection. */
-function stepOn(event: KeyboardEvent, ends: readonly string[]): void {
+function handleSelectionKey(event: KeyboardEvent, endpoints: readonly string[]): void {
   const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[event.key];
   if (event.key === 'Escape') select(null);
   if (step === undefined) return;
   event.preventDefault();
-  const chosen = selection.value;
-  const index = chosen?.kind === 'node' ? ends.indexOf(chosen.name) : -1;
+  const selected = selection.value;
+  const index = selected?.kind === 'node' ? endpoints.indexOf(selected.name) : -1;
   const start = index < 0 && step < 0 ? 0 : index;
-  const name = ends[(start + step + ends.length) % ends.length];
+  const name = endpoints[(start + step + endpoints.length) % endpoints.length];
   if (name !== undefined) select({ kind: 'node', name });
 }
 
 /** Returns pointer handlers that draw a line from the node where a drag starts, until the pointer is released. */
-function drawing(line: Signal<Drawn | null>) {
+function createDragHandlers(dragLine: Signal<DragLine | null>) {
   return {
     onPointerDown(event: PointerEvent): void {
-      const from = nodeAt(event);
+      const from = findNodeUnderPointer(event);
       if (from === undefined || event.button !== 0) return;
       (event.currentTarget as Element).setPointerCapture(event.pointerId);
-      line.value = { from, to: placeOf(event) };
+      dragLine.value = { from, to: getPointerPosition(event) };
     },
     onPointerMove(event: PointerEvent): void {
-      if (line.value !== null) line.value = { ...line.value, to: placeOf(event) };
+      if (dragLine.value !== null)
+        dragLine.value = { ...dragLine.value, to: getPointerPosition(event) };
     },
     onPointerUp(event: PointerEvent): void {
-      const { from } = line.value ?? {};
-      line.value = null;
-      const to = nodeAt(event);
+      const { from } = dragLine.value ?? {};
+      dragLine.value = null;
+      const to = findNodeUnderPointer(event);
       if (from === undefined || to === undefined) return;
       select(from === to ? { kind: 'node', name: to } : { kind: 'link', from, to });
     },
     onPointerCancel(): void {
-      line.value = null;
+      dragLine.value = null;
     },
   };
 }
 
-function placeOf({ clientX, clientY, currentTarget }: PointerEvent): Place {
+function getPointerPosition({ clientX, clientY, currentTarget }: PointerEvent): Place {
   const { left, top } = (currentTarget as Element).getBoundingClientRect();
   return { x: clientX - left, y: clientY - top };
 }
 
-function lagOf({ raft }: NodeStatus, committed: number): number | null {
+function computeLag({ raft }: NodeStatus, committed: number): number | null {
   return raft === null || raft.role === 'leader' ? null : Math.max(0, committed - raft.applied);
 }
 
-function nodeAt({ clientX, clientY }: PointerEvent): string | undefined {
-  const found = document.elementFromPoint(clientX, clientY)?.closest('[data-node]');
-  return found?.getAttribute('data-node') ?? undefined;
+function findNodeUnderPointer({ clientX, clientY }: PointerEvent): string | undefined {
+  const element = document.elementFromPoint(clientX, clientY)?.closest('[data-node]');
+  return element?.getAttribute('data-node') ?? undefined;
 }
 
-function Links({ places }: { readonly places: ReadonlyMap<string, Place> }) {
+function Links({ places: positions }: { readonly places: ReadonlyMap<string, Place> }) {
   const { status, faults } = standing.value ?? { status: { nodes: [] }, faults: [] };
   const central = status.nodes.flatMap(({ name, role }) => (role === 'central' ? [name] : []));
-  const broken = brokenLinks(faults, central);
-  const hidden = new Set(broken.flatMap(({ from, to }) => [`${from}>${to}`, `${to}>${from}`]));
-  const chosen = selection.value;
-  const isDrawn = (a: NodeStatus, b: NodeStatus): boolean => {
-    if (hidden.has(`${a.name}>${b.name}`)) return false;
+  const faultyLinks = brokenLinks(faults, central);
+  const faultyLinkKeys = new Set(
+    faultyLinks.flatMap(({ from, to }) => [`${from}>${to}`, `${to}>${from}`]),
+  );
+  const selected = selection.value;
+  const isVisible = (a: NodeStatus, b: NodeStatus): boolean => {
+    if (faultyLinkKeys.has(`${a.name}>${b.name}`)) return false;
     if (a.role === 'worker' && b.role === 'worker') return false;
-    if (status.nodes.length <= allLinksMax) return true;
-    return chosen?.kind === 'node' && [a.name, b.name].includes(chosen.name);
+    if (status.nodes.length <= fullMeshNodesMax) return true;
+    return selected?.kind === 'node' && [a.name, b.name].includes(selected.name);
   };
-  const place = (name: string): Place => places.get(name) ?? { x: 0, y: 0 };
+  const getPosition = (name: string): Place => positions.get(name) ?? { x: 0, y: 0 };
   return (
     <g>
       {status.nodes.flatMap((a, index) =>
         status.nodes
           .slice(index + 1)
-          .filter((b) => isDrawn(a, b))
-          .map((b) => <Wire key={`${a.name}>${b.name}`} a={place(a.name)} b={place(b.name)} />),
+          .filter((b) => isVisible(a, b))
+          .map((b) => (
+            <Wire key={`${a.name}>${b.name}`} a={getPosition(a.name)} b={getPosition(b.name)} />
+          )),
       )}
-      {broken.map((link) => (
+      {faultyLinks.map((link) => (
         <BrokenWire
           key={`${link.from}>${link.to}`}
           link={link}
-          from={place(link.from)}
-          to={place(link.to)}
-          isLabelled={broken.length <= labelledMax}
+          from={getPosition(link.from)}
+          to={getPosition(link.to)}
+          isLabelled={faultyLinks.length <= labeledLinksMax}
         />
       ))}
     </g>

@@ -9,12 +9,14 @@ export type Selection =
   | { readonly kind: 'node'; readonly name: string }
   | { readonly kind: 'link'; readonly from: string; readonly to: string };
 
-const chosen = signal<Selection | null>(null);
+const requestedSelection = signal<Selection | null>(null);
 
 /** The current selection. Null if nothing is selected, or if a selected node has left the cluster. */
 export const selection = computed(() => {
-  const all = endsOf(standing.value?.status);
-  return namesOf(chosen.value).every((name) => all.includes(name)) ? chosen.value : null;
+  const endpoints = endsOf(standing.value?.status);
+  return selectedNames(requestedSelection.value).every((name) => endpoints.includes(name))
+    ? requestedSelection.value
+    : null;
 });
 
 /**
@@ -24,19 +26,19 @@ export const selection = computed(() => {
 export function endsOf(status: Pick<ClusterStatus, 'nodes'> | undefined): readonly string[] {
   const nodes = status?.nodes ?? [];
   const names = nodes.map(({ name }) => name);
-  const hasDoors = nodes.some(({ doorUrls }) => doorUrls !== undefined);
-  return hasDoors && !names.includes(client) ? [...names, client] : names;
+  const hasClientProxies = nodes.some(({ doorUrls }) => doorUrls !== undefined);
+  return hasClientProxies && !names.includes(client) ? [...names, client] : names;
 }
 
-export function select(wanted: Selection | null): void {
-  chosen.value = wanted;
+export function select(target: Selection | null): void {
+  requestedSelection.value = target;
 }
 
 export function isSelected(name: string): boolean {
-  return namesOf(selection.value).includes(name);
+  return selectedNames(selection.value).includes(name);
 }
 
-function namesOf(one: Selection | null): readonly string[] {
-  if (one === null) return [];
-  return one.kind === 'node' ? [one.name] : [one.from, one.to];
+function selectedNames(target: Selection | null): readonly string[] {
+  if (target === null) return [];
+  return target.kind === 'node' ? [target.name] : [target.from, target.to];
 }

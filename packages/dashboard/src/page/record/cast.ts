@@ -22,10 +22,10 @@ export class Cast {
       const variable = this.#add(leader, 'leader');
       lines.push(`const ${variable} = await cluster.waitFor.leader();`);
     }
-    for (const node of central.filter((one) => !this.#variables.has(one))) {
-      const others = [...this.#variables.values()];
+    for (const node of central.filter((name) => !this.#variables.has(name))) {
+      const excluded = [...this.#variables.values()];
       const variable = this.#add(node, 'follower');
-      lines.push(...followerBut(variable, others));
+      lines.push(...declareFollower(variable, excluded));
     }
     return lines;
   }
@@ -43,18 +43,18 @@ export class Cast {
     return this.#variables.get(node);
   }
 
-  #add(node: string, part: 'leader' | 'follower'): string {
-    this.#counts[part] += 1;
-    const count = this.#counts[part];
-    const variable = `${part}${count === 1 ? '' : count}`;
+  #add(node: string, role: 'leader' | 'follower'): string {
+    this.#counts[role] += 1;
+    const count = this.#counts[role];
+    const variable = `${role}${count === 1 ? '' : count}`;
     this.#variables.set(node, variable);
     return variable;
   }
 }
 
-function followerBut(variable: string, others: readonly string[]): readonly string[] {
-  if (others.length === 0) return [`const ${variable} = await cluster.resolve('follower');`];
-  const names = others.map((other) => `${other}.name`).join(', ');
+function declareFollower(variable: string, excluded: readonly string[]): readonly string[] {
+  if (excluded.length === 0) return [`const ${variable} = await cluster.resolve('follower');`];
+  const names = excluded.map((other) => `${other}.name`).join(', ');
   return [
     `const ${variable} = await cluster.waitFor.until('another follower', ({ nodes }) =>`,
     `  nodes.find(({ name, raft }) => raft?.role === 'follower' && ![${names}].includes(name)),`,

@@ -8,36 +8,36 @@ import { momentOf, steps } from '../orders/steps.js';
 import { testFileName, testFileOf } from './test-file.js';
 
 export function Saved() {
-  const isTest = useSignal(false);
+  const showTest = useSignal(false);
   const status = standing.value?.status;
   if (status === undefined || steps.value.length === 0) return null;
-  const commands = steps.value.map(({ order }) => commandOf(order, status.name));
+  const commands = steps.value.map(({ order: action }) => commandOf(action, status.name));
   return (
     <section class="card saved" aria-label="Recorded actions">
       <div class="title">
         <h2>Recorded actions</h2>
         <Copy text={`${commands.join('\n')}\n`}>Copy commands</Copy>
-        <Button look="main" onPress={() => (isTest.value = true)}>
+        <Button look="main" onPress={() => (showTest.value = true)}>
           Save as a test
         </Button>
         <Button
           look="quiet"
           onPress={() => {
             steps.value = [];
-            isTest.value = false;
+            showTest.value = false;
           }}
         >
           Clear
         </Button>
       </div>
       <ol class="steps">
-        {steps.value.map(({ at }, index) => (
+        {steps.value.map(({ at: timestamp }, index) => (
           <li key={index}>
-            <time>{clockTime(at)}</time> <code>{commands[index]}</code>
+            <time>{clockTime(timestamp)}</time> <code>{commands[index]}</code>
           </li>
         ))}
       </ol>
-      {isTest.value && <TestFile text={testFileOf(status, steps.value, momentOf(status))} />}
+      {showTest.value && <TestFile text={testFileOf(status, steps.value, momentOf(status))} />}
     </section>
   );
 }

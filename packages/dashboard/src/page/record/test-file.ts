@@ -10,15 +10,19 @@ import type { Moment, Step } from '../orders/steps.js';
 export const testFileName = 'by-hand.test.ts';
 
 /** Returns the source of the test file. `finalState` is the cluster's state after the last step. */
-export function testFileOf(status: ClusterStatus, steps: readonly Step[], end: Moment): string {
-  const cast = new Cast(status.nodes);
+export function testFileOf(
+  status: ClusterStatus,
+  steps: readonly Step[],
+  finalState: Moment,
+): string {
+  const variables = new Cast(status.nodes);
   const lines = steps.flatMap((step, index) => {
-    const next = steps[index + 1]?.before ?? end;
-    const isHealed = steps.some(
-      ({ order }) =>
-        order.kind === 'heal' && order.target.id !== undefined && order.target.id === step.fault,
+    const next = steps[index + 1]?.before ?? finalState;
+    const isHealedLater = steps.some(
+      ({ order: action }) =>
+        action.kind === 'heal' && action.target.id !== undefined && action.target.id === step.fault,
     );
-    return ['', ...stepLines(step, { steps, cast, next, isHealed })];
+    return ['', ...generateStep(step, { steps, cast: variables, next, isHealed: isHealedLater })];
   });
   const timeoutMs = 60_000 + 15_000 * steps.length;
   const body = [
@@ -26,17 +30,17 @@ export function testFileOf(status: ClusterStatus, steps: readonly Step[], end: M
     'await load.start();',
     ...lines,
     '',
-    ...endLines(steps, cast),
+    ...generateCleanup(steps, variables),
     `await cluster.waitFor.converged({ within: '30s' });`,
     'const history = await load.stop();',
     'expect(history).toHaveLostNoAcknowledgedWrite();',
   ];
-  const options = `{ timeout: ${grouped(timeoutMs)} }`;
+  const options = `{ timeout: ${formatNumberLiteral(timeoutMs)} }`;
   return `// Replays the actions recorded in the dashboard of the cluster "${status.name}" while a workload runs.
 //
 //     npx vitest run ${testFileName}
 import { expect, test } from 'corral/vitest';
-${specLine(status)}
+${generateSpecOverride(status)}
 test('no acknowledged write is lost', ${options}, async ({ cluster, seed }) => {
 ${body.map((line) => (line === '' ? '' : `  ${line}`)).join('\n')}
 });
@@ -44,7 +48,7 @@ ${body.map((line) => (line === '' ? '' : `  ${line}`)).join('\n')}
 }
 
 /** Returns a `test.override` call for the settings in which the cluster differs from the default test cluster. */
-function specLine({ nodes, runtime, etcd, failover }: ClusterStatus): string {
+function generateSpecOverride({ nodes, runtime, etcd, failover }: ClusterStatus): string {
   const central = nodes.filter(({ role }) => role === 'central').length;
   const workers = nodes.length - central;
   const parts = [
@@ -57,7 +61,7 @@ function specLine({ nodes, runtime, etcd, failover }: ClusterStatus): string {
   return parts.length === 0 ? '' : `\ntest.override('spec', { ${parts.join(', ')} });\n`;
 }
 
-type Scene = {
+type ReplayContext = {
   readonly steps: readonly Step[];
   readonly cast: Cast;
   readonly next: Moment;
@@ -65,34 +69,37 @@ type Scene = {
   readonly isHealed: boolean;
 };
 
-function stepLines(step: Step, scene: Scene): readonly string[] {
-  const { cast } = scene;
-  const { order, before } = step;
+function generateStep(step: Step, context: ReplayContext): readonly string[] {
+  const { cast: variables } = context;
+  const { order: action, before } = step;
   // A recovery must target the node that was broken, so do not rebind that node even if it leads again.
-  const binding = cast.bind(touchedBy(step), isMending(order) ? null : before.leader);
-  const call = callOf(step, scene);
+  const binding = variables.bind(
+    listAffectedNodes(step),
+    isRecovery(action) ? null : before.leader,
+  );
+  const call = generateCall(step, context);
   if (call === undefined)
     return ['// Skipped: this step healed a fault that was not injected from the dashboard.'];
-  const name = scene.isHealed && step.fault !== null ? `const fault${step.fault} = ` : '';
-  const leader = before.leader === null ? undefined : cast.variableOf(before.leader);
-  const isLost = isCertain(order) && scene.next.leader !== before.leader;
-  const waits = waitLines(step, scene, isLost ? leader : undefined);
-  return [...binding, `${name}await ${call};`, ...waits];
+  const assignment = context.isHealed && step.fault !== null ? `const fault${step.fault} = ` : '';
+  const leader = before.leader === null ? undefined : variables.variableOf(before.leader);
+  const isLeaderLost = hasCertainEffect(action) && context.next.leader !== before.leader;
+  const waits = generateWaits(step, context, isLeaderLost ? leader : undefined);
+  return [...binding, `${assignment}await ${call};`, ...waits];
 }
 
-function isMending(order: Order): boolean {
-  return order.kind === 'heal' || (order.kind === 'act' && order.action === 'start');
+function isRecovery(action: Order): boolean {
+  return action.kind === 'heal' || (action.kind === 'act' && action.action === 'start');
 }
 
 /**
  * Whether the action takes out the same nodes on every run. A fault that only degrades nodes can
  * have a different outcome each time.
  */
-function isCertain(order: Order): boolean {
-  if (order.kind === 'isolate') return true;
-  if (order.kind === 'act') return order.action !== 'start';
-  if (order.kind === 'heal') return false;
-  const { spec } = order;
+function hasCertainEffect(action: Order): boolean {
+  if (action.kind === 'isolate') return true;
+  if (action.kind === 'act') return action.action !== 'start';
+  if (action.kind === 'heal') return false;
+  const { spec } = action;
   return (
     'node' in spec ||
     spec.kind === 'no-leader' ||
@@ -101,13 +108,13 @@ function isCertain(order: Order): boolean {
 }
 
 /** Returns statements that wait for the state that the cluster had reached before the next recorded step. */
-function waitLines(
-  { order, before }: Step,
-  { next }: Scene,
-  lost: string | undefined,
+function generateWaits(
+  { order: action, before }: Step,
+  { next }: ReplayContext,
+  lostLeader: string | undefined,
 ): readonly string[] {
   if (next.state === 'no-quorum' || next.leader === null) {
-    if (before.state === 'no-quorum' || !isCertain(order)) return [];
+    if (before.state === 'no-quorum' || !hasCertainEffect(action)) return [];
     return [
       `await cluster.waitFor.until('the loss of quorum', ({ state }) =>`,
       `  state === 'no-quorum' ? true : undefined,`,
@@ -115,101 +122,121 @@ function waitLines(
     ];
   }
   return [
-    ...(lost === undefined ? [] : [`await cluster.waitFor.leader({ not: ${lost} });`]),
+    ...(lostLeader === undefined ? [] : [`await cluster.waitFor.leader({ not: ${lostLeader} });`]),
     ...(next.state === 'healthy' ? [`await cluster.waitFor.healthy({ within: '30s' });`] : []),
     'await load.progress(20);',
   ];
 }
 
-function callOf({ order }: Step, { steps, cast }: Scene): string | undefined {
-  const name = (node: string): string => cast.nameOf(node);
-  switch (order.kind) {
+function generateCall(
+  { order: action }: Step,
+  { steps, cast: variables }: ReplayContext,
+): string | undefined {
+  const nameExpression = (node: string): string => variables.nameOf(node);
+  switch (action.kind) {
     case 'isolate':
-      return `cluster.isolate(${args(name(order.node), order.forMs)})`;
+      return `cluster.isolate(${formatArgs(nameExpression(action.node), action.forMs)})`;
     case 'act':
-      return `cluster.act(${name(order.node)}, '${order.action}')`;
+      return `cluster.act(${nameExpression(action.node)}, '${action.action}')`;
     case 'heal': {
-      const { id, node } = order.target;
-      if (node !== undefined) return `cluster.heal({ node: ${name(node)} })`;
+      const { id, node } = action.target;
+      if (node !== undefined) return `cluster.heal({ node: ${nameExpression(node)} })`;
       if (id === undefined) return 'cluster.heal()';
       return steps.some(({ fault }) => fault === id)
         ? `cluster.heal({ id: fault${id}?.id })`
         : undefined;
     }
     case 'fault':
-      return faultCall(order.spec, order.forMs, name);
+      return generateFaultCall(action.spec, action.forMs, nameExpression);
     default:
-      return order satisfies never;
+      return action satisfies never;
   }
 }
 
-function faultCall(spec: Fault, forMs: number | undefined, name: (node: string) => string): string {
-  const group = (names: readonly string[]): string =>
-    names.length === 1 ? name(names[0] ?? '') : `[${names.map(name).join(', ')}]`;
+function generateFaultCall(
+  spec: Fault,
+  forMs: number | undefined,
+  nameExpression: (node: string) => string,
+): string {
+  const formatGroup = (names: readonly string[]): string =>
+    names.length === 1
+      ? nameExpression(names[0] ?? '')
+      : `[${names.map(nameExpression).join(', ')}]`;
   if (spec.kind === 'kill' || spec.kind === 'pause') {
-    return `cluster.${spec.kind}(${args(name(spec.node), forMs)})`;
+    return `cluster.${spec.kind}(${formatArgs(nameExpression(spec.node), forMs)})`;
   }
-  if (spec.kind === 'no-leader') return `cluster.loseLeader(${args('', forMs)})`;
+  if (spec.kind === 'no-leader') return `cluster.loseLeader(${formatArgs('', forMs)})`;
   if (spec.kind === 'cut') {
     const { left, right, isMutual } = sidesOf(spec.links);
-    const sides = `${group(left)}, ${group(right)}`;
-    return `cluster.partition(${args(sides, forMs, isMutual ? [] : ['oneWay: true'])})`;
+    const sides = `${formatGroup(left)}, ${formatGroup(right)}`;
+    return `cluster.partition(${formatArgs(sides, forMs, isMutual ? [] : ['oneWay: true'])})`;
   }
   const fields = [`kind: '${spec.kind}'`];
-  if ('node' in spec) fields.push(`node: ${name(spec.node)}`);
+  if ('node' in spec) fields.push(`node: ${nameExpression(spec.node)}`);
   if ('links' in spec) {
-    const links = spec.links.map(({ from, to }) => `{ from: ${name(from)}, to: ${name(to)} }`);
+    const links = spec.links.map(
+      ({ from, to }) => `{ from: ${nameExpression(from)}, to: ${nameExpression(to)} }`,
+    );
     fields.push(`links: [${links.join(', ')}]`);
-    fields.push(...measuresOf(spec).map(([measure, amount]) => `${measure}: ${grouped(amount)}`));
+    fields.push(
+      ...measuresOf(spec).map(([measure, amount]) => `${measure}: ${formatNumberLiteral(amount)}`),
+    );
   }
-  return `cluster.inject(${args(`{ ${fields.join(', ')} }`, forMs)})`;
+  return `cluster.inject(${formatArgs(`{ ${fields.join(', ')} }`, forMs)})`;
 }
 
-function args(first: string, forMs: number | undefined, more: readonly string[] = []): string {
-  const options = [...more, ...(forMs === undefined ? [] : [`forMs: ${grouped(forMs)}`])];
-  const last = options.length === 0 ? [] : [`{ ${options.join(', ')} }`];
-  return [...(first === '' ? [] : [first]), ...last].join(', ');
+function formatArgs(
+  firstArg: string,
+  forMs: number | undefined,
+  extraOptions: readonly string[] = [],
+): string {
+  const options = [
+    ...extraOptions,
+    ...(forMs === undefined ? [] : [`forMs: ${formatNumberLiteral(forMs)}`]),
+  ];
+  const optionsArg = options.length === 0 ? [] : [`{ ${options.join(', ')} }`];
+  return [...(firstArg === '' ? [] : [firstArg]), ...optionsArg].join(', ');
 }
 
 /** Returns statements that heal the remaining faults and start the nodes that are still stopped. */
-function endLines(steps: readonly Step[], cast: Cast): readonly string[] {
-  let broken: readonly Step[] = [];
+function generateCleanup(steps: readonly Step[], variables: Cast): readonly string[] {
+  let unhealed: readonly Step[] = [];
   const stopped = new Set<string>();
   for (const step of steps) {
-    const { order } = step;
-    if (order.kind === 'heal') {
-      const { id, node } = order.target;
-      broken = broken.filter(
-        (one) =>
-          (id !== undefined && one.fault !== id) ||
-          (node !== undefined && !touchedBy(one).includes(node)),
+    const { order: action } = step;
+    if (action.kind === 'heal') {
+      const { id, node } = action.target;
+      unhealed = unhealed.filter(
+        (faultStep) =>
+          (id !== undefined && faultStep.fault !== id) ||
+          (node !== undefined && !listAffectedNodes(faultStep).includes(node)),
       );
-    } else if (order.kind !== 'act') broken = [...broken, step];
-    else if (order.action === 'stop') stopped.add(order.node);
-    else stopped.delete(order.node);
+    } else if (action.kind !== 'act') unhealed = [...unhealed, step];
+    else if (action.action === 'stop') stopped.add(action.node);
+    else stopped.delete(action.node);
   }
   return [
-    ...(broken.length === 0 ? [] : ['await cluster.heal();']),
-    ...[...stopped].map((node) => `await cluster.act(${cast.nameOf(node)}, 'start');`),
+    ...(unhealed.length === 0 ? [] : ['await cluster.heal();']),
+    ...[...stopped].map((node) => `await cluster.act(${variables.nameOf(node)}, 'start');`),
   ];
 }
 
-function touchedBy({ order }: Step): readonly string[] {
-  switch (order.kind) {
+function listAffectedNodes({ order: action }: Step): readonly string[] {
+  switch (action.kind) {
     case 'isolate':
     case 'act':
-      return [order.node];
+      return [action.node];
     case 'heal':
-      return order.target.node === undefined ? [] : [order.target.node];
+      return action.target.node === undefined ? [] : [action.target.node];
     case 'fault':
-      return nodesOf(order.spec);
+      return nodesOf(action.spec);
     default:
-      return order satisfies never;
+      return action satisfies never;
   }
 }
 
 /** Formats a number with separators, such as `60_000`. */
-function grouped(value: number): string {
+function formatNumberLiteral(value: number): string {
   if (!Number.isInteger(value)) return String(value);
   return String(value).replace(/\B(?=(\d{3})+$)/g, '_');
 }

@@ -10,50 +10,50 @@ import type { Election } from '../words/story.js';
 import { momentText } from '../words/time.js';
 import { chosenEvent, show, shown } from './shown.js';
 
-const page = 8;
-const listedMax = signal(page);
+const pageSize = 8;
+const listLimit = signal(pageSize);
 
-const inStretch = computed(() => {
+const eventsInRange = computed(() => {
   const { from, to } = shown.value;
-  return events.value.filter(({ at }) => at >= from && at <= to);
+  return events.value.filter(({ at: time }) => time >= from && time <= to);
 });
 
-const firstKept = computed(() =>
-  gaps.value.map((first) => events.value.find(({ id }) => id >= first)?.id),
+const idsAfterGaps = computed(() =>
+  gaps.value.map((firstId) => events.value.find(({ id }) => id >= firstId)?.id),
 );
 
 export function EventList() {
-  const all = inStretch.value;
-  const listed = all.slice(-listedMax.value).reverse();
+  const rangeEvents = eventsInRange.value;
+  const listed = rangeEvents.slice(-listLimit.value).reverse();
   // An event that was clicked in the chart is always listed, even if it is older than the listed ones.
-  const chosen = all.find(({ id }) => id === chosenEvent.value);
-  if (all.length === 0) return <Empty>No events in this time range.</Empty>;
+  const selected = rangeEvents.find(({ id }) => id === chosenEvent.value);
+  if (rangeEvents.length === 0) return <Empty>No events in this time range.</Empty>;
   return (
     <>
       <ol class="events">
-        {chosen !== undefined && !listed.includes(chosen) && <Entry event={chosen} />}
+        {selected !== undefined && !listed.includes(selected) && <EventItem event={selected} />}
         {listed.map((event) => (
-          <Entry key={event.id} event={event} />
+          <EventItem key={event.id} event={event} />
         ))}
       </ol>
-      {all.length > listed.length && (
-        <Button look="quiet" onPress={() => (listedMax.value += page)}>
-          Show more ({all.length} in total)
+      {rangeEvents.length > listed.length && (
+        <Button look="quiet" onPress={() => (listLimit.value += pageSize)}>
+          Show more ({rangeEvents.length} in total)
         </Button>
       )}
     </>
   );
 }
 
-function Entry({ event }: { readonly event: ClusterEvent }) {
-  const isChosen = chosenEvent.value === event.id;
+function EventItem({ event }: { readonly event: ClusterEvent }) {
+  const isSelected = chosenEvent.value === event.id;
   return (
-    <li class={`event ${event.kind} ${isChosen ? 'chosen' : ''}`}>
+    <li class={`event ${event.kind} ${isSelected ? 'chosen' : ''}`}>
       <time>{momentText(event.at, now.peek())}</time>
       <div>
         <p>{titleOf(event)}</p>
-        {event.kind === 'election' && <Story election={event} />}
-        {firstKept.value.includes(event.id) && (
+        {event.kind === 'election' && <FailoverSummary election={event} />}
+        {idsAfterGaps.value.includes(event.id) && (
           <p class="aside">Some events before this one are no longer retained.</p>
         )}
       </div>
@@ -61,18 +61,18 @@ function Entry({ event }: { readonly event: ClusterEvent }) {
   );
 }
 
-function Story({ election }: { readonly election: Election }) {
-  const look = (): void => {
-    const begin = causeOf(election, events.value)?.at ?? election.steps[0]?.at ?? election.at;
-    const length = Math.max(20, election.at - begin);
+function FailoverSummary({ election }: { readonly election: Election }) {
+  const zoomToFailover = (): void => {
+    const start = causeOf(election, events.value)?.at ?? election.steps[0]?.at ?? election.at;
+    const length = Math.max(20, election.at - start);
     chosenEvent.value = election.id;
-    show({ from: begin - length / 2, to: election.at + length / 2 });
+    show({ from: start - length / 2, to: election.at + length / 2 });
   };
   return (
     <p class="story">
       {storyOf(election, events.value)}{' '}
       {election.before !== null && (
-        <Button look="quiet" onPress={look}>
+        <Button look="quiet" onPress={zoomToFailover}>
           Zoom to failover
         </Button>
       )}

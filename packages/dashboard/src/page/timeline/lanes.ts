@@ -25,7 +25,7 @@ export type Lane = {
 /** If more faults overlap, they share the last row. */
 const faultRowsMax = 3;
 
-export type Present = {
+export type CurrentState = {
   /** The IDs of the active faults. Other faults are over, even if their end was not recorded. */
   readonly inForce: readonly number[];
   readonly hasLeader: boolean;
@@ -33,10 +33,10 @@ export type Present = {
 
 export function lanesOf(
   events: readonly ClusterEvent[],
-  { inForce, hasLeader }: Present,
+  { inForce: activeFaultIds, hasLeader }: CurrentState,
 ): readonly Lane[] {
-  const { leaders, gaps } = leadership(events, hasLeader);
-  const faults = faultRows(events, inForce);
+  const { leaders, gaps } = buildLeaderItems(events, hasLeader);
+  const faults = buildFaultRows(events, activeFaultIds);
   const marks = events.flatMap((event): Item[] =>
     ['order', 'member', 'node', 'rollout'].includes(event.kind)
       ? [{ from: event.at, to: event.at, look: 'mark', text: titleOf(event), event: event.id }]
@@ -50,7 +50,7 @@ export function lanesOf(
 }
 
 /** Returns the span of each leader, and the leaderless gaps during which writes waited. */
-function leadership(
+function buildLeaderItems(
   events: readonly ClusterEvent[],
   hasLeader: boolean,
 ): {
@@ -61,21 +61,21 @@ function leadership(
   const gaps: Item[] = [];
   for (const event of events) {
     if (event.kind !== 'election') continue;
-    const { at, id, leader, before, waitedMs } = event;
-    const gapFrom = at - (waitedMs ?? 0);
+    const { at: time, id, leader, before: previousLeader, waitedMs } = event;
+    const gapFrom = time - (waitedMs ?? 0);
     const last = leaders.at(-1);
     if (last !== undefined) leaders[leaders.length - 1] = { ...last, to: gapFrom };
-    leaders.push({ from: at, to: Infinity, look: 'leader', text: leader, event: id });
-    if (before === null || waitedMs === null) continue;
+    leaders.push({ from: time, to: Infinity, look: 'leader', text: leader, event: id });
+    if (previousLeader === null || waitedMs === null) continue;
     const text = `writes waited ${duration(waitedMs)}`;
-    gaps.push({ from: gapFrom, to: at, look: 'gap', text, event: id });
+    gaps.push({ from: gapFrom, to: time, look: 'gap', text, event: id });
   }
   const last = leaders.at(-1);
   if (!hasLeader && last !== undefined) {
     // No election has recorded this gap yet, so assume that the most recent fault, action or node
     // event caused it.
-    const done = events.findLast(({ kind }) => ['fault', 'order', 'node'].includes(kind));
-    const from = Math.max(last.from, done === undefined ? 0 : doneAt(done));
+    const cause = events.findLast(({ kind }) => ['fault', 'order', 'node'].includes(kind));
+    const from = Math.max(last.from, cause === undefined ? 0 : doneAt(cause));
     leaders[leaders.length - 1] = { ...last, to: from };
     gaps.push({ from, to: Infinity, look: 'gap', text: 'writes are waiting', event: -1 });
   }
@@ -83,21 +83,22 @@ function leadership(
 }
 
 /** Packs the faults into as few rows as possible without overlap, up to `faultRowsMax`. */
-function faultRows(
+function buildFaultRows(
   events: readonly ClusterEvent[],
-  inForce: readonly number[],
+  activeFaultIds: readonly number[],
 ): readonly (readonly Item[])[] {
-  const ends = new Map<number, number>();
-  for (const event of events) if (event.kind === 'healed') ends.set(event.fault, event.at);
-  const goesOn = new Set(inForce);
+  const healTimes = new Map<number, number>();
+  for (const event of events) if (event.kind === 'healed') healTimes.set(event.fault, event.at);
+  const activeIds = new Set(activeFaultIds);
   const rows: Item[][] = [[]];
   for (const event of events) {
     if (event.kind !== 'fault') continue;
-    const { at, id, fault, spec } = event;
-    const end = fault === null ? at : (ends.get(fault) ?? (goesOn.has(fault) ? Infinity : at));
-    const item: Item = { from: at, to: end, look: 'fault', text: faultTitle(spec), event: id };
-    const free = rows.find((row) => (row.at(-1)?.to ?? -Infinity) <= at);
-    if (free !== undefined) free.push(item);
+    const { at: time, id, fault, spec } = event;
+    const end =
+      fault === null ? time : (healTimes.get(fault) ?? (activeIds.has(fault) ? Infinity : time));
+    const item: Item = { from: time, to: end, look: 'fault', text: faultTitle(spec), event: id };
+    const freeRow = rows.find((row) => (row.at(-1)?.to ?? -Infinity) <= time);
+    if (freeRow !== undefined) freeRow.push(item);
     else if (rows.length < faultRowsMax) rows.push([item]);
     else rows.at(-1)?.push(item);
   }
@@ -105,25 +106,33 @@ function faultRows(
 }
 
 /** In a wider time range, all steps of an election would collapse into one dot. */
-const closeMs = 10_000;
+const stepRangeMaxMs = 10_000;
 
 /** When the chart is zoomed in far enough, adds a lane for each member with its election steps. */
 export function withSteps(
   lanes: readonly Lane[],
   events: readonly ClusterEvent[],
-  stretch: Stretch,
+  range: Stretch,
 ): readonly Lane[] {
-  if (stretch.to - stretch.from > closeMs) return lanes;
-  return [...lanes.slice(0, 1), ...stepLanes(events, stretch), ...lanes.slice(1)];
+  if (range.to - range.from > stepRangeMaxMs) return lanes;
+  return [...lanes.slice(0, 1), ...buildElectionLanes(events, range), ...lanes.slice(1)];
 }
 
-function stepLanes(events: readonly ClusterEvent[], { from, to }: Stretch): readonly Lane[] {
+function buildElectionLanes(
+  events: readonly ClusterEvent[],
+  { from, to }: Stretch,
+): readonly Lane[] {
   const items = new Map<string, Item[]>();
   for (const event of events) {
     if (event.kind !== 'election') continue;
     for (const step of event.steps) {
       if (step.at < from || step.at > to) continue;
-      const item = { from: step.at, to: step.at, text: wordOf(step), event: event.id } as const;
+      const item = {
+        from: step.at,
+        to: step.at,
+        text: describeStep(step),
+        event: event.id,
+      } as const;
       const row = items.get(step.node) ?? [];
       items.set(step.node, [...row, { ...item, look: 'step' }]);
     }
@@ -131,13 +140,13 @@ function stepLanes(events: readonly ClusterEvent[], { from, to }: Stretch): read
   return [...items].sort().map(([node, row]) => ({ title: node, layers: [row] }));
 }
 
-function wordOf({ did, about = '' }: ElectionStep): string {
+function describeStep({ did: action, about: subject = '' }: ElectionStep): string {
   return {
-    'lost-leader': `lost leader ${about}`,
+    'lost-leader': `lost leader ${subject}`,
     stood: 'campaigned',
-    voted: `voted for ${about}`,
+    voted: `voted for ${subject}`,
     won: 'won',
-  }[did];
+  }[action];
 }
 
 export type Box = {
@@ -173,8 +182,8 @@ export function boxesOf(
     const last = boxes.at(-1);
     const isDense = last !== undefined && isSmall && x < last.x + last.width + gapMin;
     if (isDense && (last.count > 1 || last.width <= widthMin)) {
-      const joined = Math.max(last.width, x + widthMin - last.x);
-      boxes[boxes.length - 1] = { ...last, width: joined, count: last.count + 1 };
+      const mergedWidth = Math.max(last.width, x + widthMin - last.x);
+      boxes[boxes.length - 1] = { ...last, width: mergedWidth, count: last.count + 1 };
     } else boxes.push({ x, width: Math.max(widthMin, end - x), item, count: 1 });
   }
   return boxes;

@@ -4,26 +4,26 @@ import { clockTime, day, hour, minute, second } from '../words/time.js';
 /** A time range in Unix milliseconds. */
 export type Stretch = { readonly from: number; readonly to: number };
 
-const shortestMs = 20;
-const longestMs = 30 * 24 * 3_600_000;
+const lengthMinMs = 20;
+const lengthMaxMs = 30 * 24 * 3_600_000;
 
 /**
  * Scales the range by `factor`, so a value below 1 zooms in. The time at `anchor` (0 is the left
  * edge, 1 the right) stays in place.
  */
-export function zoomed({ from, to }: Stretch, factor: number, around = 0.5): Stretch {
-  const length = Math.min(longestMs, Math.max(shortestMs, (to - from) * factor));
-  const still = from + (to - from) * around;
-  return { from: still - length * around, to: still + length * (1 - around) };
+export function zoomed({ from, to }: Stretch, factor: number, anchor = 0.5): Stretch {
+  const length = Math.min(lengthMaxMs, Math.max(lengthMinMs, (to - from) * factor));
+  const anchorTime = from + (to - from) * anchor;
+  return { from: anchorTime - length * anchor, to: anchorTime + length * (1 - anchor) };
 }
 
 /** Shifts the range by a fraction of its length. For example, -0.5 goes back half a screen. */
-export function moved({ from, to }: Stretch, part: number): Stretch {
-  const by = (to - from) * part;
-  return { from: from + by, to: to + by };
+export function moved({ from, to }: Stretch, fraction: number): Stretch {
+  const shiftMs = (to - from) * fraction;
+  return { from: from + shiftMs, to: to + shiftMs };
 }
 
-const steps = [
+const tickIntervals = [
   1,
   2,
   5,
@@ -43,14 +43,14 @@ export type Tick = { readonly x: number; readonly text: string };
 
 /** Returns ticks at round local times, far enough apart for their labels. */
 export function ticksOf({ from, to }: Stretch, width: number): readonly Tick[] {
-  const roomPx = 90;
-  const least = ((to - from) * roomPx) / width;
-  const step = steps.find((one) => one >= least) ?? 30 * day;
+  const labelWidthPx = 90;
+  const intervalMin = ((to - from) * labelWidthPx) / width;
+  const step = tickIntervals.find((interval) => interval >= intervalMin) ?? 30 * day;
   const offset = new Date(from).getTimezoneOffset() * minute;
   const first = Math.ceil((from - offset) / step) * step + offset;
   const ticks: Tick[] = [];
-  for (let at = first; at <= to; at += step) {
-    ticks.push({ x: ((at - from) * width) / (to - from), text: clockTime(at, step) });
+  for (let time = first; time <= to; time += step) {
+    ticks.push({ x: ((time - from) * width) / (to - from), text: clockTime(time, step) });
   }
   return ticks;
 }

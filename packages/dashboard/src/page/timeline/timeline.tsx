@@ -9,13 +9,13 @@ import type { Box } from './lanes.js';
 import { ticksOf } from './stretch.js';
 
 const rowHeight = 26;
-const scaleHeight = 24;
+const axisHeight = 24;
 /** The width reserved for the lane titles. */
-const titlePx = 60;
+const titleWidthPx = 60;
 /** A centered tick label closer to an edge than this would be clipped. */
-const edgePx = 30;
+const edgeMarginPx = 30;
 /** The approximate width of one character in a lane. */
-const letterPx = 7;
+const charWidthPx = 7;
 
 export function Timeline() {
   return (
@@ -48,11 +48,11 @@ export function Timeline() {
 }
 
 function Lanes() {
-  const frame = useRef<HTMLDivElement>(null);
-  const width = useSize(frame, 'clientWidth');
-  const drag = useRef<number | null>(null);
+  const container = useRef<HTMLDivElement>(null);
+  const width = useSize(container, 'clientWidth');
+  const lastDragX = useRef<number | null>(null);
   useLayoutEffect(() => {
-    const { current } = frame;
+    const { current } = container;
     if (current === null) return undefined;
     // A non-passive listener can stop the browser from zooming or scrolling the page itself.
     const onWheel = (event: WheelEvent): void => {
@@ -60,7 +60,10 @@ function Lanes() {
       event.preventDefault();
       const { left } = current.getBoundingClientRect();
       if (event.ctrlKey)
-        zoom(1.003 ** event.deltaY, (event.clientX - left - titlePx) / (width.value - titlePx));
+        zoom(
+          1.003 ** event.deltaY,
+          (event.clientX - left - titleWidthPx) / (width.value - titleWidthPx),
+        );
       else move(event.deltaX / width.value);
     };
     current.addEventListener('wheel', onWheel, { passive: false });
@@ -68,34 +71,34 @@ function Lanes() {
   }, []);
 
   const onKeyDown = (event: KeyboardEvent): void => {
-    const act = keys[event.key];
-    if (act === undefined) return;
+    const handler = keyBindings[event.key];
+    if (handler === undefined) return;
     event.preventDefault();
-    act();
+    handler();
   };
   return (
     <div
       class="lanes"
-      ref={frame}
+      ref={container}
       role="group"
       aria-label="Timeline chart: arrow keys scroll, plus and minus zoom, End jumps to the present"
       tabindex={0}
       onKeyDown={onKeyDown}
-      onPointerDown={({ clientX }) => (drag.current = clientX)}
+      onPointerDown={({ clientX }) => (lastDragX.current = clientX)}
       onPointerMove={({ clientX, buttons }) => {
-        if (drag.current === null || buttons === 0) return;
-        if (Math.abs(clientX - drag.current) < 2) return;
-        move((drag.current - clientX) / width.value);
-        drag.current = clientX;
+        if (lastDragX.current === null || buttons === 0) return;
+        if (Math.abs(clientX - lastDragX.current) < 2) return;
+        move((lastDragX.current - clientX) / width.value);
+        lastDragX.current = clientX;
       }}
-      onPointerUp={() => (drag.current = null)}
+      onPointerUp={() => (lastDragX.current = null)}
     >
-      {width.value > 0 && <Drawing width={width.value} />}
+      {width.value > 0 && <LaneChart width={width.value} />}
     </div>
   );
 }
 
-const keys: Readonly<Record<string, () => void>> = {
+const keyBindings: Readonly<Record<string, () => void>> = {
   ArrowLeft: () => move(-0.25),
   ArrowRight: () => move(0.25),
   '+': () => zoom(0.5),
@@ -105,26 +108,26 @@ const keys: Readonly<Record<string, () => void>> = {
   End: follow,
 };
 
-function Drawing({ width: whole }: { readonly width: number }) {
-  const stretch = shown.value;
-  const rows = withSteps(lanes.value, events.value, stretch);
-  const width = whole - titlePx;
-  const height = scaleHeight + rows.length * rowHeight;
-  const nowX = ((now.value - stretch.from) * width) / (stretch.to - stretch.from);
+function LaneChart({ width: totalWidth }: { readonly width: number }) {
+  const range = shown.value;
+  const rows = withSteps(lanes.value, events.value, range);
+  const width = totalWidth - titleWidthPx;
+  const height = axisHeight + rows.length * rowHeight;
+  const nowX = ((now.value - range.from) * width) / (range.to - range.from);
   return (
-    <svg width={whole} height={height} aria-hidden="true">
+    <svg width={totalWidth} height={height} aria-hidden="true">
       {rows.map(({ title }, row) => (
-        <text key={row} class="lane-title" y={scaleHeight + row * rowHeight + 17}>
+        <text key={row} class="lane-title" y={axisHeight + row * rowHeight + 17}>
           {title}
         </text>
       ))}
-      <svg x={titlePx} width={width} height={height}>
-        {ticksOf(stretch, width).map(({ x, text }) => (
+      <svg x={titleWidthPx} width={width} height={height}>
+        {ticksOf(range, width).map(({ x, text }) => (
           <g key={text} class="tick" transform={`translate(${x} 0)`}>
-            <line y1={scaleHeight - 4} y2={height} />
+            <line y1={axisHeight - 4} y2={height} />
             <text
-              x={x > width - edgePx ? width - x : 0}
-              text-anchor={x < edgePx ? 'start' : x > width - edgePx ? 'end' : 'middle'}
+              x={x > width - edgeMarginPx ? width - x : 0}
+              text-anchor={x < edgeMarginPx ? 'start' : x > width - edgeMarginPx ? 'end' : 'middle'}
               y={14}
             >
               {text}
@@ -132,27 +135,27 @@ function Drawing({ width: whole }: { readonly width: number }) {
           </g>
         ))}
         {rows.map(({ layers }, row) => (
-          <g key={row} transform={`translate(0 ${scaleHeight + row * rowHeight + 3})`}>
+          <g key={row} transform={`translate(0 ${axisHeight + row * rowHeight + 3})`}>
             {layers.map((items) => {
-              const boxes = boxesOf(items, stretch, { width, now: now.value });
+              const boxes = boxesOf(items, range, { width, now: now.value });
               return boxes.map((box, index) => (
                 <Bar
                   key={index}
                   box={box}
-                  before={box.x - endOf(boxes[index - 1])}
-                  behind={(boxes[index + 1]?.x ?? width) - endOf(box)}
+                  before={box.x - rightEdge(boxes[index - 1])}
+                  behind={(boxes[index + 1]?.x ?? width) - rightEdge(box)}
                 />
               ));
             })}
           </g>
         ))}
-        {nowX < width && <line class="now" x1={nowX} x2={nowX} y1={scaleHeight - 4} y2={height} />}
+        {nowX < width && <line class="now" x1={nowX} x2={nowX} y1={axisHeight - 4} y2={height} />}
       </svg>
     </svg>
   );
 }
 
-function endOf(box: Box | undefined): number {
+function rightEdge(box: Box | undefined): number {
   return box === undefined ? 0 : box.x + box.width;
 }
 
@@ -164,33 +167,37 @@ type BarProps = {
 };
 
 /** Draws one box. If its text does not fit inside, the text goes next to the box when there is room. */
-function Bar({ box, before, behind }: BarProps) {
+function Bar({ box, before: spaceBefore, behind: spaceAfter }: BarProps) {
   const { x, width, item, count } = box;
   const text = count === 1 ? item.text : `${count}×`;
-  const needed = text.length * letterPx + 10;
-  const side =
-    width > needed
+  const textWidth = text.length * charWidthPx + 10;
+  const textPosition =
+    width > textWidth
       ? 'inside'
       : item.look === 'gap'
         ? undefined
-        : behind > needed
+        : spaceAfter > textWidth
           ? 'behind'
           : // The previous bar may need the other half of the space.
-            item.look !== 'leader' && before > 2 * needed
+            item.look !== 'leader' && spaceBefore > 2 * textWidth
             ? 'before'
             : undefined;
   const textX = { inside: 7, behind: width + 4, before: -4 };
-  const isChosen = item.event === chosenEvent.value;
+  const isSelected = item.event === chosenEvent.value;
   return (
     <g
-      class={`bar ${item.look} ${isChosen ? 'chosen' : ''}`}
+      class={`bar ${item.look} ${isSelected ? 'chosen' : ''}`}
       transform={`translate(${x} 0)`}
       onClick={() => (chosenEvent.value = item.event)}
     >
       <title>{count === 1 ? item.text : `${count} events: zoom in to see each one`}</title>
       <rect width={width} height={rowHeight - 6} rx={Math.min(4, width / 2)} />
-      {side !== undefined && (
-        <text x={textX[side]} y={14} text-anchor={side === 'before' ? 'end' : 'start'}>
+      {textPosition !== undefined && (
+        <text
+          x={textX[textPosition]}
+          y={14}
+          text-anchor={textPosition === 'before' ? 'end' : 'start'}
+        >
           {text}
         </text>
       )}

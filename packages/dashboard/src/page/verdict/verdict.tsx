@@ -15,27 +15,27 @@ const lastElection = computed(() =>
 
 /** The document title, which shows the cluster's health even while the tab is in the background. */
 export const tabTitle = computed(() => {
-  const known = standing.value;
-  if (known === null) return 'Corral';
-  const title = lost.value === null ? headlineOf(known, now.value).title : 'Disconnected';
-  return `${title} · ${known.status.name} · Corral`;
+  const cluster = standing.value;
+  if (cluster === null) return 'Corral';
+  const title = lost.value === null ? headlineOf(cluster, now.value).title : 'Disconnected';
+  return `${title} · ${cluster.status.name} · Corral`;
 });
 
 export function Verdict() {
-  const known = standing.value;
-  if (lost.value !== null) return <Lost />;
-  if (known === null) return null;
-  const { status, faults } = known;
-  const { title, rest, words } = headlineOf(known, now.value);
+  const cluster = standing.value;
+  if (lost.value !== null) return <DisconnectedBanner />;
+  if (cluster === null) return null;
+  const { status, faults } = cluster;
+  const { title, rest: suffix, words: explanation } = headlineOf(cluster, now.value);
   return (
     <section class="verdict" data-state={status.state} aria-label="Cluster health">
       <p role="status">
-        <Sign state={status.state} />
+        <StateIcon state={status.state} />
         <strong>{title}</strong>
-        {rest}
+        {suffix}
       </p>
-      {words !== '' && <p class="aside">{words}</p>}
-      <Leader />
+      {explanation !== '' && <p class="aside">{explanation}</p>}
+      <LeaderInfo />
       {status.alarms !== undefined && (
         <details class="aside alarm">
           <summary>How to clear the alarm</summary>
@@ -51,7 +51,7 @@ export function Verdict() {
 }
 
 /** Replaces the banner while the connection is down, because the last verdict may be stale. */
-function Lost() {
+function DisconnectedBanner() {
   return (
     <section class="verdict" data-state="lost" aria-label="Cluster health">
       <ErrorLine error={lost.value} />
@@ -63,7 +63,7 @@ function Lost() {
   );
 }
 
-function Leader() {
+function LeaderInfo() {
   const { leader, nodes } = standing.value?.status ?? { leader: null, nodes: [] };
   if (leader === null) return <p class="leads">No leader</p>;
   const term = nodes.find(({ name }) => name === leader)?.raft?.term;
@@ -82,7 +82,7 @@ function Leader() {
 }
 
 /** Each state has its own icon shape. */
-function Sign({ state }: { readonly state: string }) {
+function StateIcon({ state }: { readonly state: string }) {
   return (
     <svg class="sign" viewBox="0 0 20 20" aria-hidden="true">
       {state === 'healthy' && <path d="M4 10.5 8.5 15 16 6" />}

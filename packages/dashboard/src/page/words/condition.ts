@@ -21,28 +21,31 @@ export function conditionsOf(
   { status, faults }: Standing,
   wallTime: number,
 ): ReadonlyMap<string, Condition> {
-  const absent = new Map(
-    explainAbsent({ status, faults, wallTime }).map(({ node, why }) => [node, why]),
+  const absenceReasons = new Map(
+    explainAbsent({ status, faults, wallTime }).map(({ node, why: absenceReason }) => [
+      node,
+      absenceReason,
+    ]),
   );
   return new Map(
     status.nodes.flatMap((node): (readonly [string, Condition])[] => {
-      const condition = conditionOf(node, absent.get(node.name));
+      const condition = classifyNode(node, absenceReasons.get(node.name));
       return condition === 'well' ? [] : [[node.name, condition]];
     }),
   );
 }
 
-function conditionOf(
+function classifyNode(
   { state, slowToAnswer, waitsForQuorum, faults }: NodeStatus,
-  why: string | undefined,
+  absenceReason: string | undefined,
 ): Condition {
   if (state !== 'running') return state;
   // The node itself is healthy. The `no-leader` fault keeps all members from voting.
   if (faults.includes('no-leader')) return 'well';
-  if (why?.startsWith('cut off') === true) return 'cut off';
+  if (absenceReason?.startsWith('cut off') === true) return 'cut off';
   if (slowToAnswer === true) return 'slow to respond';
   if (waitsForQuorum === true) return 'waiting';
-  return why === undefined ? 'well' : 'unresponsive';
+  return absenceReason === undefined ? 'well' : 'unresponsive';
 }
 
 export type Headline = {
@@ -64,25 +67,28 @@ const titles = {
 /** The number of reasons that fit in a headline. */
 const reasonsMax = 3;
 
-export function headlineOf(standing: Standing, wallTime: number): Headline {
-  const { status, faults } = standing;
-  const { title, words } = describeVerdict({ status, faults, wallTime });
-  if (title === 'HEALTHY') return { title: titles[title], rest: `, ${words}`, words: '' };
+export function headlineOf(cluster: Standing, wallTime: number): Headline {
+  const { status, faults } = cluster;
+  const { title, words: description } = describeVerdict({ status, faults, wallTime });
+  if (title === 'HEALTHY') return { title: titles[title], rest: `, ${description}`, words: '' };
   if (title === 'STOPPED') return { title: titles[title], rest: '', words: '' };
-  return { title: titles[title], rest: restOf(standing, title, wallTime), words };
+  return { title: titles[title], rest: formatSuffix(cluster, title, wallTime), words: description };
 }
 
-function restOf(standing: Standing, title: keyof typeof titles, wallTime: number): string {
-  const conditions = [...conditionsOf(standing, wallTime)];
+function formatSuffix(cluster: Standing, title: keyof typeof titles, wallTime: number): string {
+  const conditions = [...conditionsOf(cluster, wallTime)];
   if (title === 'SLOW TO ANSWER') return `: ${listed(conditions.map(([name]) => name))}`;
-  const ofNodes =
+  const nodeReasons =
     conditions.length > 0
       ? conditions.map(([name, condition]) => `${name} ${condition}`)
-      : standing.faults.map(({ spec }) => faultTitle(spec));
-  const reasons = [...alarmNames(standing.status).map((name) => `alarm ${name}`), ...ofNodes];
-  const more = reasons.length - reasonsMax;
-  const shown = [...reasons.slice(0, reasonsMax), ...(more > 0 ? [`${more} more`] : [])];
-  return shown.length === 0 ? '' : `: ${shown.join(', ')}`;
+      : cluster.faults.map(({ spec }) => faultTitle(spec));
+  const reasons = [...alarmNames(cluster.status).map((name) => `alarm ${name}`), ...nodeReasons];
+  const omittedCount = reasons.length - reasonsMax;
+  const visibleReasons = [
+    ...reasons.slice(0, reasonsMax),
+    ...(omittedCount > 0 ? [`${omittedCount} more`] : []),
+  ];
+  return visibleReasons.length === 0 ? '' : `: ${visibleReasons.join(', ')}`;
 }
 
 /** Returns a role such as "leader", "follower", "candidate", "learner" or "worker". */

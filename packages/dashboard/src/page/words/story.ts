@@ -9,18 +9,18 @@ export type Election = Extract<ClusterEvent, { readonly kind: 'election' }>;
 
 /** Describes an election and its cause. `events` must contain all known events, sorted by time. */
 export function storyOf(election: Election, events: readonly ClusterEvent[]): string {
-  const { leader, before, waitedMs, term, steps } = election;
+  const { leader, before: previousLeader, waitedMs, term, steps } = election;
   const cause = causeOf(election, events);
   const parts = [
-    cause === undefined ? '' : causeStory(cause),
-    lossStory(election, cause),
-    candidates(steps, leader),
-    before === null
+    cause === undefined ? '' : describeCause(cause),
+    describeLeaderLoss(election, cause),
+    describeCandidates(steps, leader),
+    previousLeader === null
       ? `${leader} was elected in term ${term}`
       : steps.length === 0
         ? `${leader} became leader in term ${term}`
         : '',
-    waitedMs === null || before === null ? '' : `Writes waited for ${duration(waitedMs)}`,
+    waitedMs === null || previousLeader === null ? '' : `Writes waited for ${duration(waitedMs)}`,
   ];
   return parts
     .filter((part) => part !== '')
@@ -33,21 +33,21 @@ export function storyOf(election: Election, events: readonly ClusterEvent[]): st
  * undefined if there is none.
  */
 export function causeOf(
-  { before, steps, at }: Election,
+  { before: previousLeader, steps, at: electedAt }: Election,
   events: readonly ClusterEvent[],
 ): ClusterEvent | undefined {
-  if (before === null) return undefined;
-  const noticed = steps.find(({ did }) => did === 'lost-leader')?.at ?? at;
-  for (let i = countUpTo(events, at) - 1; i >= 0; i -= 1) {
+  if (previousLeader === null) return undefined;
+  const noticedAt = steps.find(({ did: action }) => action === 'lost-leader')?.at ?? electedAt;
+  for (let i = countEventsUpTo(events, electedAt) - 1; i >= 0; i -= 1) {
     const event = events[i];
     if (event === undefined) return undefined;
-    if (event.kind === 'election' && event.at < at) return undefined;
-    if (event.at <= noticed && takes(event, before)) return event;
+    if (event.kind === 'election' && event.at < electedAt) return undefined;
+    if (event.at <= noticedAt && disruptsNode(event, previousLeader)) return event;
   }
   return undefined;
 }
 
-function takes(event: ClusterEvent, node: string): boolean {
+function disruptsNode(event: ClusterEvent, node: string): boolean {
   switch (event.kind) {
     case 'fault':
       // A `no-leader` fault affects any leader.
@@ -63,45 +63,57 @@ function takes(event: ClusterEvent, node: string): boolean {
   }
 }
 
-function causeStory(cause: ClusterEvent): string {
+function describeCause(cause: ClusterEvent): string {
   if (cause.kind === 'fault') return faultStory(cause.spec);
   if (cause.kind === 'order') return orderStory(cause);
   return titleOf(cause);
 }
 
-function lossStory({ before, steps }: Election, cause: ClusterEvent | undefined): string {
-  const losses = steps.filter(({ did, node }) => did === 'lost-leader' && node !== before);
-  const [first] = losses;
-  if (first === undefined || before === null) return '';
+function describeLeaderLoss(
+  { before: previousLeader, steps }: Election,
+  cause: ClusterEvent | undefined,
+): string {
+  const losses = steps.filter(
+    ({ did: action, node }) => action === 'lost-leader' && node !== previousLeader,
+  );
+  const [firstLoss] = losses;
+  if (firstLoss === undefined || previousLeader === null) return '';
   const names = [...new Set(losses.map(({ node }) => node))].sort();
   // Use "it" only if the previous sentence starts with the old leader's name.
-  const whom = cause !== undefined && causeStory(cause).startsWith(before) ? 'it' : before;
-  const after = cause === undefined ? '' : ` after ${duration(Math.max(0, first.at - cause.at))}`;
-  return `${listed(names)} lost contact with ${whom}${after}`;
+  const lostLeader =
+    cause !== undefined && describeCause(cause).startsWith(previousLeader) ? 'it' : previousLeader;
+  const delayText =
+    cause === undefined ? '' : ` after ${duration(Math.max(0, firstLoss.at - cause.at))}`;
+  return `${listed(names)} lost contact with ${lostLeader}${delayText}`;
 }
 
 /** Describes each candidate and its voters, in the order in which the candidates first campaigned. */
-function candidates(steps: readonly ElectionStep[], leader: string): string {
-  const names = [...new Set(steps.flatMap(({ did, node }) => (did === 'stood' ? [node] : [])))];
+function describeCandidates(steps: readonly ElectionStep[], leader: string): string {
+  const names = [
+    ...new Set(steps.flatMap(({ did: action, node }) => (action === 'stood' ? [node] : []))),
+  ];
   const isContested = names.length > 1;
   return names
     .map((name) => {
-      const attempts = steps.filter(({ did, node }) => did === 'stood' && node === name).length;
-      const often = ['', '', ' twice'][attempts] ?? ` ${attempts} times`;
-      if (isContested && name !== leader) return `${name} campaigned${often} and lost`;
+      const attempts = steps.filter(
+        ({ did: action, node }) => action === 'stood' && node === name,
+      ).length;
+      const timesText = ['', '', ' twice'][attempts] ?? ` ${attempts} times`;
+      if (isContested && name !== leader) return `${name} campaigned${timesText} and lost`;
       const votes = steps.filter(
-        ({ did, node, about }) => did === 'voted' && about === name && node !== name,
+        ({ did: action, node, about: candidate }) =>
+          action === 'voted' && candidate === name && node !== name,
       );
       const voters = listed([...new Set(votes.map(({ node }) => node))].sort());
       if (!isContested)
-        return `${name} campaigned${often}${voters === '' ? '' : ` and ${voters} voted for it`}`;
-      return `${name} campaigned${often} and won${voters === '' ? '' : ` with votes from ${voters}`}`;
+        return `${name} campaigned${timesText}${voters === '' ? '' : ` and ${voters} voted for it`}`;
+      return `${name} campaigned${timesText} and won${voters === '' ? '' : ` with votes from ${voters}`}`;
     })
     .join('; ');
 }
 
 /** Counts the events at or before `time` by binary search. `events` must be sorted by time. */
-function countUpTo(events: readonly ClusterEvent[], time: number): number {
+function countEventsUpTo(events: readonly ClusterEvent[], time: number): number {
   let [low, high] = [0, events.length];
   while (low < high) {
     const middle = (low + high) >> 1;

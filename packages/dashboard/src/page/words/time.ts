@@ -5,39 +5,39 @@ export const hour = 60 * minute;
 export const day = 24 * hour;
 
 /** Formats a local time with the precision that `step` needs: "14:05", "14:05:10" or "14:05:10.250". */
-export function clockTime(at: number, step = second): string {
-  const time = new Date(at);
-  const two = (value: number): string => String(value).padStart(2, '0');
+export function clockTime(timestamp: number, step = second): string {
+  const time = new Date(timestamp);
+  const pad = (value: number): string => String(value).padStart(2, '0');
   if (step >= day) return time.toLocaleDateString('en', { month: 'short', day: 'numeric' });
-  const hours = `${two(time.getHours())}:${two(time.getMinutes())}`;
+  const hours = `${pad(time.getHours())}:${pad(time.getMinutes())}`;
   if (step >= minute) return hours;
-  const seconds = `${hours}:${two(time.getSeconds())}`;
+  const seconds = `${hours}:${pad(time.getSeconds())}`;
   return step >= second ? seconds : `${seconds}.${String(time.getMilliseconds()).padStart(3, '0')}`;
 }
 
 /** Formats a time of day, preceded by the date if it is not today. */
-export function momentText(at: number, now: number): string {
-  const isToday = new Date(at).toDateString() === new Date(now).toDateString();
-  return `${isToday ? '' : `${clockTime(at, day)}, `}${clockTime(at)}`;
+export function momentText(timestamp: number, now: number): string {
+  const isToday = new Date(timestamp).toDateString() === new Date(now).toDateString();
+  return `${isToday ? '' : `${clockTime(timestamp, day)}, `}${clockTime(timestamp)}`;
 }
 
 /** Formats a duration such as "33 ms", "1.4 s", "2 min 5 s", "3 h 20 min" or "5 d 3 h". */
 export function duration(ms: number): string {
   if (ms < second) return `${Math.round(ms)} ms`;
   if (ms < minute) return `${Number((ms / second).toFixed(1))} s`;
-  const whole = Math.round(ms / second) * second;
-  const [long, word, short, shortWord] =
-    whole >= day
+  const roundedMs = Math.round(ms / second) * second;
+  const [majorMs, majorUnit, minorMs, minorUnit] =
+    roundedMs >= day
       ? ([day, 'd', hour, 'h'] as const)
-      : whole >= hour
+      : roundedMs >= hour
         ? ([hour, 'h', minute, 'min'] as const)
         : ([minute, 'min', second, 's'] as const);
-  const rest = Math.floor((whole % long) / short);
-  return `${Math.floor(whole / long)} ${word}${rest === 0 ? '' : ` ${rest} ${shortWord}`}`;
+  const minorCount = Math.floor((roundedMs % majorMs) / minorMs);
+  return `${Math.floor(roundedMs / majorMs)} ${majorUnit}${minorCount === 0 ? '' : ` ${minorCount} ${minorUnit}`}`;
 }
 
 /** Formats the time until `deadline`, rounded up to whole seconds so that it counts down evenly. */
-export function restOf(endsAt: number, now: number): string {
-  const seconds = Math.ceil((endsAt - now) / second);
+export function restOf(deadline: number, now: number): string {
+  const seconds = Math.ceil((deadline - now) / second);
   return seconds <= 0 ? '0 s' : duration(seconds * second);
 }

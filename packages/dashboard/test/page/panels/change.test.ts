@@ -5,8 +5,8 @@ import { requestOf, wordsOf } from '../../../src/page/panels/keys/change.js';
 import type { Change } from '../../../src/page/panels/keys/change.js';
 
 /** Splits a command line into arguments with a real shell. */
-function read(words: string): readonly string[] {
-  const script = `for word in ${words}; do printf '%s\\0' "$word"; done`;
+function splitWithShell(commandLine: string): readonly string[] {
+  const script = `for word in ${commandLine}; do printf '%s\\0' "$word"; done`;
   return execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1);
 }
 
@@ -35,12 +35,12 @@ describe('key changes', () => {
     ],
     [{ kind: 'delete', path: '/a', index: 7 }, ['rm', '--with-index', '7', '/a']],
     [{ kind: 'delete-folder', path: '/*' }, ['rm', '--recursive', '/*']],
-  ])('formats the etcdctl arguments for %j', (change, words) => {
-    expect(read(wordsOf(change))).toEqual(words);
+  ])('formats the etcdctl arguments for %j', (change, expectedArgs) => {
+    expect(splitWithShell(wordsOf(change))).toEqual(expectedArgs);
   });
 
   it('redirects a long value from a file instead of inlining it', () => {
-    const long = { kind: 'create', path: '/a', value: 'x'.repeat(5_000) } as const;
-    expect(wordsOf(long)).toBe('mk /a <FILE');
+    const largeChange = { kind: 'create', path: '/a', value: 'x'.repeat(5_000) } as const;
+    expect(wordsOf(largeChange)).toBe('mk /a <FILE');
   });
 });

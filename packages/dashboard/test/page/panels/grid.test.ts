@@ -38,15 +38,15 @@ const fleet: FleetStatus = {
 
 describe('unit grid', () => {
   const rows = gridOf(fleet);
-  const row = (name: string) => rows.find((one) => one.name.startsWith(name));
+  const findRow = (name: string) => rows.find((candidate) => candidate.name.startsWith(name));
 
   it('has a cell for each machine', () => {
-    expect(row('web')?.cells).toEqual([undefined, { words: 'active (running)', look: 'good' }]);
+    expect(findRow('web')?.cells).toEqual([undefined, { words: 'active (running)', look: 'good' }]);
   });
 
   it('classifies each unit by comparing its actual and desired state', () => {
-    const looks = rows.map(({ name, look }) => [name.split('.')[0], look]);
-    expect(Object.fromEntries(looks)).toEqual({
+    const healthByUnit = rows.map(({ name, look: health }) => [name.split('.')[0], health]);
+    expect(Object.fromEntries(healthByUnit)).toEqual({
       web: 'good',
       load: 'bad',
       db: 'bad',
@@ -55,7 +55,7 @@ describe('unit grid', () => {
       broken: 'bad',
       spare: 'off',
     });
-    expect(row('db')?.why).toBe('no machine can take it');
+    expect(findRow('db')?.why).toBe('no machine can take it');
   });
 
   it('summarizes the number of units in each state', () => {

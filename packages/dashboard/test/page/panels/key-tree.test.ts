@@ -5,11 +5,11 @@ import type { StoreNode } from '../../../src/page/panels/keys/key-tree.js';
 
 const now = 1_000_000;
 
-function key(path: string, index: number, more: Partial<StoreNode> = {}): StoreNode {
-  return { key: path, value: `v${index}`, createdIndex: index, modifiedIndex: index, ...more };
+function keyNode(path: string, index: number, overrides: Partial<StoreNode> = {}): StoreNode {
+  return { key: path, value: `v${index}`, createdIndex: index, modifiedIndex: index, ...overrides };
 }
 
-function folder(path: string, index: number, nodes: readonly StoreNode[] = []): StoreNode {
+function directoryNode(path: string, index: number, nodes: readonly StoreNode[] = []): StoreNode {
   return { key: path, dir: true, nodes, createdIndex: index, modifiedIndex: index };
 }
 
@@ -18,11 +18,11 @@ describe('KeyTree', () => {
 
   beforeEach(() => {
     tree = new KeyTree();
-    tree.read({ dir: true, nodes: [key('/b', 3), folder('/a', 2)] }, 10, now);
+    tree.read({ dir: true, nodes: [keyNode('/b', 3), directoryNode('/a', 2)] }, 10, now);
   });
 
-  const set = (path: string, index: number, more?: Partial<StoreNode>): string =>
-    tree.apply({ action: 'set', node: key(path, index, more) }, now);
+  const set = (path: string, index: number, overrides?: Partial<StoreNode>): string =>
+    tree.apply({ action: 'set', node: keyNode(path, index, overrides) }, now);
   const remove = (path: string, index: number, action = 'delete'): string =>
     tree.apply({ action, node: { key: path, modifiedIndex: index } }, now);
 
@@ -30,7 +30,7 @@ describe('KeyTree', () => {
     expect(tree.namesIn('/')).toEqual(['a', 'b']);
     expect(tree.namesIn('/a')).toBeUndefined();
 
-    tree.read(folder('/a', 2, [key('/a/x', 4)]), 10, now);
+    tree.read(directoryNode('/a', 2, [keyNode('/a/x', 4)]), 10, now);
     expect(tree.namesIn('/a')).toEqual(['x']);
   });
 
@@ -63,7 +63,7 @@ describe('KeyTree', () => {
   it('replays events that arrived while a directory was loading', () => {
     set('/a/new', 12);
     remove('/a/old', 13);
-    tree.read(folder('/a', 2, [key('/a/old', 4)]), 11, now);
+    tree.read(directoryNode('/a', 2, [keyNode('/a/old', 4)]), 11, now);
 
     expect(tree.namesIn('/a')).toEqual(['new']);
   });
@@ -71,12 +71,12 @@ describe('KeyTree', () => {
   it('discards the listing of a directory that was deleted while loading', () => {
     remove('/a', 12);
 
-    expect(tree.read(folder('/a', 2, [key('/a/x', 4)]), 11, now)).toBe(false);
+    expect(tree.read(directoryNode('/a', 2, [keyNode('/a/x', 4)]), 11, now)).toBe(false);
     expect(tree.keyAt('/a/x')).toBeUndefined();
   });
 
   it("keeps a directory's keys on a TTL update, and drops them on delete", () => {
-    tree.read(folder('/a', 2, [key('/a/x', 4)]), 10, now);
+    tree.read(directoryNode('/a', 2, [keyNode('/a/x', 4)]), 10, now);
     const node = { key: '/a', dir: true, modifiedIndex: 11, ttl: 9 };
     tree.apply({ action: 'update', node }, now);
     expect(tree.namesIn('/a')).toEqual(['x']);
@@ -86,8 +86,8 @@ describe('KeyTree', () => {
   });
 
   it('keeps hidden keys that a new listing omits', () => {
-    tree.read(folder('/_coreos.com', 5), 10, now);
-    tree.read({ dir: true, nodes: [key('/b', 3)] }, 12, now);
+    tree.read(directoryNode('/_coreos.com', 5), 10, now);
+    tree.read({ dir: true, nodes: [keyNode('/b', 3)] }, 12, now);
 
     expect(tree.namesIn('/')).toEqual(['_coreos.com', 'b']);
   });

@@ -18,7 +18,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('keys panel in a browser', () =
   let server: RunningDashboard;
   let browser: Browser;
   let page: Page;
-  const wrong: string[] = [];
+  const pageErrors: string[] = [];
 
   beforeAll(async () => {
     source = new FakeSource();
@@ -36,59 +36,59 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('keys panel in a browser', () =
     await put('/app/name', 'shop');
     await put('/app/port', '80');
     page = await browser.newPage();
-    page.on('pageerror', ({ message }) => wrong.push(message));
+    page.on('pageerror', ({ message }) => pageErrors.push(message));
     await page.goto(`${server.url}#keys`);
   });
   afterEach(async () => {
     await page.close();
-    expect(wrong.splice(0)).toEqual([]);
+    expect(pageErrors.splice(0)).toEqual([]);
   });
 
-  const addressOf = (path: string): string =>
+  const keyUrl = (path: string): string =>
     `${storeUrl}/v2/keys${path.split('/').map(encodeURIComponent).join('/')}`;
-  async function put(path: string, value: string, more: object = {}): Promise<void> {
-    const body = new URLSearchParams({ value, ...more });
-    const answer = await fetch(addressOf(path), { method: 'PUT', body });
-    expect(answer.ok, await answer.text()).toBe(true);
+  async function put(path: string, value: string, params: object = {}): Promise<void> {
+    const body = new URLSearchParams({ value, ...params });
+    const response = await fetch(keyUrl(path), { method: 'PUT', body });
+    expect(response.ok, await response.text()).toBe(true);
   }
-  async function valueOf(path: string): Promise<string | undefined> {
-    const answer = (await (await fetch(addressOf(path))).json()) as {
+  async function readValue(path: string): Promise<string | undefined> {
+    const response = (await (await fetch(keyUrl(path))).json()) as {
       readonly node?: { readonly value?: string };
     };
-    return answer.node?.value;
+    return response.node?.value;
   }
 
-  const item = (name: string) => page.getByRole('treeitem', { name, exact: true });
+  const treeItem = (name: string) => page.getByRole('treeitem', { name, exact: true });
   const button = (name: string) => page.getByRole('button', { name, exact: true });
-  const value = () => page.getByRole('region', { name: 'Value' });
-  const field = () => page.getByRole('textbox', { name: 'Value' });
+  const valueRegion = () => page.getByRole('region', { name: 'Value' });
+  const valueField = () => page.getByRole('textbox', { name: 'Value' });
   async function goTo(path: string): Promise<void> {
     await page.getByRole('textbox', { name: 'Key path' }).fill(path);
     await page.keyboard.press('Enter');
   }
 
   it('shows updated, created and deleted keys live', async () => {
-    await item('app').click();
-    await item('port').click();
+    await treeItem('app').click();
+    await treeItem('port').click();
     await put('/app/port', '81');
-    await value().getByText('81').waitFor();
+    await valueRegion().getByText('81').waitFor();
     await put('/app/new/key', 'deep');
-    await item('new').waitFor();
-    await fetch(`${addressOf('/app/new')}?recursive=true`, { method: 'DELETE' });
-    await item('new').waitFor({ state: 'detached' });
+    await treeItem('new').waitFor();
+    await fetch(`${keyUrl('/app/new')}?recursive=true`, { method: 'DELETE' });
+    await treeItem('new').waitFor({ state: 'detached' });
   });
 
   it('lists v3 keys by prefix and shows their changes live', async () => {
-    const ask = async (what: string, body: object): Promise<void> => {
+    const postV3 = async (method: string, body: object): Promise<void> => {
       const init = { method: 'POST', body: JSON.stringify(body) };
-      expect((await fetch(`${storeUrl}/v3/kv/${what}`, init)).ok).toBe(true);
+      expect((await fetch(`${storeUrl}/v3/kv/${method}`, init)).ok).toBe(true);
     };
-    const pair = (key: string, value: string | Uint8Array) => ({
+    const keyValue = (key: string, value: string | Uint8Array) => ({
       key: btoa(key),
       value: Buffer.from(value).toString('base64'),
     });
-    await ask('put', pair('shop/name', 'corner'));
-    await ask('put', pair('other', 'x'));
+    await postV3('put', keyValue('shop/name', 'corner'));
+    await postV3('put', keyValue('other', 'x'));
     await button('v3 keyspace').click();
     const keys = page.getByRole('listbox', { name: 'Keys' });
     const names = () => keys.getByRole('option').allTextContents();
@@ -97,13 +97,13 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('keys panel in a browser', () =
     await page.getByRole('textbox', { name: 'Key prefix' }).fill('shop/');
     await keys.getByRole('option', { name: 'other' }).waitFor({ state: 'detached' });
     await keys.selectOption({ label: 'shop/name' });
-    await value().getByText('corner').waitFor();
-    await ask('put', pair('shop/name', new Uint8Array([255, 0, 65])));
-    await value().getByText('ff 00 41').waitFor();
-    await ask('put', pair('shop/<b>new</b>', ''));
+    await valueRegion().getByText('corner').waitFor();
+    await postV3('put', keyValue('shop/name', new Uint8Array([255, 0, 65])));
+    await valueRegion().getByText('ff 00 41').waitFor();
+    await postV3('put', keyValue('shop/<b>new</b>', ''));
     await keys.getByRole('option', { name: '<b>new</b>' }).waitFor({ state: 'attached' });
     expect(await names()).toEqual(['shop/<b>new</b>', 'shop/name']);
-    await ask('deleterange', pair('shop/name', ''));
+    await postV3('deleterange', keyValue('shop/name', ''));
     await page.getByText('This key was deleted').waitFor();
     expect(await names()).toEqual(['shop/<b>new</b>']);
   });
@@ -111,34 +111,34 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('keys panel in a browser', () =
   it('does not overwrite a concurrent change until the user confirms', async () => {
     await goTo('/app/name');
     await button('Edit').click();
-    await field().fill('mine');
+    await valueField().fill('mine');
     await put('/app/name', 'theirs');
     await page.getByText('Its value is now theirs').waitFor();
     await button('Save').click();
-    expect(await valueOf('/app/name')).toBe('theirs');
+    expect(await readValue('/app/name')).toBe('theirs');
 
     await button('Keep mine').click();
     await button('Save').click();
-    await value().getByText('mine').waitFor();
-    expect(await valueOf('/app/name')).toBe('mine');
+    await valueRegion().getByText('mine').waitFor();
+    expect(await readValue('/app/name')).toBe('mine');
     await page
       .getByText(/corral etcdctl -n fake set --swap-with-index \d+ \/app\/name mine/)
       .waitFor();
   });
 
   it('creates and deletes a key with the keyboard alone', async () => {
-    await item('app').waitFor();
+    await treeItem('app').waitFor();
     await page.getByRole('tree').focus();
     for (const key of ['ArrowDown', 'ArrowRight']) await page.keyboard.press(key);
-    await item('name').waitFor();
+    await treeItem('name').waitFor();
     await button('New key').first().focus();
     await page.keyboard.press('Enter');
     await page.keyboard.type('color');
     for (const key of ['Tab', 'Tab']) await page.keyboard.press(key);
     await page.keyboard.type('red');
     await page.getByRole('textbox', { name: 'Path', exact: true }).press('Enter');
-    await item('color').waitFor();
-    expect(await valueOf('/app/color')).toBe('red');
+    await treeItem('color').waitFor();
+    expect(await readValue('/app/color')).toBe('red');
 
     await page.locator('[role="tree"]:focus').waitFor();
     await button('Delete').press('Enter');
@@ -146,17 +146,17 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('keys panel in a browser', () =
     await page.keyboard.press('Shift+Tab');
     await page.keyboard.press('Enter');
     await page.getByText('This key was deleted').waitFor();
-    expect(await valueOf('/app/color')).toBeUndefined();
+    expect(await readValue('/app/color')).toBeUndefined();
   });
 
   it('escapes HTML in keys and values', async () => {
-    const bad = '<img src=x onerror="document.title=1">';
-    await put(`/odd/${bad}\n`, `<script>document.title=2</script>\u0000`);
+    const markup = '<img src=x onerror="document.title=1">';
+    await put(`/odd/${markup}\n`, `<script>document.title=2</script>\u0000`);
     await goTo(`/odd`);
-    await item('odd').click();
-    await item(`${bad}\\u000a`).click();
+    await treeItem('odd').click();
+    await treeItem(`${markup}\\u000a`).click();
 
-    expect(await value().textContent()).toBe('<script>document.title=2</script>\\u0000');
+    expect(await valueRegion().textContent()).toBe('<script>document.title=2</script>\\u0000');
     expect(await page.title()).toContain('Corral');
     expect(await page.locator('main img, main script').count()).toBe(0);
   });
@@ -170,36 +170,36 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('keys panel in a browser', () =
     await put('/odd/json', '{"port":80}');
     await goTo('/odd/json');
     await button('Format JSON').click();
-    expect(await value().textContent()).toBe('{\n  "port": 80\n}');
+    expect(await valueRegion().textContent()).toBe('{\n  "port": 80\n}');
   });
 
   it("shows and watches fleet's hidden keys", async () => {
     await put('/_coreos.com/fleet/job', 'a');
     await page.getByRole('checkbox', { name: 'Hidden keys' }).check();
-    await item('_coreos.com').click();
-    await item('fleet').click();
-    await item('job').click();
+    await treeItem('_coreos.com').click();
+    await treeItem('fleet').click();
+    await treeItem('job').click();
     await put('/_coreos.com/fleet/job', 'b');
-    await value().getByText('b', { exact: true }).waitFor();
+    await valueRegion().getByText('b', { exact: true }).waitFor();
   });
 
   it('shows an error if the store has no v2 API', async () => {
-    const other = createServer((_request, response) => {
+    const serverWithoutV2 = createServer((_request, response) => {
       response.writeHead(404).end('404 page not found\n');
     }).listen(0, '127.0.0.1');
-    await once(other, 'listening');
-    source.useStore(`http://127.0.0.1:${(other.address() as AddressInfo).port}`);
+    await once(serverWithoutV2, 'listening');
+    source.useStore(`http://127.0.0.1:${(serverWithoutV2.address() as AddressInfo).port}`);
     await page.reload();
     await page.getByRole('alert').getByText('does not serve the v2 API').waitFor();
 
     source.useStore(storeUrl);
-    await item('app').waitFor();
-    other.close();
+    await treeItem('app').waitFor();
+    serverWithoutV2.close();
   });
 
   it('reloads after missing too many events, and renders only visible rows', async () => {
-    await item('app').click();
-    await item('port').click();
+    await treeItem('app').click();
+    await treeItem('port').click();
     await page.context().setOffline(true);
     // This write completes the pending watch. The next watch request fails because the browser is
     // offline.
@@ -207,17 +207,17 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('keys panel in a browser', () =
     await page.getByText('disconnected').waitFor();
     // Write more events than the store keeps in its watch history.
     const names = Array.from({ length: 1_200 }, (_, index) => `key-${index + 1_000}`);
-    for (let at = 0; at < names.length; at += 100) {
-      await Promise.all(names.slice(at, at + 100).map((name) => put(`/many/${name}`, name)));
+    for (let start = 0; start < names.length; start += 100) {
+      await Promise.all(names.slice(start, start + 100).map((name) => put(`/many/${name}`, name)));
     }
-    await fetch(addressOf('/app/name'), { method: 'DELETE' });
+    await fetch(keyUrl('/app/name'), { method: 'DELETE' });
     await page.context().setOffline(false);
-    await item('name').waitFor({ state: 'detached' });
+    await treeItem('name').waitFor({ state: 'detached' });
 
-    await item('many').click();
-    await item('key-1000').waitFor();
+    await treeItem('many').click();
+    await treeItem('key-1000').waitFor();
     await page.getByRole('tree').press('End');
-    await item('key-2199').waitFor();
+    await treeItem('key-2199').waitFor();
     expect(await page.getByRole('treeitem').count()).toBeLessThan(100);
   });
 });

@@ -18,7 +18,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
   let server: RunningDashboard;
   let browser: Browser;
   let page: Page;
-  const wrong: string[] = [];
+  const pageErrors: string[] = [];
 
   beforeAll(async () => {
     const source = new FakeSource();
@@ -34,26 +34,26 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
     source = new FakeSource();
     source.useStore(storeUrl);
     server = await startDashboard({ source, token: 'fake' });
-    page = await open();
+    page = await openDashboard();
   });
   afterEach(async () => {
     await page.close();
     await server.close();
-    expect(wrong.splice(0)).toEqual([]);
+    expect(pageErrors.splice(0)).toEqual([]);
   });
 
-  async function open(options: Parameters<Browser['newPage']>[0] = {}): Promise<Page> {
-    const opened = await browser.newPage(options);
-    opened.on('console', (message) => {
-      if (message.type() === 'error') wrong.push(message.text());
+  async function openDashboard(options: Parameters<Browser['newPage']>[0] = {}): Promise<Page> {
+    const newPage = await browser.newPage(options);
+    newPage.on('console', (message) => {
+      if (message.type() === 'error') pageErrors.push(message.text());
     });
-    opened.on('pageerror', ({ message }) => wrong.push(message));
-    await opened.goto(server.url);
-    return opened;
+    newPage.on('pageerror', ({ message }) => pageErrors.push(message));
+    await newPage.goto(server.url);
+    return newPage;
   }
-  async function look(title: string, on = page): Promise<void> {
-    await on.getByRole('link', { name: title }).click();
-    await on.getByRole('main', { name: title }).waitFor();
+  async function openView(title: string, target = page): Promise<void> {
+    await target.getByRole('link', { name: title }).click();
+    await target.getByRole('main', { name: title }).waitFor();
   }
   async function put(path: string, value: string): Promise<void> {
     const body = new URLSearchParams({ value });
@@ -64,33 +64,33 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
     source.logLines.push({ node, time, text: JSON.stringify({ time, level, msg }) });
   }
   const button = (name: string | RegExp) => page.getByRole('button', { name, exact: true });
-  const line = (text: string) => page.getByRole('log').getByText(text);
+  const logLine = (text: string) => page.getByRole('log').getByText(text);
 
   it('follows the logs with a text filter, a pause and a node filter', async () => {
     log('n1', 'lost leader', 'warn');
     log('n2', 'stood for election');
-    await look('Logs');
-    await line('warn lost leader').waitFor();
-    await line('stood for election').waitFor();
+    await openView('Logs');
+    await logLine('warn lost leader').waitFor();
+    await logLine('stood for election').waitFor();
     log('n2', 'won <b>the</b> election');
-    await line('won <b>the</b> election').waitFor();
+    await logLine('won <b>the</b> election').waitFor();
 
     await page.getByRole('searchbox').fill('won');
-    await line('lost leader').waitFor({ state: 'detached' });
+    await logLine('lost leader').waitFor({ state: 'detached' });
     await page.getByRole('searchbox').fill('');
 
     await button('Pause').click();
     log('n1', 'said during the pause');
     await button('Pause (1 new)').click();
-    await line('said during the pause').waitFor();
+    await logLine('said during the pause').waitFor();
 
     await button('n1').click();
-    await line('won').waitFor({ state: 'detached' });
-    await line('lost leader').waitFor();
+    await logLine('won').waitFor({ state: 'detached' });
+    await logLine('lost leader').waitFor();
   });
 
   it('shows units by machine, or a hint if no node runs fleet', async () => {
-    await look('Units');
+    await openView('Units');
     await page.getByText('No node runs fleet').waitFor();
     source.fleetStatus = {
       nodes: ['n1', 'n2'],
@@ -113,42 +113,42 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
   });
 
   it('shows a loading message until the response arrives', async () => {
-    let answer = (): void => undefined;
-    const asked = new Promise<void>((resolve) => (answer = resolve));
+    let releaseResponses = (): void => undefined;
+    const responsesReleased = new Promise<void>((resolve) => (releaseResponses = resolve));
     await page.route('**/api/v1/*', async (route) => {
-      await asked;
+      await responsesReleased;
       await route.continue();
     });
     for (const title of ['Units', 'Locks', 'Discovery']) {
-      await look(title);
+      await openView(title);
       await page.getByText('Loading …').waitFor();
     }
-    answer();
+    releaseResponses();
     await page.getByText('Loading …').waitFor({ state: 'detached' });
   });
 
   it('shows the holder of the reboot lock and the unlock command', async () => {
-    await look('Locks');
+    await openView('Locks');
     await page.getByText('No machine holds the lock').waitFor();
     const id = source.plan.nodes[3]!.machineId;
-    const held = JSON.stringify({ semaphore: 0, max: 1, holders: [id] });
-    await put('/coreos.com/updateengine/rebootlock/semaphore', held);
+    const semaphore = JSON.stringify({ semaphore: 0, max: 1, holders: [id] });
+    await put('/coreos.com/updateengine/rebootlock/semaphore', semaphore);
 
     await page.getByText('1 of 1 reboot slots in use').waitFor();
     await page.getByText(`corral exec n1 -n fake -- locksmithctl unlock ${id}`).waitFor();
   });
 
   it('shows the registered and free slots of the discovery token', async () => {
-    await look('Discovery');
+    await openView('Discovery');
     await page.getByText('This cluster has no discovery token').waitFor();
-    const seat = (name: string) => put(`/token/${name}`, `${name}=http://${name}:2380`);
-    for (const name of ['n3', 'n1']) await seat(name);
+    const register = (name: string) => put(`/token/${name}`, `${name}=http://${name}:2380`);
+    for (const name of ['n3', 'n1']) await register(name);
     source.change({ discovery: { url: `${storeUrl}/v2/keys`, token: 'token', size: 3 } });
 
     await page.getByText('n2 is missing').waitFor();
-    const seats = await page.getByRole('table').locator('td:nth-child(2)').allTextContents();
-    expect(seats).toEqual(['n3', 'n1', 'free']);
-    await seat('n2');
+    const slotNames = await page.getByRole('table').locator('td:nth-child(2)').allTextContents();
+    expect(slotNames).toEqual(['n3', 'n1', 'free']);
+    await register('n2');
     await page.getByText('All 3 members have registered').waitFor();
   });
 
@@ -164,38 +164,40 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
       ],
     };
     // The page's Content-Security-Policy would block the injected axe script.
-    const judged = await open({ bypassCSP: true });
-    await judged.evaluate(axe.source);
-    const seen = {
+    const auditedPage = await openDashboard({ bypassCSP: true });
+    await auditedPage.evaluate(axe.source);
+    const prepareByView = {
       Keys: async () => {
-        await judged.getByRole('treeitem', { name: 'app' }).click();
-        await judged.getByRole('button', { name: 'Edit' }).click();
+        await auditedPage.getByRole('treeitem', { name: 'app' }).click();
+        await auditedPage.getByRole('button', { name: 'Edit' }).click();
       },
-      Logs: () => judged.getByText('the disk is full').waitFor(),
-      Units: () => judged.getByRole('table').waitFor(),
-      Locks: () => judged.locator('.panel').waitFor(),
-      Discovery: () => judged.locator('.panel, .empty').waitFor(),
+      Logs: () => auditedPage.getByText('the disk is full').waitFor(),
+      Units: () => auditedPage.getByRole('table').waitFor(),
+      Locks: () => auditedPage.locator('.panel').waitFor(),
+      Discovery: () => auditedPage.locator('.panel, .empty').waitFor(),
     };
-    const found: string[] = [];
-    for (const [title, isThere] of Object.entries(seen)) {
-      await judged.setViewportSize({ width: 1_280, height: 800 });
-      await look(title, judged);
-      await isThere();
+    const problems: string[] = [];
+    for (const [title, prepare] of Object.entries(prepareByView)) {
+      await auditedPage.setViewportSize({ width: 1_280, height: 800 });
+      await openView(title, auditedPage);
+      await prepare();
       for (const colorScheme of ['light', 'dark'] as const) {
-        await judged.emulateMedia({ colorScheme });
-        const { violations } = await judged.evaluate(() => window.axe.run());
+        await auditedPage.emulateMedia({ colorScheme });
+        const { violations } = await auditedPage.evaluate(() => window.axe.run());
         const serious = violations.filter(({ impact }) => /serious|critical/.test(impact ?? ''));
-        const places = serious.flatMap(({ id, nodes }) =>
+        const descriptions = serious.flatMap(({ id, nodes }) =>
           nodes.map(({ html }) => `${id}: ${html}`),
         );
-        found.push(...places.map((place) => `${title}, ${colorScheme}: ${place}`));
+        problems.push(
+          ...descriptions.map((description) => `${title}, ${colorScheme}: ${description}`),
+        );
       }
-      await judged.setViewportSize({ width: 320, height: 640 });
-      const width = await judged.evaluate(() => document.documentElement.scrollWidth);
-      if (width > 320) found.push(`${title} is ${width} pixels wide`);
+      await auditedPage.setViewportSize({ width: 320, height: 640 });
+      const width = await auditedPage.evaluate(() => document.documentElement.scrollWidth);
+      if (width > 320) problems.push(`${title} is ${width} pixels wide`);
     }
-    await judged.close();
+    await auditedPage.close();
 
-    expect(found).toEqual([]);
+    expect(problems).toEqual([]);
   });
 });

@@ -4,14 +4,18 @@ import { KeyTree } from '../../../src/page/panels/keys/key-tree.js';
 import { findTyped, rowsOf, stepFor } from '../../../src/page/panels/keys/rows.js';
 
 const tree = new KeyTree();
-const folder = (key: string, nodes: readonly object[]) => ({ key, dir: true, nodes });
+const directoryNode = (key: string, nodes: readonly object[]) => ({ key, dir: true, nodes });
 tree.read(
-  folder('/', [folder('/app', []), { key: '/beta', value: '1' }, { key: '/bread', value: '2' }]),
+  directoryNode('/', [
+    directoryNode('/app', []),
+    { key: '/beta', value: '1' },
+    { key: '/bread', value: '2' },
+  ]),
   1,
   0,
 );
-tree.read(folder('/app', [{ key: '/app/port', value: '80' }]), 1, 0);
-tree.read(folder('/_hidden', []), 1, 0);
+tree.read(directoryNode('/app', [{ key: '/app/port', value: '80' }]), 1, 0);
+tree.read(directoryNode('/_hidden', []), 1, 0);
 const rows = rowsOf(tree, new Set(['/app']), false);
 const paths = rows.map(({ key }) => key.path);
 
@@ -40,20 +44,22 @@ describe('key tree rows', () => {
     ['ArrowLeft', '/app/port', { go: '/app' }],
     ['ArrowLeft', '/beta', undefined],
     ['x', '/beta', undefined],
-  ])('handles %s when %s is selected', (pressed, selected, step) => {
-    expect(stepFor(pressed, rows, selected, 2)).toEqual(step);
+  ])('handles %s when %s is selected', (keyName, selected, expected) => {
+    expect(stepFor(keyName, rows, selected, 2)).toEqual(expected);
   });
 
   it('expands a collapsed directory on ArrowRight', () => {
-    const closed = rowsOf(tree, new Set(), false);
-    expect(stepFor('ArrowRight', closed, '/app', 2)).toEqual({ open: '/app' });
+    const collapsedRows = rowsOf(tree, new Set(), false);
+    expect(stepFor('ArrowRight', collapsedRows, '/app', 2)).toEqual({ open: '/app' });
   });
 
   it('ignores ArrowRight on an expanded directory that is empty', () => {
-    const empty = new KeyTree();
-    empty.read(folder('/', [folder('/a', []), { key: '/b' }]), 1, 0);
-    empty.read(folder('/a', []), 1, 0);
-    expect(stepFor('ArrowRight', rowsOf(empty, new Set(['/a']), false), '/a', 2)).toBeUndefined();
+    const emptyTree = new KeyTree();
+    emptyTree.read(directoryNode('/', [directoryNode('/a', []), { key: '/b' }]), 1, 0);
+    emptyTree.read(directoryNode('/a', []), 1, 0);
+    expect(
+      stepFor('ArrowRight', rowsOf(emptyTree, new Set(['/a']), false), '/a', 2),
+    ).toBeUndefined();
   });
 
   it('finds the next row that starts with the typed letters', () => {

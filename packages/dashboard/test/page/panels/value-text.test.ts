@@ -21,8 +21,8 @@ describe('value formatting', () => {
 
   it('pretty-prints JSON objects unless a number would lose precision', () => {
     expect(formattedJson('{"a":[1]}')).toBe('{\n  "a": [\n    1\n  ]\n}');
-    for (const other of ['12', 'true', '{a: 1}', '', '{"id":12345678901234567}']) {
-      expect(formattedJson(other), other).toBeUndefined();
+    for (const input of ['12', 'true', '{a: 1}', '', '{"id":12345678901234567}']) {
+      expect(formattedJson(input), input).toBeUndefined();
     }
     expect(formattedJson('{"id":"12345678901234567"}')).toContain('12345678901234567');
   });

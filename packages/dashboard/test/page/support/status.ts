@@ -8,8 +8,8 @@ export function statusOf(counts: {
 }): ClusterStatus {
   const { central, workers = 0 } = counts;
   const nodes = [
-    ...Array.from({ length: central }, (_, i) => nodeOf(`n${i + 1}`, 'central')),
-    ...Array.from({ length: workers }, (_, i) => nodeOf(`w${i + 1}`, 'worker')),
+    ...Array.from({ length: central }, (_, i) => createNode(`n${i + 1}`, 'central')),
+    ...Array.from({ length: workers }, (_, i) => createNode(`w${i + 1}`, 'worker')),
   ];
   return {
     schema: 1,
@@ -24,7 +24,7 @@ export function statusOf(counts: {
   };
 }
 
-function nodeOf(name: string, role: NodeStatus['role']): NodeStatus {
+function createNode(name: string, role: NodeStatus['role']): NodeStatus {
   const raftRole = name === 'n1' ? 'leader' : 'follower';
   return {
     name,

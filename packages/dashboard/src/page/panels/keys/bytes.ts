@@ -2,7 +2,7 @@
 import { escapeControls } from '@corral/kit/page';
 import type { Bytes } from './v3-store.js';
 
-const hexMax = 4_096;
+const hexDumpBytesMax = 4_096;
 
 export function bytesOf(text: string): Bytes {
   return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('');
@@ -11,7 +11,7 @@ export function bytesOf(text: string): Bytes {
 /** Decodes UTF-8. Returns undefined for binary data, which is invalid UTF-8 or contains a NUL byte. */
 export function textOf(bytes: Bytes): string | undefined {
   if (bytes.includes('\0')) return undefined;
-  const array = Uint8Array.from(bytes, (one) => one.charCodeAt(0));
+  const array = Uint8Array.from(bytes, (char) => char.charCodeAt(0));
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(array);
   } catch {
@@ -25,7 +25,7 @@ export function nameOf(bytes: Bytes): string {
   if (text !== undefined) return escapeControls(text);
   return bytes.replace(
     /[^ -[\]-~]/g,
-    (one) => `\\x${one.charCodeAt(0).toString(16).padStart(2, '0')}`,
+    (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`,
   );
 }
 
@@ -34,12 +34,12 @@ export function nameOf(bytes: Bytes): string {
  * `hexDumpBytesMax`.
  */
 export function hexLines(bytes: Bytes): string {
-  const lines = bytes.slice(0, hexMax).match(/[^]{1,16}/g) ?? [];
+  const lines = bytes.slice(0, hexDumpBytesMax).match(/[^]{1,16}/g) ?? [];
   return lines
     .map((line, index) => {
-      const numbers = Array.from(line, (one) => one.charCodeAt(0).toString(16).padStart(2, '0'));
-      const place = (index * 16).toString(16).padStart(6, '0');
-      return `${place}  ${numbers.join(' ').padEnd(47)}  ${line.replace(/[^ -~]/g, '.')}`;
+      const hexBytes = Array.from(line, (char) => char.charCodeAt(0).toString(16).padStart(2, '0'));
+      const offset = (index * 16).toString(16).padStart(6, '0');
+      return `${offset}  ${hexBytes.join(' ').padEnd(47)}  ${line.replace(/[^ -~]/g, '.')}`;
     })
     .join('\n');
 }

@@ -31,7 +31,7 @@ export type ChangeRequest = {
 };
 
 /** A longer value is not useful on a command line, and the OS rejects arguments of 128 KiB or more. */
-const wordMax = 2_000;
+const inlineValueLengthMax = 2_000;
 
 export function requestOf(change: Change): ChangeRequest {
   const { kind, path } = change;
@@ -60,11 +60,11 @@ export function wordsOf(change: Change): string {
   const key = shellQuote(path);
   switch (kind) {
     case 'create':
-      return `mk${ttl} ${withValue(key, change.value)}`;
+      return `mk${ttl} ${formatKeyAndValue(key, change.value)}`;
     case 'create-folder':
       return `mkdir${ttl} ${key}`;
     case 'edit':
-      return `set${ttl} --swap-with-index ${change.index} ${withValue(key, change.value)}`;
+      return `set${ttl} --swap-with-index ${change.index} ${formatKeyAndValue(key, change.value)}`;
     case 'delete':
       return `rm --with-index ${change.index} ${key}`;
     case 'delete-folder':
@@ -76,7 +76,7 @@ export function wordsOf(change: Change): string {
  * Formats the key and value arguments. etcdctl parses a leading "-" as a flag, and reads the value
  * from stdin if it is omitted.
  */
-function withValue(key: string, value: string): string {
-  if (value.length > wordMax || value.includes('\0')) return `${key} <FILE`;
+function formatKeyAndValue(key: string, value: string): string {
+  if (value.length > inlineValueLengthMax || value.includes('\0')) return `${key} <FILE`;
   return `${value.startsWith('-') ? '-- ' : ''}${key} ${shellQuote(value)}`;
 }

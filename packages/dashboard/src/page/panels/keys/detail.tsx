@@ -10,7 +10,7 @@ import type { Key } from './key-tree.js';
 import { Rest, focusTree } from './tree-view.js';
 import { formattedJson, shownMax, shownValue, sizeOf, whyNotEdited } from './value-text.js';
 
-type DetailProps = {
+type KeyDetailProps = {
   readonly item: Key;
   /** Whether the key no longer exists. `item` is then its last known state. */
   readonly isGone: boolean;
@@ -22,64 +22,64 @@ type DetailProps = {
 };
 
 /** For each mode, the selector of the element that gets the focus. */
-const firstOf = {
+const focusSelectors = {
   read: '.actions .button',
   edit: 'textarea',
   delete: '.question .button:last-child',
 } as const;
 
-export function Detail({ item, isGone, count, onChange, onNew }: DetailProps) {
+export function Detail({ item, isGone: isDeleted, count, onChange, onNew }: KeyDetailProps) {
   const mode = useSignal<'read' | 'edit' | 'delete'>('read');
-  const box = useRef<HTMLElement>(null);
-  const isNew = useRef(true);
+  const container = useRef<HTMLElement>(null);
+  const isFirstRender = useRef(true);
   useEffect(() => {
     // A mode change removes the button that had the focus, so move the focus elsewhere.
-    const first = box.current?.querySelector<HTMLElement>(firstOf[mode.value]);
-    if (isNew.current) isNew.current = false;
-    else if (first === null || first === undefined) focusTree();
-    else first.focus();
+    const focusTarget = container.current?.querySelector<HTMLElement>(focusSelectors[mode.value]);
+    if (isFirstRender.current) isFirstRender.current = false;
+    else if (focusTarget === null || focusTarget === undefined) focusTree();
+    else focusTarget.focus();
   }, [mode.value]);
-  const { path, isFolder, created, modified, endsAt, value } = item;
-  const whyNot = isFolder ? undefined : whyNotEdited(value);
-  const read = (): void => {
+  const { path, isFolder: isDirectory, created, modified, endsAt: expiresAt, value } = item;
+  const readOnlyReason = isDirectory ? undefined : whyNotEdited(value);
+  const showReadMode = (): void => {
     mode.value = 'read';
   };
   return (
-    <section ref={box} class="key-detail" aria-label="Selected key">
+    <section ref={container} class="key-detail" aria-label="Selected key">
       <h2>{escapeControls(path)}</h2>
-      {isGone && <p class="notice">This key was deleted or has expired.</p>}
+      {isDeleted && <p class="notice">This key was deleted or has expired.</p>}
       <dl class="facts">
         <Fact name="Created index">{created}</Fact>
         <Fact name="Modified index">{modified}</Fact>
-        {endsAt !== undefined && !isGone && (
+        {expiresAt !== undefined && !isDeleted && (
           <Fact name="Expires in">
-            <Rest endsAt={endsAt} />
+            <Rest endsAt={expiresAt} />
           </Fact>
         )}
-        {!isFolder && <Fact name="Size">{sizeOf(value)}</Fact>}
+        {!isDirectory && <Fact name="Size">{sizeOf(value)}</Fact>}
         {count !== undefined && <Fact name="Keys">{count}</Fact>}
       </dl>
       {mode.value === 'edit' ? (
-        <EditKey item={item} isGone={isGone} onChange={onChange} onDone={read} />
+        <EditKey item={item} isGone={isDeleted} onChange={onChange} onDone={showReadMode} />
       ) : (
-        !isFolder && <Value value={value} />
+        !isDirectory && <Value value={value} />
       )}
-      {mode.value === 'delete' && !isGone && (
-        <DeleteQuestion item={item} onChange={onChange} onDone={read} />
+      {mode.value === 'delete' && !isDeleted && (
+        <DeleteConfirmation item={item} onChange={onChange} onDone={showReadMode} />
       )}
-      {mode.value === 'read' && !isGone && (
+      {mode.value === 'read' && !isDeleted && (
         <div class="actions">
-          {isFolder ? (
+          {isDirectory ? (
             <Button onPress={onNew}>New key here</Button>
           ) : (
-            <Button disabled={whyNot !== undefined} onPress={() => (mode.value = 'edit')}>
+            <Button disabled={readOnlyReason !== undefined} onPress={() => (mode.value = 'edit')}>
               Edit
             </Button>
           )}
           <Button look="danger" onPress={() => (mode.value = 'delete')}>
             Delete
           </Button>
-          {whyNot !== undefined && <p class="aside">{whyNot}</p>}
+          {readOnlyReason !== undefined && <p class="aside">{readOnlyReason}</p>}
         </div>
       )}
     </section>
@@ -112,21 +112,23 @@ export function Value({ value }: { readonly value: string }) {
   );
 }
 
-type QuestionProps = Pick<DetailProps, 'item' | 'onChange'> & { readonly onDone: () => void };
+type DeleteConfirmationProps = Pick<KeyDetailProps, 'item' | 'onChange'> & {
+  readonly onDone: () => void;
+};
 
-function DeleteQuestion({ item, onChange, onDone }: QuestionProps) {
+function DeleteConfirmation({ item, onChange, onDone }: DeleteConfirmationProps) {
   const error = useSignal<unknown>(undefined);
-  const { path, isFolder, modified: index } = item;
+  const { path, isFolder: isDirectory, modified: index } = item;
   const remove = async (): Promise<void> => {
-    await onChange(isFolder ? { kind: 'delete-folder', path } : { kind: 'delete', path, index });
+    await onChange(isDirectory ? { kind: 'delete-folder', path } : { kind: 'delete', path, index });
     onDone();
   };
   return (
     <div class="question" role="group" aria-label="Delete">
-      <p>{isFolder ? 'Delete the directory and everything in it?' : 'Delete the key?'}</p>
+      <p>{isDirectory ? 'Delete the directory and everything in it?' : 'Delete the key?'}</p>
       <div class="actions">
         <Button look="danger" onPress={remove} onError={(reason) => (error.value = reason)}>
-          {isFolder ? 'Delete all' : 'Delete'}
+          {isDirectory ? 'Delete all' : 'Delete'}
         </Button>
         <Button onPress={onDone}>Cancel</Button>
       </div>

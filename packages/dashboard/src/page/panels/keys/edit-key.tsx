@@ -8,7 +8,7 @@ import { Form, TtlField, ValueField } from './fields.js';
 import type { Key } from './key-tree.js';
 import { previewOf, withLineEndsOf } from './value-text.js';
 
-type EditProps = {
+type EditKeyProps = {
   /** The key's current state. */
   readonly item: Key;
   /** Whether the key no longer exists. */
@@ -18,45 +18,47 @@ type EditProps = {
   readonly onDone: () => void;
 };
 
-export function EditKey({ item, isGone, onChange, onDone }: EditProps) {
+export function EditKey({ item, isGone: isDeleted, onChange, onDone }: EditKeyProps) {
   /** The version of the key that the edit is based on. */
-  const known = useSignal(item);
+  const baseKey = useSignal(item);
   const text = useSignal(item.value);
   /** Undefined until the user types a TTL. Until then the key keeps its remaining TTL. */
   const ttl = useSignal<string | undefined>(undefined);
   const error = useSignal<unknown>(undefined);
   const save = async (): Promise<void> => {
-    const { value: before, modified: index } = known.value;
-    const seconds = ttl.value ?? secondsLeft(known.value);
+    const { value: baseValue, modified: index } = baseKey.value;
+    const seconds = ttl.value ?? remainingTtl(baseKey.value);
     const content = {
       path: item.path,
-      value: withLineEndsOf(before, text.value),
+      value: withLineEndsOf(baseValue, text.value),
       ...(seconds === '' ? {} : { ttl: Number(seconds) }),
     };
     error.value = undefined;
     try {
-      await onChange(isGone ? { kind: 'create', ...content } : { kind: 'edit', ...content, index });
+      await onChange(
+        isDeleted ? { kind: 'create', ...content } : { kind: 'edit', ...content, index },
+      );
       onDone();
     } catch (reason) {
       error.value = reason;
     }
   };
-  const goOnFrom = (value: string): void => {
-    known.value = item;
+  const rebase = (value: string): void => {
+    baseKey.value = item;
     text.value = value;
     error.value = undefined;
   };
-  const hasChanged = !isGone && item.modified !== known.value.modified;
+  const hasChanged = !isDeleted && item.modified !== baseKey.value.modified;
   return (
     <Form
       label="Edit the key"
-      saveWord={isGone ? 'Create it again' : 'Save'}
+      saveWord={isDeleted ? 'Create it again' : 'Save'}
       onSave={save}
       onCancel={onDone}
     >
       <ValueField value={text.value} onInput={(value) => (text.value = value)} />
       <TtlField
-        value={ttl.value ?? secondsLeft(known.value)}
+        value={ttl.value ?? remainingTtl(baseKey.value)}
         onInput={(value) => (ttl.value = value)}
       />
       {hasChanged ? (
@@ -66,8 +68,8 @@ export function EditKey({ item, isGone, onChange, onDone }: EditProps) {
             {item.value === '' ? 'empty' : <code>{previewOf(item.value)}</code>}
           </p>
           <div class="actions">
-            <Button onPress={() => goOnFrom(item.value)}>Use that value</Button>
-            <Button onPress={() => goOnFrom(text.value)}>Keep mine</Button>
+            <Button onPress={() => rebase(item.value)}>Use that value</Button>
+            <Button onPress={() => rebase(text.value)}>Keep mine</Button>
           </div>
         </div>
       ) : (
@@ -77,8 +79,8 @@ export function EditKey({ item, isGone, onChange, onDone }: EditProps) {
   );
 }
 
-function secondsLeft({ endsAt }: Key): string {
-  return endsAt === undefined
+function remainingTtl({ endsAt: expiresAt }: Key): string {
+  return expiresAt === undefined
     ? ''
-    : String(Math.max(1, Math.ceil((endsAt - pageClock.wallTime()) / 1_000)));
+    : String(Math.max(1, Math.ceil((expiresAt - pageClock.wallTime()) / 1_000)));
 }

@@ -10,7 +10,7 @@ type FormProps = {
   readonly onCancel: () => void;
 };
 
-export function Form({ label, children, saveWord, onSave, onCancel }: FormProps) {
+export function Form({ label, children, saveWord: submitLabel, onSave, onCancel }: FormProps) {
   return (
     <form
       class="key-form"
@@ -26,7 +26,7 @@ export function Form({ label, children, saveWord, onSave, onCancel }: FormProps)
       {children}
       <div class="actions">
         <button type="submit" class="button main">
-          {saveWord}
+          {submitLabel}
         </button>
         <Button onPress={onCancel}>Cancel</Button>
       </div>

@@ -31,7 +31,7 @@ export type Key = {
   readonly endsAt?: number;
 };
 
-type Folder = {
+type Directory = {
   /** The store's index when the directory was listed. */
   readonly readAt: number;
   readonly names: Set<string>;
@@ -44,9 +44,9 @@ const eventsMax = 1_000;
 
 export class KeyTree {
   readonly #keys = new Map<string, Key>();
-  readonly #folders = new Map<string, Folder>();
+  readonly #directories = new Map<string, Directory>();
   /** Recent events, replayed on top of a directory listing that was in flight when they arrived. */
-  #events: StoreEvent[] = [];
+  #recentEvents: StoreEvent[] = [];
 
   keyAt(path: string): Key | undefined {
     return this.#keys.get(path);
@@ -54,15 +54,15 @@ export class KeyTree {
 
   /** Returns the sorted names of a directory's children, or undefined if the directory has not been loaded. */
   namesIn(path: string): readonly string[] | undefined {
-    const folder = this.#folders.get(path);
-    if (folder === undefined) return undefined;
-    folder.sorted ??= [...folder.names].sort((a, b) => (a < b ? -1 : 1));
-    return folder.sorted;
+    const directory = this.#directories.get(path);
+    if (directory === undefined) return undefined;
+    directory.sorted ??= [...directory.names].sort((a, b) => (a < b ? -1 : 1));
+    return directory.sorted;
   }
 
   /** The paths of all loaded directories, parents first. */
   get folders(): readonly string[] {
-    return [...this.#folders.keys()];
+    return [...this.#directories.keys()];
   }
 
   /**
@@ -71,20 +71,20 @@ export class KeyTree {
    */
   read(node: StoreNode, index: number, now: number): boolean {
     const path = node.key ?? '/';
-    const parent = this.#folders.get(parentOf(path));
+    const parent = this.#directories.get(parentOf(path));
     const name = nameOf(path);
     if (path !== '/' && parent?.names.has(name) === false && !name.startsWith('_')) return false;
     this.#put(node, now);
     if (node.dir !== true) return true;
-    const listed = new Set((node.nodes ?? []).map(({ key = '' }) => nameOf(key)));
-    for (const known of this.#folders.get(path)?.names ?? []) {
-      if (known.startsWith('_')) listed.add(known);
-      else if (!listed.has(known)) this.#forget(join(path, known));
+    const names = new Set((node.nodes ?? []).map(({ key = '' }) => nameOf(key)));
+    for (const childName of this.#directories.get(path)?.names ?? []) {
+      if (childName.startsWith('_')) names.add(childName);
+      else if (!names.has(childName)) this.#deleteSubtree(join(path, childName));
     }
-    this.#folders.set(path, { readAt: index, names: listed, sorted: undefined });
+    this.#directories.set(path, { readAt: index, names, sorted: undefined });
     for (const child of node.nodes ?? []) this.#put(child, now);
-    for (const event of this.#events) {
-      if (this.#ownerOf(event.node.key ?? '/') === path) this.#change(event, now);
+    for (const event of this.#recentEvents) {
+      if (this.#findLoadedAncestor(event.node.key ?? '/') === path) this.#applyEvent(event, now);
     }
     return true;
   }
@@ -94,9 +94,10 @@ export class KeyTree {
    * itself or a directory above it.
    */
   apply(event: StoreEvent, now: number): string {
-    this.#events.push(event);
-    if (this.#events.length > 2 * eventsMax) this.#events = this.#events.slice(-eventsMax);
-    return this.#change(event, now);
+    this.#recentEvents.push(event);
+    if (this.#recentEvents.length > 2 * eventsMax)
+      this.#recentEvents = this.#recentEvents.slice(-eventsMax);
+    return this.#applyEvent(event, now);
   }
 
   /**
@@ -104,66 +105,81 @@ export class KeyTree {
    * can happen because a TTL refresh does not notify watchers.
    */
   overdue(now: number): readonly string[] {
-    const keys = [...this.#keys.values()].filter(({ endsAt = Infinity }) => endsAt < now);
+    const keys = [...this.#keys.values()].filter(
+      ({ endsAt: expiresAt = Infinity }) => expiresAt < now,
+    );
     return [...new Set(keys.map(({ path }) => parentOf(path)))];
   }
 
   /** Removes a key and its subtree, for example when a read shows that it no longer exists. */
   remove(path: string): void {
-    const parent = this.#folders.get(parentOf(path));
+    const parent = this.#directories.get(parentOf(path));
     if (parent?.names.delete(nameOf(path)) === true) parent.sorted = undefined;
-    this.#forget(path);
+    this.#deleteSubtree(path);
   }
 
-  #change(event: StoreEvent, now: number): string {
+  #applyEvent(event: StoreEvent, now: number): string {
     const { key: path = '/', dir = false, modifiedIndex = 0 } = event.node;
-    const owner = this.#ownerOf(path);
-    const folder = this.#folders.get(owner);
-    const isOld = modifiedIndex < (this.#keys.get(path)?.modified ?? 0);
-    if (folder === undefined || modifiedIndex <= folder.readAt || isOld) return owner;
+    const ancestor = this.#findLoadedAncestor(path);
+    const directory = this.#directories.get(ancestor);
+    const isStale = modifiedIndex < (this.#keys.get(path)?.modified ?? 0);
+    if (directory === undefined || modifiedIndex <= directory.readAt || isStale) return ancestor;
     if (isRemoval(event)) {
       this.remove(path);
-      return owner;
+      return ancestor;
     }
-    const name = path.slice(owner === '/' ? 1 : owner.length + 1).replace(/\/.*/s, '');
-    const shown = join(owner, name);
-    if (!folder.names.has(name)) {
-      folder.names.add(name);
-      folder.sorted = undefined;
+    const name = path.slice(ancestor === '/' ? 1 : ancestor.length + 1).replace(/\/.*/s, '');
+    const childPath = join(ancestor, name);
+    if (!directory.names.has(name)) {
+      directory.names.add(name);
+      directory.sorted = undefined;
     }
-    if (shown !== path) {
+    if (childPath !== path) {
       // The store creates parent directories implicitly, and sends an event only for the key.
-      const made = { key: shown, dir: true, createdIndex: modifiedIndex, modifiedIndex };
-      if (!this.#keys.has(shown)) this.#put(made, now);
-      return shown;
+      const implicitDirectory = {
+        key: childPath,
+        dir: true,
+        createdIndex: modifiedIndex,
+        modifiedIndex,
+      };
+      if (!this.#keys.has(childPath)) this.#put(implicitDirectory, now);
+      return childPath;
     }
     // Updating a directory's TTL keeps its contents.
-    if (!dir || event.action !== 'update') this.#forget(path);
+    if (!dir || event.action !== 'update') this.#deleteSubtree(path);
     this.#put(event.node, now);
     return path;
   }
 
   /** Returns the nearest ancestor of `path` that has been loaded, or the root. */
-  #ownerOf(path: string): string {
-    let folder = parentOf(path);
-    while (folder !== '/' && !this.#folders.has(folder)) folder = parentOf(folder);
-    return folder;
+  #findLoadedAncestor(path: string): string {
+    let directory = parentOf(path);
+    while (directory !== '/' && !this.#directories.has(directory)) directory = parentOf(directory);
+    return directory;
   }
 
   #put(node: StoreNode, now: number): void {
     const { key: path = '/', dir = false, value = '', ttl } = node;
-    const { createdIndex: created = 0, modifiedIndex: modified = 0 } = node;
-    const ends = ttl === undefined ? {} : { endsAt: now + ttl * 1_000 };
-    this.#keys.set(path, { path, isFolder: dir, value, created, modified, ...ends });
-    const parent = path === '/' ? undefined : this.#folders.get(parentOf(path));
+    const { createdIndex = 0, modifiedIndex = 0 } = node;
+    const expiry = ttl === undefined ? {} : { endsAt: now + ttl * 1_000 };
+    this.#keys.set(path, {
+      path,
+      isFolder: dir,
+      value,
+      created: createdIndex,
+      modified: modifiedIndex,
+      ...expiry,
+    });
+    const parent = path === '/' ? undefined : this.#directories.get(parentOf(path));
     if (parent === undefined || parent.names.has(nameOf(path))) return;
     parent.names.add(nameOf(path));
     parent.sorted = undefined;
   }
 
-  #forget(path: string): void {
-    for (const name of this.#folders.get(path)?.names ?? []) this.#forget(join(path, name));
-    this.#folders.delete(path);
+  #deleteSubtree(path: string): void {
+    for (const name of this.#directories.get(path)?.names ?? [])
+      this.#deleteSubtree(join(path, name));
+    this.#directories.delete(path);
     this.#keys.delete(path);
   }
 }
@@ -172,8 +188,8 @@ export function isRemoval({ action }: StoreEvent): boolean {
   return ['delete', 'expire', 'compareAndDelete'].includes(action);
 }
 
-export function join(folder: string, name: string): string {
-  return folder === '/' ? `/${name}` : `${folder}/${name}`;
+export function join(directory: string, name: string): string {
+  return directory === '/' ? `/${name}` : `${directory}/${name}`;
 }
 
 export function parentOf(path: string): string {

@@ -21,54 +21,55 @@ import { TreeView, focusTree } from './tree-view.js';
 const model = new KeysModel(pageClock);
 
 /** The user's last change, and its equivalent command. */
-type Done = { readonly path: string; readonly command: string };
+type AppliedChange = { readonly path: string; readonly command: string };
 
 export function V2Keys() {
   const error = useSignal<unknown>(undefined);
-  const isNew = useSignal(false);
-  const done = useSignal<Done | undefined>(undefined);
-  const last = useRef<Key | undefined>(undefined);
+  const isCreating = useSignal(false);
+  const lastChange = useSignal<AppliedChange | undefined>(undefined);
+  const lastSelectedKey = useRef<Key | undefined>(undefined);
   useEffect(() => whileSeen(() => model.start()), []);
 
-  const { selected, revision, problem } = model;
+  const { selected, revision, problem: watchError } = model;
   const path = selected.value;
-  const now = revision.value === 0 ? undefined : model.keyAt(path);
+  const currentKey = revision.value === 0 ? undefined : model.keyAt(path);
   // A deleted key stays on display until another key is selected.
-  if (now !== undefined) last.current = now;
-  const item = now ?? (last.current?.path === path ? last.current : undefined);
-  const fail = (reason: unknown): void => {
+  if (currentKey !== undefined) lastSelectedKey.current = currentKey;
+  const item =
+    currentKey ?? (lastSelectedKey.current?.path === path ? lastSelectedKey.current : undefined);
+  const showError = (reason: unknown): void => {
     error.value = reason;
   };
 
-  const change = async (wish: Change): Promise<void> => {
-    done.value = undefined;
+  const applyChange = async (change: Change): Promise<void> => {
+    lastChange.value = undefined;
     try {
-      model.take(await sendChange(requestOf(wish)));
+      model.take(await sendChange(requestOf(change)));
     } catch (reason) {
-      throw await explained(reason, wish.path);
+      throw await translateError(reason, change.path);
     }
-    done.value = { path: wish.path, command: corral('etcdctl', wordsOf(wish)) };
-    if (wish.kind === 'create' || wish.kind === 'create-folder') await model.goTo(wish.path);
+    lastChange.value = { path: change.path, command: corral('etcdctl', wordsOf(change)) };
+    if (change.kind === 'create' || change.kind === 'create-folder') await model.goTo(change.path);
   };
   return (
     <div class="panel">
-      <Place />
-      <Tools onError={fail} onNew={() => (isNew.value = true)} />
+      <ConnectionInfo />
+      <Toolbar onError={showError} onNew={() => (isCreating.value = true)} />
       {model.tree.namesIn('/') === undefined ? (
-        <Waiting error={error.value ?? problem.value} />
+        <Waiting error={error.value ?? watchError.value} />
       ) : (
-        <ErrorLine error={error.value ?? problem.value} />
+        <ErrorLine error={error.value ?? watchError.value} />
       )}
       {model.tree.namesIn('/')?.length === 0 && <p class="aside">The store has no keys yet.</p>}
       <div class="split">
-        <TreeView model={model} onError={fail} />
+        <TreeView model={model} onError={showError} />
         <div class="card stack">
-          {isNew.value ? (
+          {isCreating.value ? (
             <NewKey
               folder={item === undefined ? '/' : item.isFolder ? item.path : parentOf(item.path)}
-              onChange={change}
+              onChange={applyChange}
               onDone={() => {
-                isNew.value = false;
+                isCreating.value = false;
                 focusTree();
               }}
             />
@@ -78,14 +79,14 @@ export function V2Keys() {
             <Detail
               key={item.path}
               item={item}
-              isGone={now === undefined}
+              isGone={currentKey === undefined}
               count={model.tree.namesIn(item.path)?.length}
-              onChange={change}
-              onNew={() => (isNew.value = true)}
+              onChange={applyChange}
+              onNew={() => (isCreating.value = true)}
             />
           )}
-          {done.value !== undefined && done.value.path === path && (
-            <Command title="Equivalent command" text={done.value.command} />
+          {lastChange.value !== undefined && lastChange.value.path === path && (
+            <Command title="Equivalent command" text={lastChange.value.command} />
           )}
         </div>
       </div>
@@ -94,32 +95,32 @@ export function V2Keys() {
 }
 
 /** Shows which store the browser is connected to. Keys that seem to be missing are usually in a different store. */
-function Place() {
+function ConnectionInfo() {
   const status = standing.value?.status;
-  const asked = status?.nodes.find(({ name }) => name === status.leader) ?? status?.nodes[0];
-  const { problem, storeIndex } = model;
+  const endpointNode = status?.nodes.find(({ name }) => name === status.leader) ?? status?.nodes[0];
+  const { problem: watchError, storeIndex } = model;
   return (
     <dl class="facts">
-      <Fact name="Endpoint">{asked?.clientUrls[0] ?? 'unknown'}</Fact>
+      <Fact name="Endpoint">{endpointNode?.clientUrls[0] ?? 'unknown'}</Fact>
       <Fact name="API">v2</Fact>
       <Fact name="Index">{storeIndex}</Fact>
       <Fact name="Updates">
-        {problem.value === null ? 'live' : problem.value === undefined ? '…' : 'disconnected'}
+        {watchError.value === null ? 'live' : watchError.value === undefined ? '…' : 'disconnected'}
       </Fact>
     </dl>
   );
 }
 
-type ToolsProps = {
+type ToolbarProps = {
   readonly onError: (error: unknown) => void;
   readonly onNew: () => void;
 };
 
-function Tools({ onError, onNew }: ToolsProps) {
+function Toolbar({ onError, onNew }: ToolbarProps) {
   return (
     <>
       <div class="tools">
-        <GoTo onError={onError} />
+        <GoToPathForm onError={onError} />
         <label class="switch">
           <input
             type="checkbox"
@@ -140,14 +141,14 @@ function Tools({ onError, onNew }: ToolsProps) {
   );
 }
 
-function GoTo({ onError }: { readonly onError: (error: unknown) => void }) {
+function GoToPathForm({ onError }: { readonly onError: (error: unknown) => void }) {
   const path = useSignal('');
-  const go = async (): Promise<void> => {
+  const navigate = async (): Promise<void> => {
     onError(undefined);
     try {
       await model.goTo(path.value);
     } catch (error) {
-      onError(await explained(error, path.value));
+      onError(await translateError(error, path.value));
     }
   };
   return (
@@ -155,7 +156,7 @@ function GoTo({ onError }: { readonly onError: (error: unknown) => void }) {
       class="go-to"
       onSubmit={(event) => {
         event.preventDefault();
-        void go();
+        void navigate();
       }}
     >
       <input
@@ -174,7 +175,7 @@ function GoTo({ onError }: { readonly onError: (error: unknown) => void }) {
 }
 
 /** Replaces a store error with a message for the user. After a failed compare, it also reloads the key. */
-async function explained(error: unknown, path: string): Promise<unknown> {
+async function translateError(error: unknown, path: string): Promise<unknown> {
   if (!(error instanceof StoreRefused)) return error;
   switch (error.code) {
     case storeCodes.noKey:

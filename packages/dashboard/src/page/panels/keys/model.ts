@@ -7,7 +7,7 @@ import type { Key, StoreEvent } from './key-tree.js';
 import { StoreRefused, nextEvent, readKey, storeCodes } from './store.js';
 
 /** fleet's hidden directory. It is requested by name, because the store does not list hidden keys. */
-const knownHidden = ['/_coreos.com'];
+const wellKnownHiddenPaths = ['/_coreos.com'];
 /** A browser allows only six connections per server, across all tabs. */
 const watchesMax = 3;
 const retryMs = 1_000;
@@ -30,9 +30,9 @@ export class KeysModel {
   /** The time of the last change to each recently changed path. */
   readonly changes = new Map<string, number>();
   /** For each watched path, the index at which its watch resumes. */
-  readonly #next = new Map<string, number>();
+  readonly #nextIndexes = new Map<string, number>();
   readonly #watches = new Map<string, AbortController>();
-  #events: StoreEvent[] = [];
+  #pendingEvents: StoreEvent[] = [];
   #isRunning = false;
   readonly #clock: PageClock;
 
@@ -43,8 +43,8 @@ export class KeysModel {
   /** Starts watching, resuming where the previous watches stopped. Returns a function that stops them. */
   start(): () => void {
     this.#isRunning = true;
-    if (this.#next.size === 0) this.#next.set('/', 0);
-    for (const root of this.#next.keys()) this.#watch(root);
+    if (this.#nextIndexes.size === 0) this.#nextIndexes.set('/', 0);
+    for (const root of this.#nextIndexes.keys()) this.#watch(root);
     const timer = this.#clock.every(overdueMs, () => void this.#readOverdue());
     return () => {
       this.#isRunning = false;
@@ -61,29 +61,30 @@ export class KeysModel {
   }
 
   closeFolder(path: string): void {
-    this.open.value = new Set([...this.open.value].filter((one) => one !== path));
+    this.open.value = new Set([...this.open.value].filter((openPath) => openPath !== path));
   }
 
   /** Selects a key and expands its ancestors. Rejects if the key does not exist. */
-  async goTo(given: string): Promise<void> {
-    const names = given.split('/').filter((name) => name !== '');
+  async goTo(targetPath: string): Promise<void> {
+    const names = targetPath.split('/').filter((name) => name !== '');
     const paths = names.map((_, index) => `/${names.slice(0, index + 1).join('/')}`);
-    const last = paths.at(-1);
-    if (last === undefined) return;
+    const lastPath = paths.at(-1);
+    if (lastPath === undefined) return;
     if (names.some((name) => name.startsWith('_'))) this.withHidden.value = true;
     for (const path of paths) {
       if (this.tree.keyAt(path) === undefined) await this.#read(path);
-      if (path !== last && this.tree.keyAt(path)?.isFolder === true) await this.openFolder(path);
+      if (path !== lastPath && this.tree.keyAt(path)?.isFolder === true)
+        await this.openFolder(path);
     }
-    this.selected.value = last;
+    this.selected.value = lastPath;
   }
 
   async showHidden(isShown: boolean): Promise<void> {
     this.withHidden.value = isShown;
     if (!isShown) return;
-    for (const path of knownHidden) {
+    for (const path of wellKnownHiddenPaths) {
       await this.#read(path).catch((error: unknown) => {
-        if (!isNoKey(error)) throw error;
+        if (!isKeyNotFound(error)) throw error;
       });
     }
   }
@@ -95,8 +96,8 @@ export class KeysModel {
 
   /** Applies the response to the user's own change, without waiting for the watch to report it. */
   take(event: StoreEvent): void {
-    this.#events.push(event);
-    this.#applyAll();
+    this.#pendingEvents.push(event);
+    this.#flushEvents();
   }
 
   keyAt(path: string | undefined): Key | undefined {
@@ -105,22 +106,22 @@ export class KeysModel {
 
   /** Loads a key or directory into the tree, and returns the store index of the read. */
   async #read(path: string): Promise<number> {
-    const root = rootOf(path);
-    let answer = await readKey(path);
+    const root = findWatchRoot(path);
+    let result = await readKey(path);
     // A lagging member may lack changes that the watch has already passed, so fall back to a quorum
     // read.
-    if (answer.index < (this.#next.get(root) ?? 0) - 1) {
-      answer = await readKey(path, { quorum: true });
+    if (result.index < (this.#nextIndexes.get(root) ?? 0) - 1) {
+      result = await readKey(path, { quorum: true });
     }
-    const { node, index } = answer;
+    const { node, index } = result;
     batch(() => {
       this.tree.read(node, index, this.#clock.wallTime());
-      this.#heard(index);
+      this.#advanceIndex(index);
       this.revision.value += 1;
     });
-    if (!this.#next.has(root)) {
-      this.#next.set(root, index + 1);
-      this.#endOldWatch();
+    if (!this.#nextIndexes.has(root)) {
+      this.#nextIndexes.set(root, index + 1);
+      this.#evictOldestWatch();
       if (this.#isRunning) this.#watch(root);
     }
     return index;
@@ -129,32 +130,34 @@ export class KeysModel {
   #watch(root: string): void {
     const watch = new AbortController();
     this.#watches.set(root, watch);
-    void this.#follow(root, watch.signal);
+    void this.#runWatch(root, watch.signal);
   }
 
   /**
    * Drops the oldest hidden subtree and its watch when there are too many watches. Each hidden
    * subtree needs its own watch, because a watch on a parent gets no events for hidden keys.
    */
-  #endOldWatch(): void {
-    const [, oldest] = this.#next.keys();
-    if (this.#next.size <= watchesMax || oldest === undefined) return;
-    this.#next.delete(oldest);
+  #evictOldestWatch(): void {
+    const [, oldest] = this.#nextIndexes.keys();
+    if (this.#nextIndexes.size <= watchesMax || oldest === undefined) return;
+    this.#nextIndexes.delete(oldest);
     this.#watches.get(oldest)?.abort();
     this.#watches.delete(oldest);
-    this.open.value = new Set([...this.open.value].filter((path) => rootOf(path) !== oldest));
+    this.open.value = new Set(
+      [...this.open.value].filter((path) => findWatchRoot(path) !== oldest),
+    );
     this.tree.remove(oldest);
   }
 
-  async #follow(root: string, signal: AbortSignal): Promise<void> {
+  async #runWatch(root: string, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
-        const from = this.#next.get(root) ?? 0;
-        if (from === 0) this.#next.set(root, (await this.#readAnew(root)) + 1);
+        const waitIndex = this.#nextIndexes.get(root) ?? 0;
+        if (waitIndex === 0) this.#nextIndexes.set(root, (await this.#reload(root)) + 1);
         else {
-          const event = await nextEvent(root, from, signal);
-          if (event === undefined) await this.#pause(signal);
-          else this.#hear(root, event);
+          const event = await nextEvent(root, waitIndex, signal);
+          if (event === undefined) await this.#waitBeforeRetry(signal);
+          else this.#enqueueEvent(root, event);
         }
         this.problem.value = null;
       } catch (error) {
@@ -162,10 +165,10 @@ export class KeysModel {
         if (error instanceof StoreRefused && error.code === storeCodes.eventsGone) {
           // The store's event history no longer reaches back to our index, so reload everything
           // under this root.
-          this.#next.set(root, 0);
+          this.#nextIndexes.set(root, 0);
         } else {
           this.problem.value = error;
-          await this.#pause(signal);
+          await this.#waitBeforeRetry(signal);
         }
       }
     }
@@ -175,48 +178,49 @@ export class KeysModel {
    * Reloads all directories under a watch root. Returns the lowest index of those reads, after
    * which the watch must resume.
    */
-  async #readAnew(root: string): Promise<number> {
+  async #reload(root: string): Promise<number> {
     const indexes: number[] = [];
-    const folders = this.tree.folders.filter((path) => rootOf(path) === root);
-    for (const path of new Set([root, ...folders])) {
+    const directories = this.tree.folders.filter((path) => findWatchRoot(path) === root);
+    for (const path of new Set([root, ...directories])) {
       if (path !== root && this.tree.namesIn(path) === undefined) continue;
       try {
         indexes.push(await this.#read(path));
       } catch (error) {
-        if (!isNoKey(error)) throw error;
+        if (!isKeyNotFound(error)) throw error;
         this.tree.remove(path);
       }
     }
     return Math.min(...indexes);
   }
 
-  #hear(root: string, event: StoreEvent): void {
-    this.#next.set(root, (event.node.modifiedIndex ?? 0) + 1);
-    this.#events.push(event);
+  #enqueueEvent(root: string, event: StoreEvent): void {
+    this.#nextIndexes.set(root, (event.node.modifiedIndex ?? 0) + 1);
+    this.#pendingEvents.push(event);
     // Apply events once per animation frame, so that a burst causes a single render.
-    if (this.#events.length === 1) requestAnimationFrame(() => this.#applyAll());
+    if (this.#pendingEvents.length === 1) requestAnimationFrame(() => this.#flushEvents());
   }
 
-  #applyAll(): void {
-    const [events, now] = [this.#events, this.#clock.wallTime()];
-    this.#events = [];
+  #flushEvents(): void {
+    const [events, now] = [this.#pendingEvents, this.#clock.wallTime()];
+    this.#pendingEvents = [];
     batch(() => {
       // Only recent changes are highlighted in the tree.
-      for (const [path, at] of this.changes) if (at < now - overdueMs) this.changes.delete(path);
+      for (const [path, changedAt] of this.changes)
+        if (changedAt < now - overdueMs) this.changes.delete(path);
       for (const event of events) {
-        const shown = this.tree.apply(event, now);
-        this.changes.set(shown, now);
-        this.#heard(event.node.modifiedIndex ?? 0);
+        const changedPath = this.tree.apply(event, now);
+        this.changes.set(changedPath, now);
+        this.#advanceIndex(event.node.modifiedIndex ?? 0);
       }
       if (events.length > 0) this.revision.value += 1;
     });
   }
 
-  #heard(index: number): void {
+  #advanceIndex(index: number): void {
     this.storeIndex.value = Math.max(this.storeIndex.value, index);
   }
 
-  #pause(signal: AbortSignal): Promise<void> {
+  #waitBeforeRetry(signal: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#clock.setTimer(retryMs, resolve);
       signal.addEventListener('abort', () => {
@@ -234,12 +238,12 @@ export class KeysModel {
 }
 
 /** Returns the path to watch for changes to `path`: its innermost hidden component, or else the store's root. */
-export function rootOf(path: string): string {
+export function findWatchRoot(path: string): string {
   const names = path.split('/');
-  const last = names.findLastIndex((name) => name.startsWith('_'));
-  return last === -1 ? '/' : names.slice(0, last + 1).join('/');
+  const lastHidden = names.findLastIndex((name) => name.startsWith('_'));
+  return lastHidden === -1 ? '/' : names.slice(0, lastHidden + 1).join('/');
 }
 
-function isNoKey(error: unknown): boolean {
+function isKeyNotFound(error: unknown): boolean {
   return error instanceof StoreRefused && error.code === storeCodes.noKey;
 }

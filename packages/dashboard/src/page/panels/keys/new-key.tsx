@@ -12,9 +12,9 @@ type NewKeyProps = {
   readonly onDone: () => void;
 };
 
-export function NewKey({ folder, onChange, onDone }: NewKeyProps) {
-  const path = useSignal(folder === '/' ? '/' : `${folder}/`);
-  const isFolder = useSignal(false);
+export function NewKey({ folder: directory, onChange, onDone }: NewKeyProps) {
+  const path = useSignal(directory === '/' ? '/' : `${directory}/`);
+  const isDirectory = useSignal(false);
   const value = useSignal('');
   const ttl = useSignal('');
   const error = useSignal<unknown>(undefined);
@@ -27,7 +27,7 @@ export function NewKey({ folder, onChange, onDone }: NewKeyProps) {
     error.value = undefined;
     try {
       await onChange(
-        isFolder.value
+        isDirectory.value
           ? { kind: 'create-folder', ...common }
           : { kind: 'create', ...common, value: value.value },
       );
@@ -49,19 +49,19 @@ export function NewKey({ folder, onChange, onDone }: NewKeyProps) {
             title="A path such as /app/port"
             spellcheck={false}
             autocomplete="off"
-            ref={focusAtEnd}
+            ref={focusOnMount}
             onInput={(event) => (path.value = event.currentTarget.value)}
           />
         </label>
         <label class="switch">
           <input
             type="checkbox"
-            checked={isFolder.value}
-            onChange={(event) => (isFolder.value = event.currentTarget.checked)}
+            checked={isDirectory.value}
+            onChange={(event) => (isDirectory.value = event.currentTarget.checked)}
           />
           Directory
         </label>
-        {!isFolder.value && (
+        {!isDirectory.value && (
           <ValueField value={value.value} onInput={(text) => (value.value = text)} />
         )}
         <TtlField value={ttl.value} onInput={(text) => (ttl.value = text)} />
@@ -71,6 +71,6 @@ export function NewKey({ folder, onChange, onDone }: NewKeyProps) {
   );
 }
 
-function focusAtEnd(input: HTMLInputElement | null): void {
+function focusOnMount(input: HTMLInputElement | null): void {
   input?.focus();
 }

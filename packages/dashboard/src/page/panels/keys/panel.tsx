@@ -9,18 +9,22 @@ import { V3Keys } from './v3-keys.js';
  * Undefined until the user picks an API. The default is the API that clients of this kind of store
  * normally use.
  */
-const chosen = signal<'v2' | 'v3' | undefined>(undefined);
+const selectedApi = signal<'v2' | 'v3' | undefined>(undefined);
 
 export function Keys() {
   const status = standing.value?.status;
   if (status?.v3 !== true) return <V2Keys />;
-  const api = chosen.value ?? (status.etcd === undefined ? 'v2' : 'v3');
+  const api = selectedApi.value ?? (status.etcd === undefined ? 'v2' : 'v3');
   return (
     <>
       <div class="actions" role="group" aria-label="API">
-        {(['v2', 'v3'] as const).map((one) => (
-          <Button key={one} pressed={one === api} onPress={() => (chosen.value = one)}>
-            {`${one} keyspace`}
+        {(['v2', 'v3'] as const).map((version) => (
+          <Button
+            key={version}
+            pressed={version === api}
+            onPress={() => (selectedApi.value = version)}
+          >
+            {`${version} keyspace`}
           </Button>
         ))}
       </div>

@@ -15,65 +15,67 @@ export type Row = {
 
 export function rowsOf(
   tree: KeyTree,
-  open: ReadonlySet<string>,
-  withHidden: boolean,
+  expanded: ReadonlySet<string>,
+  includeHidden: boolean,
 ): readonly Row[] {
   const rows: Row[] = [];
-  const add = (folder: string, level: number): void => {
-    const all = tree.namesIn(folder) ?? [];
-    const names = withHidden ? all : all.filter((name) => !name.startsWith('_'));
+  const addRows = (directory: string, level: number): void => {
+    const allNames = tree.namesIn(directory) ?? [];
+    const names = includeHidden ? allNames : allNames.filter((name) => !name.startsWith('_'));
     for (const [index, name] of names.entries()) {
-      const key = tree.keyAt(join(folder, name));
+      const key = tree.keyAt(join(directory, name));
       if (key === undefined) continue;
-      const place = { key, level, position: index + 1, count: names.length };
-      if (!key.isFolder) rows.push(place);
+      const row = { key, level, position: index + 1, count: names.length };
+      if (!key.isFolder) rows.push(row);
       else {
-        const isOpen = open.has(key.path);
-        rows.push({ ...place, isOpen });
-        if (isOpen) add(key.path, level + 1);
+        const isExpanded = expanded.has(key.path);
+        rows.push({ ...row, isOpen: isExpanded });
+        if (isExpanded) addRows(key.path, level + 1);
       }
     }
   };
-  add('/', 1);
+  addRows('/', 1);
   return rows;
 }
 
 /** The effect of a key press, following the ARIA tree view pattern. */
-export type Step =
+export type Navigation =
   | { readonly go: string }
   | { readonly open: string }
   | { readonly close: string }
   | undefined;
 
 export function stepFor(
-  pressed: string,
+  keyName: string,
   rows: readonly Row[],
   selected: string | undefined,
-  perPage: number,
-): Step {
-  const at = rows.findIndex(({ key }) => key.path === selected);
-  const row = rows[at];
-  const to = (index: number): Step => {
+  rowsPerPage: number,
+): Navigation {
+  const selectedIndex = rows.findIndex(({ key }) => key.path === selected);
+  const row = rows[selectedIndex];
+  const moveTo = (index: number): Navigation => {
     const target = rows[Math.max(0, Math.min(rows.length - 1, index))];
     return target === undefined ? undefined : { go: target.key.path };
   };
-  switch (pressed) {
+  switch (keyName) {
     case 'ArrowDown':
-      return to(at + 1);
+      return moveTo(selectedIndex + 1);
     case 'ArrowUp':
-      return to(at - 1);
+      return moveTo(selectedIndex - 1);
     case 'PageDown':
-      return to(at + perPage);
+      return moveTo(selectedIndex + rowsPerPage);
     case 'PageUp':
-      return to(at - perPage);
+      return moveTo(selectedIndex - rowsPerPage);
     case 'Home':
-      return to(0);
+      return moveTo(0);
     case 'End':
-      return to(rows.length - 1);
+      return moveTo(rows.length - 1);
     case 'ArrowRight':
       if (row?.isOpen === undefined) return undefined;
       if (!row.isOpen) return { open: row.key.path };
-      return (rows[at + 1]?.level ?? 0) > row.level ? to(at + 1) : undefined;
+      return (rows[selectedIndex + 1]?.level ?? 0) > row.level
+        ? moveTo(selectedIndex + 1)
+        : undefined;
     case 'ArrowLeft':
       if (row === undefined) return undefined;
       if (row.isOpen === true) return { close: row.key.path };
@@ -88,17 +90,17 @@ export function stepFor(
  * from the selected row and wrapping around.
  */
 export function findTyped(
-  typed: string,
+  prefix: string,
   rows: readonly Row[],
   selected: string | undefined,
 ): string | undefined {
-  const at = Math.max(
+  const selectedIndex = Math.max(
     0,
     rows.findIndex(({ key }) => key.path === selected),
   );
   // A single letter skips the selected row, so that repeating it cycles through the matches.
-  const from = typed.length === 1 ? at + 1 : at;
-  const fits = ({ key }: Row): boolean =>
-    nameOf(key.path).toLowerCase().startsWith(typed.toLowerCase());
-  return (rows.slice(from).find(fits) ?? rows.find(fits))?.key.path;
+  const startIndex = prefix.length === 1 ? selectedIndex + 1 : selectedIndex;
+  const matches = ({ key }: Row): boolean =>
+    nameOf(key.path).toLowerCase().startsWith(prefix.toLowerCase());
+  return (rows.slice(startIndex).find(matches) ?? rows.find(matches))?.key.path;
 }

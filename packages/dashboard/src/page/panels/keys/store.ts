@@ -4,7 +4,7 @@ import type { Refusal } from '../../../server/wire.js';
 import type { ChangeRequest } from './change.js';
 import type { StoreEvent, StoreNode } from './key-tree.js';
 
-export type StoreAnswer = {
+export type ReadResult = {
   readonly node: StoreNode;
   /** The store's index at the time of the read. */
   readonly index: number;
@@ -15,7 +15,7 @@ export class StoreRefused extends Error {
   readonly code: number;
   readonly index: number;
 
-  constructor({ errorCode, message, cause = '', index = 0 }: StoreProblem) {
+  constructor({ errorCode, message, cause = '', index = 0 }: StoreErrorBody) {
     super(cause === '' ? message : `${message}: ${cause}`);
     this.code = errorCode;
     this.index = index;
@@ -25,10 +25,10 @@ export class StoreRefused extends Error {
 /** Error codes of the v2 API. */
 export const storeCodes = { noKey: 100, compareFailed: 101, exists: 105, eventsGone: 401 } as const;
 
-const withoutV2 =
+const noV2ApiMessage =
   'this cluster does not serve the v2 API, which this view needs: use etcdctl with ETCDCTL_API=3 to read its keys';
 
-type StoreProblem = {
+type StoreErrorBody = {
   readonly errorCode: number;
   readonly message: string;
   readonly cause?: string;
@@ -36,8 +36,8 @@ type StoreProblem = {
 };
 
 /** Reads a key from one member, which may be stale. With `quorum`, the result includes every committed write. */
-export async function readKey(path: string, { quorum = false } = {}): Promise<StoreAnswer> {
-  const { body, index } = await exchange(`${addressOf(path)}${quorum ? '?quorum=true' : ''}`, {});
+export async function readKey(path: string, { quorum = false } = {}): Promise<ReadResult> {
+  const { body, index } = await sendRequest(`${toKeyUrl(path)}${quorum ? '?quorum=true' : ''}`, {});
   return { node: (body as StoreEvent).node, index };
 }
 
@@ -51,7 +51,7 @@ export async function nextEvent(
   signal: AbortSignal,
 ): Promise<StoreEvent | undefined> {
   const query = `wait=true&recursive=true&waitIndex=${index}`;
-  const { body } = await exchange(`${addressOf(path)}?${query}`, { signal });
+  const { body } = await sendRequest(`${toKeyUrl(path)}?${query}`, { signal });
   return body as StoreEvent | undefined;
 }
 
@@ -59,34 +59,34 @@ export async function nextEvent(
 export async function sendChange({ method, path, fields }: ChangeRequest): Promise<StoreEvent> {
   const form = new URLSearchParams(fields);
   const { body } = await (method === 'DELETE'
-    ? exchange(`${addressOf(path)}?${form.toString()}`, { method })
-    : exchange(addressOf(path), { method, body: form }));
+    ? sendRequest(`${toKeyUrl(path)}?${form.toString()}`, { method })
+    : sendRequest(toKeyUrl(path), { method, body: form }));
   return body as StoreEvent;
 }
 
-function addressOf(path: string): string {
+function toKeyUrl(path: string): string {
   return `api/v1/keys${path.split('/').map(encodeURIComponent).join('/')}`;
 }
 
-async function exchange(
-  address: string,
+async function sendRequest(
+  url: string,
   init: RequestInit,
 ): Promise<{ readonly body: unknown; readonly index: number }> {
   let response: Response;
   let text: string;
   try {
-    response = await fetch(address, init);
+    response = await fetch(url, init);
     text = await response.text();
   } catch {
     init.signal?.throwIfAborted();
     throw gone();
   }
   // An etcd without the v2 API responds with plain text instead of JSON.
-  if (!response.ok && !text.startsWith('{')) throw new Error(withoutV2);
+  if (!response.ok && !text.startsWith('{')) throw new Error(noV2ApiMessage);
   const body = text.trim() === '' ? undefined : (JSON.parse(text) as unknown);
   if (!response.ok) {
-    const problem = body as Refusal | StoreProblem;
-    throw 'errorCode' in problem ? new StoreRefused(problem) : new Refused(problem);
+    const errorBody = body as Refusal | StoreErrorBody;
+    throw 'errorCode' in errorBody ? new StoreRefused(errorBody) : new Refused(errorBody);
   }
   return { body, index: Number(response.headers.get('x-etcd-index') ?? 0) };
 }

@@ -18,61 +18,62 @@ import { previewOf } from './value-text.js';
 const rowHeight = 28;
 const flashMs = 1_500;
 /** Extra rows rendered above and below the viewport, for fast scrolling. */
-const spare = 10;
-const typingMs = 700;
+const overscanRows = 10;
+const typeAheadTimeoutMs = 700;
 
-type TreeProps = {
+type TreeViewProps = {
   readonly model: KeysModel;
   readonly onError: (error: unknown) => void;
 };
 
-export function TreeView({ model, onError }: TreeProps) {
-  const box = useRef<HTMLDivElement>(null);
-  const top = useSignal(0);
-  const height = useSize(box, 'clientHeight', 600);
-  const { selected, open, withHidden } = model;
+export function TreeView({ model, onError }: TreeViewProps) {
+  const container = useRef<HTMLDivElement>(null);
+  const scrollTop = useSignal(0);
+  const height = useSize(container, 'clientHeight', 600);
+  const { selected, open: expanded, withHidden: includeHidden } = model;
   // Memoized, so that scrolling does not rebuild the rows.
   const rows = useComputed(() =>
-    model.revision.value === 0 ? [] : rowsOf(model.tree, open.value, withHidden.value),
+    model.revision.value === 0 ? [] : rowsOf(model.tree, expanded.value, includeHidden.value),
   ).value;
 
   useLayoutEffect(() => {
-    const at = rows.findIndex(({ key }) => key.path === selected.value);
-    if (at !== -1 && box.current !== null) reveal(box.current, at);
+    const selectedIndex = rows.findIndex(({ key }) => key.path === selected.value);
+    if (selectedIndex !== -1 && container.current !== null)
+      scrollToRow(container.current, selectedIndex);
     // Scroll only when the selection changes, not when added or removed rows move the selected one.
   }, [selected.value]);
 
-  const toggle = (path: string, isOpen: boolean): void => {
-    if (isOpen) model.closeFolder(path);
+  const toggle = (path: string, isExpanded: boolean): void => {
+    if (isExpanded) model.closeFolder(path);
     else model.openFolder(path).catch(onError);
   };
-  const perPage = Math.max(1, Math.floor(height.value / rowHeight) - 1);
-  const press = useKeys({ rows, selected, toggle, perPage });
+  const rowsPerPage = Math.max(1, Math.floor(height.value / rowHeight) - 1);
+  const onKeyDown = useKeyboardNavigation({ rows, selected, toggle, perPage: rowsPerPage });
 
-  const first = Math.max(0, Math.floor(top.value / rowHeight) - spare);
-  const last = Math.ceil((top.value + height.value) / rowHeight) + spare;
-  const shown = rows.slice(first, last);
-  const active = shown.find(({ key }) => key.path === selected.value);
+  const firstIndex = Math.max(0, Math.floor(scrollTop.value / rowHeight) - overscanRows);
+  const endIndex = Math.ceil((scrollTop.value + height.value) / rowHeight) + overscanRows;
+  const visibleRows = rows.slice(firstIndex, endIndex);
+  const activeRow = visibleRows.find(({ key }) => key.path === selected.value);
   return (
     <div
-      ref={box}
+      ref={container}
       class="key-tree"
       role="tree"
       aria-label="Keys"
       tabIndex={0}
-      aria-activedescendant={active === undefined ? undefined : idOf(active)}
+      aria-activedescendant={activeRow === undefined ? undefined : rowElementId(activeRow)}
       onScroll={(event) => {
-        top.value = event.currentTarget.scrollTop;
+        scrollTop.value = event.currentTarget.scrollTop;
       }}
-      onKeyDown={press}
+      onKeyDown={onKeyDown}
     >
       <div role="presentation" style={{ height: `${rows.length * rowHeight}px` }}>
-        <div role="presentation" style={{ transform: `translateY(${first * rowHeight}px)` }}>
-          {shown.map((row) => (
+        <div role="presentation" style={{ transform: `translateY(${firstIndex * rowHeight}px)` }}>
+          {visibleRows.map((row) => (
             <TreeRow
               key={`${row.key.path} ${model.changes.get(row.key.path) ?? ''}`}
               row={row}
-              isSelected={row === active}
+              isSelected={row === activeRow}
               changedAt={model.changes.get(row.key.path)}
               onChoose={() => {
                 selected.value = row.key.path;
@@ -86,10 +87,10 @@ export function TreeView({ model, onError }: TreeProps) {
   );
 }
 
-type KeysOptions = {
+type NavigationOptions = {
   readonly rows: readonly Row[];
   readonly selected: KeysModel['selected'];
-  readonly toggle: (path: string, isOpen: boolean) => void;
+  readonly toggle: (path: string, isExpanded: boolean) => void;
   readonly perPage: number;
 };
 
@@ -97,23 +98,31 @@ type KeysOptions = {
  * Returns a handler for the keys that move the selection, and expand or collapse directories.
  * Letters typed in quick succession search for a name.
  */
-function useKeys({ rows, selected, toggle, perPage }: KeysOptions): (event: KeyboardEvent) => void {
-  const typed = useRef({ text: '', at: 0 });
+function useKeyboardNavigation({
+  rows,
+  selected,
+  toggle,
+  perPage: rowsPerPage,
+}: NavigationOptions): (event: KeyboardEvent) => void {
+  const typeAhead = useRef({ text: '', at: 0 });
   return (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
     const row = rows.find(({ key }) => key.path === selected.value);
-    const step = stepFor(event.key, rows, selected.value, perPage);
-    if (step !== undefined) {
-      if ('go' in step) selected.value = step.go;
-      else if ('open' in step) toggle(step.open, false);
-      else toggle(step.close, true);
+    const navigation = stepFor(event.key, rows, selected.value, rowsPerPage);
+    if (navigation !== undefined) {
+      if ('go' in navigation) selected.value = navigation.go;
+      else if ('open' in navigation) toggle(navigation.open, false);
+      else toggle(navigation.close, true);
     } else if (event.key === 'Enter' && row?.isOpen !== undefined) {
       toggle(row.key.path, row.isOpen);
     } else if (event.key.length === 1 && event.key !== ' ') {
-      const { text, at } = typed.current;
-      const isNext = event.timeStamp - at < typingMs && text !== event.key;
-      typed.current = { text: isNext ? text + event.key : event.key, at: event.timeStamp };
-      selected.value = findTyped(typed.current.text, rows, selected.value) ?? selected.value;
+      const { text, at: typedAt } = typeAhead.current;
+      const isContinuation = event.timeStamp - typedAt < typeAheadTimeoutMs && text !== event.key;
+      typeAhead.current = {
+        text: isContinuation ? text + event.key : event.key,
+        at: event.timeStamp,
+      };
+      selected.value = findTyped(typeAhead.current.text, rows, selected.value) ?? selected.value;
     } else return;
     event.preventDefault();
   };
@@ -126,25 +135,25 @@ type RowProps = {
   readonly onChoose: () => void;
 };
 
-function TreeRow({ row, isSelected, changedAt = 0, onChoose }: RowProps) {
-  const { key, level, position, count, isOpen } = row;
+function TreeRow({ row, isSelected, changedAt = 0, onChoose: onSelect }: RowProps) {
+  const { key, level, position, count: siblingCount, isOpen: isExpanded } = row;
   const name = escapeControls(nameOf(key.path));
-  const isFresh = pageClock.wallTime() - changedAt < flashMs;
+  const isRecentlyChanged = pageClock.wallTime() - changedAt < flashMs;
   return (
     <div
-      id={idOf(row)}
-      class={isFresh ? 'key-row changed' : 'key-row'}
+      id={rowElementId(row)}
+      class={isRecentlyChanged ? 'key-row changed' : 'key-row'}
       role="treeitem"
       aria-level={level}
       aria-posinset={position}
-      aria-setsize={count}
-      aria-expanded={isOpen}
+      aria-setsize={siblingCount}
+      aria-expanded={isExpanded}
       aria-selected={isSelected}
       style={{ paddingLeft: `${(level - 1) * 1.1 + 0.5}rem` }}
-      onClick={onChoose}
+      onClick={onSelect}
     >
       <span class="twist" aria-hidden="true">
-        {isOpen === undefined ? '' : isOpen ? '▾' : '▸'}
+        {isExpanded === undefined ? '' : isExpanded ? '▾' : '▸'}
       </span>
       <span class="name">{name}</span>
       {!key.isFolder && (
@@ -167,18 +176,18 @@ export function focusTree(): void {
 }
 
 /** The time until a key expires. A separate component, so that only this text is rendered again every second. */
-export function Rest({ endsAt }: { readonly endsAt: number }) {
-  return <>{restOf(endsAt, now.value)}</>;
+export function Rest({ endsAt: expiresAt }: { readonly endsAt: number }) {
+  return <>{restOf(expiresAt, now.value)}</>;
 }
 
-function idOf({ key }: Row): string {
+function rowElementId({ key }: Row): string {
   return `key-${encodeURIComponent(key.path)}`;
 }
 
-function reveal(box: HTMLElement, index: number): void {
+function scrollToRow(container: HTMLElement, index: number): void {
   const top = index * rowHeight;
-  if (top < box.scrollTop) box.scrollTop = top;
-  else if (top + rowHeight > box.scrollTop + box.clientHeight) {
-    box.scrollTop = top + rowHeight - box.clientHeight;
+  if (top < container.scrollTop) container.scrollTop = top;
+  else if (top + rowHeight > container.scrollTop + container.clientHeight) {
+    container.scrollTop = top + rowHeight - container.clientHeight;
   }
 }

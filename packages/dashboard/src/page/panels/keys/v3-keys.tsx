@@ -18,8 +18,8 @@ const model = new V3Model(pageClock);
 export function V3Keys() {
   const error = useSignal<unknown>(undefined);
   useEffect(() => whileSeen(() => model.start()), []);
-  const { keys, chosen, problem, prefix } = model;
-  const choose = async (key: string): Promise<void> => {
+  const { keys, chosen: selected, problem: watchError, prefix } = model;
+  const selectKey = async (key: string): Promise<void> => {
     error.value = undefined;
     await model.choose(key).catch((reason: unknown) => (error.value = reason));
   };
@@ -27,7 +27,7 @@ export function V3Keys() {
     <div class="panel">
       <dl class="facts">
         <Fact name="Revision">{model.revision}</Fact>
-        <Fact name="Updates">{problem.value === null ? 'live' : 'disconnected'}</Fact>
+        <Fact name="Updates">{watchError.value === null ? 'live' : 'disconnected'}</Fact>
       </dl>
       <div class="tools">
         <label class="go-to">
@@ -42,9 +42,9 @@ export function V3Keys() {
         </label>
       </div>
       {keys.value === undefined ? (
-        <Waiting error={error.value ?? problem.value} />
+        <Waiting error={error.value ?? watchError.value} />
       ) : (
-        <ErrorLine error={error.value ?? problem.value} />
+        <ErrorLine error={error.value ?? watchError.value} />
       )}
       {keys.value?.length === 0 && (
         <p class="aside">
@@ -61,8 +61,8 @@ export function V3Keys() {
           class="key-tree"
           size={20}
           aria-label="Keys"
-          value={chosen.value?.key ?? ''}
-          onChange={(event) => void choose(event.currentTarget.value)}
+          value={selected.value?.key ?? ''}
+          onChange={(event) => void selectKey(event.currentTarget.value)}
         >
           {keys.value?.map(({ key }) => (
             <option key={key} value={key}>
@@ -71,10 +71,10 @@ export function V3Keys() {
           ))}
         </select>
         <div class="card stack">
-          {chosen.value === undefined ? (
+          {selected.value === undefined ? (
             <Empty>Select a key to see its value.</Empty>
           ) : (
-            <Chosen item={chosen.value} isGone={model.isGone.value} />
+            <V3KeyDetail item={selected.value} isGone={model.isGone.value} />
           )}
         </div>
       </div>
@@ -82,17 +82,23 @@ export function V3Keys() {
   );
 }
 
-function Chosen({ item, isGone }: { readonly item: V3Key; readonly isGone: boolean }) {
-  const { key, value, created, modified, version, lease } = item;
+function V3KeyDetail({
+  item,
+  isGone: isDeleted,
+}: {
+  readonly item: V3Key;
+  readonly isGone: boolean;
+}) {
+  const { key, value, created: createRevision, modified: modRevision, version, lease } = item;
   const text = textOf(value ?? '');
   const name = textOf(key);
   return (
     <section class="key-detail" aria-label="Selected key">
       <h2>{nameOf(key)}</h2>
-      {isGone && <p class="notice">This key was deleted, or its lease has expired.</p>}
+      {isDeleted && <p class="notice">This key was deleted, or its lease has expired.</p>}
       <dl class="facts">
-        <Fact name="Create revision">{created}</Fact>
-        <Fact name="Mod revision">{modified}</Fact>
+        <Fact name="Create revision">{createRevision}</Fact>
+        <Fact name="Mod revision">{modRevision}</Fact>
         <Fact name="Version">{version}</Fact>
         {lease !== undefined && <Fact name="Lease">{lease}</Fact>}
         {value !== undefined && <Fact name="Size">{sizeOfBytes(value.length)}</Fact>}

@@ -43,21 +43,21 @@ export class V3Model {
     const item = await readV3Key(key);
     batch(() => {
       this.isGone.value = item === undefined;
-      this.chosen.value = item ?? this.keys.value?.find((one) => one.key === key);
+      this.chosen.value = item ?? this.keys.value?.find((entry) => entry.key === key);
     });
   }
 
   #restart(): void {
     this.#watch?.abort();
     this.#watch = new AbortController();
-    void this.#follow(this.#watch.signal);
+    void this.#runWatch(this.#watch.signal);
   }
 
-  async #follow(left: AbortSignal): Promise<void> {
-    while (!left.aborted) {
+  async #runWatch(abortSignal: AbortSignal): Promise<void> {
+    while (!abortSignal.aborted) {
       try {
         const { keys, count, revision } = await readNames(this.prefix.value, listedMax);
-        if (this.#watch?.signal !== left) return;
+        if (this.#watch?.signal !== abortSignal) return;
         batch(() => {
           this.keys.value = keys;
           this.hasMore.value = count > keys.length;
@@ -65,15 +65,15 @@ export class V3Model {
           this.problem.value = null;
         });
         // Reload the selected key, which may have changed while no watch was running.
-        const { chosen } = this;
-        if (chosen.value !== undefined) await this.choose(chosen.value.key);
-        for await (const changes of watchKeys(this.prefix.value, revision + 1, left)) {
+        const { chosen: selected } = this;
+        if (selected.value !== undefined) await this.choose(selected.value.key);
+        for await (const changes of watchKeys(this.prefix.value, revision + 1, abortSignal)) {
           this.#apply(changes);
           // Wait for the next frame, so that changes that arrive meanwhile cause a single render.
           await new Promise((resolve) => requestAnimationFrame(resolve));
         }
       } catch (error) {
-        if (this.#watch?.signal !== left) return;
+        if (this.#watch?.signal !== abortSignal) return;
         this.problem.value = error;
       }
       await new Promise<void>((resolve) => this.#clock.setTimer(retryMs, resolve));
@@ -82,19 +82,20 @@ export class V3Model {
 
   #apply(changes: readonly V3Change[]): void {
     if (changes.length === 0) return;
-    const all = new Map((this.keys.value ?? []).map((item) => [item.key, item]));
-    const last = this.keys.value?.at(-1)?.key ?? '';
+    const keysByName = new Map((this.keys.value ?? []).map((item) => [item.key, item]));
+    const lastListedKey = this.keys.value?.at(-1)?.key ?? '';
     batch(() => {
       for (const { isDeleted, item } of changes) {
-        if (isDeleted) all.delete(item.key);
-        else if (!this.hasMore.value || item.key <= last) all.set(item.key, nameOnly(item));
+        if (isDeleted) keysByName.delete(item.key);
+        else if (!this.hasMore.value || item.key <= lastListedKey)
+          keysByName.set(item.key, withoutValue(item));
         this.revision.value = Math.max(this.revision.value, item.modified);
         if (item.key !== this.chosen.value?.key) continue;
         this.isGone.value = isDeleted;
         // A deleted key stays on display with its last value.
         if (!isDeleted) this.chosen.value = item;
       }
-      const sorted = [...all.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
+      const sorted = [...keysByName.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
       this.hasMore.value ||= sorted.length > listedMax;
       this.keys.value = sorted.slice(0, listedMax);
     });
@@ -102,6 +103,11 @@ export class V3Model {
 }
 
 /** Drops the value, which is kept in memory only for the selected key. */
-function nameOnly({ key, created, modified, version }: V3Key): V3Key {
-  return { key, created, modified, version };
+function withoutValue({
+  key,
+  created: createRevision,
+  modified: modRevision,
+  version,
+}: V3Key): V3Key {
+  return { key, created: createRevision, modified: modRevision, version };
 }

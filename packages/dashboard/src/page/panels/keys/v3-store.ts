@@ -18,7 +18,7 @@ export type V3Key = {
   readonly lease?: string;
 };
 
-export type V3Answer = {
+export type RangeResult = {
   readonly keys: readonly V3Key[];
   /** The total number of keys in the range, including those beyond the limit. */
   readonly count: number;
@@ -27,16 +27,16 @@ export type V3Answer = {
 
 export type V3Change = { readonly isDeleted: boolean; readonly item: V3Key };
 
-type Message = {
+type GatewayResponse = {
   readonly header?: { readonly revision?: string };
-  readonly kvs?: readonly Pair[];
+  readonly kvs?: readonly KeyValue[];
   readonly count?: string;
-  readonly events?: readonly { readonly type?: string; readonly kv: Pair }[];
+  readonly events?: readonly { readonly type?: string; readonly kv: KeyValue }[];
   readonly canceled?: boolean;
 };
 
 /** A key-value pair in the gateway's JSON, which omits fields that are 0 or empty. */
-type Pair = {
+type KeyValue = {
   readonly key: string;
   readonly value?: string;
   readonly create_revision?: string;
@@ -46,23 +46,23 @@ type Pair = {
 };
 
 /** Lists the first `limit` keys with `prefix`, without their values, in the store's order. */
-export function readNames(prefix: Bytes, limit: number): Promise<V3Answer> {
-  return range({ ...rangeOf(prefix), keys_only: true, limit });
+export function readNames(prefix: Bytes, limit: number): Promise<RangeResult> {
+  return range({ ...toPrefixRange(prefix), keys_only: true, limit });
 }
 
 export async function readV3Key(key: Bytes): Promise<V3Key | undefined> {
   return (await range({ key: btoa(key) })).keys[0];
 }
 
-async function range(body: object): Promise<V3Answer> {
-  const answer = (await (await post('kv/range', body)).json()) as Message;
+async function range(body: object): Promise<RangeResult> {
+  const response = (await (await post('kv/range', body)).json()) as GatewayResponse;
   return {
-    keys: (answer.kvs ?? []).map((pair) => ({
-      ...keyOf(pair),
-      ...('keys_only' in body ? {} : { value: atob(pair.value ?? '') }),
+    keys: (response.kvs ?? []).map((keyValue) => ({
+      ...toV3Key(keyValue),
+      ...('keys_only' in body ? {} : { value: atob(keyValue.value ?? '') }),
     })),
-    count: Number(answer.count ?? 0),
-    revision: Number(answer.header?.revision ?? 0),
+    count: Number(response.count ?? 0),
+    revision: Number(response.header?.revision ?? 0),
   };
 }
 
@@ -75,25 +75,25 @@ export async function* watchKeys(
   revision: number,
   signal: AbortSignal,
 ): AsyncGenerator<readonly V3Change[]> {
-  const wish = { ...rangeOf(prefix), start_revision: String(revision) };
-  const { body } = await post('watch', { create_request: wish }, signal);
+  const createRequest = { ...toPrefixRange(prefix), start_revision: String(revision) };
+  const { body } = await post('watch', { create_request: createRequest }, signal);
   if (body === null) return;
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = '';
+  let partialLine = '';
   for (;;) {
     const { done, value } = await reader.read();
     if (done) return;
-    const lines = (rest + value).split('\n');
-    rest = lines.pop() ?? '';
+    const lines = (partialLine + value).split('\n');
+    partialLine = lines.pop() ?? '';
     const results = lines
       .filter((line) => line !== '')
-      .map((line) => (JSON.parse(line) as { readonly result?: Message }).result ?? {});
+      .map((line) => (JSON.parse(line) as { readonly result?: GatewayResponse }).result ?? {});
     // The watch was canceled because its revision is compacted. The caller lists the keys again.
     if (results.some(({ canceled }) => canceled === true)) return;
-    const events = results.flatMap(({ events: some = [] }) => some);
+    const events = results.flatMap(({ events: batch = [] }) => batch);
     yield events.map(({ type, kv }) => ({
       isDeleted: type === 'DELETE',
-      item: { ...keyOf(kv), value: atob(kv.value ?? '') },
+      item: { ...toV3Key(kv), value: atob(kv.value ?? '') },
     }));
   }
 }
@@ -110,11 +110,11 @@ async function post(path: string, body: object, signal?: AbortSignal): Promise<R
   if (response.ok) return response;
   const text = await response.text();
   if (!text.startsWith('{')) throw new Error('this cluster does not serve the v3 API');
-  const problem = JSON.parse(text) as Refusal | { readonly message: string };
-  throw 'remedies' in problem ? new Refused(problem) : new Error(problem.message);
+  const errorBody = JSON.parse(text) as Refusal | { readonly message: string };
+  throw 'remedies' in errorBody ? new Refused(errorBody) : new Error(errorBody.message);
 }
 
-function keyOf({ key, create_revision, mod_revision, version, lease = '0' }: Pair): V3Key {
+function toV3Key({ key, create_revision, mod_revision, version, lease = '0' }: KeyValue): V3Key {
   return {
     key: atob(key),
     created: Number(create_revision ?? 0),
@@ -128,9 +128,9 @@ function keyOf({ key, create_revision, mod_revision, version, lease = '0' }: Pai
  * Returns the key range for a prefix, which ends at the first key without that prefix. A single NUL
  * byte means "from the first key" as `key`, and "no upper bound" as `range_end`.
  */
-function rangeOf(prefix: Bytes): { readonly key: string; readonly range_end: string } {
+function toPrefixRange(prefix: Bytes): { readonly key: string; readonly range_end: string } {
   const stem = prefix.replace(/\u00ff+$/, '');
-  const last = stem.charCodeAt(stem.length - 1);
-  const end = stem === '' ? '\0' : stem.slice(0, -1) + String.fromCharCode(last + 1);
+  const lastByte = stem.charCodeAt(stem.length - 1);
+  const end = stem === '' ? '\0' : stem.slice(0, -1) + String.fromCharCode(lastByte + 1);
   return { key: btoa(prefix === '' ? '\0' : prefix), range_end: btoa(end) };
 }

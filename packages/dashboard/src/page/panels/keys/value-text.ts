@@ -8,8 +8,8 @@ export const editedMax = 256 * 1024;
 
 /** Formats the start of a value as one line, for a row of the tree. */
 export function previewOf(value: string): string {
-  const [first = ''] = value.slice(0, 200).split('\n', 1);
-  return escapeControls(first) + (first.length < value.length ? ' …' : '');
+  const [firstLine = ''] = value.slice(0, 200).split('\n', 1);
+  return escapeControls(firstLine) + (firstLine.length < value.length ? ' …' : '');
 }
 
 /** Formats a value for a `<pre>` element. Newlines and tabs are kept, and other control characters are escaped. */
@@ -45,9 +45,9 @@ export function whyNotEdited(value: string): string | undefined {
 }
 
 /** Text fields normalize line endings to LF. Converts them back if the original value used only CRLF. */
-export function withLineEndsOf(value: string, edited: string): string {
-  const hasBoth = /(^|[^\r])\n/.test(value);
-  return value.includes('\r\n') && !hasBoth ? edited.replaceAll('\n', '\r\n') : edited;
+export function withLineEndsOf(original: string, edited: string): string {
+  const hasBareNewline = /(^|[^\r])\n/.test(original);
+  return original.includes('\r\n') && !hasBareNewline ? edited.replaceAll('\n', '\r\n') : edited;
 }
 
 export function sizeOf(value: string): string {

@@ -9,16 +9,16 @@ import { keptMax, noLines, withLines } from './lines.js';
 import type { Lines } from './lines.js';
 
 /** Parsing more lines than this in one frame would block the browser. */
-const perPicture = 500;
-const sinceMs = 10 * 60_000;
+const linesPerFrame = 500;
+const historyMs = 10 * 60_000;
 
-export type Wanted = {
+export type LogSelection = {
   /** The nodes whose logs are shown. Empty means all nodes. */
   readonly nodes: readonly string[];
   readonly unit: string;
 };
 
-export type Followed = {
+export type LogStream = {
   readonly lines: ReadonlySignal<Lines>;
   /** The number of lines that arrived during a pause and are not shown yet. */
   readonly waiting: ReadonlySignal<number>;
@@ -30,65 +30,65 @@ export type Followed = {
  * Follows the logs, starting ten minutes ago. Changing the nodes or the unit restarts the stream
  * and ends a pause.
  */
-export function useLogs({ nodes, unit }: Wanted, isPaused: Signal<boolean>): Followed {
+export function useLogs({ nodes, unit }: LogSelection, isPaused: Signal<boolean>): LogStream {
   const lines = useSignal(noLines);
-  const waiting = useSignal(0);
-  const problem = useSignal<unknown>(undefined);
-  const chosen = nodes.join(' ');
+  const pendingCount = useSignal(0);
+  const streamError = useSignal<unknown>(undefined);
+  const nodeList = nodes.join(' ');
   useEffect(() => {
-    let unread: LogLine[] = [];
-    let next = noLines;
-    let picture = 0;
+    let pending: LogLine[] = [];
+    let nextLines = noLines;
+    let frameId = 0;
     isPaused.value = false;
     lines.value = noLines;
-    problem.value = undefined;
-    const draw = (): void => {
-      picture = 0;
-      unread = unread.slice(-keptMax);
-      waiting.value = isPaused.peek() ? unread.length : 0;
+    streamError.value = undefined;
+    const flush = (): void => {
+      frameId = 0;
+      pending = pending.slice(-keptMax);
+      pendingCount.value = isPaused.peek() ? pending.length : 0;
       if (isPaused.peek()) return;
-      next = withLines(next, unread.slice(0, perPicture));
-      unread = unread.slice(perPicture);
+      nextLines = withLines(nextLines, pending.slice(0, linesPerFrame));
+      pending = pending.slice(linesPerFrame);
       // Render only after the backlog is parsed, since only its last lines are visible anyway.
-      if (unread.length > 0) plan();
-      else lines.value = next;
+      if (pending.length > 0) scheduleFlush();
+      else lines.value = nextLines;
     };
-    const plan = (): void => {
-      if (picture === 0) picture = requestAnimationFrame(draw);
+    const scheduleFlush = (): void => {
+      if (frameId === 0) frameId = requestAnimationFrame(flush);
     };
-    const stopWaiting = isPaused.subscribe(plan);
+    const unsubscribeFromPause = isPaused.subscribe(scheduleFlush);
     /**
      * The timestamp of each node's last line. A new connection resends older lines, so
      * `resumeAfter` takes a copy on connect and filters them out.
      */
-    const newest = new Map<string, string>();
-    let known: ReadonlyMap<string, string> = new Map();
-    const pathOf = (): string => {
-      const since = new Date(pageClock.wallTime() - sinceMs).toISOString();
+    const latestTimes = new Map<string, string>();
+    let resumeAfter: ReadonlyMap<string, string> = new Map();
+    const getPath = (): string => {
+      const since = new Date(pageClock.wallTime() - historyMs).toISOString();
       const query = new URLSearchParams({ unit, since, tail: String(keptMax), follow: '1' });
-      for (const name of chosen.split(' ')) if (name !== '') query.append('node', name);
+      for (const name of nodeList.split(' ')) if (name !== '') query.append('node', name);
       return `api/v1/logs?${query.toString()}`;
     };
-    const stop = follow(pathOf, {
+    const stop = follow(getPath, {
       onOpen() {
-        problem.value = null;
-        known = new Map(newest);
+        streamError.value = null;
+        resumeAfter = new Map(latestTimes);
       },
       onMessage(json) {
         const line = JSON.parse(json) as LogLine;
         const { node, time } = line;
-        if (time !== '' && time <= (known.get(node) ?? '')) return;
-        newest.set(node, time);
-        unread.push(line);
-        plan();
+        if (time !== '' && time <= (resumeAfter.get(node) ?? '')) return;
+        latestTimes.set(node, time);
+        pending.push(line);
+        scheduleFlush();
       },
-      onLost: (reason) => (problem.value = reason),
+      onLost: (reason) => (streamError.value = reason),
     });
     return () => {
       stop();
-      stopWaiting();
-      cancelAnimationFrame(picture);
+      unsubscribeFromPause();
+      cancelAnimationFrame(frameId);
     };
-  }, [chosen, unit]);
-  return { lines, waiting, problem };
+  }, [nodeList, unit]);
+  return { lines, waiting: pendingCount, problem: streamError };
 }

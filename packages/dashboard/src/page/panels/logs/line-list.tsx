@@ -8,75 +8,75 @@ import { standing } from '../../common/state.js';
 import { fits, lastOf, wordsOf } from './lines.js';
 import type { Lines, ShownLine } from './lines.js';
 
-type ListProps = {
+type LineListProps = {
   readonly lines: ReadonlySignal<Lines>;
   readonly filter: ReadonlySignal<string>;
   /** Whether the log stream is connected. */
   readonly isOpen: boolean;
 };
 
-const colours = 6;
+const nodeColorCount = 6;
 /** How close to the bottom counts as being at the bottom, since browsers round scroll positions. */
-const near = 24;
+const bottomTolerancePx = 24;
 /** The number of lines rendered at first. As many are added each time the user scrolls near the top. */
-const step = 400;
+const linesPerPage = 400;
 
-export function LineList({ lines, filter, isOpen }: ListProps) {
-  const box = useRef<HTMLDivElement>(null);
+export function LineList({ lines, filter, isOpen: isConnected }: LineListProps) {
+  const container = useRef<HTMLDivElement>(null);
   const isAtEnd = useSignal(true);
-  const count = useSignal(step);
-  const lastTop = useRef(0);
-  const words = wordsOf(filter.value);
-  const blocks = lastOf(lines.value, words, count.value);
-  const look = ({ currentTarget }: { readonly currentTarget: HTMLElement }): void => {
+  const lineCount = useSignal(linesPerPage);
+  const lastScrollTop = useRef(0);
+  const terms = wordsOf(filter.value);
+  const blocks = lastOf(lines.value, terms, lineCount.value);
+  const onScroll = ({ currentTarget }: { readonly currentTarget: HTMLElement }): void => {
     const { scrollTop, clientHeight, scrollHeight } = currentTarget;
     // New lines may arrive between a scroll and its event, so only an upward scroll stops following.
-    const isUpwards = scrollTop < lastTop.current;
-    lastTop.current = scrollTop;
-    if (scrollTop + clientHeight > scrollHeight - near) {
+    const isUpwards = scrollTop < lastScrollTop.current;
+    lastScrollTop.current = scrollTop;
+    if (scrollTop + clientHeight > scrollHeight - bottomTolerancePx) {
       isAtEnd.value = true;
-      count.value = step;
+      lineCount.value = linesPerPage;
     } else if (isUpwards) isAtEnd.value = false;
-    if (!isAtEnd.value && scrollTop < clientHeight) count.value += step;
+    if (!isAtEnd.value && scrollTop < clientHeight) lineCount.value += linesPerPage;
   };
-  const toEnd = (): void => {
-    if (box.current !== null) box.current.scrollTop = box.current.scrollHeight;
+  const scrollToEnd = (): void => {
+    if (container.current !== null) container.current.scrollTop = container.current.scrollHeight;
   };
   useLayoutEffect(() => {
-    if (isAtEnd.peek()) toEnd();
+    if (isAtEnd.peek()) scrollToEnd();
   }, [lines.value, filter.value]);
   const names = (standing.value?.status.nodes ?? []).map(({ name }) => name);
-  const order = names.join(' ');
+  const nodeOrder = names.join(' ');
   return (
     <div class="log-frame">
       <div
-        ref={box}
+        ref={container}
         class="log-lines"
         role="log"
         aria-label="Log lines"
         aria-live="off"
         tabIndex={0}
-        onScroll={look}
+        onScroll={onScroll}
       >
         {blocks.length === 0 ? (
-          <Empty>{whyEmpty()}</Empty>
+          <Empty>{getEmptyMessage()}</Empty>
         ) : (
           blocks.map((block) => (
-            <Block key={block[0]?.id} lines={block} filter={filter.value} order={order} />
+            <Block key={block[0]?.id} lines={block} filter={filter.value} order={nodeOrder} />
           ))
         )}
       </div>
       {!isAtEnd.value && (
         <div class="to-end">
-          <Button onPress={toEnd}>Jump to the latest lines</Button>
+          <Button onPress={scrollToEnd}>Jump to the latest lines</Button>
         </div>
       )}
     </div>
   );
 
-  function whyEmpty(): string {
-    if (words.length > 0 && lines.value.count > 0) return 'No lines contain all of these words.';
-    return isOpen
+  function getEmptyMessage(): string {
+    if (terms.length > 0 && lines.value.count > 0) return 'No lines contain all of these words.';
+    return isConnected
       ? 'No log lines in the last ten minutes. New lines will appear here.'
       : 'Waiting for the logs.';
   }
@@ -90,30 +90,30 @@ type BlockProps = {
 };
 
 /** A block of lines, memoized so that it is rendered again only when its props change. */
-function Block({ lines, filter, order }: BlockProps) {
+function Block({ lines, filter, order: nodeOrder }: BlockProps) {
   return useMemo(() => {
-    const words = wordsOf(filter);
-    const names = order.split(' ');
+    const terms = wordsOf(filter);
+    const names = nodeOrder.split(' ');
     return (
       <div class="log-block">
         {lines
-          .filter((line) => fits(line, words))
+          .filter((line) => fits(line, terms))
           .map((line) => (
-            <Line key={line.id} line={line} colour={names.indexOf(line.node) % colours} />
+            <Line key={line.id} line={line} colour={names.indexOf(line.node) % nodeColorCount} />
           ))}
       </div>
     );
-  }, [lines, filter, order]);
+  }, [lines, filter, nodeOrder]);
 }
 
-function Line({ line, colour }: { readonly line: ShownLine; readonly colour: number }) {
-  const { node, clock, level, message, facts } = line;
+function Line({ line, colour: colorIndex }: { readonly line: ShownLine; readonly colour: number }) {
+  const { node, clock, level, message, facts: fields } = line;
   return (
     <p class={`log-line ${level}`}>
-      <span class="clock">{clock}</span> <span class={`node colour-${colour}`}>{node}</span>{' '}
+      <span class="clock">{clock}</span> <span class={`node colour-${colorIndex}`}>{node}</span>{' '}
       <span>
         {level !== 'info' && <b class="level">{level}</b>} {message}{' '}
-        <span class="about">{facts}</span>
+        <span class="about">{fields}</span>
       </span>
     </p>
   );

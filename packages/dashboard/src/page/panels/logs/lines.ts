@@ -27,14 +27,17 @@ export const keptMax = 3_000;
 const blockSize = 100;
 
 export function withLines({ blocks, count }: Lines, added: readonly LogLine[]): Lines {
-  const shown = added.map((line, index) => shownLine(line, count + index + 1));
-  const last = blocks.at(-1) ?? [];
-  const full = last.length === blockSize ? blocks : blocks.slice(0, -1);
-  const open = last.length === blockSize ? shown : [...last, ...shown];
-  const cut = Array.from({ length: Math.ceil(open.length / blockSize) }, (_, index) =>
-    open.slice(index * blockSize, (index + 1) * blockSize),
+  const newLines = added.map((line, index) => toDisplayLine(line, count + index + 1));
+  const lastBlock = blocks.at(-1) ?? [];
+  const fullBlocks = lastBlock.length === blockSize ? blocks : blocks.slice(0, -1);
+  const tail = lastBlock.length === blockSize ? newLines : [...lastBlock, ...newLines];
+  const newBlocks = Array.from({ length: Math.ceil(tail.length / blockSize) }, (_, index) =>
+    tail.slice(index * blockSize, (index + 1) * blockSize),
   );
-  return { blocks: [...full, ...cut].slice(-keptMax / blockSize), count: count + added.length };
+  return {
+    blocks: [...fullBlocks, ...newBlocks].slice(-keptMax / blockSize),
+    count: count + added.length,
+  };
 }
 
 /**
@@ -43,39 +46,39 @@ export function withLines({ blocks, count }: Lines, added: readonly LogLine[]): 
  */
 export function lastOf(
   { blocks }: Lines,
-  words: readonly string[],
+  terms: readonly string[],
   count: number,
 ): readonly (readonly ShownLine[])[] {
-  const found: (readonly ShownLine[])[] = [];
-  let missing = count;
+  const result: (readonly ShownLine[])[] = [];
+  let remaining = count;
   for (const block of blocks.toReversed()) {
-    if (missing <= 0) break;
-    const fitting =
-      words.length === 0 ? block.length : block.filter((line) => fits(line, words)).length;
-    if (fitting > 0) found.unshift(block);
-    missing -= fitting;
+    if (remaining <= 0) break;
+    const matchCount =
+      terms.length === 0 ? block.length : block.filter((line) => fits(line, terms)).length;
+    if (matchCount > 0) result.unshift(block);
+    remaining -= matchCount;
   }
-  return found;
+  return result;
 }
 
 /** Whether the line contains every term, ignoring case. An empty filter matches all lines. */
 export function fits(
-  { node, message, facts, level }: ShownLine,
-  words: readonly string[],
+  { node, message, facts: fields, level }: ShownLine,
+  terms: readonly string[],
 ): boolean {
-  if (words.length === 0) return true;
-  const text = `${node} ${level} ${message} ${facts}`.toLowerCase();
-  return words.every((word) => text.includes(word));
+  if (terms.length === 0) return true;
+  const text = `${node} ${level} ${message} ${fields}`.toLowerCase();
+  return terms.every((term) => text.includes(term));
 }
 
 export function wordsOf(filter: string): readonly string[] {
   return filter
     .toLowerCase()
     .split(/\s+/)
-    .filter((word) => word !== '');
+    .filter((term) => term !== '');
 }
 
-function shownLine({ node, text, time }: LogLine, id: number): ShownLine {
+function toDisplayLine({ node, text, time }: LogLine, id: number): ShownLine {
   const parts = splitLogLine(text);
   if (parts !== undefined) return { id, node, ...parts };
   const clock = time.replace(/^.*T|Z$/g, '');

@@ -6,22 +6,26 @@ import { standing } from '../../common/state.js';
 import { useLogs } from './follow-logs.js';
 import { LineList } from './line-list.js';
 
-const storeUnit = 'etcd2.service';
+const etcdUnit = 'etcd2.service';
 
 export function Logs() {
   const nodes = useSignal<readonly string[]>([]);
-  const unit = useSignal(storeUnit);
+  const unit = useSignal(etcdUnit);
   const filter = useSignal('');
   const isPaused = useSignal(false);
-  const all = standing.value?.status.nodes.map(({ name }) => name) ?? [];
+  const allNodes = standing.value?.status.nodes.map(({ name }) => name) ?? [];
   // Ignore selected nodes that have since been removed from the cluster.
-  const chosen = nodes.value.filter((name) => all.includes(name));
-  const { lines, waiting, problem } = useLogs({ nodes: chosen, unit: unit.value }, isPaused);
+  const selected = nodes.value.filter((name) => allNodes.includes(name));
+  const {
+    lines,
+    waiting: pendingCount,
+    problem: streamError,
+  } = useLogs({ nodes: selected, unit: unit.value }, isPaused);
   return (
     <div class="panel">
       <div class="tools">
-        <NodeChoice all={all} chosen={chosen} onChange={(names) => (nodes.value = names)} />
-        <UnitChoice unit={unit} />
+        <NodeFilter all={allNodes} chosen={selected} onChange={(names) => (nodes.value = names)} />
+        <UnitSelect unit={unit} />
         <input
           type="search"
           aria-label="Filter lines by words"
@@ -31,36 +35,36 @@ export function Logs() {
           onInput={(event) => (filter.value = event.currentTarget.value)}
         />
         <Button pressed={isPaused.value} onPress={() => (isPaused.value = !isPaused.value)}>
-          {isPaused.value && waiting.value > 0 ? `Pause (${waiting.value} new)` : 'Pause'}
+          {isPaused.value && pendingCount.value > 0 ? `Pause (${pendingCount.value} new)` : 'Pause'}
         </Button>
       </div>
-      <ErrorLine error={problem.value} />
-      <LineList lines={lines} filter={filter} isOpen={problem.value === null} />
+      <ErrorLine error={streamError.value} />
+      <LineList lines={lines} filter={filter} isOpen={streamError.value === null} />
     </div>
   );
 }
 
-type ChoiceProps = {
+type NodeFilterProps = {
   readonly all: readonly string[];
   /** The selected nodes. Empty means all nodes. */
   readonly chosen: readonly string[];
-  readonly onChange: (chosen: readonly string[]) => void;
+  readonly onChange: (selected: readonly string[]) => void;
 };
 
-function NodeChoice({ all, chosen, onChange }: ChoiceProps) {
+function NodeFilter({ all: allNodes, chosen: selected, onChange }: NodeFilterProps) {
   return (
     <div class="choice" role="group" aria-label="Nodes">
-      <Button pressed={chosen.length === 0} onPress={() => onChange([])}>
+      <Button pressed={selected.length === 0} onPress={() => onChange([])}>
         All nodes
       </Button>
-      {all.map((name) => {
-        const isChosen = chosen.includes(name);
-        const others = chosen.filter((one) => one !== name);
+      {allNodes.map((name) => {
+        const isSelected = selected.includes(name);
+        const others = selected.filter((other) => other !== name);
         return (
           <Button
             key={name}
-            pressed={isChosen}
-            onPress={() => onChange(isChosen ? others : [...chosen, name])}
+            pressed={isSelected}
+            onPress={() => onChange(isSelected ? others : [...selected, name])}
           >
             {name}
           </Button>
@@ -70,17 +74,17 @@ function NodeChoice({ all, chosen, onChange }: ChoiceProps) {
   );
 }
 
-function UnitChoice({ unit }: { readonly unit: Signal<string> }) {
+function UnitSelect({ unit }: { readonly unit: Signal<string> }) {
   const nodes = standing.value?.status.nodes ?? [];
   const names = nodes.flatMap(({ units }) => units.map(({ name }) => name));
-  const all = [...new Set([storeUnit, unit.value, ...names.sort()])];
+  const unitNames = [...new Set([etcdUnit, unit.value, ...names.sort()])];
   return (
     <select
       aria-label="Unit"
       value={unit.value}
       onChange={(event) => (unit.value = event.currentTarget.value)}
     >
-      {all.map((name) => (
+      {unitNames.map((name) => (
         <option key={name} value={name}>
           {name}
         </option>

@@ -24,22 +24,22 @@ export type UnitRow = {
   readonly cells: readonly (Cell | undefined)[];
 };
 
-const wishes = { inactive: 'stored', loaded: 'loaded', launched: 'running' } as const;
+const desiredStateLabels = { inactive: 'stored', loaded: 'loaded', launched: 'running' } as const;
 /** Ordered from worst to best. */
-const looks: readonly Look[] = ['bad', 'busy', 'good', 'off'];
+const healthBySeverity: readonly Look[] = ['bad', 'busy', 'good', 'off'];
 
 export function gridOf({ nodes, units }: FleetStatus): readonly UnitRow[] {
   return units.map((unit) => {
     const cells = nodes.map((node) => {
-      const place = unit.places.find((one) => one.node === node);
-      if (place === undefined) return undefined;
-      const { active, sub } = place;
-      return { words: `${active} (${sub})`, look: lookOf(unit, active) };
+      const placement = unit.places.find((candidate) => candidate.node === node);
+      if (placement === undefined) return undefined;
+      const { active, sub } = placement;
+      return { words: `${active} (${sub})`, look: classifyState(unit, active) };
     });
     return {
       name: unit.name,
-      wanted: wishes[unit.wanted],
-      look: worstOf(unit, cells),
+      wanted: desiredStateLabels[unit.wanted],
+      look: findWorstHealth(unit, cells),
       why: unit.why,
       cells,
     };
@@ -48,29 +48,32 @@ export function gridOf({ nodes, units }: FleetStatus): readonly UnitRow[] {
 
 /** Returns a summary such as `3 units: 1 not in the desired state, 2 in the desired state`. */
 export function summaryOf(rows: readonly UnitRow[]): string {
-  const count = (look: Look, words: string): readonly string[] => {
-    const found = rows.filter((row) => row.look === look).length;
-    return found === 0 ? [] : [`${found} ${words}`];
+  const describeCount = (health: Look, label: string): readonly string[] => {
+    const matchCount = rows.filter((row) => row.look === health).length;
+    return matchCount === 0 ? [] : [`${matchCount} ${label}`];
   };
   const parts = [
-    ...count('bad', 'not in the desired state'),
-    ...count('busy', 'changing'),
-    ...count('good', 'in the desired state'),
-    ...count('off', 'not started'),
+    ...describeCount('bad', 'not in the desired state'),
+    ...describeCount('busy', 'changing'),
+    ...describeCount('good', 'in the desired state'),
+    ...describeCount('off', 'not started'),
   ];
   return `${rows.length} ${rows.length === 1 ? 'unit' : 'units'}: ${parts.join(', ')}`;
 }
 
-function lookOf({ wanted }: FleetUnit, active: string): Look {
+function classifyState({ wanted: desiredState }: FleetUnit, active: string): Look {
   if (active === 'failed') return 'bad';
   if (['activating', 'deactivating', 'reloading'].includes(active)) return 'busy';
-  const runs = active === 'active';
-  if (wanted === 'launched') return runs ? 'good' : 'bad';
-  return runs ? 'busy' : 'off';
+  const isActive = active === 'active';
+  if (desiredState === 'launched') return isActive ? 'good' : 'bad';
+  return isActive ? 'busy' : 'off';
 }
 
-function worstOf({ wanted }: FleetUnit, cells: readonly (Cell | undefined)[]): Look {
-  const found = cells.flatMap((cell) => (cell === undefined ? [] : [cell.look]));
-  if (found.length === 0) return wanted === 'inactive' ? 'off' : 'bad';
-  return looks.find((look) => found.includes(look)) ?? 'off';
+function findWorstHealth(
+  { wanted: desiredState }: FleetUnit,
+  cells: readonly (Cell | undefined)[],
+): Look {
+  const cellHealths = cells.flatMap((cell) => (cell === undefined ? [] : [cell.look]));
+  if (cellHealths.length === 0) return desiredState === 'inactive' ? 'off' : 'bad';
+  return healthBySeverity.find((health) => cellHealths.includes(health)) ?? 'off';
 }

@@ -8,7 +8,7 @@ import { useAnswer } from '../use-answer.js';
 import { gridOf, summaryOf } from './grid.js';
 import type { Cell, Look, UnitRow } from './grid.js';
 
-const marks: Readonly<Record<Look, string>> = { good: '●', off: '○', busy: '◐', bad: '✕' };
+const healthIcons: Readonly<Record<Look, string>> = { good: '●', off: '○', busy: '◐', bad: '✕' };
 
 export function Units() {
   const { value: fleet, error } = useAnswer<FleetStatus | null>('api/v1/fleet');
@@ -61,20 +61,20 @@ function Grid({ machines, rows }: GridProps) {
           </tr>
         </thead>
         <tbody>
-          {rows.map(({ name, wanted, look, why, cells }) => (
+          {rows.map(({ name, wanted: desiredState, look: health, why: reason, cells }) => (
             <Fragment key={name}>
-              <tr class={why === undefined ? undefined : 'explained'}>
+              <tr class={reason === undefined ? undefined : 'explained'}>
                 <th scope="row">{name}</th>
-                <td class="aside">{wanted}</td>
+                <td class="aside">{desiredState}</td>
                 {cells.map((cell, index) => (
-                  <td key={machines[index]}>{cell !== undefined && <State {...cell} />}</td>
+                  <td key={machines[index]}>{cell !== undefined && <UnitState {...cell} />}</td>
                 ))}
               </tr>
-              {why !== undefined && (
+              {reason !== undefined && (
                 <tr>
                   <td colSpan={machines.length + 2}>
                     <p class="why">
-                      <State look={look} words="not running" />: {why}.{' '}
+                      <UnitState look={health} words="not running" />: {reason}.{' '}
                       <code>{corral('fleetctl', `explain ${shellQuote(name)}`)}</code>
                     </p>
                   </td>
@@ -88,10 +88,10 @@ function Grid({ machines, rows }: GridProps) {
   );
 }
 
-function State({ look, words }: Cell) {
+function UnitState({ look: health, words: label }: Cell) {
   return (
-    <span class={`state ${look}`}>
-      <span aria-hidden="true">{marks[look]}</span> {words}
+    <span class={`state ${health}`}>
+      <span aria-hidden="true">{healthIcons[health]}</span> {label}
     </span>
   );
 }
